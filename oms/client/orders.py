@@ -115,6 +115,7 @@ class Order:
             None. A gateway of release 0.34.3 or earlier does not always report it.
         why: A description of why the order ended without being filled, or "".
         original: The order that this order replaces, or None.
+        is_amendment: Whether this client's `amend` has created the order.
         replaced_by: The order that has replaced this order, or None.
         answer: The event that ended the state PENDING, or None.
         is_triggered: Whether the order is a stop order that has been triggered.
@@ -152,8 +153,8 @@ class Order:
     link: "Link[Order] | None" = field(default=None, kw_only=True)
     is_dormant: bool = field(default=False, kw_only=True)
     exact_reason: RejectReason | None = field(default=None, kw_only=True)
-    # for the session's own use
     is_amendment: bool = field(default=False, kw_only=True)
+    # for the session's own use
     expiry: Expiry | None = field(default=None, kw_only=True)
     # Whether a stop order has a limit. OUCH does not show it, so it is None for replayed orders.
     has_stop_limit: bool | None = field(default=None, kw_only=True)

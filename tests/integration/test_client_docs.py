@@ -1,5 +1,7 @@
 """The client's page, run against a real venue."""
 
+from decimal import Decimal
+
 import pytest
 
 from tests.support.page_examples import python_examples
@@ -12,7 +14,7 @@ EXAMPLES = python_examples("client.md")
 
 def test_the_code_of_the_tutorial_runs(venue, new_user, venue_client, capsys):
     """Words about code are only true while it runs."""
-    user, password, _ = new_user()
+    user, password, firm = new_user()
     venue_client("MAKE1").enter("ALDER", "SELL", 100, PRICES["ALDER"]).outcome(timeout=60)
     names: dict[str, object] = {"folder": str(venue.folder.path), "password": password}
     for number, (block, output) in enumerate(EXAMPLES, start=1):
@@ -24,7 +26,7 @@ def test_the_code_of_the_tutorial_runs(venue, new_user, venue_client, capsys):
         elif "event.seq" in block:  # A user that was added during the day has other numbers.
             assert printed.split()[1::2] == output.split()[1::2]
         else:
-            assert printed == output
+            assert printed == output.replace("GST", firm)
     (bought,) = names["frame"].to_dict("records")
     assert (bought["symbol"], bought["side"], bought["qty"]) == ("ALDER", "BUY", 100)
-    assert bought["price"] == float(PRICES["ALDER"])
+    assert bought["price"] == Decimal(PRICES["ALDER"])
