@@ -141,7 +141,7 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
         client = cls(
             addresses, user, password, from_seq=from_seq, reconnect=reconnect, silent_s=silent_s
         )
-        client.recorder, client.session.strict_prices = recorder, strict_prices
+        client.recorder, client.session.drafts.strict_prices = recorder, strict_prices
         client._tls = read_trust(tls)
         client._task = asyncio.create_task(client._stay_connected())
         client._task.add_done_callback(client._fail_with_task)

@@ -187,7 +187,7 @@ class Client(Requesting[BlockingOrder, BlockingLink]):
             addresses, user, password, from_seq=from_seq, reconnect=reconnect, silent_s=silent_s,
             outside=outside,
         )  # fmt: skip
-        client.session.strict_prices = strict_prices
+        client.session.drafts.strict_prices = strict_prices
         deadline = outside.monotonic() + timeout_s
         try:
             client.pump(deadline)

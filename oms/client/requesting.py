@@ -131,7 +131,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
                 requests.
         """
         self._be_ready()
-        if self.session.strict_prices:
+        if self.session.drafts.strict_prices:
             check_strictly(
                 terms, take_profit=take_profit, stop_loss=stop_loss, stop_limit=stop_limit
             )
@@ -303,7 +303,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
         `price_units` with fewer than four decimals. You can also add entries yourself. They do not
         affect how arguments are read.
         """
-        return self.session.quantity_scales
+        return self.session.drafts.quantity_scales
 
     @property
     def is_live(self) -> bool:

@@ -24,7 +24,7 @@ as done when a later request is answered; if there is none, the session sends a 
 
 from collections.abc import Callable, Mapping, Sequence
 from enum import IntEnum, unique
-from typing import Final, Generic, TypeVar, cast
+from typing import Final, Generic, cast
 
 from oms.bounds import CLIENT_SETTLE_NS, CLIENT_UNACKNOWLEDGED_MAX, FIRM_BYTES, SERVER_SILENT_NS
 from oms.client import orders as o
@@ -32,20 +32,20 @@ from oms.client import requests
 from oms.client.accounts import AccountRequest
 from oms.client.amendments import amended_qty, amended_terms, check_trailing_limit, standing_order
 from oms.client.answers import is_answer
-from oms.client.argument_checks import check_new_order, check_strictly, check_terms
+from oms.client.argument_checks import check_strictly, check_terms
 from oms.client.book import OrderTable
 from oms.client.connection import Connection, Link
+from oms.client.drafts import Drafts, OrderT
 from oms.client.errors import ConnectionLost, LoginRejected, SessionClosed, TooManyUnacknowledged
 from oms.client.lifetimes import DayClock
 from oms.client.links import Link as LinkOfOrders
 from oms.client.links import OrderRequest
 from oms.client.midnight import Midnight
 from oms.client.orders import AnyEvent, Order, OrderState
-from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units, whole_number
+from oms.client.prices import Price
 from oms.client.queries import LOGIN, Queries
-from oms.client.replace_checks import check_type
 from oms.client.term_fields import with_present_stop, without_stop
-from oms.client.terms import CROSS_OF_TIME, NO_TERMS, SIDE_OF_CODE, Terms, side_code
+from oms.client.terms import CROSS_OF_TIME, NO_TERMS, Terms
 from oms.client.unacknowledged import NUMBER_USED, Request, Unacknowledged
 from oms.messages.enums import Side
 from oms.wire import extensions, open_orders, ouch, soupbin
@@ -57,8 +57,6 @@ CLOSED: Final = "the client was closed"
 DAY_OVER: Final = "the trading day has ended"
 MAKING_SURE: Final = "logging in again to find the end of the replayed messages"
 SHARED: Final = "another client took over the session"
-
-OrderT = TypeVar("OrderT", bound=Order)
 
 
 @unique
@@ -92,13 +90,12 @@ class Session(Generic[OrderT]):
             user, password, next_seq=from_seq, silent_ns=silent_ns, goes_on=goes_on
         )
         self.state = SessionState.DOWN
-        self.strict_prices = False
-        self.quantity_scales: dict[str, int] = {}
-        self.orders = OrderTable(self._new_order, make_link)
+        self.drafts = Drafts(make_order)
+        self.orders = OrderTable(self.drafts.empty, make_link)
         self.unacknowledged = Unacknowledged(self.orders)
         self.abandoned: list[Order] = []  # orders that became UNKNOWN when the session was closed
         self.why_down = self.why_closed = ""
-        self._make_order, self._make_link = make_order, make_link
+        self._make_link = make_link
         self._next_urn = 0  # 0: not known before the first login
         self._wants_listing = from_seq == 1
         self.queries = Queries()
@@ -165,7 +162,9 @@ class Session(Generic[OrderT]):
     ) -> OrderT:  # fmt: skip
         """Enter an order; price None is a market order. Raises: ClientError, ValueError."""
         self._check_ready()
-        order = self._draft(self._next_urn, symbol, side, qty, price, tif, firm, cl_ord_id, terms)
+        order = self.drafts.entry(
+            self._next_urn, symbol, side, qty, price, tif, firm, cl_ord_id, terms
+        )
         self._submit_order(order, requests.enter_packet(order))
         return order
 
@@ -180,7 +179,7 @@ class Session(Generic[OrderT]):
         packets = []
         for place, one in enumerate(asked, 1):
             try:
-                order = self._draft(
+                order = self.drafts.entry(
                     self._next_urn + place - 1, one.symbol, one.side, one.qty, one.price, one.tif,
                     one.firm, one.cl_ord_id, one.terms,
                 )  # fmt: skip
@@ -191,27 +190,6 @@ class Session(Generic[OrderT]):
         for order, packet in zip(link.orders, packets, strict=True):
             self._submit_order(order, packet)
         return link
-
-    def _draft(
-        self, urn: int, symbol: str, side: Side | str, qty: int, price: Price | None, tif: str,
-        firm: str, cl_ord_id: str, terms: Terms,
-    ) -> OrderT:  # fmt: skip
-        order = self._new_order(urn)
-        order.symbol = symbol
-        order.side = SIDE_OF_CODE[side_code(side)]
-        order.order_qty = order.leaves_qty = whole_number(qty, "qty")
-        order.price = self._read_limit(symbol, price, terms)
-        tif = tif.upper()
-        is_at_once = price is None and not (terms.stop_price or terms.is_trailing)
-        order.time_in_force = "IOC" if is_at_once and tif == "DAY" else tif
-        order.firm = firm
-        order.cl_ord_id = cl_ord_id
-        order.terms = terms
-        if terms.stop_price or terms.is_trailing:
-            order.has_stop_limit = order.price != m.PRICE_MARKET
-        if terms is not NO_TERMS:
-            check_new_order(order)
-        return order
 
     def replace(
         self, order: Order, qty: int, price: Price | None, *, cl_ord_id: str = "",
@@ -229,7 +207,7 @@ class Session(Generic[OrderT]):
             raise ValueError(msg)
         if terms is not NO_TERMS:
             check_terms(terms)
-            if self.strict_prices:
+            if self.drafts.strict_prices:
                 check_strictly(terms)
             terms = (without_stop if order.is_triggered else with_present_stop)(terms, order.terms)
         return self._replace(order, qty, price, cl_ord_id, terms, keeps_order=False)
@@ -260,21 +238,7 @@ class Session(Generic[OrderT]):
         self, order: Order, qty: int, price: Price | None, cl_ord_id: str, terms: Terms, *,
         keeps_order: bool,
     ) -> OrderT:  # fmt: skip
-        is_for_auction = order.time_in_force in CROSS_OF_TIME
-        replacement = self._new_order(self._next_urn)
-        replacement.symbol = order.symbol
-        replacement.side = order.side
-        replacement.order_qty = whole_number(qty, "qty")
-        replacement.leaves_qty = replacement.order_qty
-        replacement.price = self._read_limit(order.symbol, price, terms)
-        replacement.firm, replacement.link = order.firm, order.link
-        replacement.time_in_force = order.time_in_force if is_for_auction else "DAY"
-        replacement.cl_ord_id = cl_ord_id
-        replacement.terms = terms
-        replacement.original = order
-        replacement.has_stop_limit = None if order.is_triggered else order.has_stop_limit
-        if order.is_open:
-            check_type(replacement, order)
+        replacement = self.drafts.replacement(self._next_urn, order, qty, price, cl_ord_id, terms)
         replacement.is_amendment = keeps_order
         packet = requests.replace_packet(replacement, order, keeps_order=keeps_order)
         if not order.is_open:
@@ -321,19 +285,6 @@ class Session(Generic[OrderT]):
         request = AccountRequest(firm, after=self.query())
         self.connection.accounts.waiting.append(request)
         return request
-
-    def _new_order(self, urn: int) -> OrderT:
-        order = self._make_order(urn)
-        order.quantity_scales = self.quantity_scales
-        return order
-
-    def _read_limit(self, symbol: str, price: Price | None, terms: Terms) -> PriceUnits:
-        """Convert a limit price, and note the instrument's scale if the price reveals it."""
-        if self.strict_prices:
-            check_strictly(terms, price=price)
-        if isinstance(price, ScaledPrice):
-            self.quantity_scales.setdefault(symbol.strip(), price.quantity_scale)
-        return limit_units(price)
 
     def _check_ready(self, count: int = 1) -> None:
         if self.state is SessionState.CLOSED:

@@ -1,0 +1,77 @@
+"""Turns a program's arguments into checked orders, which `session.py` then submits."""
+
+from collections.abc import Callable
+from typing import Generic, TypeVar
+
+from oms.client.argument_checks import check_new_order, check_strictly
+from oms.client.orders import Order
+from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units, whole_number
+from oms.client.replace_checks import check_type
+from oms.client.terms import CROSS_OF_TIME, NO_TERMS, SIDE_OF_CODE, Terms, side_code
+from oms.messages.enums import Side
+from oms.wire import ouch_messages as m
+
+OrderT = TypeVar("OrderT", bound=Order)
+
+
+class Drafts(Generic[OrderT]):
+    """Makes the orders of one session. A wrong argument raises ValueError."""
+
+    def __init__(self, make_order: Callable[[int], OrderT]) -> None:
+        self._make_order = make_order
+        self.strict_prices = False
+        self.quantity_scales: dict[str, int] = {}
+
+    def entry(
+        self, urn: int, symbol: str, side: Side | str, qty: int, price: Price | None, tif: str,
+        firm: str, cl_ord_id: str, terms: Terms,
+    ) -> OrderT:  # fmt: skip
+        order = self.empty(urn)
+        order.symbol = symbol
+        order.side = SIDE_OF_CODE[side_code(side)]
+        order.order_qty = order.leaves_qty = whole_number(qty, "qty")
+        order.price = self._read_limit(symbol, price, terms)
+        tif = tif.upper()
+        is_at_once = price is None and not (terms.stop_price or terms.is_trailing)
+        order.time_in_force = "IOC" if is_at_once and tif == "DAY" else tif
+        order.firm = firm
+        order.cl_ord_id = cl_ord_id
+        order.terms = terms
+        if terms.stop_price or terms.is_trailing:
+            order.has_stop_limit = order.price != m.PRICE_MARKET
+        if terms is not NO_TERMS:
+            check_new_order(order)
+        return order
+
+    def replacement(
+        self, urn: int, order: Order, qty: int, price: Price | None, cl_ord_id: str, terms: Terms
+    ) -> OrderT:
+        is_for_auction = order.time_in_force in CROSS_OF_TIME
+        replacement = self.empty(urn)
+        replacement.symbol = order.symbol
+        replacement.side = order.side
+        replacement.order_qty = whole_number(qty, "qty")
+        replacement.leaves_qty = replacement.order_qty
+        replacement.price = self._read_limit(order.symbol, price, terms)
+        replacement.firm, replacement.link = order.firm, order.link
+        replacement.time_in_force = order.time_in_force if is_for_auction else "DAY"
+        replacement.cl_ord_id = cl_ord_id
+        replacement.terms = terms
+        replacement.original = order
+        replacement.has_stop_limit = None if order.is_triggered else order.has_stop_limit
+        if order.is_open:
+            check_type(replacement, order)
+        return replacement
+
+    def empty(self, urn: int) -> OrderT:
+        order = self._make_order(urn)
+        order.quantity_scales = self.quantity_scales
+        return order
+
+    def _read_limit(self, symbol: str, price: Price | None, terms: Terms) -> PriceUnits:
+        """Convert a limit price, and note the instrument's scale if the price reveals it."""
+        if self.strict_prices:
+            check_strictly(terms, price=price)
+        if isinstance(price, ScaledPrice):
+            self.quantity_scales.setdefault(symbol.strip(), price.quantity_scale)
+        return limit_units(price)
