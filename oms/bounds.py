@@ -19,6 +19,7 @@ BATCH_COMMANDS_MAX: Final = 1024  # commands in one entry; the batch closes at t
 BATCH_BYTES_MAX: Final = BATCH_HEADER_BYTES + BATCH_COMMANDS_MAX * COMMAND_BYTES
 MATCHES_MAX: Final = 8192  # in one entry; a larger order goes on in the next
 LINKED_MATCH_COST: Final = 3  # A fill of a linked order counts as so many more matches.
+SCALE_CHANGES_MAX: Final = 8  # The engine records so many changes of an instrument's decimals.
 LINK_ORDERS_MAX: Final = 3  # A link has at most an entry and two legs.
 WORK_STEPS_MAX: Final = 1024  # of a day-end sweep or of mass cancels in one entry: slots, orders
 SCAN_SLOTS_MAX: Final = 16_384  # slab slots one entry examines for mass cancels

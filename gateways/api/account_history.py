@@ -15,6 +15,7 @@ from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import Event, unpack_event, unpack_prevented
 from oms.messages.order import BUSTED, EXECUTED, REPLACED, Happened, Orders, OrderState
 from oms.messages.reasons import CancelReason
+from oms.messages.words import MONEY_DIGITS
 
 REPLACEMENTS_MAX: Final = 10_000  # The newest ones are kept.
 _RECENT_FILLS_MAX: Final = 10_000  # A node's answer is never older than so many fills.
@@ -26,7 +27,10 @@ _ENTRIES: Final = frozenset(
 
 
 class Turnover(NamedTuple):
-    """The sums of an account's fills in one instrument, in the venue's units."""
+    """The sums of an account's fills in one instrument.
+
+    Quantities have four decimal places, like money, because an instrument's scales can change.
+    """
 
     bought_qty: int = 0
     bought_value: int = 0
@@ -34,10 +38,11 @@ class Turnover(NamedTuple):
     sold_value: int = 0
     fees: int = 0
 
-    def plus(self, event: Event, sign: int = 1) -> "Turnover":
+    def plus(self, event: Event, quantity_scale: int, sign: int = 1) -> "Turnover":
         """Add an execution or a bust. With `sign` -1, take it out again."""
         qty = sign * (event.qty if event.kind == EXECUTED else -event.qty)
         value, fees = qty * event.price, self.fees + sign * event.fee
+        qty *= 10 ** (MONEY_DIGITS - quantity_scale)
         bought_qty, bought_value, sold_qty, sold_value, _ = self
         if event.side == _BUY:
             return Turnover(bought_qty + qty, bought_value + value, sold_qty, sold_value, fees)
@@ -64,7 +69,8 @@ class Replacement(NamedTuple):
 class AccountHistory:
     """The history of one account. `day_seq` returns the first event of the trading day."""
 
-    def __init__(self, day_seq: Callable[[], int]) -> None:
+    def __init__(self, day_seq: Callable[[], int], quantity_scale: Callable[[Event], int]) -> None:
+        self._quantity_scale = quantity_scale
         self._day_seq = day_seq
         self.fill_count: int | None = None  # It is unknown unless the first event has been seen.
         self.last_bust_seq = 0
@@ -110,7 +116,8 @@ class AccountHistory:
         for event in reversed(self._recent_fills):
             if event.event_seq <= until_seq:
                 break
-            found[event.instrument_id] = found[event.instrument_id].plus(event, -1)
+            turnover = found[event.instrument_id]
+            found[event.instrument_id] = turnover.plus(event, self._quantity_scale(event), -1)
         return found
 
     def replacements(self, order_id: int) -> list[Replacement]:
@@ -122,7 +129,7 @@ class AccountHistory:
         self._follow_day()
         if event.event_seq >= self._counted_since:
             turnover = self._turnovers.get(event.instrument_id, Turnover())
-            self._turnovers[event.instrument_id] = turnover.plus(event)
+            self._turnovers[event.instrument_id] = turnover.plus(event, self._quantity_scale(event))
             self._recent_fills.append(event)
 
     def _record(self, replacement: Replacement, order: OrderState) -> None:

@@ -105,7 +105,8 @@ class ExecutionWriter:
         exec_type = self._exec_type(kind, reason, own, leaves)
         if exec_type is None:
             return None
-        price_scale, quantity_scale = self.names.scales.get(instrument_id, (4, 0))
+        scales = self.names.scales_at(instrument_id, timestamp_ns)
+        price_scale, quantity_scale = scales or (4, 0)
         is_bust = kind == _K.TRADE_BUSTED
         is_trade = is_bust or kind == _K.ORDER_EXECUTED
         is_refused = kind in _MAY_BE_REFUSED and own.ord_status == _REJECTED and reason > 0
@@ -140,7 +141,6 @@ class ExecutionWriter:
         if kind == _K.ORDER_EXECUTED and not self._is_42 and reason in LIQUIDITY:
             fields.append((b"851", LIQUIDITY[reason]))
         fields.append((b"60", self.time(timestamp_ns)))
-        scales = self.names.scales.get(instrument_id)
         if is_refused:
             text = reasons.text_of_rejection(wording, data, offset, reason, scales)
             return [*as_sent(fields, data, offset), (b"58", text)]

@@ -128,7 +128,8 @@ class Outbound:
     def _new_message(self, data: bytes, offset: int, now_ns: int) -> bytes:
         number, time_ns = _NUMBER_TIME.unpack_from(data, offset)
         self._sent_up_to, self._last_ns = number, time_ns
-        plain = self._plain.at(time_ns).write(data, offset, now_ns)
+        writer = self._plain.at(time_ns)
+        plain = None if writer is None else writer.write(data, offset, now_ns)
         if plain is not None and not self.pending.is_active:
             return plain
         self.lists.apply(data, offset)  # No event of a linked order is plain.
@@ -198,7 +199,8 @@ class Outbound:
     def _repeat(self, data: bytes, offset: int, now_ns: int) -> bytes | None:
         """The message for an event that is sent again; None: it has none, or is not sent again."""
         number, time_ns = _NUMBER_TIME.unpack_from(data, offset)
-        plain = self._plain.at(time_ns).write(data, offset, now_ns, is_again=True)
+        writer = self._plain.at(time_ns)
+        plain = None if writer is None else writer.write(data, offset, now_ns, is_again=True)
         if plain is not None:
             return plain
         message = self._reporter.report(data, offset)

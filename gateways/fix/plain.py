@@ -86,13 +86,16 @@ class ReportWriters:
 
     def use_names(self, names: DirectoryIndex) -> None:
         self._directory = names.views
+        self._rescaled_ns = names.rescaled_ns
         instruments = _instrument_texts(names.symbols, self._security_ids)
         for writer in (self._current, self._earlier):
             writer.use_names(names.account_names, instruments, names.scales)
             writer.first_restored_ns = names.views.first_restored_ns
 
-    def at(self, timestamp_ns: int) -> ReportWriter:
-        """The writer for an event with this time."""
+    def at(self, timestamp_ns: int) -> ReportWriter | None:
+        """The writer for an event with this time; None if the event may have earlier scales."""
+        if timestamp_ns < self._rescaled_ns:
+            return None
         is_current = wording_at(timestamp_ns, self._directory) is CURRENT
         return self._current if is_current else self._earlier
 

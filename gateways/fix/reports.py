@@ -126,7 +126,7 @@ class Reporter:
         """A News (35=B) about a busted trade of an unnamed order: the log has no sums of it."""
         side, *_, timestamp_ns = _HEAD.unpack_from(data, offset)
         _, instrument_id, order_id, price, qty, _, match_id = ORDER.unpack_from(data, offset)
-        price_scale, quantity_scale = self._names.scales.get(instrument_id, (4, 0))
+        price_scale, quantity_scale = self._names.scales_at(instrument_id, timestamp_ns) or (4, 0)
         text = wording_at(timestamp_ns, self._names.views).busted % (
             fill_id(match_id, side), order_id, write_decimal(qty, quantity_scale),
             self._names.symbols.get(instrument_id, b"").rstrip(b" "),
@@ -156,7 +156,7 @@ class Reporter:
         _, reason, _, _, timestamp_ns = _HEAD.unpack_from(data, offset)
         _, instrument_id, order_id, *_ = ORDER.unpack_from(data, offset)
         wording = wording_at(timestamp_ns, self._names.views)
-        scales = self._names.scales.get(instrument_id)
+        scales = self._names.scales_at(instrument_id, timestamp_ns)
         text = noted_text(echo_of(data, offset), reason)
         text = text or measured_text(wording, data, offset, scales)
         asked_as = called_as(data, offset) or meant.client_order_id

@@ -26,6 +26,7 @@ from oms._core.image.digest_parties cimport PositionKey, sorted_positions
 from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport DAY_LIMITS, DayLimits
 from oms._core.state.directory cimport Instrument, User, reference_of
+from oms._core.state.earlier_scales cimport EarlierScales
 from oms._core.state.identities cimport CREDENTIALS, Credential, SessionTerms, credential_at
 from oms._core.state.ledger cimport Account, Position
 from oms._core.state.limits cimport Limits
@@ -112,6 +113,8 @@ cdef uint32_t _ticks(uint32_t collar) noexcept nogil:
 
 cdef object _instrument_view(State* state, uint32_t instrument_id):
     cdef const Instrument* instrument = &state.instruments[instrument_id]
+    cdef const EarlierScales* earlier = &state.earlier_scales[instrument_id]
+    cdef uint64_t i
     return InstrumentView(
         instrument_id=instrument_id,
         symbol=_text_of(&instrument.symbol, 8),
@@ -132,6 +135,9 @@ cdef object _instrument_view(State* state, uint32_t instrument_id):
         quantity_scale=instrument.quantity_scale,
         new_shares=instrument.new_shares if instrument.is_split else 1,
         old_shares=instrument.old_shares if instrument.is_split else 1,
+        earlier_scales=tuple(
+            [(earlier.end_ns[i], earlier.quantity_scale[i]) for i in range(earlier.count)]
+        ),
     )
 
 

@@ -12,6 +12,7 @@ import msgspec
 from oms.bounds import SYMBOL_BYTES_MAX
 from oms.messages.enums import CredentialKind, Entitlement, Protocol, SessionOption
 from oms.messages.views import CredentialView, Directory, SessionView, UserView
+from oms.messages.words import MONEY_DIGITS
 
 LOGIN_BITS: Final = Entitlement.ENTER | Entitlement.CANCEL
 _KINDS: Final = (CredentialKind.PASSWORD, CredentialKind.OUCH_PASSWORD)  # the first there is holds
@@ -62,6 +63,13 @@ class DirectoryIndex:
             view.instrument_id: (view.price_scale, view.quantity_scale)
             for view in directory.instruments
         }
+        self._rescaled = {
+            view.instrument_id: view for view in directory.instruments if view.earlier_scales
+        }
+        # Events from this time on have the present `scales`.
+        self.rescaled_ns = max(
+            (view.earlier_scales[-1][0] for view in self._rescaled.values()), default=0
+        )
         firms = {view.account_id: view.firm.encode().rstrip(b" \0") for view in directory.accounts}
         names = {
             view.account_id: view.name.encode().rstrip(b" \0") or firms[view.account_id]
@@ -89,6 +97,13 @@ class DirectoryIndex:
                 key=lambda view: (not view.name.strip(_BLANKS), -view.session_id),
             )
         }
+
+    def scales_at(self, instrument_id: int, time_ns: int) -> tuple[int, int] | None:
+        """Return the entry of `scales` as it was at an event's time."""
+        if time_ns >= self.rescaled_ns or instrument_id not in self._rescaled:
+            return self.scales.get(instrument_id)
+        quantity_scale = self._rescaled[instrument_id].quantity_scale_at(time_ns)
+        return MONEY_DIGITS - quantity_scale, quantity_scale
 
     def owner_of(self, protocol: Protocol, session: str) -> str:
         """The name of the user who has a session of this name, or an empty string."""

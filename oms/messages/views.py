@@ -120,6 +120,15 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     quantity_scale: int = 0  # quantities are in 10^-quantity_scale units
     new_shares: int = 1  # all splits together made so many of `old_shares`
     old_shares: int = 1
+    # The latest changes under rule version 10, the oldest first: the time and the former scale.
+    earlier_scales: tuple[tuple[int, int], ...] = ()
+
+    def quantity_scale_at(self, time_ns: int) -> int:
+        """Return the decimal places of the quantities in an event with this time."""
+        for end_ns, quantity_scale in self.earlier_scales:
+            if time_ns < end_ns:
+                return quantity_scale
+        return self.quantity_scale
 
     def in_shares(self, limit: int) -> int:
         """Convert an account's quantity limit, which counts shares as before all splits."""

@@ -267,6 +267,8 @@ def instrument_words(i: Instrument) -> Iterator[int]:
         yield from (i.call.first_match_id, i.call.standing)
     if i.quantity_scale or i.scaled_match_id:
         yield from (i.quantity_scale, i.scaled_match_id)
+    for change in i.earlier_scales:
+        yield from change
     if i.new_shares != i.old_shares:
         yield i.new_shares << 32 | i.old_shares
     if i.dormant.released:

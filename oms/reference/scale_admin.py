@@ -6,7 +6,7 @@ that of money; a change that cannot be exact is refused.
 
 from typing import Final
 
-from oms.bounds import MONEY_MAX, ORDER_QTY_MAX, PRICE_MAX
+from oms.bounds import MONEY_MAX, ORDER_QTY_MAX, PRICE_MAX, SCALE_CHANGES_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, Phase
 from oms.messages.reasons import RejectReason
@@ -54,6 +54,9 @@ def set_scales(venue: Venue, record: bytes) -> Answer:
     instrument.lot_size, instrument.shares_issued = lot_size or 0, issued or 0
     for position, qty in zip(positions, held, strict=True):
         position.qty = qty or 0
+    if venue.has_rules_10:
+        ended = venue.numbers.last_timestamp, instrument.quantity_scale
+        instrument.earlier_scales = (*instrument.earlier_scales, ended)[-SCALE_CHANGES_MAX:]
     instrument.price_scale, instrument.quantity_scale = price_scale, quantity_scale
     instrument.scaled_match_id = venue.numbers.next_match_id - 1
     return RejectReason.NONE, instrument_id

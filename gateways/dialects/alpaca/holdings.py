@@ -36,7 +36,7 @@ class Holding(NamedTuple):
 
     @property
     def opening_qty(self) -> Decimal:
-        return self.shares(self.position.qty - self.today.qty_change)
+        return self.qty - money(self.today.qty_change)
 
     @property
     def available_qty(self) -> Decimal:
@@ -65,9 +65,7 @@ class Holding(NamedTuple):
         else:
             added_qty, added_value = today.sold_qty, today.sold_value
         total_cost = abs(opening_qty) * previous_close + money(added_value)
-        return round(
-            self.qty * total_cost / (abs(opening_qty) + self.shares(added_qty)), MONEY_DIGITS
-        )
+        return round(self.qty * total_cost / (abs(opening_qty) + money(added_qty)), MONEY_DIGITS)
 
 
 async def account_view(request: DialectRequest) -> tuple[AccountView, int]:

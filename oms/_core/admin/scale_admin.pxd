@@ -9,6 +9,7 @@ from oms._core.admin.tick_admin cimport has_orders, settle_grid
 from oms._core.books.calls cimport Call
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
+from oms._core.state.earlier_scales cimport note_scale
 from oms._core.state.ledger cimport Position, position_find
 from oms._core.state.state cimport State, bad, has_instrument
 from oms._core.trading.day_basis cimport follow_units
@@ -88,6 +89,11 @@ cdef inline uint8_t apply_set_scales(State* state, const ScalesRecord* record) n
     call.band_reference = call.band_reference * coarser // finer
     instrument.lot_size = <uint32_t>(instrument.lot_size * finer // coarser)
     instrument.shares_issued = instrument.shares_issued * finer // coarser
+    if state.numbers.rule_version >= RULES_GUARANTEES:
+        note_scale(
+            &state.earlier_scales[record.instrument_id], state.numbers.last_timestamp,
+            instrument.quantity_scale,
+        )
     instrument.price_scale = record.price_scale
     instrument.quantity_scale = record.quantity_scale
     instrument.scaled_match_id = state.numbers.match_id

@@ -25,6 +25,7 @@ from oms._core.image.digest_names cimport (
 from oms._core.image.digest_parties cimport (
     hash_default_limits, hash_limits, hash_parties, hash_positions, hash_sessions, hash_users,
 )
+from oms._core.image.scales_image cimport hash_earlier_scales
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
@@ -141,6 +142,7 @@ cdef inline void hash_instrument(Hash* hash_, const State* state, uint32_t i) no
     hash_call(hash_, state, i)
     if instrument.quantity_scale or instrument.scaled_match_id:
         each(take, hash_, instrument.quantity_scale, instrument.scaled_match_id)
+    hash_earlier_scales(hash_, &state.earlier_scales[i])
     if instrument.is_split:
         take(hash_, <uint64_t>instrument.new_shares << 32 | instrument.old_shares)
     if state.dormant[i].released:

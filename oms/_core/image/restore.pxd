@@ -27,6 +27,7 @@ from oms._core.image.snapshot_identities cimport begin_identities, read_identiti
 from oms._core.image.snapshot_links cimport read_day_limits, read_links
 from oms._core.image.snapshot_names cimport pass_last_names, read_names
 from oms._core.image.walk cimport broken_promise
+from oms._core.image.scales_image cimport read_earlier_scales
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, position_find, position_make
@@ -137,6 +138,7 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
     if reader.is_sound and state.numbers.rule_version >= RULES_ACTS:
         read_acts(state, &reader)
     if reader.is_sound and state.numbers.rule_version >= RULES_GUARANTEES:
+        read_earlier_scales(state, &reader)
         read_officers(state, &reader)
         read_day_basis(state, &reader)
         state.rules_10_since_ns = <int64_t>get_up_to(&reader, state.numbers.last_timestamp)

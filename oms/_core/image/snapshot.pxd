@@ -20,6 +20,7 @@ from oms._core.books.triggers cimport Stop
 from oms._core.checks.order_walk cimport PARTS, OrderWalk, first_order, next_order
 from oms._core.image.day_basis_image cimport write_day_basis
 from oms._core.image.officer_image cimport write_officers
+from oms._core.image.scales_image cimport write_earlier_scales
 from oms._core.image.snapshot_busts cimport write_positions_before
 from oms._core.image.snapshot_identities cimport write_identities
 from oms._core.image.snapshot_links cimport write_day_limits, write_links
@@ -111,6 +112,7 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
             each(put, writer, state.directory_changes, state.acts_taken)
             put_block(writer, state.acts, acts_count(state) * sizeof(ActOutcome))
         if state.numbers.rule_version >= RULES_GUARANTEES:
+            write_earlier_scales(writer, state)
             write_officers(writer, state)
             write_day_basis(writer, state)
             put(writer, <uint64_t>state.rules_10_since_ns)

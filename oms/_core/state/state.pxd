@@ -26,6 +26,7 @@ from oms._core.state.day_usage cimport DayUsage, day_usage_close, day_usage_open
 from oms._core.state.directory cimport Instrument, Participant, User
 from oms._core.state.identities cimport Identities, identities_close, identities_open
 from oms._core.state.ledger cimport Account, PositionPool, positions_close, positions_open
+from oms._core.state.earlier_scales cimport EarlierScales
 from oms._core.state.limits cimport Limits, Recent
 from oms._core.state.names cimport Names, names_close, names_open
 from oms._core.state.officer_values cimport OfficerValues
@@ -141,6 +142,7 @@ cdef struct State:
     CloseOnly close_only
     DayUsage day_usage
     OfficerValues* officers  # By account id.
+    EarlierScales* earlier_scales  # By instrument id.
     DayBasisTable day_basis
     PositionBefore* days_before  # As `positions_before`, with the costs of `day_basis`.
     int64_t rules_10_since_ns
@@ -193,6 +195,9 @@ cdef inline void state_open(State* state, const Capacities* capacities) noexcept
         state.day_usage.positions,
     )
     state.officers = <OfficerValues*>take_pages(state.day_usage.accounts * sizeof(OfficerValues))
+    state.earlier_scales = <EarlierScales*>take_pages(
+        (<size_t>capacities.instruments_max + 1) * sizeof(EarlierScales)
+    )
     order_names_open(
         &state.order_names, capacities.client_order_ids_max, capacities.orders_max,
         capacities.users_max,
@@ -289,6 +294,10 @@ cdef inline void state_close(State* state) noexcept nogil:
             state.dormant, (<size_t>state.capacities.instruments_max + 1) * sizeof(Dormant)
         )
         release_pages(state.officers, state.day_usage.accounts * sizeof(OfficerValues))
+        release_pages(
+            state.earlier_scales,
+            (<size_t>state.capacities.instruments_max + 1) * sizeof(EarlierScales),
+        )
         day_basis_close(&state.day_basis)
         day_usage_close(&state.day_usage)
         order_names_close(&state.order_names)

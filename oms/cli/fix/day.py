@@ -149,6 +149,7 @@ class Day:
     def _venue_messages(self, own: Numbered) -> Iterator[FixMessage]:
         if self._rescaled:
             self._names.scales = self._scales_at(own.event_seq)
+            self._names.rescaled_ns = 0  # The log has every change, and the directory only a few.
         begin = max(self._file.base + 1, own.event_seq - _LEADS_MAX)
         records = self._file.read(begin, own.event_seq - begin + 1)
         offset = len(records) - EVENT_BYTES

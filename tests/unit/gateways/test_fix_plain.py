@@ -58,13 +58,14 @@ def outbound(
     *,
     time_digits: int = 0,
     security_ids: SecurityIds = NO_SECURITY_IDS,
+    session_id: int = SESSION,
 ) -> Outbound:
     """The messages of a login whose next number is 2."""
     head = begin_string, VENUE, CLIENT
     return Outbound(
         LOGIN,
         names,
-        session_id=SESSION,
+        session_id=session_id,
         head=head,
         time_digits=time_digits,
         security_ids=security_ids,

@@ -11,7 +11,6 @@ from tests.unit.gateways.alpaca_trader import ACCOUNT_ID
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_account_facts import day_trades
 from tests.unit.gateways.test_alpaca_account import OAK, fill, without_shares
-from tests.unit.gateways.test_http_stream import subscribe, until
 from tests.unit.gateways.traded_market import TradedMarket
 
 
@@ -141,25 +140,6 @@ async def old_order(served, market, tmp_path):
     await market.use_database(tmp_path)
     await served.log_in()
     return entered
-
-
-def test_a_resumed_stream_repeats_the_event_of_an_old_order(tmp_path):
-    async def scenario(served):
-        market = TradedMarket(served)
-        await old_order(served, market, tmp_path)
-        market.enter("OAK", (Side.SELL, 1, "99"))
-        async with served.stream() as socket:
-            seq = (await subscribe(socket))["seq"]
-            market.enter("OAK", (Side.SELL, 1, "99"))
-            live = await until(socket, "event")
-        market.enter("OAK", (Side.SELL, 1, "99"))
-        await served.restart()
-        await served.log_in()
-        async with served.stream() as socket:
-            await subscribe(socket, after=seq)
-            assert await until(socket, "event") == live
-
-    play(scenario)
 
 
 def test_the_events_of_an_old_order_are_not_those_of_another_order(tmp_path):

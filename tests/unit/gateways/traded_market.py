@@ -5,6 +5,7 @@
 
 from contextlib import closing
 from decimal import Decimal
+from itertools import count
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,7 +16,8 @@ from oms.gateways.dialects.history import PublicTrade
 from oms.history.following import follow, open_projector
 from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
-from oms.messages.enums import CredentialKind, EventKind, Phase, Side
+from oms.messages.commands import CancelOrder, ReplaceOrder
+from oms.messages.enums import OUCH_POLICY, CredentialKind, EventKind, Phase, Side, TimeInForce
 from oms.messages.event_records import unpack_auction, unpack_event
 from tests.support.link_venue import CLUSTER_ID
 from tests.unit.gateways.readers import as_owner
@@ -31,6 +33,7 @@ class TradedMarket:
 
     def __init__(self, served: ServedApi) -> None:
         self.served, self.venue = served, served.venue
+        self._user_ref_nums = count(1)
         self._log_in()
 
     def _log_in(self) -> None:
@@ -48,7 +51,7 @@ class TradedMarket:
     def pass_time(self, seconds: float) -> None:
         self.served.pass_time(int(seconds * SECOND_NS))
 
-    def enter(self, symbol: str, *orders: tuple[Side, int, str]) -> None:
+    def enter(self, symbol: str, *orders: tuple[Side, int, str], **terms: int) -> None:
         """Enter limit orders, each given as side, quantity and price, in one log entry."""
         commands = []
         for side, qty, price in orders:
@@ -58,16 +61,32 @@ class TradedMarket:
                 msgspec.structs.replace(
                     command,
                     not_after_ns=1 << 62,
+                    user_ref_num=next(self._user_ref_nums),
                     account_id=1 if side == Side.BUY else 2,
                     instrument_id=INSTRUMENTS[symbol],
                     side=side,
                     order_qty=qty,
                     price=int(Decimal(price) * 10_000),
+                    **terms,
                 )
             )
         self.venue.clock.now_ns += 1_000
         events = self.venue.apply(commands)
         assert EventKind.ORDER_REJECTED not in events[::EVENT_BYTES]
+
+    def reduce(self, user_ref_num: int, qty: int) -> None:
+        self._change(CancelOrder, user_ref_num, qty)
+
+    def replace(self, user_ref_num: int, qty: int, price: str) -> None:
+        terms = TimeInForce.GTC, qty, int(Decimal(price) * 10_000), b"replaced".ljust(14), *b"YN"
+        self._change(ReplaceOrder, user_ref_num, next(self._user_ref_nums), *terms)
+
+    def _change(self, command: type, *fields: object) -> None:
+        self._sent += 1
+        self.venue.clock.now_ns += 1_000
+        window = self._session.window
+        head = window.session_id, window.conn_epoch, self._sent, 1 << 62, OUCH_POLICY
+        self.venue.apply([command(*head, *fields)])
 
     def trade(self, symbol: str, price: str, *quantities: int, taker: Side = Side.BUY) -> None:
         """One order takes a resting order of each quantity."""
