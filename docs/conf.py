@@ -5,11 +5,15 @@ Git hosting service. They contain no Sphinx directives: the navigation is derive
 """
 
 import re
+import tomllib
 from pathlib import Path
 
 from sphinx.application import Sphinx
 
+_PYPROJECT = Path(__file__).resolve().parents[1] / "pyproject.toml"
+
 project = "Quorate"
+release = tomllib.loads(_PYPROJECT.read_text(encoding="utf-8"))["project"]["version"]
 root_doc = "docs/index"
 include_patterns = [
     "*.md", "docs/**.md", "gateways/**.md", "oms/**.md", "perf/**.md", "tests/**.md",
@@ -18,20 +22,34 @@ extensions = ["myst_parser", "sphinxcontrib.mermaid"]
 myst_heading_anchors = 4
 myst_fence_as_directive = ["mermaid"]
 html_theme = "furo"
-html_title = "Quorate manual"
+html_title = f"Quorate {release} manual"
 html_show_copyright = False
 smartquotes = False  # It would turn the two hyphens of an option into a dash.
 
+_PYTHON_INDEX = "docs/reference/python"
+_REDIRECT = f"""<!DOCTYPE html>
+<html lang="en">
+<meta charset="utf-8">
+<meta http-equiv="refresh" content="0; url={root_doc}.html">
+<title>{html_title}</title>
+<a href="{root_doc}.html">{html_title}</a>
+</html>
+"""
 _LISTED_PAGE = re.compile(r"^\* \[([^\]]+)\]\(([^)]+)\.md\)", re.MULTILINE)
 _RELATIVE_LINK = re.compile(r"\[([^\]]+)\]\(([\w./-]+)\)")
+
+
+def _table_of_contents(text: str, options: str = "") -> str:
+    """Return a hidden table of contents with the pages that the text lists."""
+    entries = "".join(f"{title} <{page}>\n" for title, page in _LISTED_PAGE.findall(text))
+    return f"\n```{{toctree}}\n:hidden:\n{options}\n{entries}```\n"
 
 
 def _with_navigation(index: str) -> str:
     """Append one hidden table of contents for each section of the index page."""
     _, *parts = re.split(r"^## (.+)$", index, flags=re.MULTILINE)
     for caption, section in zip(parts[::2], parts[1::2], strict=True):
-        entries = "".join(f"{title} <{page}>\n" for title, page in _LISTED_PAGE.findall(section))
-        index += f"\n```{{toctree}}\n:hidden:\n:caption: {caption}\n\n{entries}```\n"
+        index += _table_of_contents(section, f":caption: {caption}\n")
     return index
 
 
@@ -43,12 +61,20 @@ def _prepare_page(app: Sphinx, name: str, source: list[str]) -> None:
 
     text = _RELATIVE_LINK.sub(without_directory, source[0])  # The site has no directory listings.
     if name == root_doc:
-        text = _with_navigation(text)
+        text = _with_navigation(text.replace("# Quorate manual", f"# {html_title}", 1))
+    elif name == _PYTHON_INDEX:
+        text += _table_of_contents(text)
     elif not name.startswith("docs/"):
         text = f"---\norphan: true\n---\n{text}"  # Only pages in docs/ must be in the index.
     source[0] = text
 
 
+def _write_root_page(app: Sphinx, error: Exception | None) -> None:
+    if error is None:
+        (Path(app.outdir) / "index.html").write_text(_REDIRECT, encoding="utf-8")
+
+
 def setup(app: Sphinx) -> None:
-    """Register the hook that adapts each page for Sphinx."""
+    """Register the hooks that adapt each page, and redirect the site's root to the front page."""
     app.connect("source-read", _prepare_page)
+    app.connect("build-finished", _write_root_page)

@@ -134,9 +134,10 @@ def venue_config() -> "VenueConfig | Mapping[str, object] | Path":
 def venue(request: pytest.FixtureRequest) -> Iterator["LocalVenue"]:
     """A running three-node test venue, shared by all tests of the run.
 
-    It has two OUCH gateways and one gateway for each other protocol. A user who has a role can
-    administer it by REST. After each test, killed processes are restarted and pending faults and
-    price paths are canceled. Call `venue.reset()` to also reset orders, balances and prices.
+    It has two OUCH gateways, a FIX gateway, an HTTP gateway and, with the extra `grpc`, a gRPC
+    gateway. A user who has a role can administer it by REST. After each test, killed processes
+    are restarted and pending faults and price paths are canceled. Call `venue.reset()` to also
+    reset orders, balances and prices.
 
     Yields:
         The `oms.local.LocalVenue`, which is removed after the last test.

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from oms.lab import Market
-from scripts.reference import public_names
+from scripts.reference import public_names, python_api
 
 ROOT = Path(__file__).parents[1]
 RELEASED = [
@@ -103,12 +103,11 @@ def test_every_released_name_accepts_its_released_arguments():
 
 
 def test_the_reference_lists_every_released_name_of_its_modules():
-    page = (ROOT / "docs/reference/python.md").read_text()
-    sections = dict(section.split("\n", 1) for section in page.split("\n## "))
     for path, _ in RELEASED:
         module, _, name = path.partition(":")
         if module in public_names.REFERENCE_MODULES and "." not in name:
-            assert f"\n### {name}\n" in sections[module]
+            page = ROOT / "docs/reference" / python_api.file_name(module)
+            assert f"\n## {name}\n" in page.read_text(encoding="utf-8")
 
 
 @pytest.mark.parametrize("name", EARLIER_ORDER_NAMES)

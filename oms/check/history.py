@@ -161,7 +161,15 @@ class HistoryWriter:
 
 
 class Recorder(HistoryWriter):
-    """The recorder of an OUCH client; call `connected` for each TCP connection."""
+    """Records the messages of an OUCH client in a history file, for `oms check`.
+
+    Use `Recorder(path, user)` as a context manager, and pass it to `AsyncClient.connect` as
+    `recorder`. Any other client must call `connected` for each TCP connection.
+
+    Args:
+        path: The history file to create. It must not exist.
+        user: The name with which the client logs in.
+    """
 
     def connected(self, gateway: str) -> "RecordedConnection":
         return RecordedConnection(self, self.connect(gateway))

@@ -70,7 +70,15 @@ class _Book:
 
 
 def generate(seed: int, count: int = COUNT) -> Messages:
-    """So many messages; the same for the same seed and count."""
+    """Generate the order flow of one instrument. The same arguments give the same messages.
+
+    Args:
+        seed: The random seed.
+        count: The number of messages.
+
+    Returns:
+        A structured NumPy array with the columns of a LOBSTER message file.
+    """
     draw = random.Random(seed).random  # noqa: S311 - order flow, not a secret
     book = _Book()
     middle = START_TICKS

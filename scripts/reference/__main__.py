@@ -10,7 +10,7 @@ DIRECTORY: Final = Path(__file__).resolve().parents[2] / "docs" / "reference"
 PAGES: Final[dict[str, Callable[[], str]]] = {
     "cli.md": cli.page,
     "configuration-keys.md": configuration_keys.page,
-    "python.md": python_api.page,
+    **python_api.pages(),
     "rest.md": rest.page,
 }
 

@@ -23,7 +23,7 @@ REFERENCE_MODULES: Final = (
     "oms.price_paths",
     "oms.errors",
 )
-# The manual or the examples of a release import from these, but the reference does not list them.
+# The manual or the examples of a release import from these. Only some have a reference page.
 OTHER_MODULES: Final = (
     "oms.chaos.forgetful_disk",
     "oms.check.fix_recorder",

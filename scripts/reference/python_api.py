@@ -1,30 +1,58 @@
-"""Generates docs/reference/python.md from the public modules and their docstrings."""
+"""Generates docs/reference/python.md and a page for each public module, from the docstrings."""
 
 import enum
 import functools
 import importlib
 import inspect
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from types import FunctionType
-from typing import Final, cast
+from typing import Final, NamedTuple, cast
 
 from oms.client.orders import AnyEvent
 from pytest_quorate import bot as bot_plugin
 from pytest_quorate import lab as lab_plugin
 from pytest_quorate import venue as venue_plugin
 from scripts.reference.docstrings import parse
-from scripts.reference.public_names import PRIVATE, REFERENCE_MODULES
+from scripts.reference.public_names import OTHER_MODULES, PRIVATE
 
+
+class Module(NamedTuple):
+    """A module's page. The `main` names come first, followed by the rest of `__all__`."""
+
+    subject: str
+    guide: str
+    main: tuple[str, ...]
+
+
+MODULES: Final = {
+    "oms.client": Module(
+        "order entry and market data", "client", ("Client", "AsyncClient", "Order")
+    ),
+    "oms.lab": Module(
+        "the in-process market and backtests", "lab", ("Market", "RecordedDay", "Strategy", "Run")
+    ),
+    "oms.lab.gym": Module("Gymnasium environments", "backtesting", ("TradingEnv",)),
+    "oms.local": Module("a venue on one host, and its configuration", "testing", ("LocalVenue",)),
+    "oms.admin": Module("administrative operations", "administration", ("Administrator",)),
+    "oms.counterparty": Module("fills and busts on request", "counterparty", ("Counterparty",)),
+    "oms.price_paths": Module("scripted prices", "price-paths", ("PricePaths",)),
+    "oms.check.history": Module("recording a client for the checker", "proof", ("Recorder",)),
+    "oms.replay.synthetic": Module("generated order flow", "replay", ("generate",)),
+    "oms.errors": Module("the errors of venues and commands", "trouble", ("QuorateError",)),
+}
 _LINE_WIDTH: Final = 96
 _INTRODUCTION: Final = """\
 # Python API
 
-This page is generated from the source by `make reference`. The public API consists of the names \
-below. Import each name from the module under which it is listed. For introductions, see \
-[Python client](../client.md), [In-process market](../lab.md), \
-[Backtesting](../backtesting.md) and [Testing](../testing.md).
+These pages are generated from the source by `make reference`. Import each name from the module \
+under which it is listed."""
+_OF_OTHER_MODULES: Final = """\
+## Other modules
 
+The following modules have no page, but their released names also stay importable. They include \
+the enumerations, the [gRPC stubs](../protocols/grpc.md) and older import paths."""
+_OF_ORDERS: Final = """\
 `Client.enter` returns a `BlockingOrder`, and `AsyncClient.enter` an `AsyncOrder`. Both are \
 subclasses of `Order` that add the methods `outcome` and `wait`."""
 _OF_FIXTURES: Final = "Installing Quorate makes these fixtures available in every pytest run."
@@ -46,25 +74,52 @@ _TYPE_VARIABLE: Final = re.compile(r"~_?(\w+)")
 _MODULE_PATH: Final = re.compile(r"\b(?:oms|collections|pathlib|typing|decimal)(?:\.[a-z_]+)*\.")
 
 
-def page() -> str:
-    """Return the page as Markdown."""
-    blocks = [_INTRODUCTION]
-    for module_name in REFERENCE_MODULES:
-        module = importlib.import_module(module_name)
-        summary = parse(module.__doc__).description.partition("\n\n")[0]
-        blocks += [f"## {module_name}", summary]
-        for name in sorted(module.__all__):
-            blocks += [f"### {name}", *_describe(name, getattr(module, name))]
-    return "\n\n".join([*blocks, *_fixtures()]) + "\n"
+def pages() -> dict[str, Callable[[], str]]:
+    """Return the function that generates each page, by the page's file name."""
+    modules = {file_name(name): functools.partial(_module_page, name) for name in MODULES}
+    return {"python.md": _index, **modules, file_name("fixtures"): lambda: _page(*_fixtures())}
+
+
+def file_name(module_name: str) -> str:
+    """Return the name of a module's page in docs/reference."""
+    return f"python-{re.sub('[._]', '-', module_name.removeprefix('oms.'))}.md"
+
+
+def listed_names(module_name: str) -> list[str]:
+    """Return the names on a module's page, in their order."""
+    exported = getattr(importlib.import_module(module_name), "__all__", ())
+    return list(dict.fromkeys([*MODULES[module_name].main, *sorted(exported)]))
+
+
+def _page(*blocks: str) -> str:
+    return "\n\n".join(blocks) + "\n"
+
+
+def _index() -> str:
+    listed = [f"* [{name}]({file_name(name)}): {one.subject}." for name, one in MODULES.items()]
+    listed.append(f"* [pytest fixtures]({file_name('fixtures')}): venues and clients for tests.")
+    others = [f"* `{name}`" for name in OTHER_MODULES if name not in MODULES]
+    return _page(_INTRODUCTION, "\n".join(listed), _OF_OTHER_MODULES, "\n".join(others))
+
+
+def _module_page(module_name: str) -> str:
+    module, about = importlib.import_module(module_name), MODULES[module_name]
+    summary = f"This part of the [Python API](python.md) covers {about.subject}."
+    blocks = [f"# {module_name}", f"{summary} See also the [guide](../{about.guide}.md)."]
+    if module_name == "oms.client":
+        blocks.append(_OF_ORDERS)
+    for name in listed_names(module_name):
+        blocks += [f"## {name}", *_describe(name, getattr(module, name))]
+    return _page(*blocks)
 
 
 def _fixtures() -> Iterator[str]:
-    yield from ("## pytest fixtures", _OF_FIXTURES)
+    yield from ("# pytest fixtures", _OF_FIXTURES)
     members = vars(bot_plugin) | vars(lab_plugin) | vars(venue_plugin)
     for name in _FIXTURES:
-        yield from (f"### Fixture {name}", *parse(inspect.unwrap(members[name]).__doc__).markdown())
+        yield from (f"## Fixture {name}", *parse(inspect.unwrap(members[name]).__doc__).markdown())
     for name in _FIXTURE_TYPES:
-        yield from (f"### {name}", *_describe(name, members[name]))
+        yield from (f"## {name}", *_describe(name, members[name]))
         if call := vars(members[name]).get("__call__"):
             yield from _describe("__call__", call)
 
@@ -83,8 +138,16 @@ def _public_members(kind: type) -> dict[str, object]:
 
 
 def _is_public(kind: type) -> bool:
-    modules = map(importlib.import_module, REFERENCE_MODULES)
-    return any(kind.__name__ in module.__all__ for module in modules)
+    return any(kind.__name__ in listed_names(module_name) for module_name in MODULES)
+
+
+def _shown_bases(kind: type) -> Iterator[str]:
+    """Yield the names of the base classes, with each internal class replaced by its own bases."""
+    for base in kind.__bases__:
+        if base.__module__.startswith(("oms.", "pytest_quorate.")) and not _is_public(base):
+            yield from _shown_bases(base)
+        elif base.__name__ not in {"object", "ABC", "Generic"}:
+            yield base.__name__
 
 
 def _function(member: object) -> FunctionType | None:
@@ -110,7 +173,7 @@ def _describe(name: str, value: object) -> Iterator[str]:
 
 
 def _describe_class(name: str, kind: type) -> Iterator[str]:
-    bases = [base.__name__ for base in kind.__bases__ if base is not object]
+    bases = dict.fromkeys(_shown_bases(kind))
     yield _code(f"class {name}({', '.join(bases)})" if bases else f"class {name}")
     docstring = parse(kind.__doc__)
     constructor = _function(vars(kind).get("__init__"))
@@ -125,7 +188,7 @@ def _describe_class(name: str, kind: type) -> Iterator[str]:
         function = _function(member)
         assert function is not None
         if function.__doc__ and PRIVATE not in function.__doc__:
-            yield f"#### {name}.{member_name}"
+            yield f"### {name}.{member_name}"
             yield _code(_decorator(member) + _signature(member_name, function))
             yield from parse(function.__doc__).markdown()
 

@@ -11,9 +11,7 @@ from scripts.reference.__main__ import DIRECTORY, PAGES
 from scripts.reference.docstrings import parse
 
 PUBLIC = [
-    (module, name)
-    for module in python_api.REFERENCE_MODULES
-    for name in importlib.import_module(module).__all__
+    (module, name) for module in python_api.MODULES for name in python_api.listed_names(module)
 ]
 
 
@@ -21,6 +19,25 @@ PUBLIC = [
 def test_the_committed_page_is_current(name):
     committed = (DIRECTORY / name).read_text(encoding="utf-8")
     assert committed == PAGES[name](), "run `make reference`"
+
+
+def test_every_committed_page_is_generated():
+    assert {path.name for path in DIRECTORY.glob("*.md")} == set(PAGES)
+
+
+def test_a_page_begins_with_its_main_class_and_hides_internal_bases():
+    page = PAGES["python-client.md"]()
+    assert page.partition("\n## ")[2].startswith("Client\n\n```python\nclass Client\n")
+    assert "class Accepted(EventOfOrder)\n" in page
+
+
+def test_the_reference_covers_what_the_guides_and_the_notebook_import():
+    index = PAGES["python.md"]()
+    for path in [*DIRECTORY.parent.glob("*.md"), DIRECTORY.parents[1] / "examples/backtest.ipynb"]:
+        text = path.read_text(encoding="utf-8")
+        for module, names in re.findall(r"from (oms[\w.]+) import (\w+(?:, \w+)*)", text):
+            if f"* `{module}`" not in index:
+                assert {(module, name) for name in names.split(", ")} <= set(PUBLIC), path
 
 
 def test_the_command_line_page_has_the_options_of_commands_that_are_imported_late():
