@@ -116,6 +116,7 @@ class PastDays:
         # It starts the tables' writer and returns True, if the venue runs it only on demand.
         self.start_writer: Callable[[], bool] = lambda: False
         self.is_on_demand: Callable[[], bool] = lambda: False
+        self.lacks_writer: Callable[[], bool] = lambda: False
         self._tables = tables
         self._event_seq = event_seq
         self._minutes: dict[tuple[int, int], list[Bar]] = {}  # by date and instrument
@@ -230,7 +231,9 @@ class PastDays:
 
     async def wait_briefly(self, event_seq: int) -> None:
         """Give the writer of existing tables FRESH_WITHIN_S to reach this event. It starts none."""
-        if self.exists and not unmet_requirement() and not await self.has_event(event_seq):
+        if not self.exists or unmet_requirement() or await self.has_event(event_seq):
+            return
+        if not await asyncio.to_thread(self.lacks_writer):
             await self._seq_reached(event_seq, FRESH_WITHIN_S)
 
     async def last_event(self) -> int:

@@ -66,6 +66,7 @@ class ApiProcess(process.GatewayProcess):
         service.venue.timetable = self._timetable
         service.venue.past_days.start_writer = self._start_writer
         service.venue.past_days.is_on_demand = self._will_have_database
+        service.venue.past_days.lacks_writer = lambda: history_on_demand.is_unstarted(self.data)
         return service
 
     def _will_have_database(self) -> bool:

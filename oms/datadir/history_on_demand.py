@@ -26,6 +26,14 @@ def is_allowed(data: Path) -> bool:
     return (data / _MARKER).exists()
 
 
+def is_unstarted(data: Path) -> bool:
+    """Whether the process runs on demand, and is not running now."""
+    if not is_allowed(data):
+        return False
+    folder = open_folder(data)
+    return Processes(folder.run, folder.logs).pid(HISTORY) is None
+
+
 def start_if_allowed(data: Path) -> bool:
     """Start the process unless it is running. Returns False if the venue has no marker."""
     if not is_allowed(data):

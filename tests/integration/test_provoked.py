@@ -111,12 +111,13 @@ class Asking:
 
     def __init__(self, venue):
         self._address = venue.addresses_of("http")[0]
-        self._connection = http.client.HTTPConnection(*self._address, timeout=1)
+        self._connection = http.client.HTTPConnection(*self._address, timeout=20)
         self.headers = {}
         status, said = self.ask("POST", "/v1/tokens", {"user": GUEST, "password": PASSWORDS[GUEST]})
         assert status == 200
         self.headers = {"Authorization": f"Bearer {said['token']}"}
         assert self.ask("GET", "/v1/accounts")[0] == 200  # now the gateway knows whose it is
+        self._connection.sock.settimeout(1)  # Only the faulty request is meant to time out.
 
     def close(self):
         self._connection.close()

@@ -61,12 +61,14 @@ def test_a_trade_keeps_its_amounts_although_the_database_lacks_the_new_scales(tm
     play(scenario)
 
 
-def test_only_the_first_query_waits_for_the_database_and_no_order_does(tmp_path):
+@pytest.mark.parametrize("has_writer", [True, False])
+def test_only_the_first_query_waits_for_the_database_and_no_order_does(tmp_path, has_writer):
     async def scenario(served):
         market, waits = TradedMarket(served), []
         await market.use_database(tmp_path)
         database = market.request.call.venue.past_days
         database._seq_reached = AsyncMock(side_effect=lambda *_: waits.append(True))
+        database.lacks_writer = lambda: not has_writer
         database.start_writer = lambda: waits.append("an ordinary query has started the writer")
         await served.log_in()
         entered = (await served.call("POST", "/v1/orders", order("a"))).body
@@ -75,7 +77,7 @@ def test_only_the_first_query_waits_for_the_database_and_no_order_does(tmp_path)
         assert waits == []
         for _ in range(2):
             await get(served, "orders?account=A1")
-            assert waits == [True]
+            assert waits == [True] * has_writer
 
     play(scenario)
 
