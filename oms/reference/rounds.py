@@ -7,6 +7,7 @@ same bytes as the processor's `aesenc` for each lane.
 """
 
 from collections.abc import Sequence
+from itertools import accumulate
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
@@ -22,8 +23,12 @@ def _times(a: int, b: int) -> int:
     return product
 
 
+# The powers of 3 are all of the field's 255 elements other than 0.
+_POWERS: Final = tuple(accumulate([3] * 254, _times, initial=1))
+
+
 def _in_s_box(byte: int) -> int:
-    inverse = next((other for other in range(256) if _times(byte, other) == 1), 0)
+    inverse = _POWERS[-_POWERS.index(byte)] if byte else 0
     turned = inverse << 8 | inverse
     return (inverse ^ turned >> 7 ^ turned >> 6 ^ turned >> 5 ^ turned >> 4 ^ 0x63) & 0xFF
 
