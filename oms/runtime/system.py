@@ -39,6 +39,7 @@ _STAT_START_TIME: Final = 19
 _TCP_LOCAL: Final = 1
 _TCP_STATE: Final = 3
 _TCP_INODE: Final = 9
+_TCP_ROW_BYTES: Final = 150
 _TCP_LISTEN: Final = "0A"
 _MOUNTINFO_PLACE: Final = 4
 _SETSID_AND_EXEC: Final = "import os, sys; os.setsid(); os.execv(sys.argv[1], sys.argv[1:])"
@@ -172,8 +173,9 @@ def is_listening(pid: int, port: int) -> bool:
             return any(one.status == psutil.CONN_LISTEN and one.laddr.port == port for one in found)
         return False
     with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The process has exited.
-        inodes = {f"socket:[{inode}]" for inode in _listening_inodes(pid, port)}
-        return any(_link_target(entry) in inodes for entry in Path(f"/proc/{pid}/fd").iterdir())
+        targets = map(_link_target, Path(f"/proc/{pid}/fd").iterdir())
+        if sockets := {target for target in targets if target.startswith("socket:")}:
+            return any(f"socket:[{inode}]" in sockets for inode in _listening_inodes(pid, port))
     return False
 
 
@@ -184,19 +186,17 @@ def _link_target(entry: Path) -> str:
         return ""
 
 
-def _listening_inodes(pid: int, port: int) -> list[str]:
-    tables = [Path(f"/proc/{pid}/net/{name}") for name in ("tcp", "tcp6")]
-    rows = [
-        line.split()
-        for table in tables
-        if table.exists()  # Without IPv6 there is only one table.
-        for line in table.read_text("ascii").splitlines()[1:]
-    ]
-    return [
-        row[_TCP_INODE]
-        for row in rows
-        if row[_TCP_STATE] == _TCP_LISTEN and int(row[_TCP_LOCAL].rpartition(":")[2], 16) == port
-    ]
+def _listening_inodes(pid: int, port: int) -> Iterator[str]:
+    """Read no further than necessary, because the kernel scans a large hash table for each file."""
+    for name in ("tcp", "tcp6"):
+        table = Path(f"/proc/{pid}/net/{name}")
+        if not table.exists():  # Without IPv6 there is only one table.
+            continue
+        with table.open("rb", buffering=_TCP_ROW_BYTES) as lines:
+            for line in lines:
+                row = line.decode("ascii").split()
+                if row[_TCP_STATE] == _TCP_LISTEN and row[_TCP_LOCAL].endswith(f":{port:04X}"):
+                    yield row[_TCP_INODE]
 
 
 # ---- this process
