@@ -123,6 +123,19 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     # The latest changes under rule version 10, the oldest first: the time and the former scale.
     earlier_scales: tuple[tuple[int, int], ...] = ()
 
+    def __eq__(self, other: object) -> bool:
+        """Compare only the present state, so that an instrument equals itself after a reset."""
+        return isinstance(other, InstrumentView) and self._present() == other._present()
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return hash(self._present())
+
+    def _present(self) -> tuple[object, ...]:
+        return msgspec.structs.astuple(msgspec.structs.replace(self, earlier_scales=()))
+
     def quantity_scale_at(self, time_ns: int) -> int:
         """Return the decimal places of the quantities in an event with this time."""
         for end_ns, quantity_scale in self.earlier_scales:
