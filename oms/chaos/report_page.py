@@ -108,7 +108,7 @@ def _header(record: RunRecord) -> str:
         f"<p>A venue of {record.nodes} nodes traded for {_duration(record.trading_s)} while "
         f"{sum(record.faults.values()):,} faults were injected ({what} included). Every "
         "message that a client sent or received was recorded, and checked afterwards against the "
-        "committed log by a program that shares no code with the venue.</p>"
+        "committed log by a program that shares no trading or session logic with the venue.</p>"
         + (f"<ul>{reasons}</ul>" if reasons else "")
         + "</header>"
     ).replace("(no power cuts included)", f"(no power cuts: {escape(record.why_no_power)})")
