@@ -97,6 +97,8 @@ class HostMachine(Machine):
         if not self._is_on:
             return
         self._is_on = False
+        if not hasattr(self, "_process"):  # The boot was skipped.
+            return
         if self._init:
             os.kill(int(self._init), signal.SIGKILL)
         else:

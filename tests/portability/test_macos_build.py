@@ -10,6 +10,7 @@ import shutil
 import struct
 import subprocess
 import sys
+import sysconfig
 from pathlib import Path
 
 import pytest
@@ -54,6 +55,16 @@ def unresolved_symbols(module: bytes) -> set[str]:
     raise AssertionError("The module has no symbol table.")
 
 
+def copy_python_headers(directory):
+    """Debian's pyconfig.h only selects a file by the target, and has none for macOS."""
+    headers = Path(sysconfig.get_path("include"))
+    copied = shutil.copytree(headers, directory / "include")
+    selected = headers.parent / str(sysconfig.get_config_var("MULTIARCH")) / headers.name
+    if selected.is_dir():
+        shutil.copy(selected / "pyconfig.h", copied)
+    return copied
+
+
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("processor", ["aarch64", pytest.param("x86_64", marks=pytest.mark.slow)])
 def test_every_module_compiles_and_links_for_macos(processor, tmp_path):
@@ -72,7 +83,7 @@ def test_every_module_compiles_and_links_for_macos(processor, tmp_path):
     environment = os.environ | {
         "CC": shlex.quote(str(compiler)),
         "LDSHARED": shlex.join([str(compiler), "-shared", "-undefined", "dynamic_lookup"]),
-        "CFLAGS": "-fwrapv",
+        "CFLAGS": shlex.join(["-fwrapv", f"-I{copy_python_headers(tmp_path)}"]),
         "QUORATE_DEBUG": "0",
         "QUORATE_SANITIZE": "0",
         "ZIG_PYTHON": sys.executable,

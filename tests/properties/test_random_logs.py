@@ -82,7 +82,9 @@ def test_named_commands_are_not_trivial() -> None:
     """Repeats, ids that are used, orders of other sessions: each of them happens."""
     mix = Mix()
     for number in range(12):
-        mix += compare_one_venue(f"named.{number}", 500, Engine, parts=PARTS)
+        mix += compare_one_venue(f"named.{number}", 500, engine_factory(), parts=PARTS)
+        if all(mix[label] for label in MUST_HAPPEN_WITH_NAMES):
+            break
     assert not [label for label in MUST_HAPPEN_WITH_NAMES if mix[label] == 0]
 
 
@@ -91,7 +93,9 @@ def test_sequences_are_not_trivial() -> None:
     """A generator whose orders never trade or never fail would prove nothing."""
     mix = Mix()
     for number in range(25):
-        mix += compare_one_venue(f"mix.{number}", 1_000, Engine)
+        mix += compare_one_venue(f"mix.{number}", 1_000, engine_factory())
+        if all(mix[label] for label in MUST_HAPPEN) and mix["TRADE"] > 300:
+            break
     missing = [label for label in MUST_HAPPEN if mix[label] == 0]
     assert not missing
     assert mix["TRADE"] > 300

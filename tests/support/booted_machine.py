@@ -65,14 +65,14 @@ class Machine:
         lib = Path(sysconfig.get_path("purelib")).parents[1]
         seen = {
             "/usr": "/usr",
-            sys.base_prefix: "/opt/python",
-            str(lib): "/opt/quorate/lib",
-            str(SOURCE): "/opt/source",
+            "/opt/python": sys.base_prefix,  # For the system's Python, this is also /usr.
+            "/opt/quorate/lib": str(lib),
+            "/opt/source": str(SOURCE),
         }
         return [
             "systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--private-network",
             f"--directory={self._root}", f"--machine=quorate-{os.getpid()}",
-            *(f"--bind-ro={here}:{there}" for here, there in seen.items()),
+            *(f"--bind-ro={here}:{there}" for there, here in seen.items()),
             *(f"--setenv={name}={value}" for name, value in _ENVIRONMENT.items()),
             *arguments,
         ]  # fmt: skip

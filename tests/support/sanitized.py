@@ -25,6 +25,8 @@ COPIED: Final = (
 )  # fmt: skip
 BUILT: Final = ("*.so", "*.c", "__pycache__")
 BUILD_SECONDS: Final = 1_500
+# These options change no check. They avoid page faults, and shorten the traces of allocations.
+FASTER: Final = "clear_shadow_mmap_threshold=2000000000:malloc_context_size=4"
 NOT_HERE: Final = 77  # exit status where the compiler has no sanitizers
 PYTEST: Final = ("-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "no:faulthandler")
 PLANE_TESTS: Final = (
@@ -107,7 +109,7 @@ def environment(tree: Path) -> dict[str, str]:
         "PYTHONPATH": str(tree),
         "PYTHONMALLOC": "malloc",
         "LD_PRELOAD": " ".join(libraries()),
-        "ASAN_OPTIONS": "detect_leaks=0:abort_on_error=1:handle_abort=0",
+        "ASAN_OPTIONS": f"detect_leaks=0:abort_on_error=1:handle_abort=0:{FASTER}",
         "UBSAN_OPTIONS": "print_stacktrace=1:halt_on_error=1:abort_on_error=1",
     }
 

@@ -17,9 +17,12 @@ from xdist.scheduler import LoadFileScheduling
 ROOT: Final = Path(__file__).parents[2]
 QUICK_LIST: Final = ROOT / "tests/quick.txt"
 DURATIONS: Final = ROOT / "tests/durations.txt"
-PROCESSES: Final = ("tests/hosts/", "tests/integration/", "tests/portability/")
+PROCESSES: Final = ("tests/hosts/", "tests/integration/", "tests/life/", "tests/portability/")
 RECORDED_FROM_S: Final = 3
 UNRECORDED_S: Final = 0.7
+# On a slow host, the other workers' venues leave the last worker little CPU time. It gets less
+# work, because it must not finish alone while a core is idle. Two workers can use both cores.
+LAST_WORKER_WEIGHT: Final = 2.5
 
 
 class Kind(IntEnum):
@@ -60,7 +63,8 @@ def plan(files, worker_count):
         sign = -1 if worker == worker_count - 1 else 1
         *_, file = min((one not in quick, sign * kind_of(one), -left[one], one) for one in left)
         queues[worker].append(file)
-        totals_s[worker] += left.pop(file)
+        is_crowded_out = worker == worker_count - 1 >= 2 and file not in quick
+        totals_s[worker] += left.pop(file) * (LAST_WORKER_WEIGHT if is_crowded_out else 1)
     return queues
 
 
