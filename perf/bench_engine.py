@@ -228,9 +228,11 @@ class Translator:
             self.total[file_id] = order_qty
         else:
             self.total[file_id] = 0
+        # As from a gateway, only a new order has these. A cancel with a side is Modify Order.
+        side, account_id = (Side.SELL if side else Side.BUY, party) if op == NEW else (0, 0)
         return ORDER.pack(
-            kind, Side.SELL if side else Side.BUY, 2, TimeInForce.IOC if ioc else TimeInForce.GTC,
-            POLICY, ord("Y"), ord("A"), party, 1, self.client_seq[party], NEVER, party,
+            kind, side, 2, TimeInForce.IOC if ioc else TimeInForce.GTC,
+            POLICY, ord("Y"), ord("A"), party, 1, self.client_seq[party], NEVER, account_id,
             symbol + 1, price * self.tick, order_qty, urn, orig if op == REPLACE else 0, ord("N"),
             ord("N"), 0, b"CL%d" % urn, b"A%d" % party,
         )  # fmt: skip
