@@ -18,11 +18,10 @@ from tests.support.seeds import seed_of_this_run
 ROOT: Final = Path(__file__).parents[2]
 THOROUGH: Final = 400_000
 STATE_EVERY: Final = 350  # entries: about a thousand commands
-SECONDS: Final = 900
 
 
 @pytest.mark.property
-@pytest.mark.timeout(SECONDS + 30)
+@pytest.mark.timeout(900)
 @pytest.mark.parametrize("commands", [THOROUGH, pytest.param(1_000_000, marks=pytest.mark.slow)])
 def test_random_commands_agree(commands) -> None:
     """Rare things in rare states: event by event, the incremental digest after every entry, the
@@ -34,7 +33,7 @@ def test_random_commands_agree(commands) -> None:
             "--seed", f"{seed_of_this_run()}.{commands}",
             "--commands", str(commands), "--state-every", str(STATE_EVERY), "--processes", "1",
         ],
-        cwd=ROOT, capture_output=True, text=True, timeout=SECONDS, check=False,
+        cwd=ROOT, capture_output=True, text=True, check=False,
     )  # fmt: skip
     print(done.stdout, done.stderr)
     assert done.returncode == 0
