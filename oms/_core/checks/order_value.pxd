@@ -65,3 +65,15 @@ cdef inline bint is_resting_value_safe(
 ) noexcept nogil:
     """Whether a limit order that does not trade is within the maximum value, on either side."""
     return max(record.price, reference_of(instrument)) * record.order_qty <= account.max_order_value
+
+
+cdef inline bint is_entry_value_safe(
+    const Account* account, const Instrument* instrument, const OrderRecord* record
+) noexcept nogil:
+    """The same test in a form that needs fewer instructions for a new order, but not a replace."""
+    # The union of the prices' bits is at least the highest of them.
+    cdef int64_t bound = record.price | instrument.last_price | instrument.reference_price
+    if LIKELY(bound * record.order_qty <= account.max_order_value):
+        return True
+    rare()
+    return is_resting_value_safe(account, instrument, record)

@@ -16,7 +16,8 @@ cdef inline void hash_earlier_scales(Hash* hash_, const EarlierScales* earlier) 
 
 cdef inline void write_earlier_scales(Writer* writer, const State* state) noexcept nogil:
     cdef const EarlierScales* earlier
-    cdef uint64_t instrument_id, i
+    cdef uint32_t instrument_id
+    cdef uint64_t i
     for instrument_id in range(1, state.numbers.instrument_count + 1):
         earlier = &state.earlier_scales[instrument_id]
         put(writer, earlier.count)
@@ -26,7 +27,8 @@ cdef inline void write_earlier_scales(Writer* writer, const State* state) noexce
 
 cdef inline void read_earlier_scales(State* state, Reader* reader) noexcept nogil:
     cdef EarlierScales* earlier
-    cdef uint64_t instrument_id, i
+    cdef uint32_t instrument_id
+    cdef uint64_t i
     for instrument_id in range(1, state.numbers.instrument_count + 1):
         earlier = &state.earlier_scales[instrument_id]
         earlier.count = get_up_to(reader, SCALE_CHANGES_MAX)

@@ -61,7 +61,7 @@ cdef inline bint cancel_order(
     cdef uint32_t* link = index_find(
         &state.index, state.pool.orders, record.session_id, record.user_ref_num
     )
-    if LIKELY(record.side == 0) and cancel_plainly(state, session, link, record):
+    if cancel_plainly(state, session, link, record):
         return True
     (<ChangeWay>apart(<void*>cancel_found))(state, session, link, record)
     return False
@@ -180,9 +180,7 @@ cdef inline bint replace_order(
     ):
         superfluous(state, record)
         return True
-    if LIKELY(record.account_id == 0) and (
-        (<PlainWay>apart(<void*>replace_plainly))(state, session, link, record)
-    ):
+    if (<PlainWay>apart(<void*>replace_plainly))(state, session, link, record):
         return True
     (<ChangeWay>apart(<void*>replace_found))(state, session, link, record)
     return False

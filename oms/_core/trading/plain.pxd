@@ -12,7 +12,7 @@ from oms._core.books.levels cimport level_at
 from oms._core.books.order_book cimport book_unlink, reach_to, side_of, tradable_level
 from oms._core.books.order_index cimport index_make_room, index_take_out
 from oms._core.books.order_pool cimport Order
-from oms._core.checks.order_value cimport is_resting_value_safe
+from oms._core.checks.order_value cimport is_entry_value_safe, is_resting_value_safe
 from oms._core.checks.risk cimport check_funds, check_terms, more_terms
 from oms._core.checks.terms cimport Terms
 from oms._core.events.order_events cimport book_top
@@ -26,19 +26,29 @@ from oms._core.trading.placing cimport take_slot
 from oms._core.trading.removal cimport give_slot
 
 
-cdef inline bint is_plainly_asked(const OrderRecord* record) noexcept nogil:
-    """Whether a new order or replace may rest and has no further terms."""
-    return (
-        more_terms(record) | record.refuse_reason | (record.display == HIDES)
-        | (<uint8_t>(record.time_in_force - TIF_DAY) > 1)
-    ) == 0
+cdef inline uint64_t special_terms(const OrderRecord* record) noexcept nogil:
+    """Return 0 if a new order or replace is displayed and has no further terms."""
+    return more_terms(record) | record.refuse_reason | (record.display == HIDES)
+
+
+cdef inline bint is_plain_entry(const OrderRecord* record) noexcept nogil:
+    """Whether a new order is a limit order, BUY or SELL, DAY or GTC, and has no further terms."""
+    # These are bytes 1 to 3. The side and the time in force may be 1 above their first values.
+    cdef uint32_t first = SIDE_BUY << 8 | TYPE_LIMIT << 16 | TIF_DAY << 24
+    cdef uint32_t above = <uint32_t>(<const uint64_t*>record)[0] - first
+    return (special_terms(record) | (above & <uint32_t>0xFEFFFE00)) == 0
 
 
 cdef inline bint is_plain_change(const OrderRecord* record) noexcept nogil:
-    """Whether a replace gives up the order's priority, and names the type LIMIT or no type."""
+    """Whether a replace is DAY or GTC, gives up priority, and names at most the type LIMIT."""
     cdef uint64_t other_types = <uint64_t>(0xFF ^ TYPE_LIMIT) << 16  # `ord_type` is byte 2.
     cdef uint64_t keeps_priority = <uint64_t>POLICY_KEEPS_PRIORITY_ON_REDUCE << 32
-    return (<const uint64_t*>record)[0] & (other_types | keeps_priority) == 0
+    cdef uint64_t other_times = <uint64_t>0xFE << 24  # `time_in_force` is byte 3.
+    cdef uint64_t word = (<const uint64_t*>record)[0] - (TIF_DAY << 24)
+    return (
+        special_terms(record) | record.account_id
+        | (word & (other_types | other_times | keeps_priority))
+    ) == 0
 
 
 cdef inline bint is_way_free(
@@ -69,8 +79,7 @@ cdef inline bint enter_plainly(
     cdef uint32_t position, slot, level_slot
     terms.may_be_odd = False
     if not (
-        is_plainly_asked(record) and record.ord_type == TYPE_LIMIT
-        and <uint8_t>(record.side - SIDE_BUY) <= SIDE_SELL - SIDE_BUY
+        is_plain_entry(record)
         and has_account(state, record.account_id)
         and has_instrument(state, record.instrument_id)
         and is_way_free(state, session, account, instrument, record.account_id)
@@ -78,7 +87,7 @@ cdef inline bint enter_plainly(
             state, account, instrument, record.side == SIDE_BUY, False, record.price,
             record.order_qty, &terms,
         ) == REJECT_NONE
-        and is_resting_value_safe(account, instrument, record)
+        and is_entry_value_safe(account, instrument, record)
         and tradable_level(
             &instrument.book, book_side ^ 1, reach_to(book_side ^ 1, record.price)
         ) == 0
@@ -126,8 +135,7 @@ cdef inline bint replace_plainly(
     cdef Terms terms
     terms.may_be_odd = False
     if not (
-        is_plainly_asked(record) and is_order_plain(state, order) and qty > 0
-        and is_plain_change(record)
+        is_plain_change(record) and is_order_plain(state, order) and qty > 0
         and is_way_free(state, session, account, instrument, order.account_id)
         and check_terms(
             state, account, instrument, order.side == SIDE_BUY, False, record.price,
@@ -180,7 +188,7 @@ cdef inline bint cancel_plainly(
     if (
         (order.user_ref_num == 0)  # there is none, or it has none any more
         | (record.order_qty > order.cum) | (not is_order_plain(state, order))
-        | instrument.is_crossable | instrument.followers | record.refuse_reason
+        | instrument.is_crossable | instrument.followers | record.refuse_reason | record.side
         | ((session.gate | account.gate) & GATE_RATE)
     ) != 0:
         return False
