@@ -21,11 +21,12 @@ GUARANTEES: Final = [
     ),
     Change(
         "close-only reverses", "a resting order trades more than its close-only position",
-        "matcher.pxd", "cut_to_position(state, slot)", "0", "cut_to_position(state, slot)",
+        "matcher.pxd", "cut_to_position(state, slot)", "False", "cut_to_position(state, slot)",
     ),
     Change(
         "close-only reverses in an auction", "an auction ignores a close-only seller",
-        "auction.pxd", "cut_to_position(state, ask.head)", "0", "cut_to_position(state, ask.head)",
+        "auction.pxd", "cut_to_position(state, ask.head)", "False",
+        "cut_to_position(state, ask.head)",
     ),
     Change(
         "close-only forgets", "an order under a restriction counts as older than it", "matcher.pxd",
@@ -85,7 +86,7 @@ GUARANTEES: Final = [
     ),
     Change(
         "duplicate by entry", "only the first order of a link is compared", "duplicates.pxd",
-        "count", "1", "for i in range(count):",
+        "count", "<uint32_t>1", "for i in range(count):",
     ),
     Change(
         "links forget their fills", "a change of rule version ignores the fills of entries",

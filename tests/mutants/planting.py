@@ -108,6 +108,7 @@ def _put_expression(text: str, change: Change, number: int) -> str:
     if text.count(change.within) != 1 or change.within.count(change.old) != 1:
         raise StaleFault(_stale(change, text.count(change.within)))
     both = f"(({change.new}) if FAULT({number}) else ({change.old}))"
+    # With "0" or "1", the old expression is still evaluated. "False" also removes its side effects.
     if change.new == "0":  # whatever it was, a number or a truth: both would make it an object
         both = f"(({change.old}) * (not FAULT({number})))"
     elif change.new == "1":
