@@ -1,4 +1,4 @@
-# A venue for the tests of other projects: docs/testing.md, Run a venue in CI.
+# A venue for the tests of other projects: docs/container.md, Run the container.
 ARG BASE=docker.io/library/python:3.11-slim
 FROM $BASE
 COPY dist/*.whl requirements.lock /tmp/dist/

@@ -76,7 +76,7 @@ def names_of_mounted(tls: Path) -> list[str] | None:
             why=str(error),
             do=f"mount {CERTIFICATE} and {KEY}, readable for user ID {os.getuid()}; the certificate"
             " must list its host names as subject alternative names",
-            read="docs/testing.md, Use your own certificate",
+            read="docs/container.md, Use your own certificate",
         ) from error
     addresses = map(str, names.get_values_for_type(x509.IPAddress))
     return [*names.get_values_for_type(x509.DNSName), *addresses]

@@ -1,4 +1,4 @@
-"""The container of docs/testing.md: what it runs, and the page's own commands.
+"""The container of docs/container.md: what it runs, and the page's own commands.
 
 Debian's buildah stands for podman, on a root made of Debian's packages: no registry of images is
 asked. A venue at fixed ports has a network of its own, and ends with its test.
@@ -21,7 +21,7 @@ pytestmark = [
 ]
 
 ROOT = Path(__file__).resolve().parents[2]
-COMMANDS = [block for language, block in code_blocks("testing.md") if language == "sh"]
+COMMANDS = [block for language, block in code_blocks("container.md") if language == "sh"]
 INJECTED = '"effect":"the next response and all after it will be delayed by 800 ms"'
 IMAGE_BYTES_MAX = 200_000_000
 ALONE = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]

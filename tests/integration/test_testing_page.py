@@ -53,7 +53,7 @@ def test_the_tests_of_the_page_pass(tmp_path):
             shown = (tmp_path / block.split()[3]).read_text().count("\ndef test_")
             assert f"\n{shown} passed in " in block
         else:
-            assert language == "sh", block  # test_container.py has these
+            pytest.fail(f"no test runs this block:\n{block}")
     assert count > 1
     said = run_pytest(tmp_path)
     assert f"{count} passed" in said, said
