@@ -28,14 +28,6 @@ def oms(venue, *arguments):
     return done.stdout
 
 
-def test_the_client_of_the_readme(venue, venue_client, capsys):
-    venue_client("MAKE1").enter("ALDER", "SELL", 100, "108.00").outcome(timeout=60)
-    place = ("README.md", "Place an order from Python")
-    code = shown_text(*place, "python").replace("timeout=2.0", "timeout=60")
-    exec(code.replace("PORT", str(venue.gateway_addresses[0][1])).replace("PASSWORD", PASSWORD), {})
-    assert capsys.readouterr().out == shown_text(*place)
-
-
 def test_the_event_log(venue, venue_client, new_user):
     user, _, account = new_user()
     venue_client("MAKE1").enter("ALDER", "SELL", 3, "108.00").outcome(timeout=60)

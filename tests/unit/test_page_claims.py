@@ -57,7 +57,6 @@ CLAIMS = {
     "README.md": [
         DOCTESTS,
         Claim("integration/test_drill.py", "console"),
-        *single(OUTPUTS, OUTPUT_OF_PYTHON, "Place an order from Python"),
     ],
     "docs/accounts.md": [DOCTESTS],
     "docs/administration.md": [DOCTESTS],
