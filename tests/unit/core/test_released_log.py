@@ -61,9 +61,13 @@ def test_its_snapshot_goes_on_like_the_log(released):
 
 
 @pytest.mark.parametrize("start", ["reference", "core", "snapshot"])
-def test_rule_version_9_keeps_the_decisions_that_version_10_corrects(start):
-    """Release 0.34.3 computed these digests, for sequences in which it breaks a guarantee."""
-    data = lzma.decompress((GOLDEN / "released_logs_9.bin").read_bytes())
+@pytest.mark.parametrize("version", [9, 10])
+def test_a_released_rule_version_keeps_its_decisions(version, start):
+    """Releases 0.34.3 and 0.35.0 computed these digests, for sequences of tests/guarantees.
+
+    The seeds are those with which version 9 breaks a guarantee.
+    """
+    data = lzma.decompress((GOLDEN / f"released_logs_{version}.bin").read_bytes())
     for log in msgspec.msgpack.decode(data, type=list[Released]):
         engine = make_engine("core" if start == "snapshot" else start)
         if start == "snapshot":
