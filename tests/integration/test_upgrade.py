@@ -190,6 +190,30 @@ def test_subscribers_and_nodes_with_and_without_the_account_feed_work_together(t
         venue.close()
 
 
+def test_a_migrated_reporting_database_prevents_neither_the_upgrade_nor_a_rollback(tmp_path):
+    upgrade = Upgrade(released.tree_of("0.34.3"), tmp_path)
+    venue, old = upgrade.venue, upgrade.old
+    try:
+        upgrade.oms(old, "up")
+        upgrade.fix(b"D", {})
+        orders = upgrade.oms(old, "report", "orders")
+        upgrade.oms(NEW, "report", "orders")
+        wait_for(lambda: venue.pids()["history"] is None)
+        assert "history: is not running" in upgrade.oms(NEW, "cluster", "restart", "h1", code=1)
+        upgrade.oms(NEW, "cluster", "restart", "history", "h1")
+        assert upgrade.releases()["history"] == installed_version()
+
+        upgrade.oms(NEW, "down", "history")
+        upgrade.oms(old, "report", "rebuild")
+        upgrade.oms(old, "up")
+        upgrade.oms(old, "cluster", "restart", "h1")
+        assert set(upgrade.releases().values()) == {"0.34.3"}
+        assert upgrade.oms(old, "report", "orders") == orders
+    finally:
+        upgrade.oms(NEW, "down")
+        venue.close()
+
+
 def is_led_by(upgrade, node_id):
     """Request the transfer if another node leads."""
     leader = upgrade.venue.leader()

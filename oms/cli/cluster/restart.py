@@ -63,7 +63,7 @@ def restart(
                 raise _rejected(f"the venue has no process {name!r}", there_are(venue.names, name))
         hosts = _remote_hosts(venue)
         if steps:
-            leader = rolling.require_healthy(venue, "no steps were printed").leader_id
+            leader = rolling.require_healthy(venue, "no steps were printed", wanted).leader_id
             ordered = rolling.in_order(venue, wanted, leader)
             print(*_steps(venue, ordered, leader, timeout), sep="\n")
         elif remote := [name for name in wanted if name in hosts]:
@@ -77,7 +77,7 @@ def restart(
 
 def _restart(venue: LocalVenue, names: Sequence[str], timeout_s: float) -> None:
     with venue.restarting():
-        rolling.require_healthy(venue, _NOTHING)
+        rolling.require_healthy(venue, _NOTHING, names)
         venue.stop_control_process()  # An earlier release's process imports modules by old paths.
         for name in rolling.restart_each(venue, names, timeout_s):
             statuses = venue.statuses(releases.ANSWER_S)

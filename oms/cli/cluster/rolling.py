@@ -15,7 +15,7 @@ from oms.cli.cluster.transfer import transfer_leadership
 from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.datadir import listening
-from oms.datadir.processes import COMPANIONS
+from oms.datadir.processes import COMPANIONS, HISTORY
 from oms.errors import CommandRejected, InvalidConfiguration, VenueUnavailable
 from oms.local.health import LAG_MAX, Health, Verdict
 from oms.local.venue import LocalVenue
@@ -32,8 +32,11 @@ READ: Final = "docs/upgrades.md"
 _ADVICE: Final = "follow the advice of `oms cluster health`, and repeat the command"
 
 
-def require_healthy(venue: LocalVenue, what: str) -> Health:
+def require_healthy(venue: LocalVenue, what: str, to_restart: Sequence[str] = ()) -> Health:
     """Check that a process can be stopped and started safely.
+
+    `history` need not be running if it is named in `to_restart`. An earlier release's process
+    exits as soon as a report of the newly installed release migrates the reporting database.
 
     Raises: SettingsError, with `what` as its first line.
     """
@@ -42,6 +45,8 @@ def require_healthy(venue: LocalVenue, what: str) -> Health:
         raise InvalidConfiguration(what=what, why=why, do="correct the settings first", read=READ)
     deadline = time.monotonic() + SETTLE_S
     while (found := _health(venue)).verdict is not Verdict.HEALTHY:
+        if HISTORY in to_restart and found.ended == [HISTORY] and len(found.reasons) == 1:
+            break
         if time.monotonic() >= deadline:
             why = f"the venue is not healthy: {'; '.join(found.reasons)}"
             raise CommandRejected(what=what, why=why, do=_ADVICE, read=READ)
@@ -50,11 +55,12 @@ def require_healthy(venue: LocalVenue, what: str) -> Health:
 
 
 def in_order(venue: LocalVenue, names: Sequence[str], leader: str | None) -> list[str]:
-    """Sort processes for a restart: companions, gateways, followers, and then the leader.
+    """Sort processes for a restart: `history`, other companions, gateways, followers, the leader.
 
     A change of keys depends on this order, because a gateway reads the nodes' keys at its start.
     """
-    return sorted((name for name in venue.names if name in names), key=lambda name: name == leader)
+    known = (name for name in venue.names if name in names)
+    return sorted(known, key=lambda name: (name != HISTORY, name == leader))
 
 
 def restart_each(
