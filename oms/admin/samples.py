@@ -34,6 +34,10 @@ SMALL: Final = CapacityConfig(
     sessions_max=64,
     positions_max=4_096,
 )
+# A sample venue holds 1,000 further traders, with positions in 16 instruments each.
+_OF_SAMPLES: Final = CapacityConfig(
+    orders_max=DEMO_ORDERS_MAX, instruments_max=64, accounts_max=1_024, positions_max=16_384
+)
 
 
 def random_password() -> str:
@@ -90,7 +94,7 @@ def demo_config(seed: int) -> VenueConfig:
         participants=[*houses, "GUESTS"],
         accounts=accounts,
         users=users,
-        capacity=msgspec.structs.replace(SMALL, orders_max=DEMO_ORDERS_MAX),
+        capacity=_OF_SAMPLES,
     )
 
 
@@ -127,7 +131,7 @@ def coins_config(seed: int = 1) -> VenueConfig:
         participants=[account.participant for account in accounts],
         accounts=[*accounts, AccountConfig(firm="FEES", participant="VENUE")],
         users=[new_login(name, owner, [firm]) for name, (firm, owner) in owners.items()],
-        capacity=msgspec.structs.replace(SMALL, orders_max=DEMO_ORDERS_MAX),
+        capacity=_OF_SAMPLES,
         fees=[FeesConfig(to="FEES", maker="10", taker="10")],
         test_venue=True,
         robots=SAMPLE_RATE,

@@ -23,6 +23,7 @@ Reach = Annotated[int, Meta(ge=0, le=9_000)]
 ROBOTS_REACH_BPS: Final = 300  # how far from its beginning robots let a price go
 _TIMES: Final = 16  # the highest capacity of most kinds, as a multiple of its default
 SESSIONS_MOST: Final = bounds.SESSIONS_MAX * _TIMES
+_SESSIONS_DEFAULT: Final = 4 * bounds.USERS_MAX  # OUCH, FIX, HTTP and one more for each user.
 
 
 class CurrencyConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -176,7 +177,7 @@ class CapacityConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         participants_max: The maximum number of participants.
         accounts_max: The maximum number of accounts.
         users_max: The maximum number of users.
-        sessions_max: The maximum number of sessions.
+        sessions_max: The maximum number of sessions. A user normally has three.
         positions_max: The maximum number of pairs of an account and an instrument that have been
             used.
         duplicates_max: The number of orders per account that the duplicate check can remember.
@@ -197,7 +198,7 @@ class CapacityConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     )
     accounts_max: Annotated[int, Meta(ge=1, le=bounds.ACCOUNTS_MAX * _TIMES)] = bounds.ACCOUNTS_MAX
     users_max: Annotated[int, Meta(ge=1, le=bounds.USERS_MAX * _TIMES)] = bounds.USERS_MAX
-    sessions_max: Annotated[int, Meta(ge=1, le=SESSIONS_MOST)] = bounds.SESSIONS_MAX
+    sessions_max: Annotated[int, Meta(ge=1, le=SESSIONS_MOST)] = _SESSIONS_DEFAULT
     positions_max: Annotated[int, Meta(ge=1, le=bounds.POSITIONS_MAX * _TIMES)] = (
         bounds.POSITIONS_MAX
     )
