@@ -1,13 +1,18 @@
-"""Checks the name of something that an operation adds. Pure.
+"""Checks or chooses the name of something that an operation adds. Pure.
 
 A configuration may still have a name that is reserved here, so that existing files remain valid.
 """
 
-from collections.abc import Iterable
+import itertools
+import re
+import string
+from collections.abc import Container, Iterable, Iterator
 from typing import Final
 
 from oms.admin.invalid import wrong
 from oms.admin.names import BLANKS
+from oms.bounds import FIRM_BYTES
+from oms.messages.views import FirmView
 
 ALL: Final = "all"
 DEFAULT: Final = "default"
@@ -18,6 +23,10 @@ _RESERVED: Final = {
     "user": {DEFAULT.upper(): "the default limits"},
 }
 _IN_URLS: Final = ("instrument", "account")
+# A spreadsheet converts a month with a number, such as MAR2, to a date.
+LIKE_A_DATE: Final = re.compile(
+    r"(JAN|FEB|MAR|MRZ|APR|MAY|MAI|JUN|JUL|AUG|SEP|OCT|OKT|NOV|DEC|DEZ)[A-Z]*\W*\d"
+)
 
 
 def check_new_name(kind: str, name: str, existing: Iterable[str], field: str) -> tuple[str, ...]:
@@ -35,3 +44,24 @@ def check_new_name(kind: str, name: str, existing: Iterable[str], field: str) ->
         for other in known
         if name and other.upper() == name.upper()
     )
+
+
+def account_names(accounts: Iterable[FirmView]) -> set[str]:
+    """Return the accounts' codes and longer names, in capital letters."""
+    return {text.strip(BLANKS).upper() for one in accounts for text in (one.firm, one.name)}
+
+
+def default_account_name(user: str, taken: Container[str]) -> str:
+    """Return the first name for a user's account that is not taken."""
+    return next(name for name in account_candidates(user) if name not in taken)
+
+
+def account_candidates(user: str) -> Iterator[str]:
+    """Yield more names than a venue has accounts: NORA, NOR2 to NOR9, NO10, N100, then AAAA."""
+    stem = user.upper()[:FIRM_BYTES].rstrip()
+    yield stem
+    for number in map(str, range(2, 10 ** (FIRM_BYTES - 1))):
+        name = stem[: FIRM_BYTES - len(number)] + number
+        if not LIKE_A_DATE.match(name):
+            yield name
+    yield from map("".join, itertools.product(string.ascii_uppercase, repeat=FIRM_BYTES))

@@ -6,6 +6,7 @@ from typing import Final, Protocol, TypeVar
 import msgspec
 
 from oms.admin import fields
+from oms.admin.capacity import check_capacity
 from oms.admin.defined.keys import AddApiKey
 from oms.admin.defined.limits import trip_line
 from oms.admin.defined.money import Posted, Posting
@@ -76,7 +77,7 @@ class Performer:
         :meta private:
         """
         prepared, session = operation.prepare(), self._host.session()
-        plan = operation.plan(self._facts(session, operation, prepared))
+        plan = self._plan(session, operation, prepared)
         plans = 1
         while True:
             sending = _Sending(session, report)
@@ -87,7 +88,7 @@ class Performer:
                 if not is_taken or plans == _PLANS_MAX:
                     raise
                 # Another administrator may have taken the number since the directory was read.
-                former, plan = plan, operation.plan(self._facts(session, operation, prepared))
+                former, plan = plan, self._plan(session, operation, prepared)
                 if plan.commands == former.commands:
                     raise
                 plans += 1
@@ -103,6 +104,14 @@ class Performer:
         """
         session = self._host.session()
         return query.answer(self._facts(session, query, Prepared(), linearizable=linearizable))
+
+    def _plan(
+        self, session: AdminSession, operation: Operation[_R], prepared: Prepared
+    ) -> Plan[_R]:
+        facts = self._facts(session, operation, prepared)
+        plan = operation.plan(facts)
+        check_capacity(facts, plan.commands)
+        return plan
 
     def _facts(
         self,
@@ -155,11 +164,12 @@ class _Sending:
     def send(self, plan: Plan[_R]) -> _R:
         if isinstance(plan.details, Posted):
             return self._post(plan)
-        event_seq, done = 0, list[str]()
+        session, event_seq, done = self._session, 0, list[str]()
         for step in plan.steps:
             try:
                 for command in step.commands:
-                    event_seq = self._session.execute(command).event_seq
+                    execute = session.execute_when_free if self.has_applied else session.execute
+                    event_seq = execute(command).event_seq
                     self.has_applied = True
             except AdminRejected as rejection:
                 raise (_after(rejection, done) if self.has_applied else rejection) from None

@@ -7,12 +7,25 @@ from typing import Final
 import msgspec
 
 from oms.admin.trading_day import next_trading_day
-from oms.bounds import MATCHES_MAX
+from oms.bounds import FEE_SCHEDULES_MAX, MATCHES_MAX, TICK_TABLES_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.decimals import quantity_text, to_text
 from oms.messages.reasons import RejectReason
 
+# The table to which a command can add an entry. Its configuration key is the name with `_max`.
+TABLES: Final[dict[type, str]] = {
+    ac.AddInstrument: "instruments",
+    ac.AddParticipant: "participants",
+    ac.AddAccount: "accounts",
+    ac.AddUser: "users",
+    ac.OpenSession: "sessions",
+    ac.AddCurrency: "currencies",
+    ac.DepositShares: "positions",
+    ac.Transfer: "positions",
+}
+CAPACITY_HINT: Final = "to hold more, create a new venue with a higher value in [capacity]"
+CAPACITY_PAGE: Final = "docs/configuration.md, Capacity"
 _GENERAL: Final = {
     RejectReason.NOT_ADMIN: "the user's role does not allow this command",
     RejectReason.NOT_TIGHTER: "a risk officer can only tighten a control, and cannot loosen it",
@@ -26,8 +39,7 @@ _GENERAL: Final = {
     ),
     RejectReason.AMOUNT_UNAVAILABLE: "the amount exceeds the account's balance after holds",
     RejectReason.CAPACITY: (
-        "a configured capacity is reached, or an operation on all instruments or orders is in"
-        " progress; in that case, repeat the command"
+        "an operation on all instruments or on many orders is in progress; repeat the command"
     ),
     RejectReason.WRONG_KEY: "the --key was already used for a different deposit or"
     " transfer; use a new key",
@@ -120,6 +132,8 @@ def explain(
                 " only if its release supports that version"
             )
         ]
+    elif reason is RejectReason.CAPACITY and (full := _full_table(command, directory)):
+        said = [full]
     elif field:
         said = [f"{field_of(field)}: {_FIELDS.get(field, 'out of range')}"]
     elif directory is not None and account is not None:
@@ -127,6 +141,35 @@ def explain(
     elif directory is not None:
         said = list(_other_complaints(command, reason, directory))
     return f"{reason.name}: {'; '.join(said) or _GENERAL.get(reason, 'no further detail')}"
+
+
+def fixed_capacity(table: str, directory: views.Directory | None) -> str:
+    """Name the configuration key of a table, with its value if the directory has it."""
+    size = None if directory is None else directory.capacities.get(f"{table}_max")
+    value = "" if size is None else f" = {size}"
+    return f"the configuration key capacity.{table}_max{value} is fixed when the venue is created"
+
+
+def queues_cancel(command: ac.AdminCommand) -> bool:
+    """Whether the command needs a place in the engine's queue of mass cancels."""
+    has_option = isinstance(command, ac.SetRisk | ac.SetRestriction) and bool(command.options)
+    return has_option or isinstance(command, ac.AdminMassCancel)
+
+
+def _full_table(command: ac.AdminCommand, directory: views.Directory | None) -> str:
+    """Explain CAPACITY for a command that can reach a permanent limit."""
+    if isinstance(command, ac.SetFees):
+        return f"a venue can have at most {FEE_SCHEDULES_MAX} fee schedules"
+    if isinstance(command, ac.SetTicks) and command.table_id > TICK_TABLES_MAX:
+        return f"a venue can have at most {TICK_TABLES_MAX} tick tables"
+    if isinstance(command, ac.SplitShares):
+        return f"the instrument has more than {MATCHES_MAX:,} open orders; cancel some first"
+    is_of_position = isinstance(command, ac.SetRestriction) and command.account_id
+    table = "positions" if is_of_position else TABLES.get(type(command))
+    if table is None:
+        return ""
+    text = f"the table of {table} is full: {fixed_capacity(table, directory)}"
+    return f"{text}; or else {_GENERAL[RejectReason.CAPACITY]}" if queues_cancel(command) else text
 
 
 def field_of(command_field: str) -> str:
@@ -195,8 +238,6 @@ def _other_complaints(
             yield f"the last trading day was {last}; use --date {following} or later"
         else:
             yield f"the orders of the trading day {last} are still expiring; try again in a moment"
-    elif isinstance(command, ac.SplitShares) and reason is RejectReason.CAPACITY:
-        yield f"the instrument has more than {MATCHES_MAX:,} open orders; cancel some first"
     elif reason is RejectReason.WRONG_DAY:
         yield f"no trading day is open; the last one was {last}"
     elif isinstance(command, ac.BustTrade) and reason is RejectReason.UNKNOWN_ID:

@@ -16,7 +16,15 @@ from typing import Final, Protocol, TypeVar
 import msgspec
 
 from oms.admin.genesis import ADMIN_SESSION_ID
-from oms.admin.refused_commands import explain, payer, unfit
+from oms.admin.refused_commands import (
+    CAPACITY_HINT,
+    CAPACITY_PAGE,
+    TABLES,
+    explain,
+    payer,
+    queues_cancel,
+    unfit,
+)
 from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.bounds import COMMAND_TTL_NS
 from oms.errors import CommandRejected, OutcomeUnknown
@@ -141,6 +149,17 @@ class AdminSession:
             "the command may have been applied, so check with `oms admin show` before you"
             " repeat it",
         )
+
+    def execute_when_free(self, command: AdminCommand) -> Event:
+        """Like `execute`, but wait while the queue of mass cancels is full."""
+        if queues_cancel(command):
+            for _ in self._attempt_limits_s():
+                try:
+                    return self.execute(command)
+                except AdminRejected as rejection:
+                    if rejection.reason is not RejectReason.CAPACITY:
+                        raise
+        return self.execute(command)
 
     def read(self, request: link.Request, answer: type[_T]) -> _T:
         """Ask the leader. Raises: AdminRejected (it cannot answer), AdminUnavailable."""
@@ -276,11 +295,14 @@ class AdminSession:
         if event.kind == EventKind.ADMIN_APPLIED:
             return event
         reason = RejectReason(event.reason)
+        is_full = reason is RejectReason.CAPACITY and type(command) in TABLES
         refused = AdminRejected(
             what=f"the venue rejected the command {type(command).__name__}",
             why=self._explain(command, reason, field_at(event.qty, event.bad_field)),
-            do="correct the command and run it again; it had no effect",
-            read="docs/administration.md, Admin commands",
+            do=f"{CAPACITY_HINT}; the command had no effect"
+            if is_full
+            else "correct the command and run it again; it had no effect",
+            read=CAPACITY_PAGE if is_full else _READ,
         )
         refused.reason = reason
         raise refused

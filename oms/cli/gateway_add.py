@@ -6,8 +6,10 @@ from typing import Annotated, Final
 import msgspec
 import typer
 
+from oms.admin.capacity import check_capacity
 from oms.admin.genesis import sessions_for
 from oms.admin.instruments import UNSIGNED
+from oms.admin.operation import Facts
 from oms.admin.session import AdminSession
 from oms.cli import gateway_administration, one_machine, up_metrics, up_service
 from oms.cli.admin.administrator import administrator
@@ -171,6 +173,7 @@ def open_sessions(admin: AdminSession, gateway: Gateway) -> list[str]:
             else (one.user_id, one.protocol) not in have
         )
     ]
+    check_capacity(Facts(directory), wanted)
     names = {view.user_id: view.name.strip(_BLANKS) for view in directory.users}
     for number, command in enumerate(wanted, len(directory.sessions) + 1):
         admin.execute(msgspec.structs.replace(command, opened_session_id=number))

@@ -279,6 +279,7 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     participants: list[ParticipantView] = []
     version: int = 1  # From rule version 9 on, each command that changes the directory adds 1.
     rules_10_since_ns: int = 0  # The time of the entry that began rule version 10, or 0 before it.
+    capacities: dict[str, int] = {}  # A node adds the fixed sizes of tables, by configuration key.
 
 
 class PositionView(msgspec.Struct, frozen=True, array_like=True, dict=True):

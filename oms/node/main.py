@@ -23,7 +23,7 @@ from oms.config.venue_kind import is_test_venue
 from oms.errors import StorageError, VenueUnavailable
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
-from oms.node import genesis, poison, restoring
+from oms.node import capacities, genesis, poison, restoring
 from oms.node.archive_fetch import ArchiveFetch
 from oms.node.clock import Clock
 from oms.node.clock_watch import ClockWatch
@@ -134,6 +134,9 @@ class Node:
         )
         is_new = not self._restored.log_index
         self._genesis = genesis.load_entries(Path(settings.genesis)) if is_new else []
+        self._table_sizes = (
+            capacities.of_genesis(self._genesis[0]) if is_new else self._restored.table_sizes
+        )
         self._sockets = NodeSockets(settings, say)
         self._archive_fetch = ArchiveFetch(settings, say)
         self.wakeup = Wakeup()
@@ -167,6 +170,7 @@ class Node:
             index=index,
             symbols=symbols,
             status=status.status,
+            table_sizes=self._table_sizes,
             digest_at=digests.at,
             is_left_out=self._guard.is_left_out,
         )

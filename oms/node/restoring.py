@@ -7,10 +7,11 @@ other nodes.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from oms.errors import StorageError
+from oms.node import capacities
 from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
 from oms.node.event_log import EventLog
@@ -32,6 +33,7 @@ class Restored:
     day_end_index: int = 0  # of the end-of-day snapshot, 0 when there is none
     events_crc: int = 0  # of the outputs (events_base, event_seq]
     missing_crc: int | None = None  # of the outputs that must be fetched; None: nothing lacks
+    table_sizes: dict[str, int] | None = field(default=None, compare=False)
 
 
 def restore_newest(
@@ -130,6 +132,7 @@ def _restored(node: Path, cluster_id: int, snapshot: Snapshot, crc: int | None =
         events_crc=snapshot.events_crc,
         day_end_index=_day_end_index(node, cluster_id, snapshot.events_base),
         missing_crc=crc,
+        table_sizes=capacities.of_snapshot(snapshot.state),
     )
 
 

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 
 from oms.admin.defined import instruments, keys, members, sessions, trading, users
 from oms.admin.names import BLANKS, Names
+from oms.admin.new_names import account_names, default_account_name
 from oms.admin.operation import Operation, Result
-from oms.bounds import FIRM_BYTES
 from oms.messages.views import Directory
 
 # Another plan of these operations would have a different key or date.
@@ -33,10 +33,10 @@ def directories_before(operation: Operation[Result], now: Directory) -> Iterator
         case users.AddUser(name=name):
             yield _before_user(now, name)
         case members.AddTrader(name=name, account=code):
-            code = name.upper()[:FIRM_BYTES].rstrip() if code is None else code
-            before = _before_account(_before_user(now, name), code)
-            yield before
-            yield _before_participant(before, Names(now).account(code).participant_id)
+            if code := code or _default_account(now, name):
+                before = _before_account(_before_user(now, name), code)
+                yield before
+                yield _before_participant(before, Names(now).account(code).participant_id)
         case instruments.AddInstrument(symbol=symbol):
             count = Names(now).instrument(symbol).instrument_id - 1
             yield replace(now, instruments=now.instruments[:count])
@@ -46,6 +46,18 @@ def directories_before(operation: Operation[Result], now: Directory) -> Iterator
                 yield replace(now, sessions=now.sessions[: named[0].session_id - 1])
         case _ if not isinstance(operation, _NOT_DERIVABLE):
             yield now
+
+
+def _default_account(now: Directory, name: str) -> str:
+    """Return the account that was named after a trader, or nothing if that is no longer certain."""
+    user, taken, found = Names(now).user(name), set[str](), []
+    for one in now.accounts:
+        code = one.firm.strip(BLANKS)
+        is_own = one.participant_id == user.participant_id and one.account_id in user.entitlements
+        if is_own and code == default_account_name(name, taken):
+            found.append(code)
+        taken |= account_names([one])
+    return found[0] if len(found) == 1 else ""
 
 
 def _before_participant(now: Directory, number: int) -> Directory:

@@ -16,11 +16,12 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.admin import fields, refused_commands
+from oms.admin.capacity import check_capacity
 from oms.admin.defined.keys import AddApiKey
 from oms.admin.invalid import InvalidField
 from oms.admin.names import Names as AdminNames
 from oms.admin.operation import ApiSecrets, Facts, Operation, Plan, Prepared, Result
-from oms.bounds import ACT_COMMANDS_MAX, ACT_KEYS_MAX
+from oms.bounds import ACT_COMMANDS_MAX, ACT_KEYS_MAX, MASS_CANCELS_MAX
 from oms.errors import QuorateError
 from oms.gateways.api.acts import ActAnswer, Acts
 from oms.gateways.api.calls import Call
@@ -178,12 +179,16 @@ class Performer:
         )
         if isinstance(operation, AddApiKey):
             facts = replace(facts, api_secrets=self._host.api_secrets())
-        return operation.plan(facts)
+        plan = operation.plan(facts)
+        check_capacity(facts, plan.commands)
+        return plan
 
     async def _send(self, request: _Request, plan: Plan[Result], directory: Directory) -> ActAnswer:
         commands = plan.commands
         if len(commands) > ACT_COMMANDS_MAX:
             raise refusals.too_many_commands(len(commands))
+        if (cancels := sum(map(refused_commands.queues_cancel, commands))) > MASS_CANCELS_MAX:
+            raise refusals.too_many_cancels(cancels)
         for command in commands:
             if field := refused_commands.unfit(command):
                 raise refusals.out_of_range(type(request.operation), field)

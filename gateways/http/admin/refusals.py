@@ -6,7 +6,8 @@ from oms.admin import refused_commands
 from oms.admin.interfaces import Interface
 from oms.admin.invalid import InvalidField
 from oms.admin.operation import Definition, Plan, Result
-from oms.bounds import ACT_COMMANDS_MAX
+from oms.admin.session import AdminRejected
+from oms.bounds import ACT_COMMANDS_MAX, MASS_CANCELS_MAX
 from oms.errors import QuorateError
 from oms.gateways.api.acts import ActAnswer
 from oms.gateways.api.contract import Fault
@@ -26,6 +27,8 @@ def of_error(kind: type[Definition], error: QuorateError) -> Refusal:
     """Convert an error that was raised before anything was sent."""
     why = error.why.removeprefix(error.what.removeprefix("invalid ") + ": ")  # Name a field once.
     detail = Interface.REST.text(kind, f"{error.what}: {why}")
+    if isinstance(error, AdminRejected):
+        return Refusal("OPERATION_REJECTED", detail, reason=error.reason.name, applied=0)
     if not isinstance(error, InvalidField):
         return Refusal("OPERATION_REJECTED", detail, applied=0)
     pointer = f"/{error.field}" if error.field else ""
@@ -65,6 +68,14 @@ def too_many_commands(count: int) -> Refusal:
         "OPERATION_TOO_LARGE",
         f"the operation needs {count} commands, but at most {ACT_COMMANDS_MAX} can be applied"
         " together; nothing was changed, so divide the request",
+    )
+
+
+def too_many_cancels(count: int) -> Refusal:
+    return Refusal(
+        "OPERATION_TOO_LARGE",
+        f"the operation cancels the orders of {count} sessions, but at most {MASS_CANCELS_MAX} can"
+        " be canceled together; nothing was changed, and only `oms admin` can perform it",
     )
 
 

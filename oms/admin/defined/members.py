@@ -6,6 +6,7 @@ from typing import Annotated, Final
 import msgspec
 from msgspec import Meta
 
+from oms.admin.capacity import position_reads
 from oms.admin.common_fields import ORDER_QTY_HELP, LongLimit, OrderValue, ShortLimit
 from oms.admin.default_limits import SIZES, default_sizes
 from oms.admin.defined.limits import unit_notes
@@ -22,7 +23,7 @@ from oms.admin.genesis import add_account
 from oms.admin.instruments import UNSIGNED, ascii_name
 from oms.admin.invalid import of_item, usable, wrong
 from oms.admin.names import Names, quantity_of
-from oms.admin.new_names import check_new_name
+from oms.admin.new_names import account_names, check_new_name, default_account_name
 from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Read, Result, Step
 from oms.admin.passwords import prepare_password
 from oms.bounds import FIRM_BYTES, MONEY_MAX, USER_NAME_BYTES_MAX
@@ -210,7 +211,7 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             str,
             described(
                 "The new account's name, up to 4 characters (default: the first 4 characters of"
-                " the user's name)."
+                " the user's name, or a numbered name such as NOR2 if that account exists)."
             ),
         ]
         | None
@@ -236,13 +237,16 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
         return prepare_password(self.password)
 
     def reads(self, names: Names) -> Sequence[Read]:
-        del names
-        return [] if self.cash == "0" and not self.shares else [_TOTALS]
+        if self.cash == "0" and not self.shares:
+            return []
+        return [_TOTALS, *position_reads(names.directory, len(self.shares))]
 
     def plan(self, facts: Facts) -> Plan[TraderAdded]:
         names, user = facts.names, self.name.upper()
         check_new_user(facts, self.name)  # The other names are derived from this one.
-        firm = user[:FIRM_BYTES].rstrip() if self.account is None else self.account
+        firm = self.account
+        if firm is None:
+            firm = default_account_name(user, account_names(facts.directory.accounts))
         participant = user if self.participant is None else self.participant
         steps: list[Step] = []
         notes: tuple[str, ...] = ()

@@ -11,8 +11,10 @@ from contextlib import AbstractContextManager
 from typing import Final, Protocol
 
 from oms.admin import reserved_account
+from oms.admin.capacity import check_capacity
 from oms.admin.instruments import UNSIGNED
 from oms.admin.names import Names
+from oms.admin.operation import Facts
 from oms.admin.requests import RequestRefused
 from oms.admin.session import AdminRejected, AdminSession, Asks
 from oms.bounds import EVENT_BYTES
@@ -349,6 +351,7 @@ class Actions:
         """Create the reserved account if necessary, and log in to the counterparty's session."""
         Names(directory).require_rules(RULES_OF_ACTS)
         if commands := reserved_account.missing(directory):
+            check_capacity(Facts(directory), commands)
             administrator = self.host.administrator()
             for command in commands:
                 administrator.execute(command)

@@ -11,7 +11,7 @@ from oms.admin import Administrator, AdminRejected, InvalidField, fields
 from oms.admin.defined.members import AddParticipant, AddTrader
 from oms.admin.operations import OPERATIONS, QUERIES
 from oms.admin.samples import demo_config
-from oms.config import CapacityConfig, UserConfig
+from oms.config import UserConfig
 from oms.errors import CommandRejected, InvalidConfiguration
 from oms.lab import Market
 from oms.messages.enums import Entitlement, Phase
@@ -215,13 +215,14 @@ def test_messages_name_arguments_instead_of_options(admin):
         admin.set_risk(account="GST", cancel_reserve=1)
 
 
-def test_a_rejection_after_earlier_commands_reports_what_stays():
-    config = demo_config(1)
-    capacity = CapacityConfig(users_max=len(config.users) + 1, orders_max=1_000)
-    admin = Market(msgspec.structs.replace(config, capacity=capacity)).administrator
+def test_a_rejection_after_earlier_commands_reports_what_stays(admin):
+    def take_the_name(_event_seq, sentence):
+        if sentence.startswith("added account"):
+            admin.add_user("NORA", accounts=["GST"])
+
     with pytest.raises(AdminRejected, match=r"stay applied.*added account \d+ NORA") as rejection:
-        admin.add_trader("NORA")
-    assert rejection.value.reason is RejectReason.CAPACITY
+        admin.perform(AddTrader(name="NORA"), take_the_name)
+    assert rejection.value.reason is RejectReason.DUPLICATE_ID
 
 
 def test_an_operation_is_planned_again_if_another_administrator_took_its_number(admin):
