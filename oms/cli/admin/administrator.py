@@ -57,7 +57,7 @@ def typed(data: Path | str, *words: object) -> str:
 
 
 @contextlib.contextmanager
-def _host(data: Path) -> Iterator[Host]:
+def host_of(data: Path) -> Iterator[Host]:
     if (here := _here.get()) is not None:
         yield here
         return
@@ -68,13 +68,13 @@ def _host(data: Path) -> Iterator[Host]:
 @contextlib.contextmanager
 def administrator(data: Path) -> Iterator[AdminSession]:
     """The venue's session, logged in when needed. Raises: SettingsError, AdminUnavailable."""
-    with _host(data) as host:
+    with host_of(data) as host:
         yield host.session()
 
 
 def perform(data: Path, operation: Operation[_R], sentence: str = "") -> _R:
     """Perform an operation, and print its steps and notes. `sentence` replaces a step's own."""
-    with _host(data) as host:
+    with host_of(data) as host:
         result = Performer(host).perform(
             operation, lambda event_seq, own: applied(event_seq, sentence or own)
         )
@@ -86,7 +86,7 @@ def perform(data: Path, operation: Operation[_R], sentence: str = "") -> _R:
 
 
 def ask(data: Path, query: Query[_A], *, linearizable: bool = False) -> _A:
-    with _host(data) as host:
+    with host_of(data) as host:
         return Performer(host).ask(query, linearizable=linearizable)
 
 

@@ -15,7 +15,7 @@ from oms.admin.defined.users import AddUser
 from oms.admin.invalid import wrong
 from oms.admin.operation import Definition, Operation, Result
 from oms.admin.operations import OPERATIONS
-from oms.cli.admin import user
+from oms.cli.admin import trader_import, user
 from oms.cli.admin.administrator import perform
 from oms.cli.admin.verbs import GROUPS
 from oms.cli.options import Data
@@ -66,6 +66,8 @@ def app_of(word: str) -> typer.Typer:
         function = _WRITTEN.get(kind) or command_function(kind, _performer(kind))
         assert callable(function)
         apps[path].command(name, cls=_WithAmount if has_amount else None)(function)
+    if word == "trader":
+        apps[word].command("import")(trader_import.import_traders)
     return apps[""]
 
 

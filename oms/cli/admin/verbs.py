@@ -31,7 +31,7 @@ GROUPS: Final = {
     "currency": "Add currencies and set their exchange rates.",
     "ticks": "Set tick sizes and tick tables.",
     "instrument": "Add or change instruments.",
-    "trader": "Add a user together with an account, cash and shares.",
+    "trader": "Add or import users with accounts, cash and shares.",
     "account": "Add accounts.",
     "fees": "Define fee schedules and assign them to accounts.",
     "participant": "Add participants (member firms).",

@@ -47,7 +47,9 @@ def test_a_released_command_keeps_its_arguments_and_options(present, words):
 def test_every_command_is_defined_or_has_a_reason(present):
     defined = {kind.about.words for kind in (*OPERATIONS.values(), *QUERIES.values())}
     assert defined <= present.keys()
-    assert {words.split()[0] for words in present.keys() - defined} == COMMANDS_OF_THE_HOST.keys()
+    others = present.keys() - defined
+    listed = {words if words in COMMANDS_OF_THE_HOST else words.split()[0] for words in others}
+    assert listed == COMMANDS_OF_THE_HOST.keys()
 
 
 def test_the_help_of_the_group_repeats_the_summaries_of_the_definitions():
