@@ -49,4 +49,5 @@ COMMANDS_OF_THE_HOST: Final = {
     "reset": "It reads the initial configuration, and pauses the simulated traders.",
     "rules": "It checks the release of every process, and only the owner can use it.",
     "timetable": "It changes a file, and starts the process that follows the schedule.",
+    "trader import": "It reads a list from a file, and writes the passwords to another file.",
 }

@@ -7,6 +7,7 @@ import json
 import re
 import tomllib
 from decimal import Decimal
+from pathlib import Path
 
 import pytest
 
@@ -16,7 +17,7 @@ from oms.client.blocking import Client
 from oms.client.orders import Accepted, OrderRejected
 from oms.config import venue_config
 from tests.support.operated_venue import ANSWER_S, SYMBOL, operated_venue
-from tests.support.procedures import ROOT, in_text
+from tests.support.procedures import ROOT, all_procedures, in_text
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
 PAGES = ("logs", "reports", "administration", "configuration")
@@ -114,6 +115,17 @@ def test_a_trader_and_a_role_are_added(venue):
     assert (account["cash"], account["positions"][0]["qty"]) == (1_000_000_000, 500)
     venue.terminal.follow("Give a user a role")
     assert re.search(r"RITA .* venue: read", venue.terminal.run("oms admin show directory").stdout)
+
+
+def test_traders_are_imported_and_can_trade(venue, monkeypatch):
+    title = "Import traders from a spreadsheet"
+    monkeypatch.chdir(venue.terminal.run("pwd").stdout.strip())
+    Path("traders.csv").write_text("\n".join(all_procedures()[title][0].prints), encoding="utf-8")
+    venue.terminal.follow(title)
+    name, _, password, _ = Path("passwords.csv").read_text(encoding="utf-8").split()[1].split(",")
+    with Client.connect(venue.open().gateway_addresses, name, password) as client:
+        order = client.enter(SYMBOL, "BUY", 1, venue.low_price, tif="IOC")
+        assert isinstance(order.outcome(timeout=ANSWER_S), Accepted)
 
 
 def test_one_order_is_canceled(venue):
