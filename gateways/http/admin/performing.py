@@ -21,7 +21,7 @@ from oms.admin.defined.keys import AddApiKey
 from oms.admin.invalid import InvalidField
 from oms.admin.names import Names as AdminNames
 from oms.admin.operation import ApiSecrets, Facts, Operation, Plan, Prepared, Result
-from oms.bounds import ACT_COMMANDS_MAX, ACT_KEYS_MAX, MASS_CANCELS_MAX
+from oms.bounds import ACT_COMMANDS_MAX, ACT_KEYS_MAX
 from oms.errors import QuorateError
 from oms.gateways.api.acts import ActAnswer, Acts
 from oms.gateways.api.calls import Call
@@ -187,8 +187,6 @@ class Performer:
         commands = plan.commands
         if len(commands) > ACT_COMMANDS_MAX:
             raise refusals.too_many_commands(len(commands))
-        if (cancels := sum(map(refused_commands.queues_cancel, commands))) > MASS_CANCELS_MAX:
-            raise refusals.too_many_cancels(cancels)
         for command in commands:
             if field := refused_commands.unfit(command):
                 raise refusals.out_of_range(type(request.operation), field)

@@ -7,7 +7,7 @@ from oms.admin.interfaces import Interface
 from oms.admin.invalid import InvalidField
 from oms.admin.operation import Definition, Plan, Result
 from oms.admin.session import AdminRejected
-from oms.bounds import ACT_COMMANDS_MAX, MASS_CANCELS_MAX
+from oms.bounds import ACT_COMMANDS_MAX
 from oms.errors import QuorateError
 from oms.gateways.api.acts import ActAnswer
 from oms.gateways.api.contract import Fault
@@ -68,14 +68,6 @@ def too_many_commands(count: int) -> Refusal:
         "OPERATION_TOO_LARGE",
         f"the operation needs {count} commands, but at most {ACT_COMMANDS_MAX} can be applied"
         " together; nothing was changed, so divide the request",
-    )
-
-
-def too_many_cancels(count: int) -> Refusal:
-    return Refusal(
-        "OPERATION_TOO_LARGE",
-        f"the operation cancels the orders of {count} sessions, but at most {MASS_CANCELS_MAX} can"
-        " be canceled together; nothing was changed, and only `oms admin` can perform it",
     )
 
 

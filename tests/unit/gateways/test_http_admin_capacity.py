@@ -27,14 +27,10 @@ def test_a_trader_who_does_not_fit_changes_nothing(monkeypatch):
     play_administered(scenario)
 
 
-def test_more_cancels_than_the_engine_can_queue_change_nothing():
+def test_the_queue_of_mass_cancels_does_not_limit_the_sessions_of_a_user():
     async def scenario(world):
-        for number in range(len(world.names.sessions("SAM")), MASS_CANCELS_MAX):
+        for number in range(len(world.names.sessions("SAM")), MASS_CANCELS_MAX + 1):
             world.own("add-session", user="SAM", name=f"SAM{number}")
         assert (await world.post("ADA", "cancel", user="SAM")).status == 200
-        world.own("add-session", user="SAM", name="LAST")
-        before = world.applied_count()
-        found = await world.post("ADA", "cancel", user="SAM")
-        assert (found.body["code"], world.applied_count()) == ("OPERATION_TOO_LARGE", before)
 
     play_administered(scenario)
