@@ -49,6 +49,7 @@ def carry_orders(
             order.first_seq, seq, row.last_place, order.order_id, GAP, "", e4(order.limit, price),
             order.order_qty * quantity, order.leaves * quantity, 0, explanation,
         ))  # fmt: skip
+        row.record_former_ids(seq, rows)
         rows[CHANGED_ORDER].append(row.columns(kinds, rows[EVENT]))
         rows[_LACKS].append((order.first_seq, int(is_new), int(lacks_fills), int(lacks_value)))
 

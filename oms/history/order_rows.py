@@ -66,6 +66,22 @@ class OrderRow(msgspec.Struct, gc=False):
     # Its acceptance and final cancel, while they can be derived from the columns.
     entry: EventRow | None = None
     end: EventRow | None = None
+    # Its IDs at the last call of `record_former_ids`.
+    known_order_id: int = 0
+    known_client_order_id: str = ""
+
+    def __post_init__(self) -> None:
+        self.known_order_id = self.order.order_id
+        self.known_client_order_id = self.order.client_order_id
+
+    def record_former_ids(self, event_seq: int, rows: Rows) -> None:
+        """Keep the IDs of the order's earlier fills, if this event has changed them."""
+        former = self.known_order_id, self.known_client_order_id
+        present = self.order.order_id, self.order.client_order_id
+        if present != former:
+            self.known_order_id, self.known_client_order_id = present
+            if self.filled:
+                rows[FORMER_IDS].append((self.order.first_seq, event_seq, *former))
 
     def columns(self, kinds: "Kinds", events: list[Row]) -> Row:
         """Its row. Events that cannot be derived from it any more are appended to `events`."""
@@ -122,6 +138,7 @@ KIND_COLUMN: Final = 9  # of an order's row
 ENTRY: Final = once_into("entries", 3)
 EVENT: Final = once_into("event_rows", 11)
 FILL: Final = once_into("fill_rows", 21)
+FORMER_IDS: Final = once_into("former_id_rows", 4)
 _KIND: Final = once_into("kinds", 11)
 LOAD: Final = f"""
 SELECT k.has_entry, k.has_end, o.day, o.busted_e4, o.fee_account_id,

@@ -16,7 +16,7 @@ from oms._core.layout.types cimport (
     BATCH_HEADER_BYTES, COMMAND_BYTES, COMMAND_GENESIS, EVENT_BYTES, EVENT_DIRECTORY_CHANGED,
 )
 
-from oms.history.order_rows import ENTRY, EVENT, FILL, KIND_COLUMN, OrderRow
+from oms.history.order_rows import ENTRY, EVENT, FILL, FORMER_IDS, KIND_COLUMN, OrderRow
 from oms.messages import kept_terms, words
 from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, OrdType, Side
 from oms.messages.order import EXPIRED, OVER, OrderState
@@ -267,7 +267,7 @@ cdef class PlainOrders:
         return 0
 
     cdef bint apply(self, const EventRecord* event, Py_ssize_t place) except -1:
-        """This and the next four methods return False, without any effect, to decline an event."""
+        """This and the next five methods return False, without any effect, to decline an event."""
         if event.flags & DORMANT or not event.order_id or not 0 <= event.price <= PRICE_MAX:
             return False
         self.lead = lead_of(event, place)
@@ -281,12 +281,21 @@ cdef class PlainOrders:
             found = self.by_ref.get((event.session_id, event.orig_user_ref_num))
         if type(found) is not PlainOrder:
             return False
+        cdef PlainOrder order = <PlainOrder> found
+        former_id, former_name = order.order_id, order.client_order_id
+        if not self.change(event, order, order_id):
+            return False
+        if order.traded and (order.order_id != former_id or order.client_order_id != former_name):
+            self.rows[FORMER_IDS].append((order.first_seq, event.event_seq, former_id, former_name))
+        return True
+
+    cdef bint change(self, const EventRecord* event, PlainOrder order, order_id) except -1:
         if event.kind == EXECUTED:
-            return self.execute(event, <PlainOrder> found)
+            return self.execute(event, order)
         if event.kind == CANCELED:
-            return self.cancel(event, <PlainOrder> found)
+            return self.cancel(event, order)
         if event.kind == REPLACED:
-            return is_plain_entry(event) and self.replace(event, <PlainOrder> found, order_id)
+            return is_plain_entry(event) and self.replace(event, order, order_id)
         return False
 
     cdef bint accept(self, const EventRecord* event, order_id) except -1:

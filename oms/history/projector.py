@@ -250,6 +250,7 @@ class Projector:
                 return
             row = found
             bust(row, data, offset)
+            row.record_former_ids(event.event_seq, self._rows)
             row.last_place = place
         else:
             scales = self._names.scales.get(_INSTRUMENT_ID.unpack_from(data, offset)[0], NO_SCALES)
@@ -257,6 +258,7 @@ class Projector:
             if found is None:
                 return
             row = found
+            row.record_former_ids(event.event_seq, self._rows)
             first_seq, place = row.order.first_seq, event.event_seq - self._entry_seq
             if row.order.event_seq == event.event_seq:
                 row.last_place = place

@@ -166,6 +166,15 @@ CREATE INDEX fees_of_account ON fill_rows (fee_account_id) WHERE fee_account_id 
 CREATE INDEX fills_of_instrument ON fill_rows (event_seq >> 15, instrument_id, account_id, first_seq);
 CREATE INDEX busted_fills ON fill_rows (first_seq, busted_seq) WHERE busted_seq IS NOT NULL;
 
+-- The IDs that an order with fills had until an event changed them.
+CREATE TABLE former_id_rows (
+  first_seq INTEGER NOT NULL,  -- the order
+  event_seq INTEGER NOT NULL,  -- the event, which is usually a replace
+  order_id INTEGER NOT NULL,  -- the order ID before the event
+  client_order_id TEXT NOT NULL,  -- the client order ID before the event
+  PRIMARY KEY (first_seq, event_seq)
+) STRICT, WITHOUT ROWID;
+
 -- An order that traded on a later day than that of its entry.
 CREATE TABLE overnight_rows (
   day INTEGER NOT NULL,  -- the day on which it traded

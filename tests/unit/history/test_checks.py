@@ -117,6 +117,7 @@ def test_each_cell_counts(store: Store) -> None:
     unused = {"gaps": 4, "gap_orders": 4, "foreign_orders": 1, "overnight_rows": 4}
     for table, width in unused.items():
         store.add(into(table, width), [(1,) * width])
+    store.add(into("former_id_rows", 4), [(1, 1, 1, "")])
     with closing(sqlite3.connect(store.path, isolation_level=None)) as db:
         db.execute("PRAGMA ignore_check_constraints = ON")
         assert damaged(db) == []
