@@ -9,7 +9,7 @@ import tomllib
 from pathlib import Path
 
 _PYPROJECT = Path(__file__).parent.parent / "pyproject.toml"
-_USERS_EXTRAS = ("grpc", "gym", "notebook", "parquet")
+_USERS_EXTRAS = ("grpc", "gym", "notebook", "parquet", "postgres")
 
 
 def with_extras(wanted: list[str], name: str, extras: dict[str, list[str]]) -> list[str]:

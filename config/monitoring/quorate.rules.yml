@@ -145,3 +145,12 @@ groups:
         annotations:
           summary: The continuous backup is {{ $value | humanizeDuration }} behind.
           do: docs/backup.md, Continuous backup
+
+      # Add the address of `oms report export --follow` to the targets yourself.
+      - alert: ExportBehind
+        expr: quorate_export_lag_seconds > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The export to PostgreSQL is {{ $value | humanizeDuration }} behind.
+          do: docs/postgresql.md, Monitor the export

@@ -8,8 +8,6 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
-import typer
-
 from oms.backup import backup_key
 from oms.backup.checking import verify
 from oms.backup.destination import held_for_following, mark_as_followed
@@ -18,10 +16,9 @@ from oms.backup.following import PAUSE_S, Follower
 from oms.backup.kept import READ_FOLLOW, read_backup
 from oms.backup.missing import missing_in
 from oms.backup.watching import Watch
+from oms.cli.metrics_address import check_metrics_address
 from oms.cli.progress import progress
 from oms.config import METRICS_ANYWHERE
-from oms.datadir import listening
-from oms.datadir.ports import bind_error
 from oms.errors import StorageError
 from oms.messages.link import Replaced
 from oms.metrics.counted_log import CountedLog
@@ -33,7 +30,7 @@ _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM)
 def follow(out: Path, key: Path, metrics: str | None) -> None:
     """Follow the venue until SIGINT or SIGTERM. Raises: SettingsError."""
     if metrics is not None:
-        _check_address(metrics)
+        check_metrics_address(metrics)
     try:
         with _stop_signal() as stop, held_for_following(out):
             _follow_until(stop, out, key, metrics or METRICS_ANYWHERE)
@@ -94,12 +91,3 @@ def _stop_signal() -> Iterator[threading.Event]:
     finally:
         for number, handler in zip(_STOP_SIGNALS, before, strict=True):
             signal.signal(number, handler)
-
-
-def _check_address(address: str) -> None:
-    try:
-        error: Exception | None = bind_error(*listening.split(address))
-    except ValueError as invalid:
-        error = invalid
-    if error is not None:
-        raise typer.BadParameter(f"cannot listen on {address}: {error}", param_hint="--metrics")

@@ -16,14 +16,18 @@ from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
 from oms.cli.up_service import check_unit_path, is_service, wanted_units, write_unit
 from oms.config import plain_path
+from oms.datadir import listening
 from oms.datadir.processes import HISTORY
 from oms.errors import InvalidConfiguration, StorageError
 from oms.local.venue import LocalVenue
 from oms.service.units import (
+    EXPORT,
+    EXPORT_PASSWORDS,
     OPERATORS_COMPANIONS,
     TARGET,
     USER,
     Place,
+    export_files,
     files,
     operators_files,
     unit_of,
@@ -34,6 +38,22 @@ _TEMPORARY: Final = ("/tmp", "/var/tmp")  # noqa: S108  # each service has its o
 _HIDDEN: Final = ("/home", "/root", "/run/user", *_TEMPORARY)  # from services
 _READ: Final = "docs/operating.md, Run as a systemd service"
 _SHARED_MEMORY: Final = "/dev/shm"  # noqa: S108  # RemoveIPC= deletes a service's files there.
+
+ExportTo = Annotated[
+    str | None,
+    typer.Option(
+        metavar="DSN",
+        help="Write only the unit that exports to this PostgreSQL database. The password belongs"
+        f" in {EXPORT_PASSWORDS}.",
+    ),
+]
+ExportMetrics = Annotated[
+    str | None,
+    typer.Option(
+        metavar="HOST:PORT",
+        help="The metrics address of the export (default: a free port on 127.0.0.1).",
+    ),
+]
 
 app = typer.Typer()
 
@@ -48,6 +68,8 @@ def install_systemd(
     is_printed: Annotated[
         bool, typer.Option("--print", help="Print the files instead of writing them.")
     ] = False,
+    export_to: ExportTo = None,
+    export_metrics: ExportMetrics = None,
 ) -> None:
     """Write systemd units that run the venue as a service.
 
@@ -62,7 +84,9 @@ def install_systemd(
         check_places(data, is_operators=is_operators)
     else:
         _check_characters(data)
-    if is_operators:
+    if options := _export_options(export_to, metrics=export_metrics):
+        made = export_files(place, _owner_of(data), options)
+    elif is_operators:
         made = operators_files(place, _owner_of(data))
     else:
         made = files(place, wanted_units(venue))
@@ -75,7 +99,7 @@ def install_systemd(
             check_unit_path(root / name)
     # Processes that were started by hand would keep systemd's from using the folder.
     is_in_the_way = venue.is_running and not is_service(data)
-    if is_operators:
+    if is_operators and not options:
         venue.settings_of(HISTORY).touch()
         shutil.chown(venue.settings_of(HISTORY), data.owner())
     for name, text in made.items():
@@ -83,6 +107,15 @@ def install_systemd(
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             write_unit(root / name, text)
         print(f"wrote {root / name}")
+    if options:
+        steps = ["systemctl daemon-reload", f"systemctl enable {EXPORT}"]
+        steps += [f"systemctl restart {EXPORT}"]
+    else:
+        steps = _venue_steps(data, root, is_operators=is_operators, is_in_the_way=is_in_the_way)
+    print("now run these commands as root:", *steps, sep="\n  ")
+
+
+def _venue_steps(data: Path, root: Path, *, is_operators: bool, is_in_the_way: bool) -> list[str]:
     steps = [f"oms down --data {shlex.quote(str(data))}"] if is_in_the_way else []
     if not is_operators:
         users = root / "etc/passwd"
@@ -91,7 +124,34 @@ def install_systemd(
         steps += [f"chown -R {USER}: {shlex.quote(str(data))}"]
     started = map(unit_of, OPERATORS_COMPANIONS) if is_operators else [TARGET]
     steps += ["systemctl daemon-reload", f"systemctl enable --now {' '.join(started)}"]
-    print("now run these commands as root:", *steps, sep="\n  ")
+    return steps
+
+
+def _export_options(dsn: str | None, *, metrics: str | None) -> list[str]:
+    """The exporter's options, or none if its unit is not wanted. Raises: SettingsError."""
+    if dsn is None:
+        if metrics is not None:
+            raise typer.BadParameter("it requires --export-to", param_hint="--export-metrics")
+        return []
+    from oms.cli.report.postgres import require_driver
+
+    require_driver()
+    from oms.history.postgres.connection import SECRETS, parse_dsn
+
+    if parse_dsn(dsn).keys() & SECRETS:
+        raise InvalidConfiguration(
+            what="the connection string of a systemd unit must not contain a password",
+            why="every user of this host can read the unit",
+            do=f"put the password in {EXPORT_PASSWORDS}",
+            read="docs/postgresql.md, Run the export as a service",
+        )
+    if metrics is None:
+        return [f"--to={dsn}"]
+    try:
+        listening.split(metrics)
+    except ValueError as error:
+        raise typer.BadParameter(str(error), param_hint="--export-metrics") from error
+    return [f"--to={dsn}", f"--metrics={metrics}"]
 
 
 @contextlib.contextmanager

@@ -19,6 +19,8 @@ def unit_of(name: str, kind: str = "") -> str:
 
 NODE_UNIT: Final = f"{UNIT_FOLDER}/{unit_of('', 'node')}"  # of all nodes
 TIMETABLE_UNIT: Final = f"{UNIT_FOLDER}/{unit_of(TIMETABLE)}"
+EXPORT: Final = unit_of("export")
+EXPORT_PASSWORDS: Final = "/etc/quorate/pgpass"
 OPERATORS_COMPANIONS: Final = (TIMETABLE, HISTORY)  # They can run in an operator's directory.
 # systemd removes double quotes and backslashes, and expands ${NAME} and $$ even within a word.
 _SPECIAL: Final = re.compile(r'["\\]|\$[{$]')
@@ -55,18 +57,43 @@ def files(place: Place, wanted: Sequence[str]) -> dict[str, str]:
 
 def operators_files(place: Place, owner: str) -> dict[str, str]:
     """The units of an operator's folder, whose processes run as its owner."""
-    made = {}
-    for name in OPERATORS_COMPANIONS:
-        text = _companion_unit(place, name)
-        for said, instead in (
-            (f"User={USER}\nGroup={USER}\n", f"User={owner.replace('%', '%%')}\n"),
-            (f"PartOf={TARGET}\n", ""),
-            ("ProtectHome=yes\n", "ProtectHome=read-only\n"),
-        ):
-            text = text.replace(said, instead)
-        unit = f"{UNIT_FOLDER}/{unit_of(name)}"
-        made[unit] = f"{text}\n[Install]\nWantedBy=multi-user.target\n"
-    return made
+    return {
+        f"{UNIT_FOLDER}/{unit_of(name)}": _independent(_companion_unit(place, name), owner)
+        for name in OPERATORS_COMPANIONS
+    }
+
+
+def export_files(place: Place, owner: str, options: Sequence[str]) -> dict[str, str]:
+    """The unit that runs `oms report export --follow` with further options."""
+    program = f"{quoted(place.python)} -P -m oms.cli.main report export --follow"
+    text = _SERVICE.format(
+        what="export to PostgreSQL",
+        more=f"{_UNWATCHED}Nice=10\nEnvironment=PGPASSFILE={EXPORT_PASSWORDS}\n",
+        user=USER,
+        target=TARGET,
+        command=f"{program} --data {quoted(place.data)} {' '.join(map(_argument, options))}",
+        data=quoted(place.data),
+    )
+    # The exporter exits only if an operator must act, and resumes once that has happened.
+    text = text.replace("RestartSec=1\n", "RestartSec=10\n")
+    return {f"{UNIT_FOLDER}/{EXPORT}": _independent(text, owner)}
+
+
+def _independent(unit: str, owner: str) -> str:
+    """Change a unit so that it runs as `owner`, and starts without the venue's target."""
+    for said, instead in (
+        (f"User={USER}\nGroup={USER}\n", f"User={owner.replace('%', '%%')}\n"),
+        (f"PartOf={TARGET}\n", ""),
+        ("ProtectHome=yes\n", "ProtectHome=read-only\n"),
+    ):
+        unit = unit.replace(said, instead)
+    return f"{unit}\n[Install]\nWantedBy=multi-user.target\n"
+
+
+def _argument(text: str) -> str:
+    """Quote any text as one argument of a command line (systemd.service(5))."""
+    escaped = re.sub(r'["\\\x00-\x1f]', lambda found: f"\\x{ord(found[0]):02x}", text)
+    return '"' + escaped.replace("%", "%%").replace("$", "$$") + '"'
 
 
 def target(wanted: Sequence[str]) -> str:

@@ -101,6 +101,10 @@ class VenueLog:
                 read="docs/reports.md",
             )
 
+    def last_event(self) -> int | None:
+        """The last event that any node has applied, or None if no node responds."""
+        return max((status.event_seq for status in self._statuses()), default=None)
+
     def catches_up(self) -> bool:
         """Wait a moment for a node that has just started. False: none runs, or it takes long."""
         now_s = time.monotonic()

@@ -20,6 +20,7 @@ add_later(
         ("lobster", "lobster", "Export an instrument's day as a pair of LOBSTER files."),
         ("admin", "reports", "List administrative commands with their authors and results."),
         ("processes", "reports", "List the log messages of the venue's processes, by UTC date."),
+        ("export", "postgres", "Copy fills, busts and cash movements to PostgreSQL."),
         ("check", "reports", "Check that the reporting database is intact and reconciles."),
         ("rebuild", "tables", "Rebuild the reporting database from the log."),
     ),

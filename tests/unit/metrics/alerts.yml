@@ -179,6 +179,22 @@ tests:
               do: docs/backup.md, Continuous backup
 
   - interval: 1m
+    name: an export that has lost contact
+    input_series:
+      - {series: 'quorate_export_lag_seconds{process="export"}', values: "0 0 60 120 180"}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: ExportBehind
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: ExportBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, process: export}
+            exp_annotations:
+              summary: The export to PostgreSQL is 3m 0s behind.
+              do: docs/postgresql.md, Monitor the export
+
+  - interval: 1m
     name: one trip that two nodes have counted
     input_series:
       - {series: 'quorate_account_trips_total{cluster="c", process="n1", limit="loss"}', values: "0 0 0 1 1"}

@@ -1,0 +1,139 @@
+"""`oms report export`: copies fills, busts and cash movements to PostgreSQL.
+
+The driver is optional, so the modules that need it are imported only after `require_driver`.
+"""
+
+import contextlib
+import importlib
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from oms.cli.metrics_address import check_metrics_address
+from oms.cli.progress import progress
+from oms.cli.report.interrupts import exiting_at_signal
+from oms.cli.report.places import Data, ReportPaths, Where, path_of, warn_of
+from oms.cli.report.tables import up_to_date
+from oms.cli.texts import say
+from oms.errors import InvalidArgument, InvalidConfiguration
+from oms.history.postgres.errors import cannot_export
+
+if TYPE_CHECKING:
+    from oms.history.postgres.connection import Connection
+
+app = typer.Typer()
+
+
+# Typer's own error would print the extra arguments, one of which may be a password.
+@app.command(context_settings={"allow_extra_args": True})
+def export(
+    context: typer.Context,
+    *,
+    to: Annotated[
+        str,
+        typer.Option(
+            metavar="DSN",
+            help="The PostgreSQL connection string, such as postgresql://USER@HOST/DATABASE. Put"
+            " the password in ~/.pgpass or PGPASSWORD.",
+        ),
+    ],
+    data: Data = None,
+    store: Where = None,
+    follow: Annotated[
+        bool, typer.Option("--follow", help="Keep copying new rows until the process is stopped.")
+    ] = False,
+    after_restore: Annotated[
+        bool,
+        typer.Option(
+            "--after-restore",
+            help="Continue with a restored venue, and move the fills that it has lost to"
+            " quorate.lost_fills.",
+        ),
+    ] = False,
+    metrics: Annotated[
+        str | None,
+        typer.Option(
+            metavar="HOST:PORT",
+            help="With --follow, serve /metrics, /livez and /readyz at this address (default: a"
+            " free port on 127.0.0.1).",
+        ),
+    ] = None,
+) -> None:
+    """Copy fills, busts and cash movements to PostgreSQL.
+
+    The first run creates the schema quorate. Later runs copy only the new rows.
+
+    Example: oms report export --to postgresql://quorate@localhost/trading --follow
+    """
+    if context.args:
+        do = "put a connection string that contains spaces in quotes"
+        raise cannot_export("the command has unexpected arguments", do, InvalidArgument)
+    if data is None and store is None:
+        raise cannot_export("no venue was specified", "add --data DIR", InvalidArgument)
+    if metrics is not None:
+        if not follow:
+            raise typer.BadParameter("it requires --follow", param_hint="--metrics")
+        check_metrics_address(metrics)
+    require_driver()
+    from oms.cli.report.postgres_follow import keep_copying
+    from oms.history.postgres.connection import Connection
+
+    places = ReportPaths(data, store, None)
+    path = path_of(places)
+    with contextlib.closing(Connection(to)) as connection:
+        if follow:
+            keep_copying(path, connection, data, metrics, accepts_restore=after_restore)
+        if data is not None or path.exists():
+            up_to_date(places).close()
+        with exiting_at_signal(lambda: say("interrupted; the next run resumes the export")):
+            _copy_once(path, connection, accepts_restore=after_restore)
+
+
+def require_driver() -> None:
+    """Raises: InvalidConfiguration."""
+    try:
+        importlib.import_module("psycopg")
+    except ImportError as error:
+        raise cannot_export(
+            f"the driver psycopg cannot be loaded: {str(error).splitlines()[0]}",
+            "install the extra `postgres`, or run `pip install 'psycopg[binary]'`",
+            InvalidConfiguration,
+        ) from error
+
+
+def _copy_once(path: Path, connection: "Connection", *, accepts_restore: bool) -> None:
+    """Copy at least what the reporting database contains at the start."""
+    from oms.history.postgres.copying import copy_batch
+
+    fills = busts = movements = end_index = 0
+    with progress("export", "entries") as on_progress:
+        while True:
+            step = copy_batch(path, connection, accepts_restore=accepts_restore)
+            end_index = end_index or step.source_index
+            fills += step.fills
+            busts += step.busts
+            movements += step.movements
+            warn_of(step.missing)
+            if step.lost is not None:
+                accepts_restore = False
+                print(
+                    f"the restore lost {_counted(step.lost.fills, 'fill')} and"
+                    f" {_counted(step.lost.movements, 'other cash movement')}; see"
+                    " quorate.lost_fills and quorate.lost_cash_movements"
+                )
+            if step.log_index >= min(end_index, step.source_index):
+                break
+            on_progress(step.log_index, end_index)
+    if accepts_restore:
+        say("--after-restore had no effect, because there is no new restore")
+    if step.log_index > step.source_index:
+        say(f"PostgreSQL is ahead of the reporting database, which ends at {step.source_index:,}")
+    print(
+        f"copied {_counted(fills, 'fill')}, {_counted(busts, 'bust')} and"
+        f" {_counted(movements, 'other cash movement')}, up to log index {step.log_index:,}"
+    )
+
+
+def _counted(count: int, noun: str) -> str:
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"
