@@ -27,7 +27,7 @@ from oms.transport.process_start import raise_open_files
 from perf import floor
 from perf.bench_fix import ANSWER_S, NS, Line
 from perf.bench_rest import processor_s
-from perf.builds_in_turn import OWN, Run, build_folder, compare
+from perf.builds_in_turn import OWN, Run, build_folder, compare, medians
 from perf.figures import progress, quantiles, show
 from perf.idle_clients import idle_clients
 from perf.started_venue import load_config, started_venue
@@ -142,8 +142,6 @@ def main() -> int:
         builds["other"] = options.beside
     if options.sessions <= FLOOR_SESSIONS_MAX:
         builds["floor"] = None
-    if len(builds) == 1:
-        parser.error(f"more than {FLOOR_SESSIONS_MAX} sessions require --beside")
     raise_open_files()
     config, names = load_config(options.sessions), list(builds)
     runs: dict[str, list[Run]] = {name: [] for name in names}
@@ -153,7 +151,7 @@ def main() -> int:
             with running(builds[name], config, has_idle_clients=options.idle_clients) as system:
                 runs[name].append(measure(system, config.users[:-1], options.rate, options.seconds))
             progress(f"round {number + 1}/{options.rounds}, {name}: {runs[name][-1]}")
-    figures: dict[str, object] = {}
+    figures: dict[str, object] = {"venue": medians(runs["venue"])}
     for one, other in itertools.combinations(names, 2):
         figures |= compare(list(zip(runs[one], runs[other], strict=True)), one, other)
     show(figures, as_json=options.json)

@@ -167,8 +167,8 @@ def old_days(commands: int, entry_commands: int) -> Figures:
             oms("admin", "day", "end", *place)
             oms("admin", "day", "start", *place)
             day = min((venue.folder.path / "n1/archive").iterdir())
-            while read and not all(is_packed(path) for path in day.iterdir()):
-                time.sleep(0.1)
+            if read:
+                _wait_until_compressed(day)
             asked = ("log", "events", "--fills", "--day", day.name, *place)
             read.append(min(oms(*asked).cpu_s for _ in range(ROUNDS)))
         oms("report", "rebuild", *place)
@@ -181,14 +181,25 @@ def old_days(commands: int, entry_commands: int) -> Figures:
         plain, packed = np.sum([sizes(path) for path in day.glob(SEGMENTS + PACKED)], axis=0)
         # Its last segment is still in the journal: it will take what the others do.
         archived = events.stat().st_size + packed / plain * status.journal_bytes
+        snapshot_bytes = sum(path.stat().st_size for path in day.glob("*.snapshot"))
         return {
             "orders": orders,
             "of these filled": round(filled / orders, 2),
             "archive of a node, bytes an order": round(archived / orders),
+            "snapshots of the day, MB": round(snapshot_bytes / 1e6, 1),
             "tables, bytes an order": round((tables.stat().st_size - state) / orders),
             "to read the day, CPU s": round(read[0], 2),
             "the same, packed": round(read[1], 2),
         }
+
+
+def _wait_until_compressed(day: Path) -> None:
+    """Wait for the events and the journal's segments. Snapshots are never compressed."""
+    until_s = time.monotonic() + CATCH_UP_S
+    while not all(is_packed(path) or path.suffix == ".snapshot" for path in day.iterdir()):
+        if time.monotonic() > until_s:
+            raise TimeoutError(f"the node has not compressed {day}")
+        time.sleep(0.1)
 
 
 def sizes(path: Path) -> tuple[int, int]:
@@ -210,14 +221,14 @@ def live(rate: int, seconds: int) -> Figures:
         )
         stream.log_in()
         tables, is_over = tables_of(venue.folder.path), threading.Event()
-        _wait_for_rows(tables, venue)  # The start of the history process is not measured.
+        wait_for_rows(tables, venue)  # The start of the history process is not measured.
         watch = threading.Thread(target=_watch, args=(tables, waits, is_over))
         watch.start()
         try:
             began_s = time.monotonic()
             runner.run_once([stream], speed=1.0)
             ended_s = time.monotonic()
-            entries = _wait_for_rows(tables, venue)
+            entries = wait_for_rows(tables, venue)
             last_s = time.monotonic() - ended_s
         finally:
             is_over.set()
@@ -235,7 +246,7 @@ def live(rate: int, seconds: int) -> Figures:
     }
 
 
-def _wait_for_rows(tables: Path, venue: LocalVenue) -> int:
+def wait_for_rows(tables: Path, venue: LocalVenue) -> int:
     """Wait until the tables have the venue's present entries, and return their number."""
     last = max(status.applied_index for status in venue.statuses().values() if status)
     until_s = time.monotonic() + CATCH_UP_S

@@ -50,8 +50,8 @@ def compare(pairs: Sequence[tuple[Run, Run]], one: str, other: str) -> dict[str,
     """Medians of both, under their names, and of what the first is to the second in each round."""
     names = list(pairs[0][0])
     return {
-        one: {name: _median([first[name] for first, _ in pairs]) for name in names},
-        other: {name: _median([second[name] for _, second in pairs]) for name in names},
+        one: medians([first for first, _ in pairs]),
+        other: medians([second for _, second in pairs]),
         f"{one}_to_{other}": {
             name: spread([first[name] / second[name] for first, second in pairs if second[name]])
             for name in names
@@ -77,8 +77,8 @@ def _measure(program: Path, options: Sequence[str], build: Path) -> dict[str, ob
     return figures
 
 
-def _median(values: list[float]) -> float:
-    return round(statistics.median(values), 1)
+def medians(runs: Sequence[Run]) -> Run:
+    return {name: round(statistics.median(run[name] for run in runs), 1) for name in runs[0]}
 
 
 def spread(ratios: list[float]) -> str:

@@ -21,7 +21,7 @@ no fault of the engine's). Accounts, holds, limits and digest are on, every even
 up to `--depth` prices on either side of each book. `--call`: so many orders are collected in one
 instrument and all overlap, what would trade is sent after each entry; then orders and cancels one
 by one; then the uncross. `--positions` changes the default daily limits of a venue with so many
-positions.
+positions. The exit code is 1 if an entry takes more than 5 ms.
 """
 
 import argparse
@@ -59,6 +59,7 @@ from perf.live_venue import DEPTH, PARTIES, LiveVenue, entries_of
 ADMIN, SESSION = 1, 2
 FIRST_NS = 1_800_000_000_000_000_000
 NEVER = 1 << 62
+ENTRY_S_MAX = 0.005
 BATCH = BATCH_COMMANDS_MAX // bounds.LINK_ORDERS_MAX
 
 
@@ -234,7 +235,7 @@ def show(pegs: int) -> list[float]:
     return [venue.apply(pack_batch(0, [venue.order(Side.BUY, step - 2_000, 1) for step in steps]))]
 
 
-def fill(orders: int, instruments: int, depth: int, rounds: int) -> None:
+def fill(orders: int, instruments: int, depth: int, rounds: int) -> float:
     """Time the entries of a venue that fills."""
     log: list[bytes] = []
     LiveVenue(instruments=instruments, orders=orders, depth=depth, log=log)
@@ -244,9 +245,10 @@ def fill(orders: int, instruments: int, depth: int, rounds: int) -> None:
     print(f"{orders:,} orders in {len(log):,} steps: longest {longest * 1e3:.2f} ms, ", end="")
     print(f"all {total * 1e3:.2f} ms; longest of every round, in ms:", end="")
     print("".join(f" {max(steps) * 1e3:.2f}" for steps in made))
+    return longest
 
 
-def call(orders: int, depth: int, rounds: int) -> None:
+def call(orders: int, depth: int, rounds: int) -> float:
     """Time a call: entries of 1,024 that fill it, single commands, the uncross."""
     filling, single, uncross = [], [], []
     for _ in range(rounds):
@@ -263,9 +265,10 @@ def call(orders: int, depth: int, rounds: int) -> None:
     print(f"a call of {orders:,} orders: longest entry {min(filling) * 1e3:.2f} ms, ", end="")
     print(f"a single one {min(single) * 1e6:.1f} us, ", end="")
     print(f"longest step of the uncross {min(uncross) * 1e3:.2f} ms")
+    return max(min(filling), min(uncross))
 
 
-def daily_limits(positions: int, rounds: int) -> None:
+def daily_limits(positions: int, rounds: int) -> float:
     """Time the changes of the default daily limits."""
     change = partial(ac.SetDayLimits, ADMIN, 1, 0, NEVER, 0)
     commands = {
@@ -280,6 +283,7 @@ def daily_limits(positions: int, rounds: int) -> None:
             seconds[what].append(timed(venue, pack_batch(0, [venue.signed(command)])))
     for what, times in seconds.items():
         print(f"{what}, with {positions:,} positions: {min(times) * 1e3:.2f} ms")
+    return max(map(min, seconds.values()))
 
 
 def timed(venue: LiveVenue, entry: bytes) -> float:
@@ -305,14 +309,19 @@ def main() -> None:
     parser.add_argument("--depth", type=int, default=DEPTH)
     asked = parser.parse_args()
     if asked.fill:
-        fill(asked.fill, asked.instruments, asked.depth, asked.rounds)
-        return
-    if asked.positions:
-        daily_limits(asked.positions, asked.rounds)
-        return
-    if asked.call:
-        call(asked.call, asked.depth, asked.rounds)
-        return
+        longest_s = fill(asked.fill, asked.instruments, asked.depth, asked.rounds)
+    elif asked.positions:
+        longest_s = daily_limits(asked.positions, asked.rounds)
+    elif asked.call:
+        longest_s = call(asked.call, asked.depth, asked.rounds)
+    else:
+        longest_s = followers(asked)
+    sys.exit(longest_s > ENTRY_S_MAX)
+
+
+def followers(asked: argparse.Namespace) -> float:
+    """Time each kind of order that follows another, and return the longest entry in seconds."""
+    longest_s = 0.0
     for what, many, run in (
         ("stop orders", asked.stops, cascade),
         ("brackets that take profit", asked.links, partial(brackets, is_stopped=False)),
@@ -328,6 +337,8 @@ def main() -> None:
             total = min(sum(steps) for steps in rounds)
             print(f"{many:,} {what} in {len(rounds[0])} steps: ", end="")
             print(f"longest {longest * 1e3:.2f} ms, all {total * 1e3:.2f} ms")
+            longest_s = max(longest_s, longest)
+    return longest_s
 
 
 if __name__ == "__main__":
