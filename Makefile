@@ -1,6 +1,6 @@
 # The commands to learn. Each is a line or two over scripts/ and the tools of .venv.
 .DEFAULT_GOAL := help
-.PHONY: help build debug annotate fmt lint linters types test check bench mutants sanitize replay docs reference lock release clean
+.PHONY: help build debug annotate fmt lint linters types test check bench benchmarks mutants sanitize replay docs reference lock release clean
 
 PY := .venv/bin/python
 BIN := .venv/bin
@@ -42,10 +42,13 @@ test: ## Run the quick list (TESTS=--all for all tests, TESTS="tests/unit -k rep
 
 check: lint types test ## Run lint, types and test, which every change must pass
 
-bench: build ## Run the microbenchmarks (perf/README.md lists the others)
+bench: build ## Run the microbenchmarks
 	$(PY) perf/bench_messages.py --fast
 	$(PY) perf/bench_codec.py --fast
 	$(PY) perf/micro_engine.py --fast
+
+benchmarks: build ## Measure the figures of perf/README.md (RECORDINGS=DIR, ONLY="latency failover")
+	$(PY) -m perf.run_benchmarks $(if $(RECORDINGS),--recordings "$(RECORDINGS)") $(ONLY)
 
 sanitize: build ## Test the engine with the compiler's sanitizers
 	@scripts/sanitize
