@@ -1,4 +1,4 @@
-"""Decides an ACT: administrative commands that a gateway sends for a user who has a role.
+"""Decides an ACT: administrative commands that a gateway sends for a user.
 
 The dispatcher calls it for an admitted ACT. oms/reference/acts.py has the rule.
 """
@@ -28,7 +28,9 @@ cdef inline void perform_act(State* state, Session* session, const ActRecord* ac
     rare()
     memset(&outcome, 0, sizeof(ActOutcome))
     if session.options & OPTION_ASKS_FOR_OTHERS and is_act_whole(state, act):
-        asker = find_asker(state, session, record, act.asker_session_id)
+        asker = find_asker(state, session, record, acting_session_id(state, act))
+    if asker != NULL and act.asker_session_id == 0 and is_privileged(state, asker.user_id):
+        asker = NULL
     if asker == NULL or asker.protocol != PROTOCOL_HTTP:
         outcome.reason = REJECT_NOT_ENTITLED
     else:
@@ -45,7 +47,17 @@ cdef inline void perform_act(State* state, Session* session, const ActRecord* ac
     event.flags = flags
     event.order_id = outcome.applied
     event.price = <int64_t>outcome.first_event
-    event.qty = act.asker_session_id
+    event.qty = acting_session_id(state, act)
+
+
+cdef inline uint32_t acting_session_id(const State* state, const ActRecord* act) noexcept nogil:
+    if act.asker_session_id or state.numbers.rule_version < RULES_GUARANTEES:
+        return act.asker_session_id
+    return act.unprivileged_session_id
+
+
+cdef inline bint is_privileged(const State* state, uint32_t user_id) noexcept nogil:
+    return grant_of(state, user_id, 0)[0] & (ENTITLED_ADMIN | ENTITLED_RISK) != 0
 
 
 cdef inline bint is_act_whole(const State* state, const ActRecord* act) noexcept nogil:
@@ -88,7 +100,7 @@ cdef inline void decide_act(
     outcome.user_id = user_id
     carry_out_act(state, act, outcome)
     # A user without a role must not be able to push the keys of others out.
-    if act.key and grant_of(state, user_id, 0)[0] & (ENTITLED_ADMIN | ENTITLED_RISK):
+    if act.key and is_privileged(state, user_id):
         state.acts[state.acts_taken % ACT_KEYS_MAX] = outcome[0]
         state.acts_taken += 1
 
@@ -99,7 +111,7 @@ cdef inline CommandRecord signed_command(
     """The act's command at that place, as a command of the user's own session."""
     cdef const CommandRecord* sent = <const CommandRecord*>act - act.command_count + place
     cdef CommandRecord command = sent[0]
-    command.session_id = act.asker_session_id
+    command.session_id = acting_session_id(state, act)
     command.conn_epoch = 0
     command.client_seq = <uint64_t>(sent - <const CommandRecord*>state.first_command) + 1
     return command
@@ -136,7 +148,7 @@ cdef inline uint8_t apply_for_user(
     cdef uint64_t own_day_limits, following
     cdef uint16_t own_limits
     cdef uint8_t reason
-    if grant_of(state, user_id, 0)[0] & ENTITLED_ADMIN:
+    if grant_of(state, user_id, 0)[0] & ENTITLED_ADMIN or command.kind == LATER_SET_CREDENTIAL:
         return apply_admin(state, command, False)
     account_id = account_concerned(state, command)
     own_limits = state.account_limits[account_id].own

@@ -177,6 +177,8 @@ cdef object _user_view(State* state, uint32_t user_id):
         },
         names_of=user.names_of,
         credentials=_credential_views(state, user_id),
+        is_disabled=user.is_disabled != 0,
+        login_epoch=user.login_epoch,
     )
 
 

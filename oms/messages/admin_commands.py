@@ -82,6 +82,13 @@ class SetUser(Signed, frozen=True, tag=59):
     names_of: U32  # as in AddUser
 
 
+class SetUserStatus(Signed, frozen=True, tag=70):
+    """Disable or enable a user. A disabled user cannot log in, enter orders or administer."""
+
+    user_id: U32
+    is_disabled: U8
+
+
 class SetCredential(Signed, frozen=True, tag=60):
     """Set or remove one of a user's eight credentials; place 0 has ADD_USER's password."""
 
@@ -380,6 +387,7 @@ AdminCommand = (
     | AddAccount
     | AddUser
     | SetUser
+    | SetUserStatus
     | SetCredential
     | OpenSession
     | SetSession

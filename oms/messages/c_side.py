@@ -59,6 +59,7 @@ RECORDS: Final[dict[str, int]] = {
     "AccountRecord": CommandKind.ADD_ACCOUNT,
     "UserRecord": CommandKind.ADD_USER,
     "CredentialRecord": LaterKind.SET_CREDENTIAL,
+    "UserStatusRecord": LaterKind.SET_USER_STATUS,
     "CapacityRecord": LaterKind.SET_CAPACITY,
     "SessionRecord": CommandKind.OPEN_SESSION,
     "GrantRecord": CommandKind.GRANT,

@@ -196,6 +196,8 @@ class UserView(msgspec.Struct, frozen=True, array_like=True):
     entitlements: dict[int, int]  # account_id -> bits, account 0 is the venue
     names_of: int = 0  # the user whose client order ids it shares; 0: it has its own
     credentials: list[CredentialView] = []  # secret, too; salt and hash above are those of place 0
+    is_disabled: bool = False
+    login_epoch: int = 0  # It changes when the user is disabled, which voids all earlier logins.
 
 
 class SessionView(msgspec.Struct, frozen=True, array_like=True):

@@ -84,4 +84,5 @@ class Logins:
 
 
 def _owners(users: list[UserView], kind: CredentialKind) -> dict[bytes, UserView]:
-    return {one.verifier: user for user in users for one in user.credentials if one.kind == kind}
+    active = (user for user in users if not user.is_disabled)
+    return {one.verifier: user for user in active for one in user.credentials if one.kind == kind}

@@ -1,9 +1,10 @@
-"""Decides an ACT: administrative commands that a gateway sends for a user who has a role.
+"""Decides an ACT: administrative commands that a gateway sends for a user.
 
 The commands are the records before the ACT. They have no session, so they have no effect by
 themselves. The first of these cases that applies decides, and ANSWERED has its reason:
 
 1. NOT_ENTITLED: the sender is no gateway, the user's session is not HTTP, or a record is missing.
+   This also applies if `unprivileged_session_id` names an administrator or a risk officer.
 2. The user's key is known. A repeat gets the first outcome, and another request gets WRONG_KEY.
 3. UNKNOWN_ID: the act has no commands, and so has only asked whether its key is known.
 4. TOO_LATE: its deadline has passed.
@@ -40,6 +41,7 @@ class _Act(NamedTuple):
     directory_version: int
     asker_session_id: int
     command_count: int
+    unprivileged_session_id: int
 
 
 _FIELDS = records.pick(LaterKind.ACT, *_Act._fields)
@@ -58,8 +60,12 @@ class Acting(NamedTuple):
 def perform(acting: Acting, session: Session) -> None:
     venue, act = acting.venue, _Act._make(_FIELDS.unpack(acting.entry[-1]))
     asker = None
+    is_unprivileged = venue.has_rules_10 and not act.asker_session_id
+    asker_id = act.unprivileged_session_id if is_unprivileged else act.asker_session_id
     if session.options & ASKS_FOR_OTHERS and _is_whole(acting, act.command_count):
-        asker = named_commands.asker_for(venue, session, act.asker_session_id)
+        asker = named_commands.asker_for(venue, session, asker_id)
+    if asker is not None and is_unprivileged and venue.entitlements(asker.user_id, 0) & roles.ROLES:
+        asker = None
     outcome, flags = ActOutcome(reason=RejectReason.NOT_ENTITLED), 0
     if asker is not None and asker.protocol == Protocol.HTTP:
         whose = asker.user_id, act.key
@@ -75,7 +81,7 @@ def perform(acting: Acting, session: Session) -> None:
             kind=EventKind.ANSWERED, reason=outcome.reason, flags=flags,
             session_id=session.session_id, client_seq=session.client_seq,
             conn_epoch=session.conn_epoch, order_id=outcome.applied, price=outcome.first_event,
-            qty=act.asker_session_id,
+            qty=asker_id,
         )
     )  # fmt: skip
 
@@ -133,7 +139,8 @@ def _signed(asker: Session, place: int) -> Session:
 def _apply(acting: Acting, asker: Session, record: bytes) -> int:
     """Apply one command. A risk officer's limit does not stop following the default."""
     venue = acting.venue
-    if venue.entitlements(asker.user_id, 0) & Entitlement.ADMIN:
+    is_admin = venue.entitlements(asker.user_id, 0) & Entitlement.ADMIN
+    if is_admin or record[0] == LaterKind.SET_CREDENTIAL:
         return admin.apply(venue, acting.events, acting.budget, asker, record)
     account_id = roles.account_concerned(venue, record)
     limits = venue.account_limits[account_id]

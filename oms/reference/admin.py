@@ -250,6 +250,7 @@ _IDENTITY: dict[int, Callable[[Venue, bytes], Answer]] = {
     _K.OPEN_SESSION: identity.open_session,
     _K.GRANT: identity.grant,
     LaterKind.SET_USER: identity.set_user,
+    LaterKind.SET_USER_STATUS: identity.set_user_status,
     LaterKind.SET_CREDENTIAL: identity.set_credential,
     LaterKind.SET_SESSION: identity.set_session,
     LaterKind.SET_CAPACITY: identity.set_capacity,
@@ -294,6 +295,7 @@ _SINCE: dict[int, int] = {
     LaterKind.SPLIT_SHARES: 8,
     LaterKind.SET_DAY_LIMITS: records.RULES_OF_LINKS,
     LaterKind.ADMIN_CANCEL_ORDER: records.RULES_OF_ACTS,
+    LaterKind.SET_USER_STATUS: records.RULES_OF_USER_STATUS,
 }
 
 

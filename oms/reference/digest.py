@@ -330,6 +330,8 @@ def user_words(u: User) -> Iterator[int]:
         for place, credential in sorted(u.others.items()):
             yield from (place, credential.kind)
             yield from (*words_of(credential.salt), *words_of(credential.verifier))
+    if u.is_disabled or u.login_epoch:
+        yield from (u.is_disabled, u.login_epoch)
 
 
 def session_words(s: Session) -> Iterator[int]:

@@ -32,6 +32,7 @@ _USER = records.pick(
     CommandKind.ADD_USER, "user_id", "participant_id", "name", "salt", "key_hash", "names_of"
 )
 _NAMES_OF = records.pick(LaterKind.SET_USER, "user_id", "names_of")
+_STATUS = records.pick(LaterKind.SET_USER_STATUS, "user_id", "is_disabled")
 _CREDENTIAL = records.pick(
     LaterKind.SET_CREDENTIAL, "user_id", "place", "credential_kind", "salt", "verifier"
 )
@@ -47,7 +48,8 @@ _CAPACITY = records.pick(LaterKind.SET_CAPACITY, "client_order_ids_max")
 _GRANT = records.pick(CommandKind.GRANT, "user_id", "account_id", "entitlements")
 _PROTOCOLS = frozenset(int(protocol) for protocol in Protocol)
 _RULES_KNOW_API_KEYS = 8
-_PLACES = 8  # credentials of each user
+PLACES = 8  # credentials of each user
+_LOGIN_EPOCHS = 1 << 16
 _ENTITLEMENTS_MAX = 63  # every bit of Entitlement
 _OPTIONS_MAX = 15  # every bit of SessionOption
 
@@ -126,6 +128,20 @@ def set_user(venue: Venue, record: bytes) -> Answer:
     return RejectReason.NONE, user_id
 
 
+def set_user_status(venue: Venue, record: bytes) -> Answer:
+    """Disable or enable a user. The kill switches of the user's sessions do not change."""
+    user_id, is_disabled = _STATUS.unpack(record)
+    if not 1 <= user_id <= len(venue.users):
+        return RejectReason.UNKNOWN_ID, user_id
+    if venue.refuses(is_disabled=is_disabled > 1):
+        return RejectReason.BAD_VALUE, user_id
+    user = venue.users[user_id - 1]
+    if is_disabled and not user.is_disabled:
+        user.login_epoch = (user.login_epoch + 1) % _LOGIN_EPOCHS
+    user.is_disabled = bool(is_disabled)
+    return RejectReason.NONE, user_id
+
+
 def set_credential(venue: Venue, record: bytes) -> Answer:
     """Apply SET_CREDENTIAL: replace or remove the credential in that place."""
     user_id, place, kind, salt, verifier = _CREDENTIAL.unpack(record)
@@ -135,7 +151,7 @@ def set_credential(venue: Venue, record: bytes) -> Answer:
     last = CredentialKind.API_KEY if knows_api_keys else CredentialKind.FEED_KEY
     if venue.numbers.rule_version >= RULES_OF_BACKUP_KEYS:
         last = CredentialKind.BACKUP_KEY
-    if venue.refuses(place=place >= _PLACES, credential_kind=kind > last):
+    if venue.refuses(place=place >= PLACES, credential_kind=kind > last):
         return RejectReason.BAD_VALUE, user_id
     user = venue.users[user_id - 1]
     if kind == CredentialKind.NONE:

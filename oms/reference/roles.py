@@ -2,7 +2,8 @@
 
 A role is a grant on account 0. An administrator may send everything except what is reserved for the
 holder of the venue's key (the owner). A risk officer may only tighten the controls of the accounts
-of the officer's own participant. This module changes nothing.
+of the officer's own participant. From rule version 10, all users may set their own passwords, and a
+disabled user may send nothing. This module changes nothing.
 """
 
 from collections.abc import Callable
@@ -21,7 +22,7 @@ from oms.messages.enums import (
     RiskScope,
 )
 from oms.messages.reasons import RejectReason
-from oms.reference import mass_cancel, risk_admin
+from oms.reference import identity, mass_cancel, risk_admin
 from oms.reference.codes import ASKS_FOR_OTHERS
 from oms.reference.limit_state import Limits
 from oms.reference.state import Account, Venue
@@ -32,6 +33,10 @@ ROLES: Final = Entitlement.ADMIN | Entitlement.RISK
 
 def check_role(venue: Venue, user_id: int, record: bytes) -> int:
     """Why the user may not send this command, or NONE."""
+    if venue.users[user_id - 1].is_disabled:
+        return RejectReason.NOT_ADMIN
+    if _sets_own_password(venue, user_id, record):
+        return RejectReason.NONE
     role = venue.entitlements(user_id, 0)
     if role & Entitlement.ADMIN:
         return RejectReason.NOT_ADMIN if _is_reserved(venue, user_id, record) else RejectReason.NONE
@@ -47,11 +52,22 @@ def _fields(record: bytes, *names: str) -> tuple[int, ...]:
     return records.pick(record[0], *names).unpack(record)
 
 
+def _sets_own_password(venue: Venue, user_id: int, record: bytes) -> bool:
+    """Whether the command sets or removes a password of this user, and replaces no key."""
+    if record[0] != LaterKind.SET_CREDENTIAL or not venue.has_rules_10:
+        return False
+    changed, place, kind = _fields(record, "user_id", "place", "credential_kind")
+    replaced = {one.kind for one in venue.users[user_id - 1].credentials() if one.place == place}
+    allowed = {CredentialKind.NONE, CredentialKind.OUCH_PASSWORD, CredentialKind.PASSWORD}
+    return changed == user_id and place < identity.PLACES and {kind, *replaced} <= allowed
+
+
 def _is_reserved(venue: Venue, user_id: int, record: bytes) -> bool:
     """Whether only the owner may send it.
 
     That covers rules, capacities, roles, gateway sessions, backup keys, and the credentials and
     sessions of other users who have a role. A stolen password therefore cannot gain more rights.
+    It also covers the status of every user who has a role, including the sender.
     """
     match record[0]:
         case _K.SET_RULES | LaterKind.SET_CAPACITY:
@@ -60,6 +76,8 @@ def _is_reserved(venue: Venue, user_id: int, record: bytes) -> bool:
             return _fields(record, "account_id") == (0,)
         case LaterKind.SET_USER:
             return _is_other_role_holder(venue, user_id, *_fields(record, "user_id"))
+        case LaterKind.SET_USER_STATUS:
+            return venue.entitlements(_fields(record, "user_id")[0], 0) != 0
         case LaterKind.SET_CREDENTIAL:
             changed, kind = _fields(record, "user_id", "credential_kind")
             is_backup_key = kind == CredentialKind.BACKUP_KEY

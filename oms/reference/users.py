@@ -35,6 +35,8 @@ class User(msgspec.Struct):
     credential_kind: int = CredentialKind.OUCH_PASSWORD
     others: dict[int, Credential] = {}  # by place, from 1
     names_of: int = 0  # the user whose client order ids it shares; 0: it has its own
+    is_disabled: bool = False
+    login_epoch: int = 0  # How often the user has been disabled, modulo 65,536.
 
     def credentials(self) -> list[views.CredentialView]:
         first = Credential(self.credential_kind, self.salt, self.key_hash)

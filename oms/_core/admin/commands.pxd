@@ -10,7 +10,7 @@ from oms._core.admin.admin cimport (
 from oms._core.admin.currencies cimport apply_add_currency
 from oms._core.admin.identity cimport (
     apply_add_account, apply_add_participant, apply_add_user, apply_grant, apply_open_session,
-    apply_set_credential, apply_set_session, apply_set_user,
+    apply_set_credential, apply_set_session, apply_set_user, apply_set_user_status,
 )
 from oms._core.admin.postings cimport apply_posting
 from oms._core.admin.risk_admin cimport apply_set_restriction, apply_set_risk
@@ -38,6 +38,7 @@ cdef inline bint is_admin_kind(const State* state, uint8_t kind) noexcept nogil:
         or (kind == LATER_SPLIT_SHARES and rule_version >= RULES_SPLIT)
         or (kind == LATER_SET_DAY_LIMITS and rule_version >= RULES_LINKS)
         or (kind == LATER_ADMIN_CANCEL_ORDER and rule_version >= RULES_ACTS)
+        or (kind == LATER_SET_USER_STATUS and rule_version >= RULES_GUARANTEES)
     )
 
 
@@ -104,6 +105,7 @@ cdef inline void write_directory_changed(State* state, const CommandRecord* comm
         or COMMAND_SET_RULES <= command.kind <= LATER_SET_SESSION
         or command.kind == LATER_SET_LAST_PRICE
         or command.kind == LATER_SPLIT_SHARES
+        or command.kind == LATER_SET_USER_STATUS
     ):
         state.directory_changes += state.numbers.rule_version >= RULES_ACTS
         event = add_event(state, EVENT_DIRECTORY_CHANGED)
@@ -128,6 +130,8 @@ cdef inline uint8_t apply_admin(
         return apply_open_session(state, <const SessionRecord*>command)
     if kind == LATER_SET_USER:
         return apply_set_user(state, <const UserRecord*>command)
+    if kind == LATER_SET_USER_STATUS:
+        return apply_set_user_status(state, <const UserStatusRecord*>command)
     if kind == LATER_SET_CREDENTIAL:
         return apply_set_credential(state, <const CredentialRecord*>command)
     if kind == LATER_SET_SESSION:

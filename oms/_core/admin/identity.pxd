@@ -8,6 +8,7 @@ from libc.string cimport memcpy, memset
 
 from oms._core.admin.admin cimport bad_limit, is_within, next_id, set_limits
 from oms._core.admin.risk_admin cimport open_limits
+from oms._core.checks.gate cimport session_gate
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Participant, User, is_blank
 from oms._core.state.hash cimport Hash, hash_end, hash_start_at, take
@@ -120,8 +121,8 @@ cdef inline uint8_t apply_add_user(State* state, const UserRecord* record) noexc
         return bad(state, &record.name)
     state.numbers.user_count += 1
     user = &state.users[record.user_id]
-    user.participant_id = record.participant_id
-    user.names_of = record.names_of
+    user.participant_id = <uint16_t>record.participant_id
+    user.names_of = <uint16_t>record.names_of
     credential_at(&state.identities, record.user_id, 0).kind = CREDENTIAL_OUCH_PASSWORD
     name_take(&state.user_names, record.user_id, record.name[0], record.name[1])
     for i in range(2):
@@ -139,7 +140,27 @@ cdef inline uint8_t apply_set_user(State* state, const UserRecord* record) noexc
         or record.names_of > state.numbers.user_count
     ):
         return REJECT_UNKNOWN_ID
-    state.users[record.user_id].names_of = record.names_of
+    state.users[record.user_id].names_of = <uint16_t>record.names_of
+    return REJECT_NONE
+
+
+cdef inline uint8_t apply_set_user_status(
+    State* state, const UserStatusRecord* record
+) noexcept nogil:
+    """Disable or enable a user. The kill switches of the user's sessions do not change."""
+    cdef User* user
+    cdef uint32_t i
+    if not is_within(record.user_id, state.numbers.user_count):
+        return REJECT_UNKNOWN_ID
+    if record.is_disabled > 1:
+        return bad(state, &record.is_disabled)
+    user = &state.users[record.user_id]
+    if record.is_disabled and not user.is_disabled:
+        user.login_epoch += 1
+    user.is_disabled = record.is_disabled
+    for i in range(1, state.numbers.session_count + 1):
+        if state.sessions[i].user_id == record.user_id:
+            state.sessions[i].gate = session_gate(state, i)
     return REJECT_NONE
 
 

@@ -5,6 +5,7 @@ It changes nothing. oms/reference/roles.py has the rule.
 
 from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport DAY_LIMITS
+from oms._core.state.identities cimport CREDENTIALS, credential_at
 from oms._core.state.ledger cimport Account, position_find
 from oms._core.state.limits cimport Limits
 from oms._core.state.sessions cimport Session
@@ -18,6 +19,10 @@ cdef inline uint8_t check_role(
     """Why the user may not send this command, or NONE."""
     cdef uint8_t role = grant_of(state, user_id, 0)[0]
     cdef uint32_t account_id = 0
+    if state.users[user_id].is_disabled:
+        return REJECT_NOT_ADMIN
+    if sets_own_password(state, user_id, command):
+        return REJECT_NONE
     if role & ENTITLED_ADMIN:
         return REJECT_NOT_ADMIN if is_reserved(state, user_id, command) else REJECT_NONE
     if role & ENTITLED_RISK:
@@ -27,6 +32,19 @@ cdef inline uint8_t check_role(
     ):
         return REJECT_NOT_ADMIN
     return REJECT_NONE if tightens(state, account_id, command) else REJECT_NOT_TIGHTER
+
+
+cdef inline bint sets_own_password(
+    const State* state, uint32_t user_id, const CommandRecord* command
+) noexcept nogil:
+    """Whether the command sets or removes a password of this user, and replaces no key."""
+    cdef const CredentialRecord* record = <const CredentialRecord*>command
+    return (
+        command.kind == LATER_SET_CREDENTIAL and state.numbers.rule_version >= RULES_GUARANTEES
+        and record.user_id == user_id and record.place < CREDENTIALS
+        and record.credential_kind <= CREDENTIAL_PASSWORD
+        and credential_at(&state.identities, user_id, record.place).kind <= CREDENTIAL_PASSWORD
+    )
 
 
 cdef inline bint is_reserved(
@@ -40,6 +58,8 @@ cdef inline bint is_reserved(
         return (<const GrantRecord*>command).account_id == 0
     if command.kind == LATER_SET_USER:
         return is_other_role_holder(state, user_id, (<const UserRecord*>command).user_id)
+    if command.kind == LATER_SET_USER_STATUS:
+        return is_role_holder(state, (<const UserStatusRecord*>command).user_id)
     if command.kind == LATER_SET_CREDENTIAL:
         return credential.credential_kind == CREDENTIAL_BACKUP_KEY or is_other_role_holder(
             state, user_id, credential.user_id
@@ -60,10 +80,11 @@ cdef inline bint is_reserved(
 cdef inline bint is_other_role_holder(
     const State* state, uint32_t user_id, uint32_t changed
 ) noexcept nogil:
-    return (
-        changed != user_id and changed <= state.numbers.user_count
-        and grant_of(state, changed, 0)[0] != 0
-    )
+    return changed != user_id and is_role_holder(state, changed)
+
+
+cdef inline bint is_role_holder(const State* state, uint32_t user_id) noexcept nogil:
+    return user_id <= state.numbers.user_count and grant_of(state, user_id, 0)[0] != 0
 
 
 cdef inline uint32_t account_concerned(

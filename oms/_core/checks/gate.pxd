@@ -39,6 +39,7 @@ cdef inline uint8_t limits_gate(const Limits* limits) noexcept nogil:
 cdef inline uint8_t session_gate(const State* state, uint32_t session_id) noexcept nogil:
     return (
         (GATE_KILLED if state.sessions[session_id].is_killed else 0)
+        | (GATE_KILLED if state.users[state.sessions[session_id].user_id].is_disabled else 0)
         | (GATE_OLDER if state.sessions[session_id].window[OLDER] else 0)
         | limits_gate(&state.session_limits[session_id])
     )

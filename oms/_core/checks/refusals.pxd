@@ -312,7 +312,7 @@ cdef inline void measure_limits(State* state, const Case* case, Refusal* refusal
     if reason == REJECT_ENTRY_OFF:
         if not (
             state.numbers.is_killed or case.session.is_killed or account.is_killed
-            or case.instrument.is_killed
+            or case.instrument.is_killed or state.users[case.session.user_id].is_disabled
         ):
             refusal.reason = REJECT_ENTRY_DISABLED
     elif reason == REJECT_RESTRICTED:

@@ -50,6 +50,7 @@ cdef inline void read_identities(State* state, Reader* reader) noexcept nogil:
         take_long_name(&state.identities.of_accounts, i, name, 0)
     for i in range(1, state.numbers.user_count + 1):
         expect(reader, state.users[i].names_of <= state.numbers.user_count)
+        expect(reader, state.users[i].is_disabled <= 1)
         for place in range(<uint32_t>CREDENTIALS):
             expect(reader, is_credential(state, credential_at(&state.identities, i, place).kind))
     for i in range(1, state.numbers.session_count + 1):
@@ -66,4 +67,5 @@ cdef inline void begin_identities(State* state) noexcept nogil:
     cdef uint32_t i
     for i in range(1, state.numbers.user_count + 1):
         state.users[i].names_of = 0
+        state.users[i].login_epoch = 0
         credential_at(&state.identities, i, 0).kind = CREDENTIAL_OUCH_PASSWORD

@@ -54,8 +54,10 @@ cdef struct User:
     uint64_t name[2]
     uint64_t salt[2]
     uint64_t key_hash[4]
-    uint32_t participant_id
-    uint32_t names_of  # the user whose client order ids it shares; 0: it has its own
+    uint16_t participant_id  # at most PARTICIPANTS_MAX x IDENTITY_FACTOR
+    uint16_t is_disabled  # This and `login_epoch` are 0 before rule version 10.
+    uint16_t names_of  # the user whose client order ids it shares; 0: it has its own
+    uint16_t login_epoch  # How often the user has been disabled, modulo 65,536.
 
 
 cdef inline bint is_blank(const uint64_t* words, uint32_t count) noexcept nogil:

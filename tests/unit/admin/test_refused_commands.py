@@ -102,7 +102,7 @@ def test_every_command_that_can_have_a_bad_value_is_among_the_cases() -> None:
     cannot = {
         ac.AddParticipant, ac.OpenSession, ac.Grant, ac.StartDay, ac.EndDay, ac.AdminMassCancel,
         ac.SetSelfTrade, ac.SetKill, ac.SetRestriction, ac.BustTrade, ac.SetUser, ac.SetSession,
-        ac.ForgetNames, ac.AdminCancelOrder,
+        ac.ForgetNames, ac.AdminCancelOrder, ac.SetUserStatus,
     }  # fmt: skip
     assert told | cannot == set(ac.AdminCommand.__args__)
 

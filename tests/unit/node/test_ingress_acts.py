@@ -12,7 +12,7 @@ from oms.bounds import ACT_COMMANDS_MAX, BATCH_BYTES_MAX, COMMAND_BYTES
 from oms.config import VenueConfig
 from oms.local import administering
 from oms.local.new_venue import format_folder
-from oms.messages.admin_commands import DepositCash
+from oms.messages.admin_commands import DepositCash, SetCredential
 from oms.messages.commands import Act
 from oms.messages.enums import LaterKind
 from oms.messages.link import Push
@@ -81,6 +81,15 @@ def door(tmp_path, monkeypatch, request):
     for socket in (made.pull, *made.pushes):
         socket.close(0)
     context.term()
+
+
+def test_the_shared_key_carries_only_the_credentials_of_an_unprivileged_user(door):
+    shared, commands = door.connect("gateway"), (SetCredential(*UNSIGNED, 2, 0, 2),)
+    change = msgspec.structs.replace(VOID, commands=commands, unprivileged_session_id=3)
+    assert door.queued((shared, [change])) == [change]
+    assert door.ingress.refused_count == 0
+    for more in ({"asker_session_id": 3}, {"key": 1}, {"commands": commands + ACT.commands}):
+        assert door.queued((shared, [msgspec.structs.replace(change, **more)])) == [VOID]
 
 
 def test_only_a_gateways_own_key_carries_an_act_and_only_while_it_is_published(door):
