@@ -7,6 +7,7 @@ that a node could not decode, because the session's later commands would wait fo
 
 import asyncio
 from collections.abc import Callable
+from functools import partial
 from typing import Final, NamedTuple
 
 import msgspec
@@ -35,13 +36,13 @@ class ActAnswer(NamedTuple):
 
 
 class Acts:
-    """See the module's header."""
+    """See the module's header. Only the one instance that has the `reader` reports `bad_field`."""
 
-    def __init__(self, requests: Requests, reader: EventReader) -> None:
+    def __init__(self, requests: Requests, reader: EventReader | None = None) -> None:
         self._requests = requests
-        self._reader = reader
         self._rejected = 0, ""  # The event_seq and the field of the last rejected command.
-        reader.handlers[int(EventKind.ADMIN_REJECTED)] = self._on_rejected
+        if reader is not None:
+            reader.handlers[int(EventKind.ADMIN_REJECTED)] = partial(self._on_rejected, reader)
 
     def deadline_ns(self) -> int:
         return self._requests.log_ns() + WITHIN_MS * NS_PER_MS
@@ -77,7 +78,7 @@ class Acts:
         except TimeoutError:
             return None
 
-    def _on_rejected(self, data: bytes, offset: int) -> None:
+    def _on_rejected(self, reader: EventReader, data: bytes, offset: int) -> None:
         event = unpack_event(data, offset)
         field = field_at(event.qty, event.bad_field) if event.bad_field else ""
-        self._rejected = self._reader.event_seq, field
+        self._rejected = reader.event_seq, field

@@ -19,8 +19,9 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 from oms.gateways.api.names import Asker, Names
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.token_seals import SEPARATOR, is_sealed, sealed
-from oms.gateways.revocation import valid_verifiers
+from oms.gateways.revocation import DISABLED, valid_verifiers
 from oms.messages.enums import CredentialKind
+from oms.messages.views import UserView
 
 TOKEN_MS: Final = 900_000
 RENEWED_MS: Final = 43_200_000  # after a login with password or key, tokens are renewed for so long
@@ -36,8 +37,9 @@ def signed_text(venue_id: str, timestamp: str, method: str, target: str, body: b
     return f"{venue_id}\n{timestamp}\n{method}\n{target}\n".encode() + body
 
 
-def fingerprint(verifier: bytes) -> bytes:
-    return blake2b(verifier, digest_size=8).digest()
+def fingerprint(user: UserView, verifier: bytes) -> bytes:
+    """Identify a credential until its user is next disabled. A salt of zeros equals no salt."""
+    return blake2b(verifier, digest_size=8, salt=user.login_epoch.to_bytes(8)).digest()
 
 
 def fingerprint_in(token: str) -> bytes:
@@ -56,7 +58,9 @@ def claimed_user(token: str, names: Names) -> str:
 def is_valid(user_id: int, mark: bytes, names: Names) -> bool:
     """Whether the user has a valid password or key with this fingerprint."""
     asker = names.asker_by_id(user_id)
-    return asker is not None and mark in map(fingerprint, valid_verifiers(asker.user))
+    return asker is not None and any(
+        mark == fingerprint(asker.user, one) for one in valid_verifiers(asker.user)
+    )
 
 
 class Identity:
@@ -71,8 +75,8 @@ class Identity:
         self._checked: dict[str, tuple[int, int]] = {}  # user_id and expiry, until names change
         self._names: Names | None = None
 
-    def make_token(self, user_id: int, verifier: bytes, expiry_ms: int) -> str:
-        token = self._encode(_BODY.pack(user_id, expiry_ms, fingerprint(verifier)))
+    def make_token(self, user: UserView, verifier: bytes, expiry_ms: int) -> str:
+        token = self._encode(_BODY.pack(user.user_id, expiry_ms, fingerprint(user, verifier)))
         return sealed(token, self.seal_keys())
 
     def renew(self, token: str, now_ms: int) -> tuple[str, int]:
@@ -118,6 +122,9 @@ class Identity:
             raise _unknown(text)
         user_id, expiry_ms, mark = _BODY.unpack_from(_split_token(token)[0])
         if not is_valid(user_id, mark, names):
+            asker = names.asker_by_id(user_id)
+            if asker is not None and asker.user.is_disabled:
+                raise _unknown(DISABLED)
             raise _unknown("the password or key used to obtain this token has been revoked")
         return user_id, expiry_ms
 
@@ -137,7 +144,7 @@ class Identity:
         except (Base64Error, ValueError):
             raise _unknown("Quorate-Signature is not valid base64") from None
         asker = names.asker(user)
-        for view in () if asker is None else asker.user.credentials:
+        for view in () if asker is None or asker.user.is_disabled else asker.user.credentials:
             if view.kind == CredentialKind.ED25519 and asker is not None:
                 try:
                     Ed25519PublicKey.from_public_bytes(view.verifier).verify(made, text)

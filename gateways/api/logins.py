@@ -50,8 +50,9 @@ class Login(NamedTuple):
 
     @property
     def credential(self) -> Credential:
-        mark = fingerprint_in(self.token) if self.token else fingerprint(self.verifier)
-        return Credential(self.asker.user.user_id, mark, self.api_key_id)
+        user = self.asker.user
+        mark = fingerprint_in(self.token) if self.token else fingerprint(user, self.verifier)
+        return Credential(user.user_id, mark, self.api_key_id)
 
 
 class _Waiting:
@@ -119,7 +120,9 @@ class Logins:
         asker = self._venue.names.asker(user)
         if not is_right or credentials == NOBODY or asker is None:
             return None
-        return Login(asker, credentials.key_hash)
+        login = Login(asker, credentials.key_hash)
+        # The password can have been changed, or the user disabled, during the check.
+        return None if login.credential.is_revoked(self._venue.names) else login
 
     async def _is_right(self, password: str, credentials: Credentials) -> bool:
         waiting = _Waiting()
@@ -137,5 +140,5 @@ class Logins:
 
     def make_token(self, who: Login) -> c.Token:
         expiry_ms = self._venue.requests.log_ns() // _MS + TOKEN_MS
-        token = self.identity.make_token(who.asker.user.user_id, who.verifier, expiry_ms)
+        token = self.identity.make_token(who.asker.user, who.verifier, expiry_ms)
         return c.Token(token, write_time(expiry_ms * _MS))

@@ -97,6 +97,7 @@ class Names:
                 one.salt.rstrip(b"\0"),
             )
             for view in directory.users
+            if not view.is_disabled
             for one in view.credentials
             if one.kind == CredentialKind.API_KEY and view.user_id in self._askers
         }

@@ -27,6 +27,7 @@ CODES: Final[dict[str, Code]] = {
     "MALFORMED": Code(400, "The request is malformed"),
     "UNKNOWN_CREDENTIALS": Code(401, "Authentication failed"),
     "CLOCK_SKEW": Code(401, "The request's timestamp is too far from the venue's time"),
+    "WRONG_PASSWORD": Code(403, "The current password is wrong"),
     "FORBIDDEN": Code(403, "The user does not have the required permission"),
     "ADMINISTRATION_OFF": Code(403, "Administration is not enabled at this gateway"),
     "FOREIGN_HOST": Code(403, "The request's Host or Origin is not allowed"),

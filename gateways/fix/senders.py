@@ -45,7 +45,7 @@ class Senders:
     def why_refused(self, logon: Logon, directory: DirectoryIndex) -> str:
         """Return the reason for a Logon that has no session, or has a wrong password."""
         if not self.needs_password(logon, directory):
-            return "the session's user has no password, or no permission on any account"
+            return "the session's user is disabled, has no password, or has no permission to trade"
         return self._why_unknown(logon, directory) or _WRONG_PASSWORD
 
     def _why_unknown(self, logon: Logon, directory: DirectoryIndex) -> str:

@@ -14,6 +14,7 @@ from oms.gateways.api.routes import ROUTES
 from oms.gateways.http import openapi, reference, reference_page
 from oms.gateways.http.admin.operation_routes import operation_routes
 from oms.gateways.http.admin.read_routes import READ_ROUTES
+from oms.gateways.http.own_password import OwnPasswords
 from oms.gateways.http.reports.routes import report_routes
 
 _FOLDER: Final = Path(__file__).with_name("web")
@@ -54,6 +55,7 @@ def openapi_json() -> bytes:
     routes = (
         *ROUTES,
         *report_routes(),
+        OwnPasswords(None).route,
         *READ_ROUTES,
         *operation_routes(None),
         *ControlRoutes(None).routes,

@@ -61,9 +61,13 @@ def check_login(name: str, password: str, *, has_others: bool) -> bool:
     return len(name) <= SOUP_USER_BYTES and len(password) <= SOUP_PASSWORD_BYTES
 
 
+def is_sent_whole(text: str) -> bool:
+    """Whether every protocol transmits these characters unchanged."""
+    return text.isascii() and text.isprintable() and text == text.strip()
+
+
 def _check_text(what: str, text: str, length: int, field: str, more: str = "") -> None:
-    is_sent_whole = text.isascii() and text.isprintable() and text == text.strip()
-    if not is_sent_whole or not 0 < len(text) <= length:
+    if not is_sent_whole(text) or not 0 < len(text) <= length:
         why = (
             f"it must have 1 to {length} printable ASCII characters, without leading or trailing"
             " spaces"

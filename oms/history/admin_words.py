@@ -75,7 +75,7 @@ _ALWAYS: Final = {
 }
 _MEANING_OF_0: Final = {"GRANT": "venue", "SET_RISK": "default", "SET_DAY_LIMITS": "default"}
 _NOT_SHOWN: Final = frozenset(
-    ("salt", "key_hash", "verifier", "is_killed", "records_following", "refused_for")
+    ("salt", "key_hash", "verifier", "is_killed", "is_disabled", "records_following", "refused_for")
 )
 _ENUMS: Final[dict[str, type[IntEnum | IntFlag]]] = {
     "entitlements": e.Entitlement, "restriction": e.Restriction, "mode": e.SelfTrade,
@@ -180,6 +180,8 @@ def _converter(command: str, name: str, scale: int | None) -> Callable[[int], st
 def _verb(command: str, fields: Fields) -> str:
     if command == "SET_KILL":
         return f"turn {'on' if fields.get('is_killed') else 'off'} the kill switch"
+    if command == "SET_USER_STATUS":
+        return "disable a user" if fields.get("is_disabled") else "enable a user"
     if command == "SET_CREDENTIAL" and "credential_kind" not in fields:
         return "remove a credential"
     verb = _VERBS.get(command, command.lower().replace("_", " "))

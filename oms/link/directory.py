@@ -82,7 +82,7 @@ class DirectoryIndex:
             credential.verifier: view.user_id
             for view in directory.users
             for credential in view.credentials
-            if credential.kind == CredentialKind.FEED_KEY
+            if credential.kind == CredentialKind.FEED_KEY and not view.is_disabled
         }
         self._owners = {view.user_id: view for view in directory.users}
         self._named = {
@@ -124,7 +124,7 @@ class DirectoryIndex:
         session = self._named.get((protocol, comp_id or user))
         if session is not None and view is None and not (user and comp_id):
             view = self._owners[session.user_id]
-        if view is None:
+        if view is None or view.is_disabled:
             return NOBODY
         if session is None or session.user_id != view.user_id:
             session = self._sessions.get((view.user_id, protocol))

@@ -281,6 +281,9 @@ def _reset_limits(
             yield _follow_defaults(RiskScope.SESSION, session.session_id, session.limits.own)
         if session.is_killed:
             yield ac.SetKill(*_UNSIGNED, KillScope.SESSION, session.session_id, 0)
+    for user in directory.users:
+        if user.is_disabled:
+            yield ac.SetUserStatus(*_UNSIGNED, user.user_id, 0)
 
 
 def _reset_day_limits(

@@ -25,12 +25,13 @@ def publisher(venue):
         yield addresses[-1]
 
 
-def test_a_changed_password_ends_its_soupbin_stream(venue, publisher, new_user):
+@pytest.mark.parametrize("command", ["password", "disable"])
+def test_a_changed_password_ends_its_soupbin_stream(venue, publisher, new_user, command):
     login = new_user()
     revoked = Reader(publisher, 0, user=login.user, password=login.password)
     with contextlib.closing(revoked), contextlib.closing(Reader(publisher, 0)) as other:
         assert revoked.answer[0] == soupbin.LOGIN_ACCEPTED
-        admin(venue, "user", "password", login.user)
+        admin(venue, "user", command, login.user)
         assert other.until("A", trade(venue, "80.00"))
         assert not [frame for frame in revoked.frames if frame[:2] == b"SA"]
 

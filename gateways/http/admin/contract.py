@@ -87,6 +87,7 @@ class DirectoryUser(msgspec.Struct, frozen=True, kw_only=True):
     accounts: dict[str, list[str]]
     sessions: list[DirectorySession]
     shares_client_order_ids_of: str | None
+    is_disabled: bool
 
 
 class DirectoryInstrument(msgspec.Struct, frozen=True, kw_only=True):

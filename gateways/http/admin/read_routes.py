@@ -93,7 +93,7 @@ async def _directory(call: Call) -> Answer:
             user=unpadded(one.name), participant=participants[one.participant_id],
             roles=list(roles_of(Asker(one, 0, one.entitlements))),
             accounts=_permissions(one, names), sessions=sessions[one.user_id],
-            shares_client_order_ids_of=user_names.get(one.names_of),
+            shares_client_order_ids_of=user_names.get(one.names_of), is_disabled=one.is_disabled,
         )
         for one in directory.users
     ]  # fmt: skip

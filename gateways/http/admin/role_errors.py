@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from oms.admin.default_limits import SIZES
-from oms.admin.defined import controls, limits, trading
+from oms.admin.defined import controls, limits, trading, user_status
 from oms.admin.new_names import DEFAULT
 from oms.admin.operation import Definition
 from oms.gateways.api.text import write_decimal
@@ -37,6 +37,8 @@ class Cause(NamedTuple):
 
 
 def outside_role(operation: Definition, *, is_officer: bool) -> Cause:
+    if isinstance(operation, user_status.DisableUser | user_status.EnableUser):
+        return Cause("user", "only the venue's owner can disable or enable a user who has a role")
     if not is_officer:
         return Cause("", _ONLY_OWNER)
     match operation:

@@ -73,7 +73,10 @@ class SetPassword(Operation[PasswordSet], frozen=True, kw_only=True):
             f"changed the password of {self.user.upper()}{'' if by_ouch else NOT_FOR_OUCH}",
         )
         generated = prepared.secret if self.password is None else None
-        return Plan([step], PasswordSet(password=generated))
+        notes = (
+            ("the user stays disabled until `oms admin user enable`",) if user.is_disabled else ()
+        )
+        return Plan([step], PasswordSet(password=generated, notes=notes))
 
 
 class AddPublicKey(Operation[Result], frozen=True, kw_only=True):
@@ -108,10 +111,13 @@ class AddPublicKey(Operation[Result], frozen=True, kw_only=True):
 
 
 def free_place(user: views.UserView) -> int:
-    """Return the number for a new credential. Raises: InvalidField if the user has no room."""
+    """Return the number for a new key. Raises: InvalidField if the user cannot get one."""
+    name = user.name.strip(BLANKS)
+    if user.is_disabled:
+        why = "a disabled user cannot get a key; enable the user with `oms admin user enable`"
+        raise wrong(f"{name} is disabled", why, "user")
     free = credentials.free_places(user.credentials)
     if not free:
-        name = user.name.strip(BLANKS)
         raise no_place(f"{name} already has {credentials.PLACES} passwords and keys")
     return free[0]
 

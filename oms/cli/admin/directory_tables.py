@@ -82,20 +82,28 @@ def _users(found: views.Directory, firms: Mapping[int, str]) -> Table:
             f"{firms.get(number, 'venue')}: {_rights(bits)}"
             for number, bits in sorted(user.entitlements.items())
         )
-        name = user.name.strip(_BLANKS)
+        name = user.name.strip(_BLANKS) + (" (disabled)" if user.is_disabled else "")
         own = [item for item in found.sessions if item.user_id == user.user_id]
         for held in own:
             made.add_row(
                 name,
                 str(held.session_id),
                 Protocol(held.protocol).name,
-                "yes" if held.is_logged_in else "no",
+                _logged_in(held),
                 str(held.out_seq),
                 rights,
             )
         if not own:
             made.add_row(name, "-", "-", "-", "-", rights)
     return made
+
+
+def _logged_in(session: views.SessionView) -> str:
+    """Users of REST and the console hold tokens, which the venue does not track."""
+    if session.is_logged_in:
+        return "yes"
+    is_gateway = session.options & SessionOption.ASKS_FOR_OTHERS
+    return "unknown" if session.protocol == Protocol.HTTP and not is_gateway else "no"
 
 
 def _rights(bits: int) -> str:

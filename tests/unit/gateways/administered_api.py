@@ -72,7 +72,7 @@ class Administered:
         logins = self.api.server._service.shared.logins
         view = self.names.user(user)
         expiry_ms = self.venue.clock.wall_ns() // 1_000_000 + 900_000
-        return logins.identity.make_token(view.user_id, view.credentials[-1].verifier, expiry_ms)
+        return logins.identity.make_token(view, view.credentials[-1].verifier, expiry_ms)
 
     async def call(self, user, method, path, body=None, **headers):
         if user not in self.tokens:

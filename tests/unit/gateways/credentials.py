@@ -3,7 +3,7 @@
 import itertools
 import os
 
-from oms.messages.admin_commands import Grant, SetCredential
+from oms.messages.admin_commands import Grant, SetCredential, SetUserStatus
 from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind
 from oms.messages.passwords import hash_password
@@ -53,6 +53,18 @@ def remove_password(venue: LinkVenue) -> None:
     remove(venue, U1, 0)
 
 
+def disable(venue: LinkVenue, user_id: int = U1) -> None:
+    venue.apply([SetUserStatus(*_signature(venue), user_id, 1)])
+    venue.run()
+
+
+def disable_briefly(venue: LinkVenue) -> None:
+    """The gateway never reads a directory in which the user is disabled."""
+    session_id, epoch, _, never = _signature(venue)
+    venue.apply([SetUserStatus(session_id, epoch, seq, never, U1, seq % 2) for seq in (1, 2)])
+    venue.run()
+
+
 def change_other_things(venue: LinkVenue) -> None:
     """None of these revokes the password of U1."""
     set_credential(venue, U1, 5, CredentialKind.FEED_KEY, verifier=b"k" * 32)
@@ -61,4 +73,5 @@ def change_other_things(venue: LinkVenue) -> None:
     take_account(venue, U1, 2)
 
 
-REVOCATIONS = (change_password, remove_password)  # each of the password of U1
+DISABLINGS = (disable, disable_briefly)
+REVOCATIONS = (change_password, remove_password, *DISABLINGS)  # Each ends the logins of U1.

@@ -1,16 +1,22 @@
 """A revoked password ends the OUCH and FIX sessions that it opened, and no others."""
 
+import functools
 import threading
 from collections.abc import Callable
 
 import pytest
 
-from oms.gateways.revocation import REVOKED
+from oms.config.fix import FixSettings
+from oms.gateways.fix.logon import Shared
+from oms.gateways.fix.session import Session
+from oms.gateways.revocation import DISABLED, REVOKED
 from oms.gateways.tcp import password_pool
+from oms.messages.admin_commands import SetSession
+from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind, SessionOption
 from tests.unit.gateways import credentials as c
-from tests.unit.gateways.fix_agreement import agree
-from tests.unit.gateways.fix_line import FIX
+from tests.unit.gateways.fix_agreement import SESSION, agree
+from tests.unit.gateways.fix_line import FIX, VENUE, FixLine
 from tests.unit.gateways.lines import OUCH, Line, Spoken
 from tests.unit.gateways.served_venue import ServedVenue, play
 
@@ -34,7 +40,7 @@ def test_a_revoked_password_ends_its_session(protocol: Spoken, revoke: Callable)
         c.change_other_things(served.venue)
         await trades(served, line, 1)
         revoke(served.venue)
-        assert REVOKED in served.log.getvalue()
+        assert (DISABLED if revoke in c.DISABLINGS else REVOKED) in served.log.getvalue()
         await served.until(lambda: line.is_over and c.U1 not in logged_in_users(served))
         await trades(served, other, 1)
 
@@ -48,9 +54,26 @@ def test_a_revoked_password_ends_a_drop_copy_session(revoke: Callable) -> None:
         reader = await served.logged_in()
         revoke(served.venue)
         await served.until(lambda: reader.is_over)
-        assert REVOKED in served.log.getvalue()
+        assert (DISABLED if revoke in c.DISABLINGS else REVOKED) in served.log.getvalue()
 
     play(scenario, FIX)
+
+
+@pytest.mark.parametrize("disable", c.DISABLINGS)
+def test_disabling_ends_a_session_without_a_password(disable: Callable) -> None:
+    async def scenario(served: ServedVenue) -> None:
+        named = SetSession(1, 1, 1, 1 << 62, SESSION, 1, SessionOption.NUMBERS_LOGINS, name=b"OE1")
+        served.venue.apply([Login(1, 4711, 1), named])
+        served.venue.run()
+        line = await served.connect()
+        line.login(user="OE1", password="unchecked")
+        await served.until(lambda: line.is_let_in)
+        disable(served.venue)
+        assert DISABLED in served.log.getvalue()
+        await served.until(lambda: line.is_over)
+
+    shared = Shared(FixSettings(without_password=["OE1"]))
+    play(scenario, Spoken("fix", functools.partial(Session, comp_id=VENUE, shared=shared), FixLine))
 
 
 @both

@@ -151,6 +151,9 @@ def test_a_removed_api_key_ends_its_streams(connect: Callable) -> None:
             c.remove(api.venue, c.U2, KEYS["OLD"])
             assert await close_code(old) == 4001
             assert open_streams(api) == 2
+            c.disable(api.venue, c.U2)
+            assert await close_code(new) == 4001
+            assert open_streams(api) == 1
 
     play(scenario)
 
