@@ -62,6 +62,7 @@ from oms.admin.defined.trading import (
     Split,
     StartDay,
 )
+from oms.admin.defined.user_status import DisableUser, EnableUser
 from oms.admin.defined.users import AddUser, Grant, ShareClientOrderIds, UserAdded
 from oms.admin.defined.venue import AddCurrency, AssignFees, SetCapacity, SetCurrencyRate, SetFees
 from oms.admin.operation import Result
@@ -108,7 +109,7 @@ class Administrator(Performer):
             name: The user's name (not case-sensitive). OUCH allows 6 characters, and the other
                 protocols 16.
             account: The new account's name, up to 4 characters (default: the first 4 characters of
-                the user's name).
+                the user's name, or a numbered name such as NOR2 if that account exists).
             participant: The participant's name or number (default: the user's name).
             cash: The initial cash, in the venue's first currency.
             shares: The initial number of shares by symbol, for up to 20 instruments. Their cost is
@@ -462,6 +463,39 @@ class Administrator(Performer):
             "name": name,
         }
         return self._perform(SetSession, values)
+
+    def disable_user(self, user: str) -> Result:
+        """Disable a user, end the user's sessions, and cancel the user's open orders.
+
+        The user cannot log in until `enable_user`. All tokens, API keys, Ed25519 keys and feed keys
+        are revoked permanently. The password, permissions, cash and positions are kept.
+
+        The equivalent command is `oms admin user disable`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+
+        Returns:
+            The `Result`.
+        """
+        values = {"user": user}
+        return self._perform(DisableUser, values)
+
+    def enable_user(self, user: str) -> Result:
+        """Let a disabled user log in again.
+
+        The user's password works again. Earlier tokens and keys stay revoked.
+
+        The equivalent command is `oms admin user enable`.
+
+        Args:
+            user: The user's name (not case-sensitive).
+
+        Returns:
+            The `Result`.
+        """
+        values = {"user": user}
+        return self._perform(EnableUser, values)
 
     def deposit(
         self,

@@ -12,6 +12,7 @@ from oms.admin.defined import (
     queries,
     sessions,
     trading,
+    user_status,
     users,
     venue,
 )
@@ -21,7 +22,7 @@ _OPERATIONS: Final[tuple[type[Operation[Result]], ...]] = (
     members.AddTrader, members.AddParticipant, members.AddAccount,
     users.AddUser, keys.SetPassword, keys.AddPublicKey, keys.RevokeCredential, keys.AddApiKey,
     keys.RevokeApiKey, users.Grant, users.ShareClientOrderIds, sessions.AddSession,
-    sessions.SetSession,
+    sessions.SetSession, user_status.DisableUser, user_status.EnableUser,
     money.Deposit, money.DepositShares, money.Transfer, money.Bust, venue.AddCurrency,
     venue.SetCurrencyRate, venue.SetFees, venue.AssignFees,
     limits.SetLimits, limits.SetRisk, controls.Kill, controls.Unkill, controls.Restrict,

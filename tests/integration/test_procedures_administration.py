@@ -62,7 +62,7 @@ def test_the_log_is_inspected_and_exported(venue, tmp_path):
         venue.terminal.follow("Inspect and verify the log", {"N": str(genesis)})
 
 
-@pytest.mark.parametrize("title", ["Suspend a user", "Use the kill switch"])
+@pytest.mark.parametrize("title", ["Disable a user", "Use the kill switch"])
 def test_a_member_is_stopped_and_can_trade_again(venue, title):
     """Its orders are canceled, and nothing else changes."""
     before = venue.facts()
