@@ -4,9 +4,11 @@ Administrators and auditors see everything. A risk officer sees the accounts and
 participant, and cannot tell another participant's account from one that does not exist.
 """
 
+import asyncio
 import heapq
 from collections import defaultdict
-from typing import Annotated, Final
+from collections.abc import AsyncIterator, Awaitable, Callable
+from typing import Annotated, Final, TypeVar
 
 from msgspec import Meta
 
@@ -33,7 +35,11 @@ from oms.messages.records import RULES_OF_ACTS
 from oms.messages.words import MONEY_DIGITS
 
 ROWS_MAX: Final = 200
+ORDERS_MAX: Final = 5_000  # Every page reads all open orders, so few large pages cost the least.
 _OF_VENUE: Final = (Role.ADMINISTRATOR, Role.AUDITOR)
+_READS_AT_ONCE: Final = 16  # This saves round trips, and lets orders pass between two batches.
+
+_T = TypeVar("_T")
 
 
 class RowsWanted(NoParameters, frozen=True, kw_only=True):
@@ -42,6 +48,13 @@ class RowsWanted(NoParameters, frozen=True, kw_only=True):
     account: Name | None = None
     cursor: SeqText | None = None
     limit: Annotated[int, Meta(ge=1, le=ROWS_MAX)] = 100
+
+
+class OpenOrdersWanted(RowsWanted, frozen=True, kw_only=True):
+    """Which page of open orders, for one account or for all."""
+
+    account: Annotated[Name | None, Meta(description="Return only this account's orders.")] = None
+    limit: Annotated[int, Meta(ge=1, le=ORDERS_MAX)] = 100
 
 
 class UserWanted(NoParameters, frozen=True, kw_only=True):
@@ -130,16 +143,15 @@ async def _credentials(call: Call) -> Answer:
 async def _accounts(call: Call) -> Answer:
     """List the cash and positions of the accounts that the user's role covers."""
     account_ids, cursor = _page_of_accounts(call)
-    rows = [await call.venue.account(number, 0) for number in account_ids]
+    rows = [one async for one in _read_each(account_ids, lambda one: call.venue.account(one, 0))]
     return Answer(a.AccountPage(accounts=rows, next=cursor))
 
 
 async def _limits(call: Call) -> Answer:
     """List the risk limits of the accounts that the user's role covers."""
     account_ids, cursor = _page_of_accounts(call)
-    ask = call.venue.questions.ask
-    found = [(await ask(link.GetAccount(number), views.AccountView))[0] for number in account_ids]
-    rows = [settings.of_account(one, call.venue.names) for one in found]
+    found = _read_each(account_ids, call.venue.questions.account)
+    rows = [settings.of_account(one, call.venue.names) async for one, _ in found]
     return Answer(a.LimitsPage(limits=rows, next=cursor))
 
 
@@ -149,15 +161,14 @@ async def _orders(call: Call) -> Answer:
     ask, after = call.venue.questions.ask, int(wanted.cursor or 0)
     directory, _ = await ask(link.GetDirectory(), views.Directory)
     orders: list[views.OrderView] = []
-    for session in directory.sessions:
-        if session.live_orders:
-            found, _ = await ask(link.GetOpenOrders(session.session_id), link.Orders)
-            orders += (
-                one
-                for one in found.orders
-                if one.account_id in account_ids and one.order_id > after
-            )
+    active = [one.session_id for one in directory.sessions if one.live_orders]
+    async for found, _ in _read_each(active, lambda one: ask(link.GetOpenOrders(one), link.Orders)):
+        orders += (
+            one for one in found.orders if one.account_id in account_ids and one.order_id > after
+        )
+        if len(orders) > 2 * wanted.limit:
             orders = heapq.nsmallest(wanted.limit + 1, orders, key=lambda one: one.order_id)
+    orders.sort(key=lambda one: one.order_id)
     visible = visible_directory(call.asker, directory)
     users = {one.user_id: unpadded(one.name) for one in visible.users}
     owners = {one.session_id: users[one.user_id] for one in visible.sessions}
@@ -186,6 +197,13 @@ async def _totals(call: Call) -> Answer:
         one.hold_total == one.hold_of_orders for one in found.currencies
     )
     return Answer(a.VenueTotals(is_balanced=is_balanced, cash=cash, shares=shares, seq=str(seq)))
+
+
+async def _read_each(ids: list[int], read: Callable[[int], Awaitable[_T]]) -> AsyncIterator[_T]:
+    """Yield a node's response for each ID, in the order of the IDs."""
+    for first in range(0, len(ids), _READS_AT_ONCE):
+        for response in await asyncio.gather(*map(read, ids[first : first + _READS_AT_ONCE])):
+            yield response
 
 
 def _admit(call: Call, *roles: Role) -> None:
@@ -256,13 +274,13 @@ READ_ROUTES: Final = (
     ),
     *(
         Route(
-            "GET", f"/v1/admin/{name}", handle, answers, parameters=RowsWanted,
+            "GET", f"/v1/admin/{name}", handle, answers, parameters=wanted,
             problems=(*_DENIED, "NOT_FOUND"), roles=_ANY,
         )
-        for name, handle, answers in (
-            ("accounts", _accounts, a.AccountPage),
-            ("limits", _limits, a.LimitsPage),
-            ("orders", _orders, a.OpenOrderPage),
+        for name, handle, answers, wanted in (
+            ("accounts", _accounts, a.AccountPage, RowsWanted),
+            ("limits", _limits, a.LimitsPage, RowsWanted),
+            ("orders", _orders, a.OpenOrderPage, OpenOrdersWanted),
         )
     ),
     Route("GET", "/v1/admin/totals", _totals, a.VenueTotals, problems=_DENIED, roles=_OF_VENUE),
