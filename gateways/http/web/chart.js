@@ -27,7 +27,7 @@ function orderLines() {
   return [...groups.values()].map(([order, ...others]) => {
     const amount = others.length ? `(${others.length + 1} orders)` : grouped(order.leaves_qty);
     const label = `${labelOf(order)} ${amount} at ${price(priceOf(order))}`;
-    return {price: Number(priceOf(order)), label, color: sideClass(order)};
+    return {price: Number(priceOf(order)), label, shortLabel: price(priceOf(order)), color: sideClass(order)};
   });
 }
 

@@ -60,8 +60,9 @@ export function drawCandles(canvas, bars, {minutes, digits, fills, orders, point
   const to = sheet(canvas);
   if (!to || !bars.length) return null;
   const {width, height, line, fill, box, write} = to, right = width - 62, floor = height - 22;
-  const wide = (view.drawn = view.wide || Math.max(width / 100, Math.min(24, (right - 24) / bars.length)));
-  const count = Math.max(1, Math.floor((right - 24) / wide));
+  const margin = labelMargin(to.pen, orders, right), space = right - margin.width;
+  const wide = (view.drawn = view.wide || Math.max(width / 100, Math.min(24, (space - 24) / bars.length)));
+  const count = Math.max(1, Math.floor((space - 24) / wide));
   view.back = Math.max(0, Math.min(view.back, bars.length - count));
   const end = bars.length - Math.round(view.back), shown = bars.slice(Math.max(0, end - count), end);
   const candles = shown.map(({time, ...figures}) => {
@@ -71,7 +72,7 @@ export function drawCandles(canvas, bars, {minutes, digits, fills, orders, point
   const top = Math.max(...candles.map((one) => one.high)), low = Math.min(...candles.map((one) => one.low));
   const most = Math.max(...candles.map((one) => one.qty)), room = (top - low) * 0.06 || 2 * 10 ** -digits;
   const y = (price) => 10 + ((top + room - price) / (top - low + 2 * room)) * (floor - 14 - floor * 0.14);
-  const edge = Math.min(right - 20, 12 + candles.length * wide); // a young day grows from the left
+  const edge = Math.min(space - 20, 12 + candles.length * wide); // a young day grows from the left
   const x = (i) => edge - (candles.length - i - 0.5) * wide, sharp = (value) => Math.round(value) + 0.5;
   const last = +bars.at(-1).close, lastY = sharp(y(last));
   for (const price of steps(low - room, top + room, Math.min(height / 40, (top - low + 2 * room) * 10 ** digits))) {
@@ -97,16 +98,24 @@ export function drawCandles(canvas, bars, {minutes, digits, fills, orders, point
     const tip = y(sign > 0 ? candles[i].low : candles[i].high) + sign * 6;
     fill([[x(i), tip], [x(i) - 5, tip + sign * 8], [x(i) + 5, tip + sign * 8]], ink("mark"));
   }
-  drawOrders(to, orders, y, right, floor);
   if (lastY > 0 && lastY < floor) {
     line(0, lastY, right, lastY, ink("soft"), 0.6);
     box(right + 1, lastY - 9, 60, 18, ink("ink"));
     write(last.toFixed(digits), right + 8, lastY, ink("card"));
   }
+  drawOrders(to, margin.orders, y, right, floor);
   if (!pointer || pointer.x > right || pointer.y > floor) return shown.at(-1);
   line(0, sharp(pointer.y), right, sharp(pointer.y), ink("edge"));
   line(sharp(pointer.x), 0, sharp(pointer.x), floor, ink("edge"));
   return shown[Math.max(0, Math.min(shown.length - 1, Math.floor(shown.length - (edge - pointer.x) / wide)))];
+}
+
+/** The labels of orders have a margin to the right of the candles. A label that is too long for it is shortened. */
+function labelMargin(pen, orders, right) {
+  const more = orders.length > 1 ? ` (+${orders.length - 1})` : "";
+  const widthOf = (label) => pen.measureText(`↑ ${label}${more}`).width;
+  const fitted = orders.map((order) => (widthOf(order.label) > right * 0.4 ? {...order, label: order.shortLabel} : order));
+  return {orders: fitted, width: fitted.reduce((most, {label}) => Math.max(most, widthOf(label)), 0)};
 }
 
 /** Draw a dashed line for each order. Of those outside the chart, the nearest is named at the edge. */
@@ -115,8 +124,9 @@ function drawOrders({pen, line, box, write}, orders, y, right, floor) {
   const label = (text, height, color) => {
     if (labeledAt.some((other) => Math.abs(other - height) < 15)) return;
     labeledAt.push(height);
-    box(4, height - 8, pen.measureText(text).width + 10, 16, ink(color));
-    write(text, 9, height, ink("on"));
+    const width = pen.measureText(text).width + 10;
+    box(right - width, height - 8, width, 16, ink(color));
+    write(text, right - 5, height, ink("on"), "right");
   };
   const [top, bottom] = [9, floor - 9];
   const above = orders.filter(({price}) => y(price) < top).sort((one, other) => one.price - other.price);
@@ -127,7 +137,7 @@ function drawOrders({pen, line, box, write}, orders, y, right, floor) {
   pen.setLineDash([]);
   for (const order of inside) label(order.label, y(order.price), order.color);
   for (const [[nearest, ...others], arrow, height] of [[above, "↑", top], [below, "↓", bottom]]) {
-    const more = others.length ? ` and ${others.length} more` : "";
+    const more = others.length ? ` (+${others.length})` : "";
     if (nearest) label(`${arrow} ${nearest.label}${more}`, height, nearest.color);
   }
 }
