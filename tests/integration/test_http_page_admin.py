@@ -53,6 +53,12 @@ def show(page, view):
     page.run(f"[...views.children].find((one) => one.textContent === {view!r}).click()")
 
 
+def confirm(page, question):
+    page.wait(lambda: page.run("return document.querySelector('#confirm').open"))
+    assert page.text("#confirmWhat") == question
+    page.press("#confirm [value=yes]", 10)
+
+
 def administer(page, url, world):
     log_in(page, url, "ADA")  # This user has no account, so the console begins on this page.
     page.wait(lambda: page.run(FIRST_CELLS) == ["A1", "A2", "B1"])
@@ -65,20 +71,23 @@ def administer(page, url, world):
     page.wait(lambda: page.run("return document.activeElement.ariaInvalid") == "true")
     fill(page, amount="5")
     page.run("apply.click(); apply.click()")
+    confirm(page, "Deposit 5.00 into account A1?")
     page.wait(lambda: page.text("#outcome").startswith("deposited 5"))
     assert world.cash() == before + 5
 
     fill(page, account="A1", amount="7")
     page.run(LOSE_NEXT_RESPONSE)
     page.press("#apply", 10)
+    confirm(page, "Deposit 7.00 into account A1?")
     page.wait(lambda: "not known" in page.text("#outcome"))
     page.run("apply.click()")
+    confirm(page, "Deposit 7.00 into account A1?")
     page.wait(lambda: page.text("#outcome").startswith("deposited 7"))
     assert world.cash() == before + 12
 
     fill(page, account="A1", amount="-2")
     page.run("apply.click()")
-    page.wait(lambda: page.text("#confirmWhat") == "Withdraw from an account.")
+    page.wait(lambda: page.text("#confirmWhat") == "Withdraw 2.00 from account A1?")
     assert world.cash() == before + 12
     page.press("#confirm [value=yes]", 10)
     page.wait(lambda: page.text("#outcome").startswith("withdrew 2"))
@@ -86,8 +95,9 @@ def administer(page, url, world):
     choose(page, "set-risk")
     fill(page, user="default", order_rate="7000")
     page.run("apply.click()")
+    confirm(page, "Change the default limits of all users?")
     for view, text in (
-        ("Settings", "Order rate: 7000"),
+        ("Settings", "Order rate: 7,000"),
         ("Sessions", "7,000 in 1,000 ms"),
         ("Limits", "Rate limit"),
         ("Instruments", "Tick size: 0.01"),
@@ -96,10 +106,10 @@ def administer(page, url, world):
         page.wait(lambda text=text: text in page.run("return overview.textContent"))
 
     choose(page, "add-trader")
-    fill(page, name=MARKUP, shares="OAK=1,000")
-    assert not page.run("return perform.checkValidity()")
-    fill(page, name=MARKUP, account="X1", shares="OAK=3, ELM=4")
+    fill(page, name=MARKUP, account="X1", shares="OAK=1,000, ELM=4")
     page.run("apply.click()")
+    assert page.run("return document.querySelectorAll('#confirm b').length") == 0
+    confirm(page, f"Add trader {MARKUP}, and deposit 1,000 OAK, 4 ELM?")
     page.wait(lambda: "Password: " in page.text("#outcome"))
     assert "deposited 4 ELM" in page.text("#outcome")
     show(page, "Users")
@@ -109,7 +119,7 @@ def administer(page, url, world):
     page.press("#venueActions button", 10)
     for button, is_killed in (("no", False), ("yes", True)):
         page.run("apply.click()")
-        page.wait(lambda: page.text("#confirmScope") == "This affects the whole venue.")
+        page.wait(lambda: "kill switch of the whole venue" in page.text("#confirmWhat"))
         assert not world.venue.engine.directory().is_killed
         page.press(f"#confirm [value={button}]", 10)
         page.wait(lambda: page.run("return apply.ariaDisabled") is None)
@@ -129,8 +139,8 @@ def supervise(page, url, world):
     (order_id,) = page.run(FIRST_CELLS)
     page.press("#overview tbody button", 10)
     page.run("apply.click()")
-    page.wait(lambda: page.text("#confirmScope") == f"This affects order {order_id}.")
-    page.press("#confirm [value=yes]", 10)
+    page.wait(lambda: page.text("#confirmOrders").startswith("Account A1: Buy "))
+    confirm(page, f"Cancel order {order_id}?")
     page.wait(lambda: page.text("#outcome") == f"canceled order {order_id}")
     assert world.venue.engine.account(1).live_orders == 0
 
@@ -146,7 +156,7 @@ def test_each_role_gets_its_own_page(tmp_path):
             supervise(page, url, world)
             log_in(page, url, "AUDI")
             page.wait(lambda: len(page.run(FIRST_CELLS)) == 4)
-            assert page.run("return perform.hidden && !overview.querySelector('button')")
+            assert page.run("return perform.hidden && !overview.querySelector('td button')")
             world.venue.seal_keys = ()
             page.wait(lambda: "oms gateway administration h1 on" in page.text("#adminProblem"))
             log_in(page, url, "SAM")

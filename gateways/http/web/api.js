@@ -5,6 +5,9 @@ const RETRY_MS = 1000;
 const LOOK_UP_MS = 500;
 const ENTER_WITHIN_MS = 5000; // A request takes effect within this time of its arrival, or never.
 
+/** The largest page of `/v1/admin/orders`. */
+export const ORDERS_PER_REQUEST = 5000;
+
 /** `onExpired` is called when the gateway no longer accepts the token. */
 export const login = {token: "", onExpired: () => {}};
 

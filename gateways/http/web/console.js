@@ -7,6 +7,7 @@ import {ignoreRepeats} from "./gestures.js";
 import {centerLadder} from "./ladder.js";
 import * as market from "./market.js";
 import * as orders from "./orders.js";
+import {openPasswordDialog} from "./password.js";
 import {$, put} from "./rows.js";
 import {onSelectionChange} from "./selection.js";
 import {startSession} from "./session.js";
@@ -30,6 +31,7 @@ function pageName() {
 function paintHeader() {
   put($("me"), state.me.user);
   $("toAdmin").hidden = !hasRole();
+  $("changePassword").hidden = false;
   $("logOut").hidden = false;
 }
 
@@ -59,6 +61,7 @@ const SHORTCUTS = {
   l: () => $("ladder").focus(),
   c: centerLadder,
   "/": () => {
+    if (pageName() === "admin") return $("adminSearch").focus();
     location.hash = "market";
     showPage();
     openWatchlist();
@@ -83,6 +86,7 @@ addEventListener("keydown", (event) => {
 
 ignoreRepeats();
 matchMedia("(prefers-color-scheme: dark)").onchange = forgetInks;
+$("changePassword").onclick = openPasswordDialog;
 $("help").onclick = () => $("keys").showModal();
 addEventListener("hashchange", showPage);
 onSelectionChange(showPage); // Nothing of the previous selection stays on the screen.

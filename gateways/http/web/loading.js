@@ -1,14 +1,13 @@
 // Loads what the stream does not deliver: reference data, and whatever preceded a subscription.
 // A response is discarded if the user has selected something else in the meantime.
 import {call, persist, readAll} from "./api.js";
-import {sum} from "./numbers.js";
+import {decimalsOf, sum} from "./numbers.js";
 import {isOpen, state, storeFill, storeOrder} from "./state.js";
 
 export const TRADES_MAX = 500;
 const DAY_MINUTES = 1440;
 
 const instrumentPath = (symbol) => `/v1/instruments/${encodeURIComponent(symbol)}`;
-const decimalsOf = (text) => (text.split(".")[1] ?? "").length;
 const compactDate = (day) => day.replaceAll("-", "");
 
 /** Load in the background. After a permanent error, the page stays without that data. */

@@ -18,6 +18,7 @@ export function decimal(value, digits = EXACT_DIGITS) {
   return (value < 0n ? "-" : "") + text.slice(0, point) + (fraction && `.${fraction}`);
 }
 
+export const decimalsOf = (text) => (text.split(".")[1] ?? "").length;
 export const absolute = (value) => (value < 0n ? -value : value);
 export const negated = (text) => decimal(-units(text));
 export const total = (texts) => decimal(texts.reduce((all, text) => all + units(text), 0n));

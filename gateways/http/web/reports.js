@@ -1,7 +1,7 @@
 // Downloads a report as one CSV file. The gateway lists the reports and their parameters.
 import {call, send} from "./api.js";
-import {inWords} from "./operations.js";
 import {$, make, put} from "./rows.js";
+import {labelOf} from "./words.js";
 
 const PAGE_ROWS = 10000, DATES = ["date", "from", "to"];
 let reports = [];
@@ -9,7 +9,7 @@ let reports = [];
 export async function loadReports() {
   const listed = await call("GET", "/v1/reports").catch((error) => ({reports: [], problem: error.message}));
   ({reports} = listed);
-  $("report").replaceChildren(...reports.map(({name}) => new Option(inWords(name), name)));
+  $("report").replaceChildren(...reports.map(({name}) => new Option(labelOf(name), name)));
   $("download").disabled = !reports.length;
   put($("downloaded"), listed.problem ?? "", "warn");
   showParameters();
@@ -19,7 +19,7 @@ function showParameters() {
   put($("reportPurpose"), summary.replaceAll("`", ""));
   $("reportFields").replaceChildren(...parameters.map((name) => {
     const label = make("label"), input = make("input", "", {name, type: DATES.includes(name) ? "date" : "text", required: name === "order"});
-    label.append(make("span", inWords(name)), input);
+    label.append(make("span", labelOf(name)), input);
     return label;
   }));
 }

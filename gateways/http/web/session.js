@@ -19,7 +19,23 @@ function storeToken({token}) {
   sessionStorage.token = token;
 }
 
-const renewToken = () => call("POST", "/v1/tokens/renew").then(storeToken);
+async function renewToken() {
+  const {token} = login;
+  const renewed = await call("POST", "/v1/tokens/renew");
+  if (token === login.token) storeToken(renewed); // A change of the password may have replaced it.
+}
+
+/** Send a request that revokes the token and returns a new one. Others can get status 401 meanwhile. */
+export async function replaceToken(request) {
+  login.onExpired = () => {};
+  try {
+    const response = await request();
+    storeToken(response);
+    return response;
+  } finally {
+    login.onExpired = askForLogin;
+  }
+}
 
 function askForLogin() {
   isLoggedIn = false;

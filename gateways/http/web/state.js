@@ -6,6 +6,7 @@ export const state = {
   accounts: {}, // The user's permissions, by account.
   instruments: new Map(), // By symbol.
   cluster: null,
+  directory: null, // The venue's users, accounts and settings. Only the Admin page loads it.
   heardAt: Date.now(), // The time of the last stream message.
   latencies: [], // The latest order requests, each as its time and its latency in milliseconds.
 

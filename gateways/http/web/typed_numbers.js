@@ -1,5 +1,5 @@
 // Reads a number as people type or paste it, and refuses to guess if it has two meanings.
-import {grouped, padded, product} from "./numbers.js";
+import {grouped, negated, padded, product} from "./numbers.js";
 
 const LENGTH_MAX = 40;
 const DECIMALS_MAX = 8;
@@ -11,15 +11,16 @@ const CURRENCY = /^[$€£¥]\s*|\s*[$€£¥]$/u;
  *
  * `decimals` is the number of decimal places that the field has. It settles "1,000" and "1.000":
  * each is accepted only where the console itself would write it, and nobody could mean otherwise.
+ * A price can have a currency sign, a quantity can end in "k", and cash can do both.
  */
-export function readNumber(typed, {decimals, isPrice = false, isSigned = false}) {
+export function readNumber(typed, {decimals, isPrice = false, isCash = false, isSigned = false}) {
   const invalid = {problem: "invalid"};
   if (typed.length > LENGTH_MAX) return invalid;
   let text = typed.replace(/[０-９．，＋－]/g, (wide) => wide.normalize("NFKC")).trim();
   const isNegative = /^[-−]/.test(text);
   if (isNegative && !isSigned) return invalid;
   text = text.replace(/^[-−+]\s*/, "");
-  if (isPrice) text = text.replace(CURRENCY, "");
+  if (isPrice || isCash) text = text.replace(CURRENCY, "");
   const isInThousands = !isPrice && /k$/i.test(text);
   if (isInThousands) text = text.slice(0, -1).trimEnd();
 
@@ -27,7 +28,7 @@ export function readNumber(typed, {decimals, isPrice = false, isSigned = false})
   if (!parts) return invalid;
   if (parts.meanings) {
     const meanings = parts.meanings.map((meaning) => (isInThousands ? product(meaning, "1000") : meaning));
-    return {problem: "ambiguous", meanings};
+    return {problem: "ambiguous", meanings: isNegative ? meanings.map(negated) : meanings};
   }
   let value = padded(`${BigInt(parts.whole || "0")}.${parts.fraction}`, 0);
   if ((value.split(".")[1] ?? "").length > DECIMALS_MAX) return invalid;
@@ -52,7 +53,7 @@ function splitDigits(text, decimals) {
 
 /** A sentence about a number that could not be read. `label` is the field's name in lower case. */
 export function explain({problem, meanings}, typed, label, example) {
-  if (problem !== "ambiguous") return `Enter a ${label} such as ${grouped(example)}.`;
+  if (problem !== "ambiguous") return `Enter ${/^[aeiou]/i.test(label) ? "an" : "a"} ${label} such as ${grouped(example)}.`;
   const [smaller, larger] = meanings;
   const hasTooManyDecimals = /\.\d{3}$/.test(smaller) && typed.includes(".");
   const advice = hasTooManyDecimals ? `Enter ${larger}, or use fewer decimal places` : `Enter ${smaller} or ${larger}`;

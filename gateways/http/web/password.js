@@ -1,0 +1,53 @@
+// The dialog in which users change their own password. This tab stays logged in with a new token.
+import {call, isUnknown} from "./api.js";
+import {$, put} from "./rows.js";
+import {replaceToken} from "./session.js";
+import {state} from "./state.js";
+import {capitalized} from "./words.js";
+
+const UNKNOWN = "It is not known whether the password was changed. If you are logged out, log in with the new password.";
+const dialog = $("passwordDialog");
+let isSending = false;
+
+export function openPasswordDialog() {
+  $("passwordUser").value = state.me.user; // A password manager stores the password under this name.
+  $("passwordFields").hidden = $("savePassword").hidden = false;
+  put($("passwordOutcome"), "");
+  dialog.showModal();
+}
+
+function reject(text, input) {
+  put($("passwordOutcome"), text, "sell");
+  input?.focus();
+  input?.select();
+}
+
+async function changePassword() {
+  const body = {current_password: $("currentPassword").value, new_password: $("newPassword").value};
+  if (body.new_password !== $("repeatedPassword").value) return reject("The two new passwords differ.", $("repeatedPassword"));
+  put($("passwordOutcome"), "Changing the password…", "soft");
+  try {
+    const {notes} = await replaceToken(() => call("POST", "/v1/me/password", body));
+    put($("passwordOutcome"), ["Your password has been changed", ...notes].map(asSentence).join(" "), "buy");
+    $("passwordForm").reset();
+    $("passwordFields").hidden = $("savePassword").hidden = true;
+    $("closePassword").focus();
+  } catch (error) {
+    const input = {WRONG_PASSWORD: $("currentPassword"), MALFORMED: $("newPassword")}[error.code];
+    if (isUnknown(error)) put($("passwordOutcome"), UNKNOWN, "warn");
+    else reject(asSentence(error.message), input);
+  }
+  if (!dialog.open) dialog.showModal(); // Closing the dialog does not stop the request, so show its outcome.
+}
+
+const asSentence = (text) => capitalized(text.replaceAll("_password", " password").replace(/\.?$/, "."));
+
+$("passwordForm").onsubmit = async (event) => {
+  event.preventDefault();
+  if (isSending) return;
+  isSending = true;
+  await changePassword();
+  isSending = false;
+};
+$("closePassword").onclick = () => dialog.close();
+dialog.onclose = () => $("passwordForm").reset();
