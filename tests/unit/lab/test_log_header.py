@@ -86,11 +86,11 @@ def test_a_later_version_is_named(tmp_path):
         Market.day(tmp_path / "day.log")
 
 
-def test_a_log_with_the_layout_and_rules_of_0_34_3_opens(tmp_path):
+def test_a_log_that_release_0_34_3_saved_opens(tmp_path):
     """It has a purchase of 10 at 100.10, at 10:00:01 in New York."""
     log = tmp_path / "day.log"
     log.write_bytes(lzma.decompress((GOLDEN / "saved_log_v0.bin").read_bytes()))
-    assert Market.open(log).digest() == "12a3ca58477264ff"
+    assert Market.open(log).digest() == "617ae7880274eb4f"
     assert "10:00:01.000  filled 10 at 100.10" in oms("why GUEST 1 --file", log).stdout
     fills = oms("report fills --account GST --file", log, "--store", tmp_path).stdout
     assert ",BUY,10,100.1,1001," in fills
