@@ -7,7 +7,10 @@ functions and classes count only by name.
 
 import copyreg
 import hashlib
+import os
+import sys
 from collections.abc import Iterable, Iterator, Sequence
+from enum import Enum
 from operator import methodcaller
 from types import CodeType, FunctionType, MappingProxyType
 from typing import NamedTuple
@@ -104,9 +107,25 @@ def _parts_of_definition(definition: object, code: UserCode) -> Iterator[object]
     yield from definitions_behind(definition)
     if isinstance(definition, FunctionType) and definition in code:
         yield definition.__code__
+        yield from _process_inputs(definition.__code__)
+    if isinstance(definition, type) and issubclass(definition, Enum) and definition in code:
+        for name, member in definition.__members__.items():
+            yield name, member.value
     for variable in code.variables_of(definition):
         if not variable.is_output:
             yield variable.name, variable.get()
+
+
+def _process_inputs(code: CodeType) -> Iterator[object]:
+    """The command line if the code reads it, and the environment variables that it spells out."""
+    if "argv" in code.co_names:
+        yield sys.argv[1:]
+    reads_environment = not {"environ", "getenv"}.isdisjoint(code.co_names)
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _process_inputs(constant)
+        elif reads_environment and isinstance(constant, str) and constant.isprintable():
+            yield os.environ.get(constant)
 
 
 def _state_of(value: object) -> Iterable[object]:
