@@ -5,11 +5,13 @@ from typing import Annotated
 import typer
 
 from oms.cli.admin.show import SCALED_COMMANDS, shown_in
-from oms.cli.report.places import Data, File, ReportPaths, warn_of_terms
+from oms.cli.past_account import print_account
+from oms.cli.report.places import Data, File, ReportPaths
 from oms.cli.report.tables import log_of
 from oms.cli.texts import say
 from oms.datadir.folder import open_folder
 from oms.errors import InvalidArgument
+from oms.history.contract_values import Contracts, cannot_value, check_account
 from oms.history.log_header import Description, ScaledUnits
 from oms.history.safe_text import plain
 from oms.lab.past_market import PastMarket
@@ -41,10 +43,18 @@ def at(
     description = market.log_description()
     if description.units is not None:
         _check_scaled_command(words, description.units)
-    if words[:2] == ["show", "account"]:
-        warn_of_terms(description)
     with shown_in(description.units):
-        print(market.admin(*words), end="")
+        text = market.admin(*words)  # It also rejects invalid arguments.
+    contracts = Contracts(description)
+    if contracts.terms and words[:2] == ["show", "account"] and "--help" not in words:
+        if "--json" in words:
+            raise cannot_value("--json can show only the engine's integers, which lack the terms")
+        check_account(next(word for word in words[2:] if not word.startswith("-")))
+        print_account(market, contracts)
+        return
+    if contracts.terms and words[:2] not in (["show", "book"], ["show", "orders"]):
+        say("any money below is price times quantity, without the terms of the backtest")
+    print(text, end="")
 
 
 def _check_scaled_command(words: list[str], units: ScaledUnits) -> None:

@@ -1,20 +1,25 @@
 """Applies the description of a saved log to its reporting database and to its reports.
 
-The tables store the engine's integers as they do for a venue. For scaled data, only the position of
-the decimal point differs, so each column of a report gets its own number of decimal places.
+The tables store the engine's integers as they do for a venue. For scaled data, each column of a
+report gets its own number of decimal places. A price factor and contract terms change the rows.
 """
 
 import sqlite3
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from decimal import Decimal
+from functools import partial
 from typing import Final
 
 import msgspec
 
 from oms.errors import StorageError
-from oms.history.cells import Holds
+from oms.history.cells import Holds, Value
+from oms.history.contract_values import Contracts
 from oms.history.log_header import Description, Header, ScaledUnits
+from oms.history.positions import Found, Search
 from oms.history.reports import KEPT_QUANTITY, ORDERS, TICKET, Report
 from oms.history.store import Store, sum_of_row
+from oms.history.valued_rows import StoredUnits, valued_rows
 from oms.messages.decimals import SCALE
 
 _TABLE: Final = """CREATE TABLE saved_log (
@@ -35,25 +40,78 @@ _MONEY: Final = frozenset(("value", "fee", "amount", "balance", "cost", "realise
 
 
 def described(report: Report, description: Description) -> Report:
-    """The report with the time zone and the units of a log."""
-    if description.units is None:
-        return report._replace(time_zone=description.time_zone)
+    """The report with the time zone, the units and the contract terms of a log."""
+    found = report._replace(time_zone=description.time_zone)
+    if description.units is None and not changes_rows(description):
+        return found
     price, quantity, money = _stored_decimals(description.units)
+    average = price
+    if description.units is not None:
+        # A price unit can be a whole tick, which is too coarse for an average. Scaled quantities
+        # are whole numbers in the engine, so this exact division gives it four more places.
+        query = report.query.replace(KEPT_QUANTITY, f"({KEPT_QUANTITY} / {10**SCALE})")
+        found, average = found._replace(query=query), price + SCALE
+    if changes_rows(description):
+        money = Contracts(description).decimals
+        found = found._replace(read=partial(_read, report, description))
+    decimals = _by_column(report, price=price, average=average, quantity=quantity, money=money)
+    return found._replace(scaled_decimals=decimals)
+
+
+def changes_rows(description: Description) -> bool:
+    """Whether the amounts of reports differ from the engine's by more than the decimal point."""
+    return _price_factor(description) != 1 or bool(Contracts(description).terms)
+
+
+def with_price_factor(
+    report: Report, description: Description, found: Iterable[tuple[Value, ...]]
+) -> Found:
+    """Multiply the prices in the rows of a report that `described` has not changed yet."""
+    factor = _price_factor(description)
+    return _multiplied(found, _by_column(report, price=factor, average=factor))
+
+
+def _read(report: Report, description: Description, search: Search) -> Found:
+    assert report.read is not None, "every report from the tables has a reader"
+    contracts, factor = Contracts(description), _price_factor(description)
+    price, quantity, money = _stored_decimals(description.units)
+    factors = _by_column(report, money=factor * 10 ** (contracts.decimals - money))
+    found = _multiplied(report.read(search), factors)
+    if contracts.terms:
+        texts = f"{factor}e{-price}", f"1e{-quantity}", f"{factor}e{-money}"
+        found = valued_rows(report, found, search, contracts, StoredUnits(*map(Decimal, texts)))
+    return with_price_factor(report, description, found)
+
+
+def _price_factor(description: Description) -> int:
+    return 1 if description.units is None else description.units.price_factor
+
+
+def _multiplied(found: Iterable[tuple[Value, ...]], factors: tuple[int, ...]) -> Found:
+    places = [place for place, factor in enumerate(factors) if factor > 1]
+    for row in found:
+        values = list(row)
+        for place in places:
+            if isinstance(value := values[place], int):
+                values[place] = value * factors[place]
+        yield tuple(values)
+
+
+def _by_column(
+    report: Report, *, price: int = 0, average: int = 0, quantity: int = 0, money: int = 0
+) -> tuple[int, ...]:
+    """For each column, the argument for its kind of amount, or 0 if it has no amounts."""
     by_name = {
         **dict.fromkeys(_PRICES, price),
         **dict.fromkeys(_QUANTITIES, quantity),
         **dict.fromkeys(_MONEY, money),
         "open": quantity if report in (ORDERS, TICKET) else price,
-        "average_price": price + SCALE,
+        "average_price": average,
     }
-    decimals = tuple(
+    return tuple(
         by_name[name.rstrip("_0123456789")] if kind is Holds.AMOUNT else 0
         for name, kind in report.columns.items()
     )
-    # A price unit can be a whole tick, which is too coarse for an average. Scaled quantities are
-    # whole numbers in the engine, so this exact division gives the average four more places.
-    query = report.query.replace(KEPT_QUANTITY, f"({KEPT_QUANTITY} / {10**SCALE})")
-    return report._replace(query=query, time_zone=description.time_zone, scaled_decimals=decimals)
 
 
 def _stored_decimals(units: ScaledUnits | None) -> tuple[int, int, int]:

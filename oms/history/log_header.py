@@ -29,18 +29,20 @@ _BLOCK_BYTES: Final = 1 << 18
 _SAVE_AGAIN: Final = "use an intact copy of the file, or save the log again"
 
 
-class ScaledUnits(msgspec.Struct, frozen=True):
+class ScaledUnits(msgspec.Struct, frozen=True, omit_defaults=True):
     """The decimal places of the engine's integers, for data that was scaled to fit the engine."""
 
     price_decimals: int
     quantity_decimals: int
+    price_factor: int = 1  # Prices and money are multiplied by it before the point is placed.
 
     @property
     def money_decimals(self) -> int:
         return self.price_decimals + self.quantity_decimals
 
     def __str__(self) -> str:
-        price, quantity = (Decimal(f"1e{-one}") for one in msgspec.structs.astuple(self))
+        price = Decimal(f"{self.price_factor}e{-self.price_decimals}")
+        quantity = Decimal(f"1e{-self.quantity_decimals}")
         return f"prices in units of {price:f} and quantities in units of {quantity:f}"
 
 

@@ -12,9 +12,11 @@ import pyarrow as pa
 from pyarrow.parquet import ParquetWriter
 
 from oms.history.cells import Holds, Value
+from oms.history.contract_values import CONTRACT_DECIMALS
 from oms.history.reports import Report
 
 _PRECISION: Final = 19  # The digits of a 64-bit integer.
+_WIDE_PRECISION: Final = 38  # Money that is valued by contract terms can exceed 64 bits.
 TYPES: Final = {
     Holds.WORD: pa.string(),
     Holds.TEXT: pa.string(),
@@ -30,7 +32,10 @@ _RISING: Final = frozenset((Holds.DATE, Holds.TIME, Holds.NUMBER))
 def column_of(kind: Holds, values: Sequence[Value]) -> pa.Array:
     """Convert the values that a report's query returns."""
     if kind is Holds.AMOUNT:  # decimal128 has the same bytes as whole numbers of 0.0001
-        whole = pa.array(values, pa.int64()).cast(pa.decimal128(_PRECISION, 0))
+        try:
+            whole = pa.array(values, pa.int64()).cast(pa.decimal128(_PRECISION, 0))
+        except OverflowError:
+            return pa.array(values, pa.decimal128(_WIDE_PRECISION, 0))
         return pa.Array.from_buffers(TYPES[kind], len(values), whole.buffers())
     if kind is Holds.DATE:
         return pa.array(map(date_of, values), TYPES[kind])
@@ -66,11 +71,15 @@ def _type_of(kind: Holds, decimals: int) -> pa.DataType:
     """Parquet requires a decimal's scale to be between 0 and its precision."""
     if kind is not Holds.AMOUNT:
         return TYPES[kind]
-    return pa.decimal128(max(_PRECISION, _PRECISION - decimals, decimals), max(decimals, 0))
+    if decimals >= CONTRACT_DECIMALS:
+        return pa.decimal128(_WIDE_PRECISION, decimals)
+    return pa.decimal128(max(_PRECISION, _PRECISION - decimals), max(decimals, 0))
 
 
 def _with_decimals(column: pa.Array, decimals: int) -> pa.Array:
-    """Move the decimal point of amounts, which arrive with four decimal places."""
-    if column.type != TYPES[Holds.AMOUNT]:
+    """Place the decimal point in the integers of amounts."""
+    if not pa.types.is_decimal(column.type):
         return column
-    return column.view(pa.decimal128(_PRECISION, decimals)).cast(_type_of(Holds.AMOUNT, decimals))
+    return column.view(pa.decimal128(column.type.precision, decimals)).cast(
+        _type_of(Holds.AMOUNT, decimals)
+    )

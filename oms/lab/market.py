@@ -209,7 +209,7 @@ class Market(FaultInjection):
         Raises:
             InvalidArgument: The user does not exist.
         """
-        self._check_user(user)
+        self._check_client(user)
         client = Client.connect(
             ADDRESS, user, "", from_seq=from_seq, outside=self, strict_prices=strict_prices
         )
@@ -219,6 +219,9 @@ class Market(FaultInjection):
     def _quantity_scales(self) -> dict[str, int]:
         instruments = self._venue.directory.views.instruments
         return {one.symbol.strip("\0 "): one.quantity_scale for one in instruments}
+
+    def _check_client(self, user: str) -> None:
+        self._check_user(user)
 
     def _check_user(self, user: str) -> None:
         check_user(user, self._venue.directory.views)
@@ -275,7 +278,7 @@ class Market(FaultInjection):
         Raises:
             InvalidArgument: The user does not exist.
         """
-        self._check_user(user)
+        self._check_client(user)
         client = await AsyncClient.connect(
             ADDRESS, user, "", from_seq=from_seq, strict_prices=strict_prices
         )

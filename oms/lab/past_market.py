@@ -3,9 +3,12 @@
 from pathlib import Path
 
 from oms.config import VenueConfig
+from oms.lab.backtest.own_events import fills_in
 from oms.lab.market import Market
 from oms.lab.past import FOREVER_NS, Past
+from oms.lab.tape import Rows
 from oms.lab.wire import Latency
+from oms.messages.views import InstrumentView
 
 
 class PastMarket(Market):
@@ -25,3 +28,18 @@ class PastMarket(Market):
         self._latency = Latency()
         venue, _ = past.open(FOREVER_NS if at is None else past.moment_ns(at))
         self._use_venue(venue)
+
+    def instrument_views(self) -> list[InstrumentView]:
+        """The instruments of the venue.
+
+        :meta private:
+        """
+        return list(self._venue.directory.views.instruments)
+
+    def fills_of(self, account_id: int) -> Rows:
+        """The fills of an account that were not busted.
+
+        :meta private:
+        """
+        events = self._venue.events.records()
+        return fills_in(events[events["account_id"] == account_id])

@@ -14,8 +14,9 @@ from typing import Final, NamedTuple
 import numpy as np
 import numpy.typing as npt
 
+from oms.history.contract_values import BPS
 from oms.lab.backtest.midpoints import Midpoints, midpoints_of
-from oms.lab.backtest.valuation import BPS, Contract, fees_of, in_currency
+from oms.lab.backtest.valuation import Contract, fees_of, in_currency
 from oms.lab.tables import Column, Table, Times
 from oms.lab.tape import Rows
 from oms.messages.enums import TimeInForce

@@ -12,6 +12,8 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from msgspec.structs import astuple
+
 from oms.backup import kept
 from oms.config import SettingsError
 from oms.datadir.folder import JOURNAL, VENUE_FILE
@@ -60,7 +62,7 @@ def save(path: Path, parts: Sequence[bytes | bytearray | memoryview], is_own: Re
 
 def description_of(time_zone: str, units: "Units | None", terms: "Sequence[Terms]") -> Description:
     """The description in a log's header. Only a recorded day has scaled units and terms."""
-    scaled = None if units is None else ScaledUnits(units.price_decimals, units.quantity_decimals)
+    scaled = None if units is None else ScaledUnits(*astuple(units))
     return Description(time_zone, scaled, tuple(SavedTerms(**asdict(one)) for one in terms))
 
 

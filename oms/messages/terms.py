@@ -102,12 +102,17 @@ def keeping(terms: OrderTerms, before: OrderTerms) -> OrderTerms:
     )
 
 
-def in_words(terms: OrderTerms, scales: tuple[int, int]) -> str:
+def in_words(terms: OrderTerms, scales: tuple[int, int], price_factor: int = 1) -> str:
     """An order's terms but for its time, as text; `scales`: decimals of prices and quantities."""
     digits = {Unit.PRICE: scales[0], Unit.QUANTITY: scales[1]}
+    factors = {Unit.PRICE: price_factor, Unit.QUANTITY: 1}
     return ", ".join(
         f"{term.name.replace('_', ' ')} "
-        + (decimal_text(value, digits[term.unit]) if isinstance(value, int) else value)
+        + (
+            decimal_text(value * factors[term.unit], digits[term.unit])
+            if isinstance(value, int)
+            else value
+        )
         for term, value in named_terms(terms)
         if term.unit is not Unit.TIME
     )

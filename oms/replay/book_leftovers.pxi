@@ -31,15 +31,21 @@ cdef class Mentions:
 
 @cython.final
 cdef class LeftoverBook(MessageBook):
-    """Adds passed orders to `mentions`, and keeps those that have a later message there."""
+    """Adds passed orders to `mentions`, and keeps those that have a later message there.
+
+    With `kept_levels`, it instead keeps those that have always been within so many best levels.
+    """
 
     cdef Index by_id  # The scope is the level.
     cdef Mentions mentions
     cdef Rows places  # of the message that follows each deletion
     cdef size_t place
     cdef bint has_one_level
+    cdef Py_ssize_t kept_levels
+    cdef Index unseen  # The orders that have been beyond `kept_levels`. The scope is the level.
 
-    def __cinit__(self, Mentions mentions not None, *, bint has_one_level):
+    def __cinit__(self, Mentions mentions not None, *, bint has_one_level, kept_levels=0):
+        self.kept_levels, self.unseen = kept_levels, Index()
         self.by_id, self.places = Index(), Rows(sizeof(int64_t))
         self.mentions, self.has_one_level = mentions, has_one_level
 
@@ -75,10 +81,19 @@ cdef class LeftoverBook(MessageBook):
         elif message.kind == NEW:
             order = self.enqueue(level, message.order_id, size)
             self.by_id.put(message.order_id, <size_t>order, <size_t>level)
+            if 0 < self.kept_levels < own.count():
+                self.mark_unseen(own.at(own.count() - 1 - self.kept_levels))
         elif order:
             if message.kind == EXECUTE:
                 self.drop_passed(order)
             self.reduce(order, order.left if message.kind == DELETE else min(size, order.left))
+        return 0
+
+    cdef int mark_unseen(self, Level* level) except -1:
+        cdef Order* order = level.last
+        while order and not self.unseen.get(order.order_id, <size_t>level):
+            self.unseen.put(order.order_id, 1, <size_t>level)
+            order = order.before
         return 0
 
     cdef int drop_passed(self, Order* executed) except -1:
@@ -86,7 +101,10 @@ cdef class LeftoverBook(MessageBook):
         cdef Order* order
         while following != executed:
             order, following = following, following.after
-            if self.mentions.last.get(order.order_id) <= self.place + 1:
+            if self.kept_levels:
+                if self.unseen.get(order.order_id, <size_t>order.level):
+                    self.drop(order)
+            elif self.mentions.last.get(order.order_id) <= self.place + 1:
                 self.mentions.last.put(order.order_id, self.place + 1)
                 self.drop(order)
         return 0
@@ -100,5 +118,7 @@ cdef class LeftoverBook(MessageBook):
         cdef Level* level = order.level
         if size == order.left:
             self.by_id.pop(order.order_id, <size_t>level)
+            if self.kept_levels:
+                self.unseen.pop(order.order_id, <size_t>level)
         self.shrink(order, size)
         return self.forget_if_empty(level)

@@ -65,7 +65,8 @@ def write_in_order(list books not None):
 cdef class TapeBook(SharedBook):
     """The book of one instrument. Below the price `fine_below`, its tick is 1.
 
-    `has_hidden_sides` states whether the directions of hidden executions are true.
+    `has_hidden_sides` states whether the directions of hidden executions are true. Otherwise they
+    are trusted from the first one that is not marked as a buy.
     """
 
     cdef StepWriter writer
@@ -199,6 +200,8 @@ cdef class TapeBook(SharedBook):
 
     cdef int execute_hidden(self, Message* message) except -1:
         cdef int direction = message.direction
+        if direction < 0:
+            self.has_hidden_sides = True
         if not (self.has_hidden_sides and direction in (1, -1)):
             direction = self.resting_side(message.price)
         if self.is_halted:

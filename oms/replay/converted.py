@@ -31,6 +31,7 @@ class Converted(msgspec.Struct, frozen=True):
     lot: int = 1  # in the units of the sizes, which are all multiples of it
     faults: tuple[str, ...] = ()  # defects of the data that make results unreliable
     edges: Edges | None = None  # the last prices that depth-limited data shows
+    incomplete_ns: int = 0  # the time from the first message to the first snapshot
 
     def with_skipped(self, counts: Mapping[str, int]) -> Self:
         """Add to the skipped records. A reason with the count 0 is not listed."""

@@ -70,7 +70,7 @@ class Converter:
 
     def finish(self) -> Converted:
         """The messages, with times since 1970. Raises: SettingsError."""
-        converted = with_engine_prices(self._in_raw_units(), self._increments.tick, self._name)
+        converted = with_engine_prices(self._in_raw_units(), self._increments, self._name)
         converted = msgspec.structs.replace(
             converted,
             tick=_tick_of(converted),
@@ -108,9 +108,8 @@ def _tick_of(converted: Converted) -> int | None:
     messages, units = converted.messages, converted.units
     prices = np.unique(messages["price"][messages["kind"] == Kind.NEW])
     is_certain = len(prices) >= _PRICES_FOR_A_TICK
-    step = int(
-        np.gcd.reduce(prices, initial=0 if is_certain else 10 ** max(units.price_decimals, 0))
-    )
+    one = 10 ** max(units.price_decimals, 0) // units.price_factor
+    step = int(np.gcd.reduce(prices, initial=0 if is_certain else one))
     return step if units != Units() or (is_certain and step > CENT) else None
 
 

@@ -27,6 +27,7 @@ from oms.replay.lots import Rounding, nearest_lots
 from oms.replay.packets import Integers
 from oms.replay.progress import Bar
 from oms.replay.refusal import refusal
+from oms.replay.rescaling import with_price_unit
 from oms.replay.scaling import FAR_PRICES, Increments, PriceRange, Scale
 from oms.replay.stated_quotes import SIDES, mark_outdated, stated_quotes
 from oms.replay.table import Floats, Mask
@@ -74,11 +75,12 @@ def infer_orders(
         inferred.messages["size"] *= scale.lot
         best["bid_size"] *= scale.lot
         best["ask_size"] *= scale.lot
-    return Converted(
+    converted = Converted(
         inferred.messages, units=scale.units, tick=tick, lot=scale.lot, best=best,
         edges=inferred.edges, queue_model=f"the queue model is {model}: {QUEUE_MODELS[model]}",
         remarks=(*scale.remarks, *rounding.remarks(), *_remarks(inferred, feed)), faults=faults,
     ).with_skipped(skipped)  # fmt: skip
+    return with_price_unit(converted, scale.stated_units, name)
 
 
 def _scale_of(changes: DecimalChanges, increments: Increments, name: str) -> Scale:
@@ -107,7 +109,7 @@ def _scale_in_place(changes: DecimalChanges, scale: Scale, rounding: Rounding) -
     tick = far = small = 0
     for rows in scaling.blocks_of(len(kinds)):
         is_level, is_trade = kinds[rows] == Change.LEVEL, kinds[rows] == Change.TRADE
-        units, is_exact = scaling.whole_prices(prices[rows], scale.units.price_decimals)
+        units, is_exact = scaling.whole_prices(prices[rows], scale.units)
         is_far = is_level & ~is_exact
         exact_lots = _in_lots(sizes[rows], scale)
         exact_lots[is_far] = 0
@@ -126,7 +128,7 @@ def _scaled_quotes(quotes: Quotes, scale: Scale) -> Quotes:
     best = np.zeros(len(quotes), QUOTE)
     best["time_ns"] = quotes["time_ns"]
     for side in SIDES:
-        best[side], is_exact = scaling.whole_prices(quotes[side], scale.units.price_decimals)
+        best[side], is_exact = scaling.whole_prices(quotes[side], scale.units)
         sizes = np.minimum(_in_lots(quotes[f"{side}_size"], scale), LEVEL_SIZE_MAX)
         best[f"{side}_size"] = nearest_lots(sizes * is_exact, is_resting=True)
     return best

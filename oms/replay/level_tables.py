@@ -43,7 +43,7 @@ _PRICE_RATIO_MAX: Final = 2  # between the trades and the book of one instrument
 
 
 class _Levels(NamedTuple):
-    """The rows from the first snapshot on. No time goes backward."""
+    """The rows that are replayed. No time goes backward."""
 
     times_ns: Integers
     directions: npt.NDArray[np.int8]
@@ -68,7 +68,7 @@ def read_levels(
         trade_rows = OneSymbol(trades, symbol)
         traded, empty = _trades(trades, trade_rows)
     rows = OneSymbol(table, symbol)
-    levels, early, disorder = _levels(table, rows)
+    levels, early, disorder = _levels(table, rows, keeps_early=increments.are_stated)
     for column, ours in rows.identity.items():
         theirs = trade_rows.identity.get(column)
         if ours and theirs and ours != theirs:
@@ -80,6 +80,7 @@ def read_levels(
     traded = in_order([traded[is_within]])
     faults = coverage_faults(levels.times_ns, traded["time_ns"])
     changes = _merged(levels, traded)
+    snapshot_ns = int(levels.times_ns[levels.snapshots[0]]) if len(levels.snapshots) else 0
     del levels
     converted = infer_orders(changes, FEED, table.name, queue, bar, increments)
     skipped = {
@@ -89,9 +90,11 @@ def read_levels(
         **rows.skipped("updates"),
         **trade_rows.skipped("trades"),
     }
+    start_ns = int(converted.messages["time_ns"][:1].min(initial=snapshot_ns))
     return msgspec.structs.replace(
-        converted, symbol=rows.symbol, disorder=disorder, faults=converted.faults + faults
-    ).with_skipped(skipped)
+        converted, symbol=rows.symbol, disorder=disorder, faults=converted.faults + faults,
+        incomplete_ns=snapshot_ns - start_ns,
+    ).with_skipped(skipped)  # fmt: skip
 
 
 def _merged(levels: _Levels, trades: Changes) -> DecimalChanges:
@@ -118,8 +121,8 @@ def _columns(table: Table) -> list[str]:
     return names
 
 
-def _levels(table: Table, rows: OneSymbol) -> tuple[_Levels, int, Disorder]:
-    """The changes, number of updates before the first snapshot, and disorder."""
+def _levels(table: Table, rows: OneSymbol, *, keeps_early: bool) -> tuple[_Levels, int, Disorder]:
+    """The changes, number of skipped updates before the first snapshot, and disorder."""
     time, side, price, size = names = _columns(table)
     optional = [one for one in ("is_snapshot", "local_timestamp") if one in table.names]
     columns = defaultdict[str, Blocks](lambda: Blocks(table.name))
@@ -138,7 +141,7 @@ def _levels(table: Table, rows: OneSymbol) -> tuple[_Levels, int, Disorder]:
     disorder = disorder_of(delays_of(times_ns)[~is_snapshot])
     snapshots = snapshot_rows(is_snapshot, times_ns, arrived_ns, directions > 0, prices)
     _align_times(times_ns, arrived_ns, snapshots)
-    early = snapshots[0].start if snapshots else 0
+    early = snapshots[0].start if snapshots and not keeps_early else 0
     levels = _Levels(
         times_ns[early:], directions[early:], prices[early:], sizes[early:],
         np.array([one.start - early for one in snapshots], np.int64),

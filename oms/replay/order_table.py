@@ -18,7 +18,7 @@ from oms.replay.instruments import OneSymbol
 from oms.replay.lobster import MESSAGE, Kind, Messages
 from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
-from oms.replay.rescaling import near_the_market, with_sizes, without_far_orders
+from oms.replay.rescaling import near_the_market, with_price_unit, with_sizes, without_far_orders
 from oms.replay.scaling import INFERRED, Increments, blocks_of, choose_scale, whole_prices
 from oms.replay.table import Block, Column, Floats, Table
 
@@ -53,9 +53,9 @@ def read_orders(table: Table, symbol: str | None, increments: Increments = INFER
         prices, sizes, increments, table.name, is_resting=is_new,
         is_near=near_the_market(kinds, prices), size_max=ORDER_QTY_MAX,
     )  # fmt: skip
-    is_exact, decimals = np.empty(len(messages), bool), scale.units.price_decimals
+    is_exact = np.empty(len(messages), bool)
     for part in blocks_of(len(messages)):
-        messages["price"][part], is_exact[part] = whole_prices(prices[part], decimals)
+        messages["price"][part], is_exact[part] = whole_prices(prices[part], scale.units)
     tick = scale.tick or int(np.gcd.reduce(messages["price"][is_new & is_exact])) or None
     converted = Converted(
         messages, rows.symbol, scale.units, tick, skipped=rows.skipped("rows"),
@@ -64,7 +64,7 @@ def read_orders(table: Table, symbol: str | None, increments: Increments = INFER
     is_kept = is_exact | (kinds >= Kind.EXECUTE)
     converted, sizes = without_far_orders(converted, is_kept), sizes[is_kept]
     del messages, prices
-    return with_sizes(converted, sizes)
+    return with_price_unit(with_sizes(converted, sizes), scale.stated_units, table.name)
 
 
 def _rows_of(table: Table, rows: OneSymbol) -> tuple[Messages, Floats]:

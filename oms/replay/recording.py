@@ -6,6 +6,7 @@ that left a file with few price levels. An unusable file is refused before a ven
 
 import re
 from collections.abc import Sequence
+from operator import attrgetter
 from os import PathLike
 from pathlib import Path
 from typing import Final
@@ -39,19 +40,12 @@ class Recording(Converted, frozen=True):
     midnight_ns: int = 0  # of the recorded day in `time_zone`; 0: unknown
     taken_out: int = 0  # orders that left the file's levels without a message
     executions: int | None = None  # in the file; None: as many as there are messages for
+    has_hidden_sides: bool = True  # False: only from the first hidden execution of a sell order
 
     @property
     def quantity_scale(self) -> int:
         """Sizes have this many decimal places, and prices have that many fewer than four."""
         return self.units.quantity_scale
-
-    @property
-    def has_hidden_sides(self) -> bool:
-        """Whether the directions of hidden executions are true."""
-        if not self.is_nasdaq or 0 < self.midnight_ns < _ALL_BUYS_SINCE_NS:
-            return True
-        directions = self.messages["direction"][self.messages["kind"] == Kind.EXECUTE_HIDDEN]
-        return bool((directions < 0).any())
 
     def notes(self) -> list[str]:
         notes = list(self.remarks)
@@ -110,7 +104,8 @@ def read_several(
     for stated in increments:
         # The list must not keep the messages in memory after they have been replaced.
         one = _dated(_of_converted(instruments.pop(0)), name, time_zone)
-        one = _without_leftovers(one, bar, keeps_passed=keeps_passed)
+        one = _without_leftovers(one, bar, keeps_passed=keeps_passed, stated=stated)
+        one = msgspec.structs.replace(one, has_hidden_sides=_has_hidden_sides(one, stated))
         recordings.append(with_increments(one, stated, name))
     return recordings
 
@@ -127,13 +122,24 @@ def _of_converted(converted: Converted) -> Recording:
     )
 
 
-def _without_leftovers(recording: Recording, bar: Bar, *, keeps_passed: bool) -> Recording:
+def _has_hidden_sides(recording: Recording, stated: Increments) -> bool:
+    """Whether the directions of hidden executions are known to be true from the start."""
+    if not recording.is_nasdaq or 0 < recording.midnight_ns < _ALL_BUYS_SINCE_NS:
+        return True
+    directions = recording.messages["direction"][recording.messages["kind"] == Kind.EXECUTE_HIDDEN]
+    return not stated.are_stated and bool((directions < 0).any())
+
+
+def _without_leftovers(
+    recording: Recording, bar: Bar, *, keeps_passed: bool, stated: Increments
+) -> Recording:
     if not recording.levels:
         return recording
     with bar("finding stale orders", len(recording.messages), "messages") as progress:
         messages, taken_out = take_out_leftovers(
-            recording.messages, recording.levels, progress, keeps_passed=keeps_passed
-        )
+            recording.messages, recording.levels, progress, keeps_passed=keeps_passed,
+            looks_ahead=not stated.are_stated,
+        )  # fmt: skip
     return msgspec.structs.replace(recording, messages=messages, taken_out=taken_out)
 
 
@@ -151,9 +157,10 @@ def in_common_units(recordings: Sequence[Recording]) -> list[Recording] | None:
     """Scale the recordings to the same units, as one account needs. None: there are none."""
     if len({one.units for one in recordings}) == 1:
         return list(recordings)
-    common = Units(
-        max(one.units.price_decimals for one in recordings),
-        max(one.units.quantity_decimals for one in recordings),
+    # Prices that need a factor fit no decimal unit, so the others must adopt their unit.
+    common = msgspec.structs.replace(
+        max((one.units for one in recordings), key=attrgetter("price_factor", "price_decimals")),
+        quantity_decimals=max(one.units.quantity_decimals for one in recordings),
     )
     scaled = []
     for one in recordings:

@@ -5,6 +5,7 @@ skipped and counted if the new units cannot hold its price.
 """
 
 from decimal import Decimal
+from fractions import Fraction
 from typing import Final, TypeVar
 
 import numpy as np
@@ -16,12 +17,16 @@ from oms.replay.converted import Converted
 from oms.replay.lobster import DOLLAR, UNKNOWN_QUOTE, Kind, Messages
 from oms.replay.lots import Rounding, nearest_lots
 from oms.replay.packets import Integers
-from oms.replay.scaling import FAR_PRICES, Digits, Increments, PriceRange
+from oms.replay.refusal import refusal
+from oms.replay.scaling import FAR_PRICES, NO_DIGITS, Increments, PriceRange
 from oms.replay.table import Floats, Mask
-from oms.replay.units import USUAL_DECIMALS, Units
+from oms.replay.units import USUAL_DECIMALS, Units, price_unit
 
 FAR_ORDERS: Final = f"orders {FAR_PRICES}"
 BELOW_A_LOT: Final = "cancels and executions that change no whole lot"
+OFF_TICK: Final = "orders between two ticks"
+OFF_TICK_WITHOUT_SIDE: Final = "hidden executions between two ticks that have no side"
+OFF_TICK_SHARE_MAX: Final = 0.001  # of the orders
 CENT: Final = DOLLAR // 100
 
 _Data = TypeVar("_Data", bound=Converted)
@@ -41,23 +46,23 @@ def with_increments(data: _Data, increments: Increments, name: str) -> _Data:
     """Apply a stated tick and lot, unless the reader has done so. Raises: SettingsError."""
     tick, lot = increments
     if tick is not None and data.units.price(float(data.tick or 0)) != float(tick):
-        digits = Digits(scaling.DECIMALS.start, 0.0, 0)
-        decimals = scaling.price_decimals(digits, _needed_price(data), tick, name)
-        data = with_price_decimals(data, max(decimals, data.units.price_decimals))
-        data = replace(data, tick=scaling.in_units(tick, data.units.price_decimals))
+        if Fraction(tick) % price_unit(data.units) or float(tick) > _needed_price(data):
+            units = scaling.price_units(NO_DIGITS, _needed_price(data), tick, name, data.units)
+            data = _repriced(data, units)
+        data = replace(data, tick=scaling.in_price_units(tick, data.units))
     if lot is not None and data.units.quantity(float(data.lot)) != float(lot):
         data = _with_lot(data, lot, name)
     return data
 
 
 def in_finer_units(data: _Data, units: Units) -> _Data | None:
-    """The same data, tick and lot. None: a price or a size would be too large for the engine."""
-    if units.price_decimals > data.units.price_decimals:
-        if scaling.decimals_to_hold(_needed_price(data), PRICE_MAX) < units.price_decimals:
-            return None
+    """The same data, tick and lot. None: the units cannot hold a price or a size."""
+    ratio = price_unit(data.units) / price_unit(units)
+    if ratio != 1:
         tick = data.tick or _tick_of_shares(data.messages)
-        tick *= 10 ** (units.price_decimals - data.units.price_decimals)
-        data = replace(with_price_decimals(data, units.price_decimals), tick=tick)
+        if tick % ratio.denominator or _needed_price(data) > units.price(float(PRICE_MAX)):
+            return None
+        data = with_price_unit(replace(data, tick=tick), units, data.symbol or "the recording")
     factor = 10 ** (units.quantity_decimals - data.units.quantity_decimals)
     if factor == 1:
         return data
@@ -72,7 +77,7 @@ def in_finer_units(data: _Data, units: Units) -> _Data | None:
     return replace(data, messages=messages, best=best, units=units, lot=data.lot * factor)
 
 
-def with_engine_prices(data: _Data, tick: Decimal | None, name: str) -> _Data:
+def with_engine_prices(data: _Data, increments: Increments, name: str) -> _Data:
     """Convert finer prices to the usual units, or to those that the orders near the market need.
 
     Raises: SettingsError.
@@ -80,37 +85,65 @@ def with_engine_prices(data: _Data, tick: Decimal | None, name: str) -> _Data:
     kinds, prices = data.messages["kind"], _prices(data)
     is_near = near_the_market(kinds, prices)
     needed = float(prices.max(initial=0, where=is_near))
-    digits = scaling.digits_of(prices[is_near & (kinds == Kind.NEW)])
+    is_stated = increments.are_stated
+    digits = NO_DIGITS if is_stated else scaling.digits_of(prices[is_near & (kinds == Kind.NEW)])
     del prices
-    usual = min(USUAL_DECIMALS, scaling.decimals_to_hold(needed, PRICE_MAX))
-    decimals = max(scaling.price_decimals(digits, needed, tick, name), usual)
-    return _repriced(data, decimals)
+    usual = Units(min(USUAL_DECIMALS, scaling.decimals_to_hold(needed, PRICE_MAX)))
+    units = scaling.price_units(digits, needed, increments.tick, name, usual)
+    if is_stated and units != data.units:
+        return with_price_unit(data, units, name)
+    return _repriced(data, units)
 
 
-def with_price_decimals(data: _Data, decimals: int) -> _Data:
-    """The data with other price units. The caller must convert the tick."""
-    return data if decimals == data.units.price_decimals else _repriced(data, decimals)
+def with_price_unit(data: _Data, units: Units | None, name: str) -> _Data:
+    """Convert to a price unit that holds the tick, even if some rows have finer prices.
+
+    A hidden execution is rounded in the same direction as the limit of its aggressor. Orders with
+    finer prices contradict the tick, and are skipped. Raises: SettingsError if none is left.
+    """
+    if units is None or units == data.units:
+        return data
+    ratio = price_unit(data.units) / price_unit(units)
+    kinds, sides, prices = (data.messages[column] for column in ("kind", "direction", "price"))
+    is_finer, is_hidden = prices % ratio.denominator != 0, kinds == Kind.EXECUTE_HIDDEN
+    orders, off_tick = int((kinds == Kind.NEW).sum()), int((is_finer & (kinds == Kind.NEW)).sum())
+    fault = f"{off_tick:,} of {orders:,} orders have a price that is not a multiple of the tick"
+    if off_tick == orders > 0:
+        raise refusal(name, fault, "state a smaller tick, or omit the tick")
+    prices[is_finer & is_hidden & (sides > 0)] += ratio.denominator  # `_repriced` rounds down.
+    lacks_side = is_finer & is_hidden & (sides == 0)
+    is_skipped = lacks_side | (is_finer & (kinds <= Kind.EXECUTE))
+    data = replace(
+        data,
+        messages=data.messages[~is_skipped] if is_skipped.any() else data.messages,
+        tick=data.tick and int(data.tick * ratio),
+        faults=data.faults + (fault,) * (off_tick > OFF_TICK_SHARE_MAX * orders),
+    ).with_skipped({OFF_TICK: off_tick, OFF_TICK_WITHOUT_SIDE: int(lacks_side.sum())})
+    return _repriced(data, units)
 
 
-def _repriced(data: _Data, decimals: int) -> _Data:
-    """The price of a hidden execution is rounded down if it is finer than the units."""
-    places = decimals - data.units.price_decimals
+def _repriced(data: _Data, units: Units) -> _Data:
+    """The data with the price unit of `units`. The caller must convert the tick.
+
+    The price of a hidden execution is rounded down if it is finer than that unit.
+    """
+    ratio = price_unit(data.units) / price_unit(units)
     messages, best, edges = data.messages.copy(), data.best, data.edges
     is_kept = messages["kind"] > Kind.EXECUTE
     for rows in scaling.blocks_of(len(messages)):
         block = messages[rows]
-        prices, is_exact = _shifted(block["price"], places)
+        prices, is_exact = _shifted(block["price"], ratio)
         block["price"] = np.where(block["kind"] == Kind.HALT, block["price"], prices)
         is_kept[rows] |= is_exact
     if best is not None:
         best = best.copy()
-        best["bid"], has_bid = _shifted(best["bid"], places)
-        best["ask"], has_ask = _shifted(best["ask"], places)
+        best["bid"], has_bid = _shifted(best["bid"], ratio)
+        best["ask"], has_ask = _shifted(best["ask"], ratio)
         best[["bid", "bid_size", "ask", "ask_size"]][~(has_bid & has_ask)] = UNKNOWN_QUOTE
     if edges is not None:
         edges = edges.copy()
-        edges["price"] = _shifted(edges["price"], places)[0]
-    units = Units(decimals, data.units.quantity_decimals)
+        edges["price"] = _shifted(edges["price"], ratio)[0]
+    units = replace(units, quantity_decimals=data.units.quantity_decimals)
     data = replace(data, messages=messages, best=best, edges=edges, units=units)
     return without_far_orders(data, is_kept)
 
@@ -152,7 +185,7 @@ def _with_lot(data: _Data, lot: Decimal, name: str) -> _Data:
         for column in ("bid_size", "ask_size"):
             lots = old.quantity(best[column].astype(np.float64)) / float(lot)
             best[column] = nearest_lots(lots, is_resting=True) * step
-    units = Units(old.price_decimals, decimals)
+    units = replace(old, quantity_decimals=decimals)
     return with_sizes(replace(data, best=best, units=units, lot=step), sizes)
 
 
@@ -165,9 +198,9 @@ def _needed_price(data: Converted) -> float:
     return float(prices.max(initial=0, where=near_the_market(data.messages["kind"], prices)))
 
 
-def _shifted(prices: Integers, places: int) -> tuple[Integers, Mask]:
-    """The prices with more or fewer places, or 0 where invalid, and which of them are exact."""
-    factor, divisor = 10 ** max(places, 0), 10 ** max(-places, 0)
+def _shifted(prices: Integers, ratio: Fraction) -> tuple[Integers, Mask]:
+    """The prices times the ratio, or 0 where invalid, and which of them are exact."""
+    factor, divisor = ratio.as_integer_ratio()
     whole = prices // divisor
     is_held = (whole >= 0) & (whole <= PRICE_MAX // factor)
     return np.where(is_held, whole, 0) * factor, is_held & (whole * divisor == prices)

@@ -1,15 +1,17 @@
 """Chooses the units in which the engine holds decimal prices and sizes.
 
 Called by all readers of decimal data. Pure. A venue's usual units are kept where the data fits
-them. Otherwise both are scaled by powers of ten, which the report states. Resting prices near the
+them. Otherwise both are scaled, and the report states the units. Resting prices near the
 market are always exact. Sizes are exact unless a lot is stated or they have too many digits.
 """
 
 from collections.abc import Iterator
 from decimal import Decimal, InvalidOperation
+from fractions import Fraction
 from typing import Final, NamedTuple
 
 import numpy as np
+from msgspec.structs import replace
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.config import SettingsError
@@ -18,7 +20,7 @@ from oms.messages.decimals import in_own_context
 from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
 from oms.replay.table import Floats, Mask
-from oms.replay.units import USUAL_DECIMALS, Units, decimal_text
+from oms.replay.units import USUAL_DECIMALS, Units, decimal_text, price_unit
 
 DECIMALS: Final = range(-18, 23)  # Floats hold these powers of ten exactly.
 FLOAT_ERROR: Final = 2.0**-50  # relative; a few units in the last binary place
@@ -36,6 +38,11 @@ class Increments(NamedTuple):
 
     tick: Decimal | None = None
     lot: Decimal | None = None
+
+    @property
+    def are_stated(self) -> bool:
+        """If both are stated, no row may change how an earlier row is replayed."""
+        return self.tick is not None and self.lot is not None
 
 
 INFERRED: Final = Increments()
@@ -58,6 +65,7 @@ class Scale(NamedTuple):
     tick: int | None
     lot: int
     remarks: tuple[str, ...]
+    stated_units: Units | None  # those that a stated tick and lot need, which can be coarser
 
 
 class Digits(NamedTuple):
@@ -66,6 +74,10 @@ class Digits(NamedTuple):
     decimals: int
     finest: float  # a number that needs them
     inexact: int  # distinct numbers with the error of a binary float
+    are_binary: bool = True  # whether all are binary fractions, such as 102 + 1/256
+
+
+NO_DIGITS: Final = Digits(DECIMALS.start, 0.0, 0)
 
 
 def stated_increments(*, tick: object = None, lot: object = None) -> Increments:
@@ -108,14 +120,18 @@ def choose_scale(
     if price_digits.decimals > most:
         price_digits = digits_of(prices[is_near & is_resting])
         if price_digits.decimals < min(most, digits_of(prices[is_near]).decimals):
-            # One more place holds the trades at a midpoint.
-            price_digits = price_digits._replace(decimals=price_digits.decimals + 1)
-    decimals = price_decimals(price_digits, needed, tick, name)
-    usual = USUAL_DECIMALS - size_decimals
+            # One more place holds the trades at a midpoint. With stated terms, the trades that fit
+            # must stay exact, because a later row must not change them.
+            decimals = most if increments.are_stated else price_digits.decimals + 1
+            price_digits = price_digits._replace(decimals=decimals)
     # With stated terms, a later ask at an absurd price must not change the units.
-    highest = needed if tick and lot else float(prices.max(initial=0))
-    if 0 <= usual <= min(USUAL_DECIMALS, decimals_to_hold(highest, PRICE_MAX)):
-        decimals = max(decimals, usual)
+    highest = needed if increments.are_stated else float(prices.max(initial=0))
+    usual = USUAL_DECIMALS - size_decimals
+    if not 0 <= usual <= min(USUAL_DECIMALS, decimals_to_hold(highest, PRICE_MAX)):
+        usual = DECIMALS.start
+    coarsest = Units(usual, size_decimals)
+    units = price_units(price_digits, needed, tick, name, coarsest)
+    stated = price_units(NO_DIGITS, needed, tick, name, coarsest) if increments.are_stated else None
     remarks = []
     if inexact := price_digits.inexact + size_digits.inexact:
         remarks.append(
@@ -123,33 +139,41 @@ def choose_scale(
             "were read without the error"
         )
     return Scale(
-        Units(decimals, size_decimals),
-        None if tick is None else in_units(tick, decimals),
+        units,
+        None if tick is None else in_price_units(tick, units),
         1 if lot is None else in_units(lot, size_decimals),
         tuple(remarks),
+        stated,
     )
 
 
-def price_decimals(digits: Digits, needed: float, tick: Decimal | None, name: str) -> int:
-    """The fewest decimal places for the prices and the tick.
+def price_units(
+    digits: Digits, needed: float, tick: Decimal | None, name: str, coarsest: Units
+) -> Units:
+    """Refine the price unit of `coarsest` as far as the prices and the tick require.
 
     Raises: SettingsError if the engine then cannot hold the price `needed`.
     """
+    if tick is not None and 0 < needed < float(tick):
+        why = f"the tick {tick:f} is above the market's highest price, {needed!r}"
+        raise refusal(name, why, 'give the tick as a price, for example tick="0.25"')
+    decimals = digits.decimals if tick is None else max(digits.decimals, decimals_of(tick))
     most = decimals_to_hold(needed, PRICE_MAX)
+    if decimals <= most:
+        return replace(coarsest, price_decimals=max(decimals, coarsest.price_decimals))
+    if digits.are_binary and Fraction(tick or 1).denominator.bit_count() == 1:
+        # The usual unit is halved until it holds these prices and their midpoints.
+        halvings = max(decimals + 1 - USUAL_DECIMALS, 0)
+        units = Units(USUAL_DECIMALS + halvings, coarsest.quantity_decimals, 5**halvings)
+        if needed <= units.price(float(PRICE_MAX)):
+            return units
     limit = f"more digits together than the engine has, which counts up to {PRICE_MAX:,} units"
     if digits.decimals > most:
         why = f"the prices {digits.finest!r} and {needed!r} need {limit}"
         do = "round the prices to the tick size, or divide them by it and state a multiplier"
         raise refusal(name, why, do)
-    if tick is None:
-        return digits.decimals
-    if 0 < needed < float(tick):
-        why = f"the tick {tick:f} is above the market's highest price, {needed!r}"
-        raise refusal(name, why, 'give the tick as a price, for example tick="0.25"')
-    if decimals_of(tick) > most:
-        why = f"the tick {tick:f} and the price {needed!r} need {limit}"
-        raise refusal(name, why, f"give a tick that is a multiple of {_unit_text(most)}")
-    return max(digits.decimals, decimals_of(tick))
+    why = f"the tick {tick:f} and the price {needed!r} need {limit}"
+    raise refusal(name, why, f"give a tick that is a multiple of {_unit_text(most)}")
 
 
 def _size_decimals(
@@ -176,9 +200,9 @@ def lot_refusal(name: str, lot: Decimal, largest: float, size_max: int) -> Setti
     return refusal(name, why, f"give a multiple of {usable} with lot= or --lot, or omit the lot")
 
 
-def whole_prices(prices: Floats, decimals: int) -> tuple[Integers, Mask]:
+def whole_prices(prices: Floats, target: Units) -> tuple[Integers, Mask]:
     """The nearest prices in units, with 0 for one that is too high, and which of them are exact."""
-    units = shifted(prices, decimals)
+    units = shifted(prices, target.price_decimals) / target.price_factor
     nearest = np.rint(units)
     nearest[nearest > PRICE_MAX] = 0
     return nearest.astype(np.int64), np.abs(nearest - units) <= units * (2 * FLOAT_ERROR)
@@ -192,7 +216,11 @@ def digits_of(values: Floats) -> Digits:
     for rows in blocks_of(len(values)):
         part = values[rows]
         parts.append(part[_rounded(part, guess) != part])
-    return _digits_of_all(np.concatenate(parts))
+    digits = _digits_of_all(np.concatenate(parts))
+    # A binary fraction has as many binary places as decimal places.
+    doubled = (values[rows] * 2.0 ** max(digits.decimals, 0) for rows in blocks_of(len(values)))
+    are_binary = all((np.abs(np.rint(part) - part) <= part * FLOAT_ERROR).all() for part in doubled)
+    return digits._replace(are_binary=are_binary)
 
 
 def _digits_of_all(values: Floats) -> Digits:
@@ -227,6 +255,10 @@ def decimals_of(step: Decimal) -> int:
 @in_own_context
 def in_units(step: Decimal, decimals: int) -> int:
     return int(step.scaleb(decimals))
+
+
+def in_price_units(tick: Decimal, units: Units) -> int:
+    return int(Fraction(tick) / price_unit(units))
 
 
 def shifted(values: Floats, decimals: int) -> Floats:

@@ -2,9 +2,10 @@
 
 Called by the readers of price levels and tables, and by everything that shows their figures. Pure.
 The engine has integers of 31 bits. Data with fractional quantities, or with very small or very
-large prices, is scaled by powers of ten so that it fits. `scaling.py` chooses them.
+large prices, is scaled so that it fits. `scaling.py` chooses them.
 """
 
+from fractions import Fraction
 from typing import Final, TypeVar
 
 import msgspec
@@ -22,16 +23,19 @@ class Units(msgspec.Struct, frozen=True):
     """The meaning of the integer prices, quantities and amounts of money of a recorded day.
 
     Attributes:
-        price_decimals: An integer price counts units of `10 ** -price_decimals`.
+        price_decimals: An integer price counts units of `price_factor * 10 ** -price_decimals`.
         quantity_decimals: An integer quantity counts units of `10 ** -quantity_decimals`.
+        price_factor: It is 1 unless the prices are binary fractions with too many decimal places,
+            as those of the two-year Treasury future are.
     """
 
     price_decimals: int = USUAL_DECIMALS
     quantity_decimals: int = 0
+    price_factor: int = 1
 
     @property
     def money_decimals(self) -> int:
-        """An integer amount of money counts units of `10 ** -money_decimals`."""
+        """An integer amount of money counts units of `price_factor * 10 ** -money_decimals`."""
         return self.price_decimals + self.quantity_decimals
 
     @property
@@ -42,7 +46,7 @@ class Units(msgspec.Struct, frozen=True):
 
     def price(self, units: _Amount) -> _Amount:
         """Convert an integer price, or an array of them, to the unit of the data."""
-        return _shifted(units, self.price_decimals)
+        return _shifted(units * float(self.price_factor), self.price_decimals)
 
     def quantity(self, units: _Amount) -> _Amount:
         """Convert an integer quantity, or an array of them, to the unit of the data."""
@@ -50,11 +54,11 @@ class Units(msgspec.Struct, frozen=True):
 
     def money(self, units: _Amount) -> _Amount:
         """Convert an integer amount of money, or an array of them, to the unit of the data."""
-        return _shifted(units, self.money_decimals)
+        return _shifted(units * float(self.price_factor), self.money_decimals)
 
     def price_text(self, units: int) -> str:
         """Return an integer price as an exact decimal number."""
-        return decimal_text(units, self.price_decimals)
+        return decimal_text(units * self.price_factor, self.price_decimals)
 
     def quantity_text(self, units: int) -> str:
         """Return an integer quantity as an exact decimal number."""
@@ -62,7 +66,11 @@ class Units(msgspec.Struct, frozen=True):
 
     def money_text(self, units: int) -> str:
         """Return an integer amount of money as an exact decimal number."""
-        return decimal_text(units, self.money_decimals)
+        return decimal_text(units * self.price_factor, self.money_decimals)
+
+
+def price_unit(units: Units) -> Fraction:
+    return units.price_factor / Fraction(10) ** units.price_decimals
 
 
 def decimal_text(units: int, decimals: int) -> str:

@@ -19,7 +19,7 @@ from oms.cli.report.reports import Day, Form, Out, form_for
 from oms.cli.report.tables import description_of, entries_with_progress, log_of, log_progress
 from oms.cli.texts import say
 from oms.history.cells import Holds, Value
-from oms.history.described import described
+from oms.history.described import described, with_price_factor
 from oms.history.gaps import MissingDays
 from oms.history.replaying import existing_entries
 from oms.history.reports import Report
@@ -74,6 +74,7 @@ def book(
             begun, instrument_id = _replay_to_day(engine, entries, symbol, date)
         every_ns = int(found[1]) * _UNITS_NS[found[2]]
         rows = _rows(engine, log.entries(begun + 1), instrument_id, every_ns, levels)
+        rows = with_price_factor(asked, description_of(log), rows)
         FORMS[form](target, described(asked, description_of(log)), rows)
 
 

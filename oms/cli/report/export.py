@@ -5,7 +5,6 @@ from pathlib import Path
 from oms.cli.progress import progress
 from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
 from oms.cli.report.output import output, require_pyarrow
-from oms.cli.report.places import warn_of_terms
 from oms.cli.report.selection import Catalog, Filters, period_note, selection
 from oms.cli.texts import say
 from oms.history.described import described
@@ -22,7 +21,6 @@ def export_parquet(name: str, log: Path, filters: Filters, out: Path) -> None:
 
     with interruptible(NOTHING_WRITTEN), output(out) as file:
         source = LogFile(log)
-        warn_of_terms(source.header.description)
         report = described(REPORTS[name], source.header.description)
         with progress("reading the log", "bytes") as on_progress:
             history = read_log(source, out.parent, on_progress)

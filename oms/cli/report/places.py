@@ -14,7 +14,7 @@ from oms.errors import InvalidArgument
 from oms.history import gaps
 from oms.history.gaps import MissingDays
 from oms.history.log_header import Description
-from oms.history.safe_text import date_text, plain
+from oms.history.safe_text import date_text
 from oms.history.store import FILE, tables_of
 
 _READ: Final = "docs/reports.md"
@@ -63,20 +63,6 @@ def wrong(why: str, do: str, kind: type[SettingsError] = InvalidArgument) -> Set
 def warn_of(missing: Iterable[MissingDays]) -> None:
     for days in missing:
         say(f"warning: {days.sentence()}; see {gaps.READ}")
-
-
-def warn_of_terms(description: Description) -> None:
-    """A backtest applies some terms to its results only, so the engine's money lacks them."""
-    for one in description.terms:
-        stated = {
-            "multiplier": one.multiplier != 1, "inverse": one.inverse,
-            "maker_fee": one.maker_fee, "taker_fee": one.taker_fee,
-        }  # fmt: skip
-        if names := ", ".join(f"{name}=" for name, value in stated.items() if value):
-            say(
-                f"warning: the values, fees and balances for {plain(one.symbol)} do not include"
-                f" {names} of the backtest; use the backtest's own tables for these amounts"
-            )
 
 
 def refuse_scaled(description: Description) -> None:

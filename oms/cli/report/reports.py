@@ -4,6 +4,7 @@ import contextlib
 import inspect
 import sqlite3
 import sys
+import tempfile
 from collections.abc import Iterator
 from itertools import chain
 from pathlib import Path
@@ -21,15 +22,15 @@ from oms.cli.report.places import (
     path_of,
     refuse_scaled,
     warn_of,
-    warn_of_terms,
     wrong,
 )
 from oms.cli.report.selection import Filters, catalog_of, covered_dates, period_note, selection
 from oms.cli.texts import say
 from oms.errors import StorageError
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
-from oms.history.described import described, stored_description
+from oms.history.described import changes_rows, described, stored_description
 from oms.history.gaps import missing_days
+from oms.history.log_files import LogFile
 from oms.history.reports import REPORTS, missing, order_selection, rows
 from oms.history.safe_text import date_text
 from oms.history.store import DamagedStateError, Store, is_older
@@ -158,7 +159,11 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
     if name in EXPORTED and form == "parquet" and asked.out and asked.file and not asked.store:
         from oms.cli.report.export import export_parquet
 
-        export_parquet(name, asked.file, filters, asked.out)
+        if changes_rows(LogFile(asked.file).header.description):  # That requires the tables.
+            with tempfile.TemporaryDirectory(prefix="quorate-report-") as directory:
+                _write_report(name, asked._replace(store=Path(directory)))
+        else:
+            export_parquet(name, asked.file, filters, asked.out)
         return
     with output(asked.out) as file, _open_tables(places) as store:
         if places.data is None and places.file is None:
@@ -167,8 +172,6 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
         description = stored_description(store.db)
         if name == "admin":
             refuse_scaled(description)
-        elif name != "order":
-            warn_of_terms(description)
         report = described(REPORTS[name], description)
         catalog = catalog_of(store.db, REPORTS[name])
         wanted = order_selection(order) if name == "order" else selection(catalog, name, filters)

@@ -62,7 +62,12 @@ def convert_day(
         )
     ]
     is_named = symbol is not None or is_by_symbol(source) or SYMBOL in recordings
-    return _prepared(listings, bar, has_second_symbol=not is_named)
+    rescaled = tuple(
+        name
+        for (name, shared), alone in zip(recordings.items(), given.values(), strict=True)
+        if shared.units != alone.units
+    )
+    return _prepared(listings, rescaled, bar, has_second_symbol=not is_named)
 
 
 def _read(
@@ -196,7 +201,9 @@ def _on_one_day(recordings: dict[str, Recording]) -> dict[str, Recording]:
     return dict(zip(found, scaled, strict=True))
 
 
-def _prepared(listings: list[Listing], bar: Bar, *, has_second_symbol: bool) -> PreparedDay:
+def _prepared(
+    listings: list[Listing], rescaled: tuple[str, ...], bar: Bar, *, has_second_symbol: bool
+) -> PreparedDay:
     spans = [(one.recorded.midnight_ns, one.recorded.messages["time_ns"]) for one in listings]
     tape, counts = tape_of(listings, bar=bar)
     plan = VenuePlan(
@@ -206,6 +213,7 @@ def _prepared(listings: list[Listing], bar: Bar, *, has_second_symbol: bool) -> 
         opens_ns=min(midnight + max(0, int(times[0]) - BEFORE_NS) for midnight, times in spans),
         has_second_symbol=has_second_symbol,
         has_halts=any(one.halts for one in counts),
+        rescaled=rescaled,
     )
     venue, _ = plan.open(fees={})
     alone, agreements = compare(venue.engine.snapshot(), tape.copy(), listings, counts, bar=bar)

@@ -9,10 +9,11 @@ from typing import TYPE_CHECKING, Final, Protocol
 import numpy as np
 
 from oms.bounds import EVENT_BYTES
+from oms.history.contract_values import CONTRACT_DECIMALS
 from oms.lab.backtest.agreement import Agreement, poor_agreement
 from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.terms import Terms
-from oms.lab.backtest.valuation import Ledger, has_contract_terms
+from oms.lab.backtest.valuation import Ledger
 from oms.lab.tape import (
     Rows,
     best_of,
@@ -35,7 +36,6 @@ if TYPE_CHECKING:
     from oms.lab.backtest.run import Run
 
 DIFFERENT_SHARE_MAX: Final = 0.05  # of the time; beyond, the result is about another market
-CONTRACT_DECIMALS: Final = 12
 
 
 class ContractUnits(Units, frozen=True):
@@ -134,7 +134,8 @@ class Report(_WithRun):
 
     def _holding(self, symbol: str) -> tuple[str, str]:
         position = self.positions[symbol]
-        midpoint = decimal_text(round(self.midpoints[symbol] * 10), self.units.price_decimals + 1)
+        tenths = round(self.midpoints[symbol] * 10) * self.units.price_factor
+        midpoint = decimal_text(tenths, self.units.price_decimals + 1)
         return "+" * (position >= 0) + self.units.quantity_text(position), _trimmed(midpoint)
 
     def _result_lines(self) -> list[str]:
@@ -247,8 +248,8 @@ def _money_of(
 ) -> tuple[int, int, Units]:
     """The profit and the fees, and their units. Fractions of a unit count against the strategy."""
     units = venue_units = day.contracts[0].units
-    if any(has_contract_terms(one.terms) for one in day.contracts):
-        units = ContractUnits(units.price_decimals, units.quantity_decimals)
+    if any(one.has_contract_terms for one in day.contracts):
+        units = ContractUnits(units.price_decimals, units.quantity_decimals, units.price_factor)
     scale = 10 ** (units.money_decimals - venue_units.money_decimals)
     ledger = Ledger(day.contracts)
     ledger.book(fills)

@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
+from oms.history.contract_values import BPS
 from oms.lab.backtest.day_venue import DayInstrument
 from oms.lab.backtest.midpoints import UPDATE_NS_MAX
-from oms.lab.backtest.valuation import BPS, Contract
+from oms.lab.backtest.valuation import Contract
 from oms.lab.performance import is_self_trade
 from oms.lab.tape import Rows
 from oms.replay.edges import is_beyond_edge
@@ -35,6 +36,7 @@ def fill_warnings(day: "RecordedDay", fills: Rows, orders: Rows) -> list[str]:
         others = fills[~is_own & (fills["instrument_id"] == one.instrument_id)]
         if not len(others):
             continue
+        texts += _before_the_snapshot(day, one, others, orders)
         texts += _after_the_end(day, one, others)
         texts += _in_gaps(day, one, others)
         texts += _at_reopenings(day, one, others, orders)
@@ -42,6 +44,21 @@ def fill_warnings(day: "RecordedDay", fills: Rows, orders: Rows) -> list[str]:
         texts += _with_other_shares(day, one)
         texts += _with_other_fees(contract, others)
     return texts
+
+
+def _before_the_snapshot(
+    day: "RecordedDay", instrument: DayInstrument, fills: Rows, orders: Rows
+) -> list[str]:
+    """Find the fills of orders that took or joined a book which was still incomplete."""
+    snapshot_ns = day.internals.timelines[instrument.instrument_id].snapshot_ns
+    count = int(np.isin(fills["id"], orders["id"][orders["time_ns"] < snapshot_ns]).sum())
+    if not count:
+        return []
+    text = (
+        f"{_counted(count, 'fill')} came from orders that arrived before the first snapshot of "
+        f"{instrument.symbol} at {_time_text(day, snapshot_ns)}, when the book was incomplete"
+    )
+    return [text]
 
 
 def _after_the_end(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -> list[str]:

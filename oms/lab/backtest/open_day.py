@@ -80,8 +80,11 @@ def checked_terms(terms: Mapping[str, object]) -> tuple[Latency, str | None, dic
 def refuse_for_a_log(options: Mapping[str, object]) -> None:
     for name, value in options.items():
         if value is not None:
-            why = f"{name}= does not apply to the log of a venue, which has its own terms"
-            raise invalid(why, f"omit {name}=; `day.admin` changes fees and ticks")
+            why = f"{name}= does not apply to the log of a market, which has its own terms"
+            do = f"omit {name}=, or load the original recording of a backtest"
+            if name in ("tick", "maker_bps", "taker_bps"):
+                do += "; `day.admin` changes a venue's fees and ticks"
+            raise invalid(why, do)
 
 
 def _open_recording(
@@ -108,7 +111,7 @@ def _open_recording(
     instruments = tuple(one.instrument for one in plan.listed)
     return kind(
         venue, tape, config, latency_ms, instruments, undisturbed, plan.units, terms=terms,
-        timelines=prepared.timelines,
+        timelines=prepared.timelines, rescaled=plan.rescaled,
     )  # fmt: skip
 
 

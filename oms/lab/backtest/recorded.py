@@ -37,7 +37,7 @@ from oms.lab.backtest.seat import SeatHost
 from oms.lab.backtest.terms import Terms, terms_of_a_venue
 from oms.lab.backtest.timeline import Timeline
 from oms.lab.backtest.undisturbed import Undisturbed
-from oms.lab.backtest.valuation import Contract, has_contract_terms
+from oms.lab.backtest.valuation import Contract
 from oms.lab.market import Market
 from oms.lab.trader import Trader
 from oms.lab.venue import Venue
@@ -91,7 +91,7 @@ class RecordedDay(Market):
         self, venue: Venue, tape: Tape, config: VenueConfig,
         latency_ms: float | tuple[float, float], instruments: tuple[DayInstrument, ...],
         undisturbed: Undisturbed, units: Units, *, terms: tuple[Terms, ...] = (),
-        timelines: Mapping[int, Timeline] | None = None,
+        timelines: Mapping[int, Timeline] | None = None, rescaled: tuple[str, ...] = (),
     ) -> None:  # fmt: skip
         self.config = config
         # The venue's clock is behind the strategy's by the delay back, and commands take the whole
@@ -101,6 +101,7 @@ class RecordedDay(Market):
         venue.lag(self._delays.back_ns)
         self.instruments = instruments
         self.units = units
+        self._rescaled = rescaled
         self.agreements = undisturbed.agreements
         self._undisturbed = undisturbed
         self.terms = terms or tuple(terms_of_a_venue(one, units) for one in instruments)
@@ -184,7 +185,7 @@ class RecordedDay(Market):
         Raises:
             InvalidArgument: The account does not exist.
         """
-        if any(map(has_contract_terms, self.terms)):
+        if any(one.has_contract_terms for one in self._contracts):
             text = (
                 "the money of the venue's accounts does not reflect multiplier=, inverse=, "
                 "maker_fee= and taker_fee=; use s.cash, day.result() or day.report()"
@@ -303,6 +304,26 @@ class RecordedDay(Market):
     def _scaled_units(self) -> Units | None:
         scale = self.instruments[0].quantity_scale
         return None if self.units == Units(USUAL_DECIMALS - scale, scale) else self.units
+
+    def _check_client(self, user: str) -> None:
+        """A client counts the venue's units, so another instrument can change what it orders."""
+        super()._check_client(user)
+        if not self._rescaled:
+            return
+        text = (
+            f"the other instruments change the units of {', '.join(self._rescaled)}, so a client's "
+            f"quantity 1 means {self.units.quantity_text(1)} and its integer price 1 means "
+            f"{self.units.price_text(1)}"
+        )
+        if any(not one.inferred for one in self.terms if one.symbol in self._rescaled):
+            raise InvalidArgument(
+                what="a client cannot trade this day with the stated tick and lot",
+                why=text,
+                do="use day.backtest, which counts each instrument's own ticks and lots, or omit "
+                "tick= or lot= and convert the client's numbers with day.units",
+                read="docs/backtesting.md, Several instruments in a backtest",
+            )
+        warnings.warn(text, BacktestWarning, stacklevel=3)
 
     def _session_of(self, user: str) -> SessionView:
         self._check_user(user)

@@ -90,7 +90,8 @@ class SeatHost(Member):
         instrument, units = contract.instrument, self._units
         return Strategy(
             self.seat, instrument.instrument_id, instrument.symbol, instrument.tick,
-            tick=units.price(float(instrument.tick)), money_scale=10.0**units.money_decimals,
+            tick=units.price(float(instrument.tick)),
+            money_scale=10.0**units.money_decimals / units.price_factor,
             lot_size=contract.lot_size, lot=float(contract.terms.lot),
         )  # fmt: skip
 
@@ -128,7 +129,10 @@ class SeatHost(Member):
         order = orders[number - orders["id"][0]]
         contract, units = self._contracts[int(order["instrument_id"])], self._units
         instrument, lots = contract.instrument, order["qty"] // contract.lot_size
-        refusal = refusal_at(events, offset, (units.price_decimals, units.quantity_decimals))
+        refusal = refusal_at(
+            events, offset, (units.price_decimals, units.quantity_decimals),
+            money_digits=units.money_decimals, price_factor=units.price_factor,
+        )  # fmt: skip
         side = "BUY" if order["side"] > 0 else "SELL"
         price = f"{order['price'] // instrument.tick:,} ticks" if order["price"] else "the market"
         return (

@@ -115,7 +115,7 @@ def _terms_of(listed: Listed, units: Units, arguments: Mapping[str, object]) -> 
     is_inverse, currency = _inverse(own("inverse"))
     return Terms(
         symbol=listed.instrument.symbol,
-        tick=_plain(listed.instrument.tick, units.price_decimals),
+        tick=_plain(listed.instrument.tick * units.price_factor, units.price_decimals),
         lot=_plain(listed.lot, units.quantity_decimals),
         multiplier=_number("multiplier", own("multiplier")) or Decimal(1),
         inverse=is_inverse,
@@ -130,7 +130,7 @@ def _terms_of(listed: Listed, units: Units, arguments: Mapping[str, object]) -> 
 
 def terms_of_a_venue(instrument: DayInstrument, units: Units) -> Terms:
     """The terms of an instrument in a log that states none. Its lot is the smallest quantity."""
-    tick = _plain(instrument.tick, units.price_decimals)
+    tick = _plain(instrument.tick * units.price_factor, units.price_decimals)
     return Terms(instrument.symbol, tick, _plain(1, units.quantity_decimals))
 
 

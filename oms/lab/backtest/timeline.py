@@ -20,6 +20,7 @@ class Timeline(NamedTuple):
     resumed_ns: tuple[int, ...] = ()  # the end of each halt
     gaps: tuple[tuple[int, int], ...] = ()  # See `gaps_of`.
     edges: Rows | None = None  # `Recording.edges`, with times since 1970
+    snapshot_ns: int = 0  # of the first snapshot, if messages precede it
 
 
 def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]:
@@ -32,11 +33,13 @@ def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]
     for number, recorded in enumerate(recordings):
         is_own = numbers == number
         last = len(steps) - 1 - int(is_own[::-1].argmax()) if len(steps) else -1
+        start_ns = recorded.midnight_ns + int(recorded.messages["time_ns"][0])
         found[number + 1] = Timeline(
             end_ns if last == len(steps) - 1 else int(steps["time_ns"][last]),
             tuple(steps["time_ns"][is_own & (forms == RESUME)].tolist()),
             gaps_of(recorded),
             _edges_of(recorded),
+            start_ns + recorded.incomplete_ns if recorded.incomplete_ns else 0,
         )
     return found
 

@@ -7,27 +7,25 @@ Prices, quantities and money are in the venue's units, but money need not be a w
 
 import math
 from collections.abc import Iterable, Sequence
+from dataclasses import asdict
 from decimal import Context, Decimal
+from fractions import Fraction
 from typing import Final, TypeVar
 
 import numpy as np
 import numpy.typing as npt
 
+from oms.history.contract_values import BPS, fee_step
+from oms.history.log_header import SavedTerms
 from oms.lab.backtest.day_venue import DayInstrument
 from oms.lab.backtest.terms import Terms
 from oms.lab.tape import Rows
 from oms.messages.decimals import in_own_context
-from oms.replay.units import USUAL_DECIMALS, Units
+from oms.replay.units import Units
 
-BPS: Final = 10_000
 _SHIFTING: Final = Context(prec=28)
 _BOOKED: Final = ("instrument_id", "id", "side", "price", "qty", "fee", "is_passive")
 _Amount = TypeVar("_Amount", float, npt.NDArray[np.float64])
-
-
-def has_contract_terms(terms: Terms) -> bool:
-    """Whether the instrument has terms that the accounts of a venue cannot represent."""
-    return bool(terms.multiplier != 1 or terms.inverse or terms.maker_fee or terms.taker_fee)
 
 
 class Contract:
@@ -39,13 +37,17 @@ class Contract:
         self.lot_size = int(terms.lot.scaleb(units.quantity_decimals))
         self._factor = terms.multiplier
         if terms.inverse:
-            self._factor = -terms.multiplier.scaleb(2 * units.price_decimals)
+            self._factor = (
+                -terms.multiplier.scaleb(2 * units.price_decimals) / units.price_factor**2
+            )
         # The rates of a taker come first, so that `is_passive` is the index.
         self._rates = [Decimal(bps or 0) / BPS for bps in (terms.taker_bps, terms.maker_bps)]
         self._unit_fees = [
-            fee.scaleb(units.price_decimals) for fee in (terms.taker_fee, terms.maker_fee)
+            fee.scaleb(units.price_decimals) / units.price_factor
+            for fee in (terms.taker_fee, terms.maker_fee)
         ]
-        self._fee_step = _fee_step(terms, units)
+        self._fee_step = _fee_step(SavedTerms(**asdict(terms)), units)
+        self.has_contract_terms = self._fee_step is None
         self.is_valued_by_venue = self._fee_step == 1
 
     def worth(self, qty: _Amount, price: _Amount) -> _Amount:
@@ -72,18 +74,11 @@ class Contract:
         return fee if step is None else math.ceil(fee / step) * step
 
 
-def _fee_step(terms: Terms, units: Units) -> Decimal | None:
-    """The step to which the fees of an order are rounded up, if any.
-
-    The venue's own step is 1. What that is worth depends on all rows of all instruments, so an
-    instrument with a stated lot has a step that follows from its terms.
-    """
-    if has_contract_terms(terms):
-        return None
-    if "lot" in terms.inferred or not (terms.maker_bps or terms.taker_bps):
-        return Decimal(1)
-    decimals = sum(len(f"{step:f}".partition(".")[2]) for step in (terms.tick, terms.lot))
-    return Decimal(1).scaleb(units.money_decimals - max(decimals, USUAL_DECIMALS))
+def _fee_step(terms: SavedTerms, units: Units) -> Decimal | None:
+    """The step to which the fees of an order are rounded up, if any. The venue's own is 1."""
+    unit = units.price_factor / Fraction(10) ** units.money_decimals
+    step = fee_step(terms, unit)
+    return None if step is None else Decimal((step / unit).numerator) / (step / unit).denominator
 
 
 class Ledger:
@@ -125,4 +120,6 @@ def fees_of(fills: Rows, contracts: Sequence[Contract]) -> list[Decimal] | list[
 
 def in_currency(amount: Decimal | int, units: Units) -> float:
     """The nearest float. It is rounded only once, so that it does not depend on the units."""
-    return float(Decimal(amount).scaleb(-units.money_decimals, _SHIFTING))
+    return float(
+        _SHIFTING.multiply(amount, units.price_factor).scaleb(-units.money_decimals, _SHIFTING)
+    )

@@ -354,8 +354,10 @@ class Why:
         trip = None if account is None else trip_of(account)
         if trip is None:
             return ""
-        digits = self._texts.money_decimals
-        return trip_text(trip.kind, used=trip.used, most=trip.limit, money_digits=digits)
+        digits, factor = self._texts.money_decimals, self._texts.price_factor
+        return trip_text(
+            trip.kind, used=trip.used, most=trip.limit, money_digits=digits, price_factor=factor
+        )
 
     def _note_restatement(self, events: bytes, offset: int) -> None:
         """Add a line if the venue has triggered the order, or changed its quantity or limit."""

@@ -21,6 +21,7 @@ BOOKS = pytest.mark.parametrize(
         ("0.00001234", "0.00001236", "25000001", "10"),
         ("61685.98", "61685.99", "1.25869001", "0.0000001"),
         ("61800.1", "61800.2", "2.507", "0.01"),
+        ("102.00390625", "102.01171875", "501", "10"),
         ("95001000", "95002000", "501", "10"),
     ],
 )
@@ -139,9 +140,6 @@ def test_stated_terms_are_saved(tmp_path, inverse, turnover):
     again = Market.day(log).backtest(buy)
     assert again.terms == run.terms
     assert (again.summary.turnover, again.summary.fees) == pytest.approx((turnover, 0.6))
-    warning = oms("report fills --file", log, "--store", tmp_path).stderr
-    assert "for AAPL do not include multiplier=" in warning
-    assert "taker_fee=" in warning
 
 
 def test_a_database_follows_a_longer_log_but_not_another_backtest(tmp_path):

@@ -38,10 +38,12 @@ LOOK_NS = TURN_NS * 3 // 4  # when a strategy looks within each turn
 
 STOCK = Instrument(7, "STOCK", Decimal("58.50"), Decimal("0.01"), Decimal(10))
 BOND = Instrument(8, "BOND", Decimal(110), Decimal("0.015625"), Decimal(1))
+NOTE = Instrument(6, "NOTE", Decimal(102), Decimal("0.00390625"), Decimal(1))
 COIN = Instrument(9, "COIN", Decimal("2681.60"), Decimal("0.05"), Decimal("0.001"))
 FINER = {  # another instrument for the same formats
     STOCK: Instrument(3, "OTHER", Decimal("0.75"), Decimal("0.0002"), Decimal(1)),
     BOND: Instrument(3, "OTHER", Decimal(102), Decimal("0.0078125"), Decimal(1)),
+    NOTE: Instrument(3, "OTHER", Decimal(107), Decimal("0.0078125"), Decimal(1)),
     COIN: Instrument(3, "OTHER", Decimal("35.4"), Decimal("0.001"), Decimal("0.00001")),
 }
 
@@ -66,12 +68,12 @@ def formats() -> dict[str, Format]:
         found[name] = Format(write, (STOCK,), shows, depth, has_symbols=False)
     snapshots = partial(tables.tardis, has_only_snapshots=True)
     tabular = {
-        "mbo": Format(databento.mbo, (STOCK, BOND), "orders", has_snapshots=True),
-        "mbp": Format(databento.mbp_10, (STOCK, BOND), "ten levels", 10, has_snapshots=True),
+        "mbo": Format(databento.mbo, (STOCK, BOND, NOTE), "orders", has_snapshots=True),
+        "mbp": Format(databento.mbp_10, (STOCK, BOND, NOTE), "ten levels", 10, has_snapshots=True),
         "tardis": Format(tables.tardis, (STOCK, COIN), "levels", has_snapshots=True),
         "snapshots": Format(snapshots, (STOCK, COIN), "levels", has_snapshots=True),
         "levels": Format(tables.own_levels, (STOCK, COIN), "levels", has_snapshots=True),
-        "orders": Format(tables.own_orders, (STOCK, BOND, COIN), "orders"),
+        "orders": Format(tables.own_orders, (STOCK, BOND, NOTE, COIN), "orders"),
     }
     for name, one in tabular.items():
         own = ["dbn", "raw"] if name in ("mbo", "mbp") else []
@@ -233,12 +235,13 @@ def test_later_rows_change_no_earlier_fill(form, instrument, later):
     ask, tick, lot = market.events[-1].levels(SELL)[0][0], instrument.tick, instrument.lot
     market.next_turn()
     if later == "finer":
-        size = 3 * lot + {STOCK: 1, BOND: 0, COIN: Decimal("0.00000001")}[instrument]
+        size = 3 * lot + {STOCK: 1, BOND: 0, NOTE: 0, COIN: Decimal("0.00000001")}[instrument]
         market.record("hidden", Order(0, SELL, ask - tick / 100, size))
         market.enter(SELL, ask, size)
-        market.enter(SELL, ask + tick / 10, size)
+        market.enter(SELL, ask + tick / (2 if instrument is NOTE else 10), size)
     else:
         market.enter(SELL, ask, 100_000_000 * lot)
         market.enter(SELL, 10 * ask, lot)
     day = load(form, market.events, **stated(instrument))
+    assert day.units == load(form, events_of(instrument), **stated(instrument)).units
     assert fills_in(day) == expected_fills(form.shows, instrument)
