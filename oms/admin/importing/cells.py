@@ -19,6 +19,7 @@ _DOUBTFUL: Final = re.compile(r"([1-9]\d{0,2})([.,])(\d{3})", re.ASCII)
 _NUMBER: Final = re.compile(
     r"(0?|[1-9]\d*|[1-9]\d{0,2}([., ])\d{3}(?:\2\d{3})*)(?:(?!\2)[.,](\d+))?", re.ASCII
 )
+_SCIENTIFIC: Final = re.compile(r"\d([.,]\d+)?E[+-]\d+", re.IGNORECASE)
 _DECIMAL_COMMA: Final = re.compile(r"\d,(\d{1,2}|\d{4})\b|\.\d{3}[.,]\d|\b0,\d")
 _HOLDING: Final = re.compile(r"([^\s=,;|][^=]*?)\s*=\s*([^=]*\d)(?:[\s,;|]+|$)")
 _CURRENCIES: Final = {"$": "USD CAD AUD NZD SGD HKD", "€": "EUR", "£": "GBP", "¥": "JPY CNY"}
@@ -87,6 +88,8 @@ class CellReader:
 
     def _number(self, text: str, decimals: int = 0) -> str:
         """Return a plain decimal. `decimals` is the number of places that the value usually has."""
+        if _SCIENTIFIC.fullmatch(text):
+            raise ValueError(f"{text} may have been rounded; format the cell to show all digits")
         if doubtful := _DOUBTFUL.fullmatch(text):
             before, mark, after = doubtful.groups()
             if not self._has_decimal_points or (mark == ".") != (decimals >= _GROUP_DIGITS):
@@ -131,7 +134,7 @@ def _name(text: str) -> str:
 def _password(text: str) -> str:
     if not (text.isascii() and text.isprintable()):
         raise ValueError("the password must consist of printable ASCII characters")
-    if re.fullmatch(r"\d([.,]\d+)?E\+\d+|#[A-Z/0]+[!?]", text):
+    if _SCIENTIFIC.fullmatch(text) or re.fullmatch(r"#[A-Z/0]+[!?]", text):
         raise ValueError("the spreadsheet has converted the password; format the column as text")
     return text
 

@@ -166,7 +166,7 @@ def test_every_error_is_reported_with_its_row(tmp_path):
         ('name,cash\nA,"100,000"\nB,"2,5"', "100,000 is ambiguous"),
         ("name,shares\nA,ELM=1.000", "1.000 is ambiguous"),
         ("name,cash,account\nA,100,500,", "this row has 4"),
-        ("name,cash\nA,1.2E+11", "is not a number"),
+        ("name,cash\nA,1.2E+11", "may have been rounded"),
         ("name,cash\nA,300000000000000\nB,300000000000000", "what the venue can hold"),
         ("name,email\nA,a", "unknown column 'email'"),
         ("name,cash,Cash\nA,1,2", "appears twice"),
