@@ -48,5 +48,22 @@ ROLES: Final = [
         "officer loosens", "an officer can loosen a control", "roles.pxd",
         "tightens(state, account_id, command)", "1", "if tightens(state, account_id, command) else",
     ),
+    Change(
+        "disabled user trades", "a disabled user can enter orders", "gate.pxd",
+        "state.users[state.sessions[session_id].user_id].is_disabled", "0",
+        "GATE_KILLED if state.users[state.sessions[session_id].user_id].is_disabled else 0",
+    ),
+    Change(
+        "disabled user acts", "a disabled administrator can send commands", "roles.pxd",
+        "state.users[user_id].is_disabled", "0", "if state.users[user_id].is_disabled:",
+    ),
+    Change(
+        "password of another user", "a user can set any user's password", "roles.pxd",
+        "record.user_id == user_id", "1", "and record.user_id == user_id and",
+    ),
+    Change(
+        "shared key administers", "any gateway can act for an administrator", "acts.pxd",
+        "is_privileged(state, asker.user_id)", "0", "and is_privileged(state, asker.user_id):",
+    ),
 ]
 # fmt: on

@@ -13,6 +13,7 @@ ENUMERATIONS = (
 _RESTORE = "It is written only into a restored log, and every reader then starts again."
 EXEMPT = {
     "LaterKind.RESTORE": _RESTORE,
+    "LaterKind.SET_USER_STATUS": "It changes no order, and disconnects the readers of its user.",
     "EventKind.RESTORED": _RESTORE,
     "EventKind.SEQUENCE_RESET": "It only restarts the numbers of a session that has no reader.",
     "EventKind.COPIES": "It only reserves sequence numbers of a drop copy session.",

@@ -82,6 +82,8 @@ def _of_account(
             user_id = world.session_id(name)
             names_of = int(other) if other.isdigit() else world.session_id(other)
             return ac.SetUser(*sign, user_id, names_of)
+        case ["disables" | "enables" as what, "user", name]:
+            return ac.SetUserStatus(*sign, world.session_id(name), int(what == "disables"))
         case ["gives", name, "credential", place, kind]:
             return ac.SetCredential(
                 *sign, world.session_id(name), int(place),
