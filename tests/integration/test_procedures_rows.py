@@ -16,6 +16,7 @@ ELSEWHERE = {  # which test types it, and with which words
     "oms up --robots": ("integration/test_up_down.py", '"up", "--robots"'),
     "oms install-systemd": ("integration/test_systemd.py", "oms install-systemd --data"),
     "oms admin rules 7": ("hosts/test_older_folder.py", '"admin", "rules", "7"'),
+    "oms down history": ("integration/test_upgrade.py", '"down", "history"'),
 }
 STOPPING = {"oms down", "oms down n2", "oms down --now"}
 
