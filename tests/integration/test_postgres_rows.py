@@ -17,6 +17,7 @@ import pytest
 
 from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
+from oms.history import binary_copy
 from oms.history.postgres import connection, source, target
 from oms.history.postgres.connection import Connection
 from oms.history.postgres.copying import copy_batch
@@ -24,7 +25,7 @@ from oms.history.postgres.errors import Unavailable
 from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.enums import EventKind, Phase
+from oms.messages.enums import EventKind, Phase, Side
 from oms.messages.event_records import unpack_event
 from tests.properties.test_history_gaps import log_without, store_random_log, update
 from tests.support import postgres
@@ -177,6 +178,19 @@ def test_three_exporters_copy_a_random_log_as_the_engine_executed_it(dsn, tmp_pa
     assert query(dsn, cash) == movements
 
 
+def test_the_server_reads_every_amount_and_side(dsn, log):
+    export(dsn, *log.store())
+    for side in Side:
+        assert query(dsn, f"SELECT quorate.exec_id(7, '{side.name}')") == [(f"7-{side.value}",)]
+    sizes = [10**power + step for power in range(19) for step in (-1, 0, 1)] + [2**63 - 1]
+    rows = [(units, units) for units in (*sizes, *(-size for size in sizes), -(2**63), None)]
+    with closing(Connection(dsn)) as connected, connected.transaction() as cursor:
+        cursor.execute("CREATE TEMP TABLE amounts (units bigint, amount numeric)")
+        with cursor.copy("COPY amounts FROM STDIN BINARY") as copying:
+            copying.write(binary_copy.encode(rows, [("bigint", 0, None), ("numeric", 1, None)]))
+        assert cursor.execute("SELECT units, amount * 10000 FROM amounts").fetchall() == rows
+
+
 def test_restores(dsn, log):
     early = log.restored(11)
     log.trade(2)
@@ -258,6 +272,17 @@ def test_missing_days(dsn, log, start):
         closing_rows = [{"sum(amount)": r["balance"]} for r in statement if r["what"] == "CLOSING"]
         movements = f"cash_movements WHERE account = '{account}'"
         assert stored(dsn, ["sum(amount)"], movements) == closing_rows
+
+
+def test_a_gap_between_two_days_gets_the_date_of_the_next(dsn, log):
+    log.end_day()
+    log.deposit(5)
+    gap = len(log.entries), len(log.entries)
+    export(dsn, *log.store(*gap))
+    log.start_day(20260303, "2026-03-03 00:00:00")
+    place = log.store(*gap)
+    export(dsn, *place)
+    assert_equals_reports(dsn, ACCOUNTS, *place)
 
 
 def test_other_logs_change_nothing(dsn, log, tmp_path):

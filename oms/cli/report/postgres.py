@@ -14,10 +14,10 @@ from oms.cli.metrics_address import check_metrics_address
 from oms.cli.progress import progress
 from oms.cli.report.interrupts import exiting_at_signal
 from oms.cli.report.places import Data, ReportPaths, Where, path_of, warn_of
-from oms.cli.report.tables import up_to_date
 from oms.cli.texts import say
 from oms.errors import InvalidArgument, InvalidConfiguration
 from oms.history.postgres.errors import cannot_export
+from oms.history.store import is_older
 
 if TYPE_CHECKING:
     from oms.history.postgres.connection import Connection
@@ -76,15 +76,18 @@ def export(
             raise typer.BadParameter("it requires --follow", param_hint="--metrics")
         check_metrics_address(metrics)
     require_driver()
-    from oms.cli.report.postgres_follow import keep_copying
     from oms.history.postgres.connection import Connection
 
     places = ReportPaths(data, store, None)
     path = path_of(places)
     with contextlib.closing(Connection(to)) as connection:
         if follow:
+            from oms.cli.report.postgres_follow import keep_copying
+
             keep_copying(path, connection, data, metrics, accepts_restore=after_restore)
-        if data is not None or path.exists():
+        if data is not None or is_older(path):
+            from oms.cli.report.tables import up_to_date
+
             up_to_date(places).close()
         with exiting_at_signal(lambda: say("interrupted; the next run resumes the export")):
             _copy_once(path, connection, accepts_restore=after_restore)

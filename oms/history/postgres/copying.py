@@ -52,9 +52,9 @@ def copy_batch(path: Path, connection: Connection, *, accepts_restore: bool = Fa
     return step._replace(
         log_index=batch.log_index,
         has_more=batch.log_index < lineage.log_index,
-        fills=len(batch.fills),
-        busts=len(batch.busts),
-        movements=len(batch.movements),
+        fills=batch.fills.row_count,
+        busts=batch.busts.row_count,
+        movements=batch.movements.row_count,
         missing=tuple(MissingDays(gap.from_date, gap.to_date) for gap in batch.gaps),
     )
 
@@ -98,7 +98,8 @@ def _check_last_rows(position: Position, source: Source) -> None:
     differing = []
     if (fill := position.fill) and source.fill_time_ns(fill.event_seq) != fill.time_ns:
         differing.append(fill.log_index)
-    if (moved := position.movement) and source.movement_time_ns(moved.key) != moved.time_ns:
+    moved = position.movement
+    if moved and moved.time_ns and source.movement_time_ns(moved.key) != moved.time_ns:
         differing.append(moved.log_index)
     for log_index in filter(source.lineage.has_rows_of, differing):
         raise cannot_export(

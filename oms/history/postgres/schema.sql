@@ -18,7 +18,6 @@ CREATE TABLE quorate.fill_rows (
   order_id bigint NOT NULL,
   trading_date date,
   line integer NOT NULL,  -- The trade's cash movement. Those of its fee are 2 and 3 lines later.
-  exec_id text NOT NULL,
   client_order_id text NOT NULL,
   account text NOT NULL,
   user_name text NOT NULL,
@@ -70,10 +69,17 @@ CREATE TABLE quorate.gaps (
 CREATE TABLE quorate.lost_fill_rows (LIKE quorate.fill_rows, PRIMARY KEY (event_seq, time_ns));
 CREATE TABLE quorate.lost_cash_rows (LIKE quorate.cash_rows, PRIMARY KEY (log_index, line, time_ns));
 
+-- The codes are those of Side (54) in FIX.
+CREATE FUNCTION quorate.exec_id(match_id bigint, side text) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
+  SELECT match_id::text || CASE side WHEN 'BUY' THEN '-1' WHEN 'SELL' THEN '-2'
+    WHEN 'SELL_SHORT' THEN '-5' WHEN 'SELL_SHORT_EXEMPT' THEN '-6' END
+$$;
+
 CREATE VIEW quorate.fills AS
 SELECT trading_date, f.time, account, user_name, symbol, side, quantity, price, value, currency,
-  fee, liquidity, match_id, order_id, client_order_id, b.match_id IS NOT NULL AS busted, exec_id,
-  order_seq, event_seq, f.log_index, f.time_ns
+  fee, liquidity, match_id, order_id, client_order_id, b.match_id IS NOT NULL AS busted,
+  quorate.exec_id(match_id, side), order_seq, event_seq, f.log_index, f.time_ns
 FROM quorate.fill_rows AS f LEFT JOIN quorate.busts AS b USING (match_id);
 
 CREATE VIEW quorate.cash_movements AS
@@ -92,8 +98,8 @@ FROM quorate.fill_rows WHERE fee_account IS NOT NULL;
 CREATE VIEW quorate.lost_fills AS
 SELECT trading_date, time, account, user_name, symbol, side, quantity, price, value, currency,
   fee, liquidity, match_id, order_id, client_order_id,
-  match_id IN (SELECT match_id FROM quorate.lost_cash_rows WHERE what = 'BUST') AS busted, exec_id,
-  order_seq, event_seq, log_index, time_ns
+  match_id IN (SELECT match_id FROM quorate.lost_cash_rows WHERE what = 'BUST') AS busted,
+  quorate.exec_id(match_id, side), order_seq, event_seq, log_index, time_ns
 FROM quorate.lost_fill_rows AS l WHERE NOT EXISTS (
   SELECT FROM quorate.fill_rows AS f WHERE (f.event_seq, f.time_ns) = (l.event_seq, l.time_ns)
 );

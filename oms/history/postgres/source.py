@@ -1,10 +1,8 @@
-"""Reads the rows of the export from the reporting database, in the text format of COPY.
+"""Reads batches of whole log entries from the reporting database.
 
-Called by `copying.py`. A batch consists of whole log entries. SQLite formats the rows, which is
-much faster than converting each value in Python. This module never writes to the database, and
-takes no lock for which its writer would wait.
+Called by `copying.py`. This module never writes to the database, and takes no lock for which its
+writer would wait.
 """
-# ruff: noqa: S608 - No query contains a value.
 
 import contextlib
 import sqlite3
@@ -17,114 +15,13 @@ from oms.errors import StorageError
 from oms.history.described import stored_description
 from oms.history.postgres.errors import Unavailable, cannot_export
 from oms.history.postgres.lineage import Gap, Lineage, Restore
+from oms.history.postgres.rows import BUSTS, FILLS, MOVEMENTS, Rows, read_rows
 from oms.history.sqlite_library import require_sqlite
 from oms.history.store import LAYOUT
-from oms.messages.enums import Side
 
 BATCH_ROWS: Final = 20_000  # A batch ends with the entry that has this fill or movement.
-# PostgreSQL cannot store the character NUL.
-_ESCAPES: Final = str.maketrans(
-    {"\\": r"\\", "\t": r"\t", "\n": r"\n", "\r": r"\r", "\0": "\N{REPLACEMENT CHARACTER}"}
-)
 _START_HISTORY: Final = "check that the process `history` is running, or run `oms report check`"
 
-_Field = tuple[str, str]  # A format of SQLite's printf, and its arguments.
-
-
-def _integer(value: str) -> _Field:
-    return "%d", value
-
-
-def _unless_zero(value: str) -> _Field:
-    return "%s", rf"iif({value}, {value}, '\N')"
-
-
-def _amount(value_e4: str) -> _Field:
-    return "%de-4", value_e4
-
-
-def _time(ns: str) -> _Field:
-    return "%s.%06d+00", f"datetime({ns} / 1000000000, 'unixepoch'), {ns} / 1000 % 1000000"
-
-
-def _text(value: str) -> _Field:
-    """JSON escapes every character that COPY does, so most texts need no call of Python."""
-    is_plain = f"length(json_quote({value})) = length({value}) + 2"
-    return "%s", f"iif({is_plain}, {value}, copy_text({value}))"
-
-
-def _joined(*fields: _Field) -> str:
-    formats = "\t".join(form for form, _ in fields)
-    return f"printf('{formats}', {', '.join(arguments for _, arguments in fields)})"
-
-
-_SIDE_CODES: Final = " ".join(f"WHEN '{side.name}' THEN {side.value}" for side in Side)
-_FEE_ACCOUNT: Final = _joined(_text("p.account"), _amount("f.payee_e4"))
-# The fields are in the order of the columns in schema.sql.
-_FILL: Final = _joined(
-    _integer("f.event_seq"),
-    _integer("e.log_index"),
-    _integer("e.time_ns"),
-    _time("e.time_ns"),
-    _integer("f.match_id"),
-    _integer("f.first_seq"),
-    _integer("coalesce(r.order_id, o.order_id)"),
-    _unless_zero("d.trading_date"),
-    _integer("f.line"),
-    ("%d-%d", f"f.match_id, CASE k.side {_SIDE_CODES} END"),
-    _text("coalesce(r.client_order_id, o.client_order_id)"),
-    _text("a.account"),
-    _text("s.user_name"),
-    _text("i.symbol"),
-    _text("i.currency"),
-    ("%s", "k.side"),
-    ("%s", "k.liquidity"),
-    _amount("f.quantity_e4"),
-    _amount("f.price_e4"),
-    _amount("f.value_e4"),
-    _amount("f.fee_e4"),
-    _amount("f.cash_e4"),
-    ("%s", f"iif(f.fee_e4 AND f.fee_account_id, {_FEE_ACCOUNT}, '\\N\t\\N')"),
-)
-_FILLS: Final = f"""
-SELECT {_FILL} FROM fill_rows AS f NOT INDEXED
-  LEFT JOIN entries AS e ON e.event_seq = f.event_seq - f.place
-  LEFT JOIN order_rows AS o ON o.first_seq = f.first_seq
-  LEFT JOIN former_id_rows AS r ON r.first_seq = f.first_seq AND r.event_seq = (
-    SELECT min(event_seq) FROM former_id_rows
-    WHERE first_seq = f.first_seq AND event_seq > f.event_seq
-  )
-  LEFT JOIN days AS d ON d.day = f.day
-  LEFT JOIN kinds AS k ON k.kind = f.kind
-  LEFT JOIN accounts AS a ON a.account_id = f.account_id
-  LEFT JOIN accounts AS p ON p.account_id = f.fee_account_id
-  LEFT JOIN instruments AS i ON i.instrument_id = f.instrument_id
-  LEFT JOIN sessions AS s ON s.session_id = o.session_id
-WHERE f.event_seq >= ? AND f.event_seq < ? ORDER BY f.event_seq
-"""
-_MOVEMENT: Final = _joined(
-    _integer("log_index"),
-    _integer("line"),
-    _unless_zero("trading_date"),
-    _integer("time_ns"),
-    _time("time_ns"),
-    _text("account"),
-    _text("coalesce(code, '')"),
-    ("%s", "what"),
-    _amount("amount_e4"),
-    _amount("balance_e4"),
-    _unless_zero("match_id"),
-    _text("posting_key"),
-)
-_MOVEMENTS: Final = f"""
-SELECT {_MOVEMENT} FROM move_rows LEFT JOIN days USING (day) LEFT JOIN accounts USING (account_id)
-  LEFT JOIN currencies USING (currency_id)
-WHERE log_index > ? AND log_index <= ? AND currency_id > 0 ORDER BY log_index, line
-"""
-_BUST: Final = _joined(*map(_integer, ("match_id", "log_index", "time_ns")), _time("time_ns"))
-_BUSTS: Final = f"""
-SELECT DISTINCT {_BUST} FROM move_rows WHERE log_index > ? AND log_index <= ? AND what = 'BUST'
-"""
 _NTH_FILL: Final = """
 SELECT log_index FROM entries WHERE event_seq = (
   SELECT event_seq - place FROM fill_rows WHERE event_seq >= ? ORDER BY event_seq LIMIT 1 OFFSET ?
@@ -157,9 +54,9 @@ class Batch(NamedTuple):
     """The rows of consecutive log entries, up to and including `log_index`."""
 
     log_index: int
-    fills: list[str]
-    busts: list[str]
-    movements: list[str]
+    fills: Rows
+    busts: Rows
+    movements: Rows
     gaps: list[Gap]
 
 
@@ -188,9 +85,9 @@ class Source:
         )
         return Batch(
             end,
-            self._lines(_FILLS, first_seq, self._first_event_after(end)),
-            self._lines(_BUSTS, log_index, end),
-            self._lines(_MOVEMENTS, log_index, end),
+            read_rows(self._db, FILLS, (first_seq, self._first_event_after(end))),
+            read_rows(self._db, BUSTS, (log_index, end)),
+            read_rows(self._db, MOVEMENTS, (log_index, end)),
             [gap for gap in self.lineage.gaps if log_index < gap.last_index <= end],
         )
 
@@ -220,9 +117,6 @@ class Source:
         row = self._db.execute(query, values).fetchone()
         return 0 if row is None else row[0] or 0
 
-    def _lines(self, query: str, *values: int) -> list[str]:
-        return [line for (line,) in self._db.execute(query, values)]
-
 
 @contextlib.contextmanager
 def open_source(path: Path) -> Iterator[Source]:
@@ -232,7 +126,6 @@ def open_source(path: Path) -> Iterator[Source]:
     try:
         inode = path.stat().st_ino
         with contextlib.closing(sqlite3.connect(uri, uri=True, isolation_level=None)) as db:
-            db.create_function("copy_text", 1, lambda text: text.translate(_ESCAPES))
             db.execute("BEGIN")
             (layout,) = db.execute("PRAGMA user_version").fetchone()
             if path.stat().st_ino != inode:  # SQLite may have opened the other file's journal.

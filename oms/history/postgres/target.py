@@ -14,11 +14,11 @@ from oms.errors import StorageError
 from oms.history.postgres.connection import Connection, Cursor
 from oms.history.postgres.errors import START_OVER, cannot_export
 from oms.history.postgres.lineage import Lineage
+from oms.history.postgres.rows import Rows
 from oms.history.postgres.source import Batch
 from oms.history.safe_text import date_text
 
 SCHEMA_VERSION: Final = 1
-_LINES_PER_WRITE: Final = 500
 # Unlike `to_regclass`, these queries use no cache that may predate the wait for a lock.
 _HAS_TABLES: Final = (
     "SELECT 1 FROM pg_tables WHERE (schemaname, tablename) = ('quorate', 'progress')"
@@ -28,8 +28,10 @@ _POSITION: Final = """
 SELECT json_build_array(log_index, lineage::json,
   (SELECT ARRAY[log_index, event_seq, time_ns] FROM quorate.fill_rows
    ORDER BY event_seq DESC LIMIT 1),
-  (SELECT ARRAY[log_index, line, time_ns, coalesce(to_char(trading_date, 'YYYYMMDD')::int, 0)]
-   FROM quorate.cash_rows WHERE what <> 'GAP' ORDER BY log_index DESC, line DESC LIMIT 1)
+  (SELECT ARRAY[log_index, line, CASE what WHEN 'GAP' THEN 0 ELSE time_ns END,
+     coalesce(to_char(trading_date, 'YYYYMMDD')::int, 0)]
+   FROM quorate.cash_rows WHERE what <> 'GAP' OR trading_date IS NULL
+   ORDER BY log_index DESC, line DESC LIMIT 1)
 )::text FROM quorate.progress
 """
 _SET_DATE: Final = """
@@ -71,7 +73,7 @@ class LastMovement(NamedTuple):
 
     log_index: int
     line: int
-    time_ns: int
+    time_ns: int  # It is 0 for a movement GAP, which another source may not have.
     trading_date: int
 
     @property
@@ -118,20 +120,20 @@ def append(
     `movement_date` is the trading date that the position's last movement has by now.
     """
     overlaps = [gap for gap in batch.gaps if gap.first_index <= position.log_index]
-    with connection.transaction(scans=bool(overlaps)) as cursor:
+    stored_date = position.movement.trading_date if position.movement else movement_date
+    with connection.transaction(scans=bool(overlaps) or stored_date != movement_date) as cursor:
         if not _lock(cursor, position):
             return False
-        if position.movement and position.movement.trading_date != movement_date:
-            cursor.execute(_SET_DATE, (_date(movement_date), _date(position.movement.trading_date)))
+        if stored_date != movement_date:
+            cursor.execute(_SET_DATE, (_date(movement_date), _date(stored_date)))
         for gap in overlaps:
             values = {"first": gap.first_index, "last": gap.last_index, "date": _date(gap.to_date)}
             cursor.execute(_REVERSE_OVERLAP, values)
         for gap in batch.gaps:
             row = gap.last_index, _date(gap.from_date), _date(gap.to_date)
             cursor.execute("INSERT INTO quorate.gaps VALUES (%s, %s, %s)", row)
-        _copy(cursor, "fill_rows", batch.fills)
-        _copy(cursor, "busts", batch.busts)
-        _copy(cursor, "cash_rows", batch.movements)
+        for rows in (batch.fills, batch.busts, batch.movements):
+            _copy(cursor, rows)
         _set_position(cursor, batch.log_index, lineage)
     return True
 
@@ -188,11 +190,11 @@ def _set_position(cursor: Cursor, log_index: int, lineage: Lineage) -> None:
     cursor.execute("UPDATE quorate.progress SET log_index = %s, lineage = %s", (log_index, text))
 
 
-def _copy(cursor: Cursor, table: str, lines: list[str]) -> None:
-    if lines:
-        with cursor.copy(f"COPY quorate.{table} FROM STDIN") as copy:
-            for start in range(0, len(lines), _LINES_PER_WRITE):
-                copy.write("\n".join(lines[start : start + _LINES_PER_WRITE]) + "\n")
+def _copy(cursor: Cursor, rows: Rows) -> None:
+    if rows.row_count:
+        names = ", ".join(column.name for column in rows.table.columns)
+        with cursor.copy(f"COPY quorate.{rows.table.name} ({names}) FROM STDIN BINARY") as copy:
+            copy.write(rows.data)
 
 
 def _date(trading_date: int) -> str | None:
