@@ -82,10 +82,12 @@ def install_systemd(
     is_operators = venue.folder.is_operators
     if not is_printed and root == Path("/"):  # else the files are for another machine
         check_places(data, is_operators=is_operators)
+        if export_to is not None and not is_operators:
+            _require_service(data)
     else:
         _check_characters(data)
     if options := _export_options(export_to, metrics=export_metrics):
-        made = export_files(place, _owner_of(data), options)
+        made = export_files(place, _owner_of(data) if is_operators else None, options)
     elif is_operators:
         made = operators_files(place, _owner_of(data))
     else:
@@ -125,6 +127,16 @@ def _venue_steps(data: Path, root: Path, *, is_operators: bool, is_in_the_way: b
     started = map(unit_of, OPERATORS_COMPANIONS) if is_operators else [TARGET]
     steps += ["systemctl daemon-reload", f"systemctl enable --now {' '.join(started)}"]
     return steps
+
+
+def _require_service(data: Path) -> None:
+    if not is_service(data):
+        raise InvalidConfiguration(
+            what="cannot install the export as a service",
+            why=f"the venue in {data} is not a service, so the user {USER} cannot read its files",
+            do="run `oms install-systemd` without --export-to, and the commands that it prints",
+            read=_READ,
+        )
 
 
 def _export_options(dsn: str | None, *, metrics: str | None) -> list[str]:

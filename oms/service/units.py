@@ -63,8 +63,11 @@ def operators_files(place: Place, owner: str) -> dict[str, str]:
     }
 
 
-def export_files(place: Place, owner: str, options: Sequence[str]) -> dict[str, str]:
-    """The unit that runs `oms report export --follow` with further options."""
+def export_files(place: Place, owner: str | None, options: Sequence[str]) -> dict[str, str]:
+    """The unit that runs `oms report export --follow` with further options.
+
+    `owner` is that of an operator's directory, or None for the venue's own user.
+    """
     program = f"{quoted(place.python)} -P -m oms.cli.main report export --follow"
     text = _SERVICE.format(
         what="export to PostgreSQL",
@@ -79,14 +82,12 @@ def export_files(place: Place, owner: str, options: Sequence[str]) -> dict[str, 
     return {f"{UNIT_FOLDER}/{EXPORT}": _independent(text, owner)}
 
 
-def _independent(unit: str, owner: str) -> str:
-    """Change a unit so that it runs as `owner`, and starts without the venue's target."""
-    for said, instead in (
-        (f"User={USER}\nGroup={USER}\n", f"User={owner.replace('%', '%%')}\n"),
-        (f"PartOf={TARGET}\n", ""),
-        ("ProtectHome=yes\n", "ProtectHome=read-only\n"),
-    ):
-        unit = unit.replace(said, instead)
+def _independent(unit: str, owner: str | None) -> str:
+    """Change a unit so that it starts without the venue's target, and runs as `owner` if given."""
+    unit = unit.replace(f"PartOf={TARGET}\n", "")
+    if owner is not None:
+        unit = unit.replace(f"User={USER}\nGroup={USER}\n", f"User={owner.replace('%', '%%')}\n")
+        unit = unit.replace("ProtectHome=yes\n", "ProtectHome=read-only\n")
     return f"{unit}\n[Install]\nWantedBy=multi-user.target\n"
 
 

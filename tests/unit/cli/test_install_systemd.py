@@ -93,6 +93,22 @@ def test_a_service_may_do_little_but_its_work(
     assert judge("security", "--offline=yes", "--no-pager", threshold, str(path)) == ""
 
 
+def test_the_export_has_its_own_unit_without_a_password(folder: DataFolder, tmp_path: Path) -> None:
+    root = tmp_path / "root"
+    words = ["install-systemd", "--data", str(folder.path), "--root", str(root)]
+    done = CliRunner().invoke(app, [*words, "--export-to", "host=127.0.0.1 password=SECRET"])
+    assert "must not contain a password" in str(done.exception)
+    assert CliRunner().invoke(app, [*words, "--export-metrics", "127.0.0.1:9201"]).exit_code == 2
+    assert not root.exists()
+    for _ in range(2):
+        install(folder, "--root", str(root), "--export-to", "host=127.0.0.1 dbname=trading")
+    (unit,) = (path for path in root.rglob("*") if path.is_file())
+    assert unit.name == "quorate-export.service"
+    assert str(root) not in judge("verify", "--man=no", str(unit))
+    threshold = f"--threshold={EXPOSURE_MAX}"
+    assert judge("security", "--offline=yes", "--no-pager", threshold, str(unit)) == ""
+
+
 @pytest.mark.parametrize("kind", ["foreign file", "masked unit", "directory"])
 def test_only_its_own_files_are_replaced(folder: DataFolder, tmp_path: Path, kind: str) -> None:
     root = tmp_path / "root"
