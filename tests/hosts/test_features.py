@@ -24,7 +24,7 @@ from oms.local.venue import LocalVenue
 from oms.wire.fix_values import write_time
 from tests.hosts.loopback_site import PATIENCE_S, Site, until
 from tests.life.clients import ADMINISTRATOR, PASSWORD, RestClient, write_config
-from tests.support import released
+from tests.support import exported, postgres, released
 from tests.support.certificates import make_certificate
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch, url_of
@@ -84,6 +84,18 @@ def alpaca_fills(site, gateway):
 
 def history_pid(site):
     return LocalVenue.open(site.directory("h1")).pids()["history"]
+
+
+@pytest.mark.skipif(postgres.programs() is None, reason=postgres.MISSING)
+def test_two_hosts_export_to_one_postgresql_database(site):
+    gateways = site.directory("h1")
+    with postgres.running_server() as server:
+        dsn = server.dsn("postgres")
+        exported.export(dsn, "--data", gateways)
+        assert "copied 0 fills" in exported.export(dsn, "--cluster", site.operator)
+        exported.assert_equals_reports(dsn, ["ANNA"], "--cluster", site.operator)
+    with contextlib.closing(VenueLog(gateways, is_live=True)) as log:
+        until(log.last_event, "the event against which --follow measures its lag")
 
 
 def test_reports_and_candles_of_a_past_day(site):
