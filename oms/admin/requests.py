@@ -7,7 +7,7 @@ and a late answer to an earlier request is dropped.
 
 import os
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final, Self, TypeVar
 
@@ -80,6 +80,19 @@ class NodeRequests:
         if request_id is None:
             raise NoAnswer(f"{node_id} cannot be reached")
         return self._receive(node_id, request_id, answer, deadline)
+
+    def ask_each(
+        self, node_id: str, requests: Sequence[link.Request], answer: type[_T], timeout_s: float
+    ) -> Iterator[_T]:
+        """Send all requests to one node, and then yield the answers in order. Raises: as `ask`."""
+        deadline, request_ids = time.monotonic() + timeout_s, []
+        for request in requests:
+            is_known = node_id in self._sockets
+            if not is_known or (request_id := self._send(node_id, request, deadline)) is None:
+                raise NoAnswer(f"{node_id} cannot be reached")
+            request_ids.append(request_id)
+        for request_id in request_ids:
+            yield self._receive(node_id, request_id, answer, deadline)
 
     def ask_all(
         self,

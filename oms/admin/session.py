@@ -9,9 +9,9 @@ command expires by the log's time, which comes with every event.
 
 import contextlib
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from random import SystemRandom
-from typing import Final, Protocol, TypeVar
+from typing import Final, Protocol, TypeVar, runtime_checkable
 
 import msgspec
 
@@ -26,7 +26,7 @@ from oms.admin.refused_commands import (
     unfit,
 )
 from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
-from oms.bounds import COMMAND_TTL_NS
+from oms.bounds import COMMAND_TTL_NS, REPLIES_HWM
 from oms.errors import CommandRejected, OutcomeUnknown
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand
@@ -41,6 +41,7 @@ ATTEMPT_S: Final = 0.5  # for the first attempt; doubled for each next one
 ATTEMPT_MAX_S: Final = 4.0
 STATUS_S: Final = 0.5
 PAUSE_OF_ATTEMPT: Final = 0.1  # each attempt may add an entry to the log: not too many of them
+PIPELINE_MAX: Final = REPLIES_HWM // 2  # A node drops the replies that it cannot queue.
 ADMIN_GATEWAY_ID: Final = 0  # not a gateway's: without a lease the session is never logged out
 _READ: Final = "docs/administration.md, Admin commands"
 
@@ -70,6 +71,16 @@ class Asks(Protocol):
 
     def ask(self, node_id: str, request: link.Request, answer: type[_T], timeout_s: float) -> _T:
         """Send one request to one node and return its answer."""
+
+
+@runtime_checkable
+class Pipelines(Protocol):
+    """A connection that can have several requests in flight."""
+
+    def ask_each(
+        self, node_id: str, requests: Sequence[link.Request], answer: type[_T], timeout_s: float
+    ) -> Iterator[_T]:
+        """Send all requests to one node, and then yield the answers in order."""
 
 
 def leading(asks: Asks, first: str | None = None) -> link.Status | None:
@@ -133,14 +144,7 @@ class AdminSession:
             self.login()
         self._client_seq += 1
         for attempt_s in self._attempt_limits_s():
-            signed = msgspec.structs.replace(
-                command,
-                session_id=self._session_id,
-                conn_epoch=self._epoch,
-                client_seq=self._client_seq,
-                not_after_ns=self.log_time_ns() + COMMAND_TTL_NS,
-            )
-            event = self._submit(link.Submit(signed), attempt_s)
+            event = self._submit(self._signed_submit(command, self._client_seq), attempt_s)
             outcome = self._outcome_if_void() if event is None else self._outcome(event)
             if outcome is not None:
                 return self._raise_if_refused(command, outcome)
@@ -149,6 +153,21 @@ class AdminSession:
             "the command may have been applied, so check with `oms admin show` before you"
             " repeat it",
         )
+
+    def execute_independent(self, commands: Sequence[AdminCommand]) -> None:
+        """Apply each command once, with several in flight. Raises: as `execute`.
+
+        The commands must be independent, because those after a rejected one may be applied.
+        """
+        try:
+            for start in range(0, len(commands), PIPELINE_MAX):
+                window = commands[start : start + PIPELINE_MAX]
+                # An unconfirmed command gets the same number again, so it cannot be applied twice.
+                for command in window[self._pipeline(window) :]:
+                    self.execute(command)
+        except (AdminRejected, AdminUnavailable):
+            self._epoch = 0  # Later numbers may be in use, so the next command needs a new login.
+            raise
 
     def execute_when_free(self, command: AdminCommand) -> Event:
         """Like `execute`, but wait while the queue of mass cancels is full."""
@@ -186,6 +205,29 @@ class AdminSession:
         return self._monotonic_ns() + self._log_ahead_ns
 
     # ---- inside
+
+    def _signed_submit(self, command: AdminCommand, client_seq: int) -> link.Submit:
+        signed = msgspec.structs.replace(
+            command,
+            session_id=self._session_id,
+            conn_epoch=self._epoch,
+            client_seq=client_seq,
+            not_after_ns=self.log_time_ns() + COMMAND_TTL_NS,
+        )
+        return link.Submit(signed)
+
+    def _pipeline(self, commands: Sequence[AdminCommand]) -> int:
+        """Send the commands once, and return how many of the first are confirmed as applied."""
+        if not (self._epoch and self._leader and isinstance(self._asks, Pipelines)):
+            return 0
+        before = self._client_seq
+        requests = [self._signed_submit(one, seq) for seq, one in enumerate(commands, before + 1)]
+        with contextlib.suppress(NoAnswer, NotTheLeader, RequestRefused):
+            for outcome in self._asks.ask_each(self._leader, requests, link.Outcome, ATTEMPT_MAX_S):
+                if unpack_event(outcome.record).kind != EventKind.ADMIN_APPLIED:
+                    break
+                self._client_seq += 1
+        return self._client_seq - before
 
     def _attempt_limits_s(self) -> Iterator[float]:
         deadline = self._monotonic_ns() + round(self._timeout_s * 1e9)

@@ -22,21 +22,21 @@ from oms.admin.names import BLANKS
 from oms.admin.new_names import account_candidates, account_names
 from oms.admin.operation import Facts
 from oms.admin.session import AdminSession
-from oms.bounds import FIRM_BYTES, MONEY_MAX
+from oms.bounds import MONEY_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.decimals import to_text
 from oms.messages.enums import CredentialKind, Protocol
 from oms.messages.passwords import is_right_password
 
-_ORDER: Final = (
+COMMAND_ORDER: Final = (
     ac.AddParticipant, ac.AddUser, ac.SetCredential, ac.AddAccount, ac.SetRisk, ac.DepositCash,
     ac.DepositShares, ac.Grant, ac.OpenSession,
 )  # fmt: skip
 
 
 class Work(NamedTuple):
-    """What remains to be done for one row. The commands still lack the password's hashes."""
+    """What remains to be done for one row. The commands are unsorted, and lack the hashes."""
 
     row: int
     trader: AddTrader
@@ -85,6 +85,9 @@ class ImportPlan:
         # A default name must not take what a later row specifies, or an earlier run has chosen.
         self._taken = self._existing_names | {one.account or "" for one in traders.values()}
         self._taken |= {one.account for one in earlier.values() if one.name in self._users}
+        self._stems = {
+            next(account_candidates(one.name)) for one in traders.values() if not one.account
+        }
         problems = self._checker.problems
         for number, trader in traders.items():
             try:
@@ -99,7 +102,7 @@ class ImportPlan:
         user, entry = self._users.get(trader.name), self._entry(trader)
         self._claim(row, "account", entry.account)
         plan = self._checker.plan_alone(replace(trader, account=entry.account))
-        commands = sorted(plan.commands, key=lambda one: _ORDER.index(type(one)))
+        commands = plan.commands
         has_ouch = any(getattr(one, "protocol", None) == Protocol.OUCH for one in commands)
         participant_id, account = plan.details.participant_id, self._own_account(entry, user)
         if user is not None:
@@ -149,8 +152,11 @@ class ImportPlan:
         return earlier._replace(account=account)
 
     def _free_account(self, user: str) -> str:
-        candidates = self._candidates.setdefault(user[:FIRM_BYTES], account_candidates(user))
-        name = next(one for one in candidates if one not in self._taken)
+        """Choose a default name. A numbered name is never the first choice of another row."""
+        stem = next(account_candidates(user))
+        candidates = self._candidates.setdefault(stem, account_candidates(user))
+        free = (one for one in candidates if one not in self._taken)
+        name = next(one for one in free if one == stem or one not in self._stems)
         self._taken.add(name)
         return name
 

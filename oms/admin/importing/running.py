@@ -10,11 +10,11 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from oms.admin.importing.password_file import PasswordFile
-from oms.admin.importing.planning import ImportPlan, Work
+from oms.admin.importing.planning import COMMAND_ORDER, ImportPlan, Work
 from oms.admin.importing.sheet import READ, read_sheet
 from oms.admin.passwords import NOT_FOR_OUCH, prepare_password
 from oms.admin.performer import Host
-from oms.admin.session import AdminRejected, AdminSession, AdminUnavailable
+from oms.admin.session import PIPELINE_MAX, AdminRejected, AdminSession, AdminUnavailable
 from oms.errors import CommandRejected, InvalidArgument, QuorateError
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
@@ -51,9 +51,11 @@ def run_import(
         report(f"would import {_summary(pending, plan)}; nothing was changed")
         return
     saved.save(work.entry for work in plan.work)
-    for work in pending:
-        _send(session, work)
-        report(_line(work, "completed" if work.is_started else "added"))
+    for start in range(0, len(pending), PIPELINE_MAX):
+        group = pending[start : start + PIPELINE_MAX]
+        _send(session, group)
+        for work in group:
+            report(_line(work, "completed" if work.is_started else "added"))
     host.await_new_names()
     report(f"imported {_summary(pending, plan)}; the generated passwords are in {passwords}")
 
@@ -70,14 +72,23 @@ def _read_directory(session: AdminSession) -> views.Directory:
     return directory
 
 
-def _send(session: AdminSession, work: Work) -> None:
-    try:
+def _send(session: AdminSession, group: Sequence[Work]) -> None:
+    """Take each step for several traders at once.
+
+    Every process of the venue reads the whole directory after a change, so this is much faster
+    than one command at a time. A step begins only when the previous step has succeeded for all.
+    """
+    steps: dict[type, list[ac.AdminCommand]] = {kind: [] for kind in COMMAND_ORDER}
+    for work in group:
         for command in _with_hashes(work):
-            session.execute(command)
+            steps[type(command)].append(command)
+    try:
+        for commands in steps.values():
+            session.execute_independent(commands)
     except (AdminRejected, AdminUnavailable) as error:
         QuorateError.__init__(
             error,
-            what=f"the import stopped at row {work.row} ({work.entry.name}): {error.what}",
+            what=f"the import is incomplete from row {group[0].row} on: {error.what}",
             why=error.why,
             do="run the same command again to finish the import; nobody is paid twice",
             read=READ,

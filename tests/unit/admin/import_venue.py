@@ -10,6 +10,7 @@ from oms._core.engine import Engine
 from oms.admin import Administrator
 from oms.admin.genesis import build_genesis
 from oms.admin.importing.running import run_import
+from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.admin.samples import demo_config
 from oms.datadir.gateway_kinds import Gateway
 from oms.messages import link
@@ -46,6 +47,19 @@ class ImportVenue(FakeVenue):
         found = super().ask(node_id, request, answer, timeout_s)
         is_directory = isinstance(request, link.GetDirectory)
         return replace(found, capacities=self.capacities) if is_directory else found
+
+    def ask_each(self, node_id, requests, answer, timeout_s):
+        """As with a node, a lost response does not stop the requests that follow."""
+        responses = []
+        for request in requests:
+            try:
+                responses.append(self.ask(node_id, request, answer, timeout_s))
+            except (NoAnswer, NotTheLeader, RequestRefused) as error:
+                responses.append(error)
+        for response in responses:
+            if isinstance(response, Exception):
+                raise response
+            yield response
 
     def session(self):
         return session(self)

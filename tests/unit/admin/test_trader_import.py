@@ -8,10 +8,13 @@ from msgspec.structs import replace
 
 from oms.admin import AdminRejected
 from oms.admin.importing import password_file
+from oms.admin.requests import NoAnswer
 from oms.admin.samples import coins_config, demo_config
 from oms.config import CapacityConfig
 from oms.errors import InvalidArgument, QuorateError
 from oms.lab import Market
+from oms.messages.commands import Logout
+from oms.messages.packing import pack_batch
 from tests.unit.admin.import_venue import ImportVenue, quick_hashes, saved  # noqa: F401
 
 FORTY = "name,participant,cash,shares,short_limit,cancel_on_disconnect\n" + "".join(
@@ -95,6 +98,28 @@ def test_a_second_run_finishes_on_another_day_with_another_leader(step, tmp_path
     assert "Sesame" not in (tmp_path / "out.csv").read_text()
 
 
+@pytest.mark.parametrize("is_failover", [False, True])
+def test_a_lost_response_or_leader_repeats_no_command(is_failover, tmp_path):
+    def lose(venue, _record):
+        if is_failover:
+            venue.leader, epoch = "n3", venue.engine.directory().sessions[0].conn_epoch
+            venue.apply(pack_batch(venue.now_ns, [Logout(session_id=1, conn_epoch=epoch)]))
+        raise NoAnswer
+
+    expected = ImportVenue()
+    expected.run(tmp_path, THREE)
+    for step in range(1, len(expected.submitted)):
+        venue = ImportVenue()
+        venue.faults = [lambda _, record: record] * step + [lose]
+        venue.run(tmp_path, THREE)
+        assert venue.members() == expected.members(), step
+
+
+def test_a_numbered_account_does_not_take_the_name_of_a_later_trader(tmp_path):
+    ImportVenue().run(tmp_path, "name\nT2\nT22\nT23\n")  # The sample has an account T2.
+    assert [one["account"] for one in saved(tmp_path / "out.csv")] == ["T24", "T22", "T23"]
+
+
 def test_a_second_run_does_not_undo_later_changes(tmp_path):
     venue = ImportVenue()
     venue.run(tmp_path, THREE)
@@ -113,7 +138,7 @@ def test_a_second_run_does_not_undo_later_changes(tmp_path):
 
 def test_nobody_is_paid_twice_if_the_passwords_are_lost(tmp_path):
     venue = ImportVenue()
-    interrupt(venue, tmp_path, after=7)
+    interrupt(venue, tmp_path, after=15)
     assert venue.admin.account("NORA").cash == 100_0000
     assert "user NORA already exists" in errors(venue, tmp_path, THREE, out="other.csv")
 
@@ -134,8 +159,8 @@ def test_another_administrator_stops_the_import_until_it_is_repeated(tmp_path):
         venue.admin.deposit("NORA", 1)
         return record
 
-    venue.faults = [lambda _, record: record] * 5 + [intervene]
-    with pytest.raises(AdminRejected, match=r"(?s)stopped at row 2.*same command again"):
+    venue.faults = [lambda _, record: record] * 13 + [intervene]
+    with pytest.raises(AdminRejected, match=r"(?s)incomplete from row 2.*same command again"):
         venue.run(tmp_path, THREE)
     assert "was changed to 1.00" in errors(venue, tmp_path, THREE)
     venue.admin.deposit("NORA", 99)
@@ -215,7 +240,7 @@ def test_a_dry_run_prints_titles_and_accounts_and_changes_nothing(tmp_path):
 def test_the_whole_list_must_fit(key, size, tmp_path):
     assert f"capacity.{key}" in errors(ImportVenue(**{key: size - 1}), tmp_path, THREE)
     venue = ImportVenue(**{key: size})
-    interrupt(venue, tmp_path, after=11)
+    interrupt(venue, tmp_path, after=17)
     assert venue.run(tmp_path, THREE)[-1].startswith("imported 3 traders")
 
 
