@@ -30,7 +30,10 @@ from oms.messages import link, views
 from oms.messages.reasons import RejectReason
 
 _PLANS_MAX: Final = 8  # This many other administrators may take the next free number first.
-_NEW_NAMES: Final = (ac.AddAccount, ac.AddInstrument, ac.AddUser, ac.OpenSession, ac.SetCredential)
+_NEW_NAMES: Final = (
+    ac.AddAccount, ac.AddInstrument, ac.AddUser, ac.OpenSession, ac.SetCredential,
+    ac.SetUserStatus,
+)  # fmt: skip
 
 _R = TypeVar("_R", bound=Result)
 _A = TypeVar("_A")
