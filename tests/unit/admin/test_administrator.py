@@ -166,7 +166,7 @@ INVALID = [
     ("name", lambda admin: admin.kill("instrument", "NONE")),
     ("name", lambda admin: admin.add_trader("GUEST")),
     ("name", lambda admin: admin.add_trader("\ud800")),
-    ("account", lambda admin: admin.add_trader("GST")),
+    ("account", lambda admin: admin.add_trader("NORA", account="GST")),
     ("cash", lambda admin: admin.add_trader("NORA", cash=-1)),
     ("shares", lambda admin: admin.add_trader("NORA", shares={"NONE": 1})),
     ("shares", lambda admin: admin.add_trader("NORA", shares={"ALDER": 0})),
