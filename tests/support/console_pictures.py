@@ -1,6 +1,7 @@
 """Makes the pictures of docs/console.md again: `python -m tests.support.console_pictures`.
 
-Starts a demo, trades a little, kills its leader, and stops it.
+Starts a demo, trades a little, kills its leader, and stops it. The Admin page is shown for a
+small venue in this process.
 """
 
 import tempfile
@@ -8,6 +9,7 @@ import time
 from pathlib import Path
 
 from tests.support.browser import Browser, browser
+from tests.support.console import Console, with_console
 from tests.support.demo import demo
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
@@ -29,15 +31,32 @@ def look(page: Browser, link: str) -> None:
     page.picture(DOCS / "console-kill.png")
 
 
+def administer(console: Console) -> None:
+    """Sort the accounts by equity, and begin a deposit."""
+    page = console.page
+    console.administer("add-currency", code="USD")
+    for number, cash in enumerate(("99918.70", "250000", "8402.15"), 1):
+        shares = {"OAK": 150 * number}
+        console.administer(
+            "add-trader", name=f"T{number}", participant="SOUTH", cash=cash, shares=shares
+        )
+    page.open(f"{console.url}#token={console.world.token('ADA')}")
+    page.wait(lambda: console.rows("#overview"))
+    console.press("#overview th:nth-child(4) button")
+    console.press("#overview td button")
+    console.set("#fields [name=amount]", "100k")
+    console.press("#apply")
+    page.picture(DOCS / "console-admin.png")
+
+
 def main() -> None:
     """See the module's header."""
-    with (
-        tempfile.TemporaryDirectory() as folder,
-        demo("--rate", "300") as (link, _),
-        browser(Path(folder)) as page,
-    ):
-        page.screen(1440, 900)
-        look(page, link)
+    with tempfile.TemporaryDirectory() as folder, browser(Path(folder)) as page:
+        page.screen(1280, 720)
+        with_console(page, administer)
+        with demo("--rate", "300") as (link, _):
+            page.screen(1440, 900)
+            look(page, link)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 import {call, ORDERS_PER_REQUEST} from "./api.js";
 import {counted, grouped} from "./numbers.js";
 import {$, make, put} from "./rows.js";
+import {state} from "./state.js";
 import {describeOrder, labelOf} from "./words.js";
 
 const dialog = $("confirm");
@@ -30,6 +31,7 @@ export function isConfirmed({action, effect = "", orders}, shown) {
 }
 
 async function describeOrders({account, user, side, ...exact}) {
+  if (exact.symbol && !state.instruments.has(exact.symbol)) throw new Error(`${exact.symbol} is not a listed symbol`);
   const query = new URLSearchParams({limit: ORDERS_PER_REQUEST, ...(account && {account})});
   if (exact.order_id > 0) query.set("cursor", BigInt(exact.order_id) - 1n);
   const {orders, next} = await call("GET", `/v1/admin/orders?${query}`);
