@@ -20,7 +20,7 @@ from oms.replay.blocks import Blocks
 from oms.replay.converted import Converted
 from oms.replay.databento_book import EVENT, Events, Orders
 from oms.replay.disorder import delays_of, disorder_of
-from oms.replay.halts import hold_during_halts
+from oms.replay.halts import hold_during_halts, without_momentary_halts
 from oms.replay.lobster import Kind, Messages
 from oms.replay.refusal import refusal
 from oms.replay.rescaling import CENT, with_engine_prices, with_increments
@@ -82,6 +82,7 @@ class Converter:
         last, best = self._orders.finish()
         self._blocks.add(last)
         messages = hold_during_halts(fill_times(self._blocks.joined()))
+        messages = without_momentary_halts(messages)
         return Converted(messages, units=_RAW_UNITS, best=best).with_skipped(self._orders.skipped)
 
 

@@ -11,7 +11,8 @@ the filled orders. The conversion follows these rules:
 * What a trade has beyond its displayed fills is a hidden execution.
 * An order that is canceled in the same event as a trade, and not filled, was gone before the trade.
   Exchanges list it afterwards when they cancel it to prevent a trade of a firm with itself.
-* A book that is crossed is in a call, which becomes a halt.
+* A book that is crossed is in a call, which becomes a halt. `databento.py` removes the halt if the
+  book was crossed only between the records of one event.
 * A snapshot is an R and the A records that follow it without a later time. It replaces the book.
   An order that it repeats with the same price and no larger size keeps its queue position.
 """

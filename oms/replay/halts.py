@@ -22,6 +22,16 @@ def hold_during_halts(messages: Messages) -> Messages:
     return np.concatenate(list(held_blocks(messages)))
 
 
+def without_momentary_halts(messages: Messages) -> Messages:
+    """Remove the halts that end at the time of their start. Their orders must be held already."""
+    places = np.flatnonzero(messages["kind"] == Kind.HALT)
+    halts = messages[places]
+    is_momentary = (halts["price"][:-1] == HALTED) & (np.diff(halts["time_ns"]) == 0)
+    if not is_momentary.any():
+        return messages
+    return np.delete(messages, np.append(places[:-1][is_momentary], places[1:][is_momentary]))
+
+
 def held_blocks(messages: Messages) -> Iterator[Messages]:
     """The result of `hold_during_halts` in blocks, so that the whole is never copied."""
     done, held = 0, None

@@ -161,8 +161,11 @@ class Block:
         """The error for an invalid cell."""
         title = self.origin.title(column) if self.origin else column
         place = f"{self.place_word} {self.places[row]}, column {title}"
-        why = f"{place} is {printed(self.written(row, [column])[0].strip(' '))}, not {expected}"
-        return refusal(self.name, why, f"correct or remove the {self.place_word}")
+        text = self.written(row, [column])[0].strip(" ")
+        do = f"correct or remove the {self.place_word}"
+        if re.fullmatch(r"\d[.,]\d{1,5}E\+1\d", text):
+            do = "use the original file, because a spreadsheet has rounded this column"
+        return refusal(self.name, f"{place} is {printed(text)}, not {expected}", do)
 
     def _each(
         self, column: str, read: Callable[[str], float], expected: str, dtype: type[_Number]

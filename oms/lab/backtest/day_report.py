@@ -204,7 +204,10 @@ def strategy_warnings(
         texts.append(f"{count} rejected, the first with {first_reason}")
     texts += trips
     if different > DIFFERENT_SHARE_MAX:
-        texts.append("your orders changed the market, so the result is unreliable")
+        texts.append(
+            f"your orders changed the market {different:.1%} of the time, so the result is "
+            "unreliable"
+        )
     return texts
 
 

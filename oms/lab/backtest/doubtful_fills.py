@@ -37,6 +37,7 @@ def fill_warnings(day: "RecordedDay", fills: Rows, orders: Rows) -> list[str]:
         if not len(others):
             continue
         texts += _before_the_snapshot(day, one, others, orders)
+        texts += _before_the_opening(day, one, others)
         texts += _after_the_end(day, one, others)
         texts += _in_gaps(day, one, others)
         texts += _at_reopenings(day, one, others, orders)
@@ -57,6 +58,19 @@ def _before_the_snapshot(
     text = (
         f"{_counted(count, 'fill')} came from orders that arrived before the first snapshot of "
         f"{instrument.symbol} at {_time_text(day, snapshot_ns)}, when the book was incomplete"
+    )
+    return [text]
+
+
+def _before_the_opening(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -> list[str]:
+    call_ns = day.internals.timelines[instrument.instrument_id].opening_call_ns
+    count = int((fills["time_ns"] < call_ns).sum())
+    if not count:
+        return []
+    text = (
+        f"{_counted(count, 'fill')} took place before the first recorded trade of "
+        f"{instrument.symbol} and its auction from {_time_text(day, call_ns)}, when the exchange "
+        "was probably closed; start after the opening with at="
     )
     return [text]
 

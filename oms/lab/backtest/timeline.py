@@ -10,6 +10,7 @@ from oms.lab.backtest.day_venue import Listing
 from oms.lab.backtest.gaps import gaps_of
 from oms.lab.steps import FORM_COUNT, RESUME, STEP
 from oms.lab.tape import Rows
+from oms.replay.lobster import Kind
 from oms.replay.recording import Recording
 
 
@@ -21,6 +22,7 @@ class Timeline(NamedTuple):
     gaps: tuple[tuple[int, int], ...] = ()  # See `gaps_of`.
     edges: Rows | None = None  # `Recording.edges`, with times since 1970
     snapshot_ns: int = 0  # of the first snapshot, if messages precede it
+    opening_call_ns: int = 0  # the start of a call that no recorded trade precedes
 
 
 def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]:
@@ -40,8 +42,17 @@ def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]
             gaps_of(recorded),
             _edges_of(recorded),
             start_ns + recorded.incomplete_ns if recorded.incomplete_ns else 0,
+            _opening_call_ns(recorded),
         )
     return found
+
+
+def _opening_call_ns(recorded: Recording) -> int:
+    """Nasdaq's files state their halts. Other data shows a call only once its book is crossed."""
+    if recorded.is_nasdaq:
+        return 0
+    first = recorded.messages[np.argmax(recorded.messages["kind"] >= Kind.EXECUTE)]
+    return recorded.midnight_ns + int(first["time_ns"]) if first["kind"] == Kind.HALT else 0
 
 
 def _edges_of(recorded: Recording) -> Rows | None:

@@ -47,7 +47,7 @@ CASES = {
     "unsorted": (BOOK.replace(",17145", ",17146", 2), {"trades": TRADES}, "not in order", "sort"),
     "a rounded time": (
         BOOK.replace("1714557600003000", "1.71456E+15"), {"trades": TRADES},
-        "line 6, column timestamp", "correct",
+        "line 6, column timestamp", "spreadsheet",
     ),
     "a negative size": (
         BOOK.replace("1.25", "-1"), {"trades": TRADES}, "line 6, column amount", "correct",

@@ -92,7 +92,12 @@ def sweep(
         if results is not None:
             file = stack.enter_context(open_results(Path(results), plan.strategy_key()))
         facts = _inspect_days(plan, pool, file, progress=progress)
-        outcomes = _play_runs(plan, pool, file, facts, progress=progress)
+        try:
+            outcomes = _play_runs(plan, pool, file, facts, progress=progress)
+        except KeyboardInterrupt as interrupt:
+            if results is not None:
+                interrupt.add_note(f"Finished runs are in {results}. Repeat the call to resume.")
+            raise
     labels = [plan.labels(run) for run in plan.runs]
     if failed := [number for number, one in enumerate(outcomes) if one.error]:
         example = f"{parameters_text(labels[failed[0]])}: {outcomes[failed[0]].error}"

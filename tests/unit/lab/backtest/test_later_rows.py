@@ -32,6 +32,7 @@ def test_a_first_snapshot_keeps_the_updates_before_it():
     short, long = run([], **SHARES), run(snapshot, **SHARES)
     assert fills(short) == fills(long) == [(100.1, 10)]
     assert not short.warnings
+    assert long.day.result().warnings == long.warnings
     assert "before the first snapshot of AAPL at 10:00:10" in long.warnings[0]
     assert fills(run(snapshot)) == [(101.1, 10)]
 

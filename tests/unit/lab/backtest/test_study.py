@@ -163,9 +163,10 @@ def test_a_broken_pool_keeps_the_finished_rows(days, noted):
 
 def test_an_interrupt_keeps_the_finished_rows_of_an_executor(days, noted):
     Path("interrupt-2").touch()
-    with ThreadPoolExecutor(1) as executor, pytest.raises(KeyboardInterrupt):
+    with ThreadPoolExecutor(1) as executor, pytest.raises(KeyboardInterrupt) as raised:
         sweep(noted, {"mon": days["mon"]}, executor=executor, results=RESULTS, qty=[1, 2])
     assert json.loads(RESULTS.read_text())["qty"] == 1
+    assert "Repeat the call to resume" in raised.value.__notes__[-1]
 
 
 @pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGKILL])
