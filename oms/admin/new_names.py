@@ -53,13 +53,23 @@ def account_names(accounts: Iterable[FirmView]) -> set[str]:
 
 def default_account_name(user: str, taken: Container[str]) -> str:
     """Return the first name for a user's account that is not taken."""
-    return next(name for name in account_candidates(user) if name not in taken)
+    candidates = itertools.chain(preferred_accounts(user), numbered_accounts(user))
+    return next(name for name in candidates if name not in taken)
 
 
-def account_candidates(user: str) -> Iterator[str]:
-    """Yield more names than a venue has accounts: NORA, NOR2 to NOR9, NO10, N100, then AAAA."""
+def preferred_accounts(user: str) -> list[str]:
+    """Return the name's beginning, and then a form that keeps its number: STUD and ST07."""
     stem = user.upper()[:FIRM_BYTES].rstrip()
-    yield stem
+    digits = user[len(user.rstrip(string.digits)) :][1 - FIRM_BYTES :]
+    if not digits or len(user) <= FIRM_BYTES:
+        return [stem]
+    name = stem[: FIRM_BYTES - len(digits)] + digits
+    return [stem, f"{stem[:2]}0{digits}" if LIKE_A_DATE.match(name) else name]
+
+
+def numbered_accounts(user: str) -> Iterator[str]:
+    """Yield more names than a venue has accounts: NOR2 to NOR9, NO10, N100, then AAAA."""
+    stem = user.upper()[:FIRM_BYTES].rstrip()
     for number in map(str, range(2, 10 ** (FIRM_BYTES - 1))):
         name = stem[: FIRM_BYTES - len(number)] + number
         if not LIKE_A_DATE.match(name):

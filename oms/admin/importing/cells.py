@@ -56,6 +56,8 @@ class CellReader:
 
     def _participant(self, text: str) -> str:
         """Return the spelling of an existing participant, or else the name in capital letters."""
+        if text.isdigit() and text not in self._participants:
+            raise ValueError(f"{shown(text)} is a number; write a name, such as GROUP {text}")
         return _spelled(_ascii(text), self._participants)
 
     def _cash(self, text: str) -> str:
@@ -90,6 +92,10 @@ class CellReader:
         """Return a plain decimal. `decimals` is the number of places that the value usually has."""
         if _SCIENTIFIC.fullmatch(text):
             raise ValueError(f"{text} may have been rounded; format the cell to show all digits")
+        if text == "-":  # The accounting format shows zero in this way.
+            return "0"
+        if re.fullmatch(r"0\d+(\.\d+)?", text):
+            raise ValueError(f"{text} has a leading zero; an amount may have been split at a comma")
         if doubtful := _DOUBTFUL.fullmatch(text):
             before, mark, after = doubtful.groups()
             if not self._has_decimal_points or (mark == ".") != (decimals >= _GROUP_DIGITS):
@@ -121,7 +127,10 @@ def _spelled(text: str, spellings: dict[str, set[str]]) -> str:
 
 def _ascii(text: str) -> str:
     if not (text.isascii() and text.isprintable()):
-        raise ValueError(f"{shown(text)} must consist of printable ASCII characters")
+        raise ValueError(
+            f"{shown(text)} must consist of printable ASCII characters; use the letters A to Z"
+            " without accents, such as UE for Ü"
+        )
     return text
 
 
@@ -134,8 +143,8 @@ def _name(text: str) -> str:
 def _password(text: str) -> str:
     if not (text.isascii() and text.isprintable()):
         raise ValueError("the password must consist of printable ASCII characters")
-    if _SCIENTIFIC.fullmatch(text) or re.fullmatch(r"#[A-Z/0]+[!?]", text):
-        raise ValueError("the spreadsheet has converted the password; format the column as text")
+    if _SCIENTIFIC.fullmatch(text) or re.fullmatch(r"#([A-Z/0]+[!?]|N/?[AVDB]|#+)|Err:\d+", text):
+        raise ValueError("the cell has an error value or a rounded number; enter it as text")
     return text
 
 

@@ -9,6 +9,7 @@ were made. The plan thus depends only on replicated state, and not on the day or
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import chain
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
@@ -19,16 +20,17 @@ from oms.admin.importing.checking import RowChecker
 from oms.admin.importing.password_file import Entry, import_id, new_password
 from oms.admin.importing.sheet import Problem, Sheet
 from oms.admin.names import BLANKS
-from oms.admin.new_names import account_candidates, account_names
+from oms.admin.new_names import account_names, numbered_accounts, preferred_accounts
 from oms.admin.operation import Facts
 from oms.admin.session import AdminSession
 from oms.bounds import MONEY_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
-from oms.messages.decimals import to_text
+from oms.messages.decimals import to_text, to_units
 from oms.messages.enums import CredentialKind, Protocol
 from oms.messages.passwords import is_right_password
 
+_TERMS_MIN: Final = 3  # With fewer rows, as in 100, 200 and 300, a sum is likely to be chance.
 COMMAND_ORDER: Final = (
     ac.AddParticipant, ac.AddUser, ac.SetCredential, ac.AddAccount, ac.SetRisk, ac.DepositCash,
     ac.DepositShares, ac.Grant, ac.OpenSession,
@@ -85,16 +87,15 @@ class ImportPlan:
         # A default name must not take what a later row specifies, or an earlier run has chosen.
         self._taken = self._existing_names | {one.account or "" for one in traders.values()}
         self._taken |= {one.account for one in earlier.values() if one.name in self._users}
-        self._stems = {
-            next(account_candidates(one.name)) for one in traders.values() if not one.account
-        }
+        unnamed = [one.name for one in traders.values() if not one.account]
+        self._preferred = {name for user in unnamed for name in preferred_accounts(user)}
         problems = self._checker.problems
         for number, trader in traders.items():
             try:
                 self.work.append(self._plan_row(number, trader))
             except _Conflict as conflict:
                 problems.append(Problem(number, conflict.column, conflict.text))
-        problems += self._excess_deposits()
+        problems += [*self._excess_deposits(), *self._row_of_totals()]
         self.errors = [*map(str, sorted(problems, key=lambda one: one.row)), *self._shortages()]
 
     def _plan_row(self, row: int, trader: AddTrader) -> Work:
@@ -119,7 +120,9 @@ class ImportPlan:
                 del commands[0]
             number = participant_id + len(self._new_participants)
             participant_id = self._new_participants.setdefault(first.name, number)
-        owner = self._participants.get(participant_id, trader.participant or trader.name)
+        owner = f"participant {trader.participant or trader.name}"
+        if user is None and participant_id in self._participants:
+            owner = f"existing {owner}"
         numbered = list(self._numbered(commands, participant_id, user, account))
         return Work(row, trader, entry, numbered, user is not None, owner, has_ouch)
 
@@ -152,11 +155,11 @@ class ImportPlan:
         return earlier._replace(account=account)
 
     def _free_account(self, user: str) -> str:
-        """Choose a default name. A numbered name is never the first choice of another row."""
-        stem = next(account_candidates(user))
-        candidates = self._candidates.setdefault(stem, account_candidates(user))
-        free = (one for one in candidates if one not in self._taken)
-        name = next(one for one in free if one == stem or one not in self._stems)
+        """Choose a default name. A numbered name is never one that another row prefers."""
+        preferred = preferred_accounts(user)
+        numbered = self._candidates.setdefault(preferred[0], numbered_accounts(user))
+        others = (one for one in numbered if one not in self._preferred)
+        name = next(one for one in chain(preferred, others) if one not in self._taken)
         self._taken.add(name)
         return name
 
@@ -240,6 +243,14 @@ class ImportPlan:
             numbers["opened_session_id"] = len(directory.sessions) + added[ac.OpenSession]
             own = {name: number for name, number in numbers.items() if hasattr(command, name)}
             yield replace(command, **own)
+
+    def _row_of_totals(self) -> Iterator[Problem]:
+        """Recognize a total by its amount, because its label can be in any language."""
+        amounts = [to_units(work.trader.cash, "cash") for work in self.work]
+        terms = [amount for amount in amounts[:-1] if amount]
+        if len(terms) >= _TERMS_MIN and sum(terms) == amounts[-1] and not self.work[-1].is_started:
+            why = "this is the total of the rows above; delete it, or move it up if it is a trader"
+            yield Problem(self.work[-1].row, "cash", why)
 
     def _excess_deposits(self) -> Iterator[Problem]:
         totals = self._session.read(link.GetTotals(self._directory.applied_index), views.Totals)

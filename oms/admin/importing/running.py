@@ -65,7 +65,7 @@ def _read_directory(session: AdminSession) -> views.Directory:
     if not directory.capacities:
         raise CommandRejected(
             what="the venue does not report its capacities",
-            why="the leader runs an older release than this command",
+            why="the leader runs an older release than this command, or the reference engine",
             do="complete the upgrade with `oms cluster restart`, and repeat the command",
             read="docs/upgrades.md",
         )
@@ -114,7 +114,7 @@ def _line(work: Work, verb: str) -> str:
     trader = work.trader
     parts = [
         f"account {work.entry.account}",
-        f"participant {work.owner}",
+        work.owner,
         f"cash {to_text(to_units(trader.cash, 'cash'))}",
         *(f"{quantity} {symbol}" for symbol, quantity in trader.shares.items()),
     ]

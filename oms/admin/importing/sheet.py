@@ -28,7 +28,9 @@ _SHOWN_MAX: Final = 80
 _BY_LETTERS: Final = {name.replace("_", ""): name for name in COLUMNS}
 _INVISIBLE: Final = re.compile("[\ufeff\u200b]|\x1a$")
 _AMOUNT: Final = re.compile(r"\W*\d[\d\s.,']*\W*|.*=\s*\d.*")
-_SUM: Final = re.compile(r"(grand |sub)?totals?:?|sum:?|summe:?|gesamt:?", re.IGNORECASE)
+_SUM: Final = re.compile(
+    r"((grand |sub)?total[es]?|sum|\w*summe|(ins)?gesamt\w*|\w*ergebnis):?", re.IGNORECASE
+)
 
 
 class Problem(NamedTuple):
@@ -128,7 +130,7 @@ def _parse(text: str) -> Sheet:
     for number, cells in _records(text, delimiter):
         if len(sheet.rows) + len(sheet.problems) >= TRADERS_MAX:
             raise UnreadableFile(f"the file has more than {TRADERS_MAX:,} rows")
-        if cells == headings:
+        if cells == headings or (number == 1 and cells[0] == "sep="):
             continue
         row, why = Row(number, _by_column(cells, columns)), ""
         if number > header_row:
@@ -174,6 +176,10 @@ def _is_like_a_trader(row: Row, columns: Sequence[str]) -> bool:
 
 def _row_error(row: Row, cells: Sequence[str], headings: Sequence[str]) -> str:
     """Explain why a row below the header cannot be a trader, or return nothing."""
+    for place, (heading, cell) in enumerate(zip(headings, cells, strict=False), 1):
+        can_have_lines = _column(heading) == "shares" and len(cells) == len(headings)
+        if not can_have_lines and re.search("[\r\n]", cell):
+            return f"column {place} contains a line break, or a quote that is not closed"
     if len(cells) != len(headings):
         return (
             f"the header has {len(headings)} cells, but this row has {len(cells)}; give each"
@@ -182,8 +188,6 @@ def _row_error(row: Row, cells: Sequence[str], headings: Sequence[str]) -> str:
     for place, (heading, cell) in enumerate(zip(headings, cells, strict=True), 1):
         if cell and not heading:
             return f"column {place} has a value, but no heading"
-        if _column(heading) != "shares" and re.search("[\r\n]", cell):
-            return f"column {place} contains a line break, or a quote that is not closed"
     name = row.cells.get("name", "")
     is_remark = len(headings) > 1 and len(row.cells) == 1 and " " in name
     if is_remark or _SUM.fullmatch(name) or name.startswith(("#", "--")) or _column(name) == "name":

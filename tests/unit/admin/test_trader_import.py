@@ -120,6 +120,13 @@ def test_a_numbered_account_does_not_take_the_name_of_a_later_trader(tmp_path):
     assert [one["account"] for one in saved(tmp_path / "out.csv")] == ["T24", "T22", "T23"]
 
 
+def test_an_account_keeps_its_traders_number_and_an_existing_participant_is_marked(tmp_path):
+    content = "sep=;\nname;cash\nWEST; -   € \nSTUD00;\nSTUD01;\nSTUD10;\n"
+    lines = ImportVenue().run(tmp_path, content)
+    assert lines[0] == "row 3: added WEST (account WEST, existing participant WEST, cash 0.00)"
+    assert [one["account"] for one in saved(tmp_path / "out.csv")[1:]] == ["STUD", "ST01", "ST10"]
+
+
 def test_a_second_run_does_not_undo_later_changes(tmp_path):
     venue = ImportVenue()
     venue.run(tmp_path, THREE)
@@ -193,6 +200,13 @@ def test_every_error_is_reported_with_its_row(tmp_path):
         ("name,cash,account\nA,100,500,", "this row has 4"),
         ("name,cash\nA,1.2E+11", "may have been rounded"),
         ("name,cash\nA,300000000000000\nB,300000000000000", "what the venue can hold"),
+        ("name,cash,short_limit\nA,100,000", "split at a comma"),
+        ("name,participant\nA,1", "write a name"),
+        ("name,cash\nA,5\nInsgesamt,5", "appears to be a total"),
+        ("name,cash\nA,5\nB,5\nC,5\nRazem,15", "total of the rows above"),
+        ("name,password\nA,#NV", "error value"),
+        ("name,password\nA,#N/A", "error value"),
+        ('name,account,cash\nA,"A,1\nB,B,1', "not closed"),
         ("name,email\nA,a", "unknown column 'email'"),
         ("name,cash,Cash\nA,1,2", "appears twice"),
         ("name,\nA,1", "no heading"),
