@@ -8,6 +8,7 @@ from msgspec import Meta
 
 from oms.admin import credentials
 from oms.admin.common_fields import User
+from oms.admin.defined.user_status import STAYS_DISABLED
 from oms.admin.defined.users import GeneratedPassword, Password
 from oms.admin.fields import described
 from oms.admin.instruments import UNSIGNED
@@ -73,9 +74,7 @@ class SetPassword(Operation[PasswordSet], frozen=True, kw_only=True):
             f"changed the password of {self.user.upper()}{'' if by_ouch else NOT_FOR_OUCH}",
         )
         generated = prepared.secret if self.password is None else None
-        notes = (
-            ("the user stays disabled until `oms admin user enable`",) if user.is_disabled else ()
-        )
+        notes = (STAYS_DISABLED,) if user.is_disabled else ()
         return Plan([step], PasswordSet(password=generated, notes=notes))
 
 

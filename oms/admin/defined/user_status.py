@@ -4,6 +4,8 @@ The status is a field of its own in the engine, so no change of a password, a pe
 switch affects it. Both operations can be repeated, which completes an interrupted one.
 """
 
+from typing import Final
+
 from oms.admin import credentials
 from oms.admin.common_fields import User
 from oms.admin.instruments import UNSIGNED
@@ -13,6 +15,8 @@ from oms.messages import admin_commands as ac
 from oms.messages.enums import Protocol
 from oms.messages.records import RULES_OF_USER_STATUS
 from oms.messages.views import UserView
+
+STAYS_DISABLED: Final = "the user stays disabled until `oms admin user enable`"
 
 
 class DisableUser(Operation[Result], frozen=True, kw_only=True):
