@@ -5,6 +5,7 @@ from typing import Annotated, Final
 
 from oms.admin.common_fields import Account, Cancel, Symbol
 from oms.admin.defined.limits import account_read
+from oms.admin.defined.user_status import STAYS_DISABLED
 from oms.admin.fields import U32_MAX, described
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import wrong
@@ -87,8 +88,11 @@ def _set_kill(
         scope, ids = KillScope.ACCOUNT, [names.account(name, "name").account_id]
     elif where == "instrument":
         scope, ids = KillScope.INSTRUMENT, [names.instrument(name, "name").instrument_id]
+    effect = f"new orders are {'rejected' if is_killed else 'accepted again'}"
+    if where == "user" and not is_killed and names.user(name, "name").is_disabled:
+        effect, note = "the kill switch is off", STAYS_DISABLED
     return one_step(
-        f"new orders are {'rejected' if is_killed else 'accepted again'}: {where} {name}".rstrip(),
+        f"{effect}: {where} {name}".rstrip(),
         *(ac.SetKill(*UNSIGNED, scope, number, int(is_killed)) for number in ids),
         notes=[note],
     )

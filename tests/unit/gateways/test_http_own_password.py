@@ -113,6 +113,9 @@ def test_disabling_cancels_only_the_users_orders_and_enabling_revives_no_token_o
         assert "disabled" in (await world.call("SAM", "GET", "/v1/me")).body["detail"]
         assert (await login_status(world, PASSWORD), by_ouch(world)) == (401, NOBODY)
         assert "is disabled" in (await world.post("ADA", "add-api-key", user="SAM")).body["detail"]
+        unkilled = (await world.post("ADA", "unkill", scope="user", name="SAM")).body
+        assert unkilled["message"] == "the kill switch is off: user SAM"
+        assert "stays disabled" in unkilled["notes"][0]
 
         assert (await world.post("ADA", "enable-user", user="SAM")).status == 200
         assert (await world.call("SAM", "POST", "/v1/tokens/renew")).status == 401
