@@ -25,6 +25,13 @@ class Names:
         """Find an account by its code or its longer name."""
         found = {item.firm.strip(BLANKS): item for item in self.directory.accounts}
         longer = {item.name.strip(BLANKS): item for item in self.directory.accounts if item.name}
+        if name not in found and name not in longer:
+            # The most similar account name could be that of another trader.
+            users = (one for one in self.directory.users if one.name.strip(BLANKS) == name.upper())
+            granted = {number for user in users for number in user.entitlements}
+            if own := [code for code, one in found.items() if one.account_id in granted]:
+                why = f"{name.upper()} is a user, whose accounts are: {', '.join(own)}"
+                raise wrong(f"there is no account {name!r}", why, field)
         return longer.get(name) or _known(found, name, "account", field)
 
     def instrument(self, symbol: str, field: str = "symbol") -> views.InstrumentView:

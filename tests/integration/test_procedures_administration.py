@@ -118,10 +118,10 @@ def test_a_trader_and_a_role_are_added(venue):
 
 
 def test_traders_are_imported_and_can_trade(venue, monkeypatch):
-    title = "Import traders from a spreadsheet"
+    listed = all_procedures()["Import traders from a spreadsheet"][0].prints
     monkeypatch.chdir(venue.terminal.run("pwd").stdout.strip())
-    Path("traders.csv").write_text("\n".join(all_procedures()[title][0].prints), encoding="utf-8")
-    venue.terminal.follow(title)
+    Path("traders.csv").write_text("\n".join(listed), encoding="utf-8")
+    venue.terminal.follow("Import traders from a spreadsheet")
     name, _, password, _ = Path("passwords.csv").read_text(encoding="utf-8").split()[1].split(",")
     with Client.connect(venue.open().gateway_addresses, name, password) as client:
         order = client.enter(SYMBOL, "BUY", 1, venue.low_price, tif="IOC")

@@ -210,6 +210,13 @@ def test_invalid_input_names_its_field_and_changes_nothing(admin, field, call):
     assert admin.directory() == before
 
 
+def test_a_users_name_does_not_suggest_the_account_of_another_trader(admin):
+    admin.add_trader("STUD00")
+    admin.add_trader("STUD01")
+    with pytest.raises(InvalidField, match="STUD01 is a user, whose accounts are: ST01"):
+        admin.deposit("stud01", 1)
+
+
 def test_messages_name_arguments_instead_of_options(admin):
     with pytest.raises(InvalidField, match="cancel_reserve and rate_window_ms require order_rate"):
         admin.set_risk(account="GST", cancel_reserve=1)
