@@ -103,7 +103,7 @@ _WHERE: Final = {
     ),
     RejectCode.INSUFFICIENT_SHARES: (
         "the sale exceeds the shares that the account holds and has not already offered; "
-        "`oms admin show account` shows its positions"
+        "`oms admin show account` shows its positions, and a short sale needs the side SELL_SHORT"
     ),
     RejectCode.POSITION_LIMIT: (
         "the order would exceed the account's long or short position limit, counting open orders; "

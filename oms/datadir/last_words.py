@@ -14,6 +14,12 @@ _REFUSAL: Final = re.compile(
 )
 _NO_MEMORY: Final = re.compile(r"MAP_FAILED|guarded != NULL|MemoryError|Cannot allocate memory")
 _GIVE_MEMORY: Final = "give it more memory (docs/configuration.md, Capacity), then run `oms up`"
+# The process's own advice says "this release", which is no longer the installed one.
+_MIGRATED: Final = "it was written by a newer release of Quorate"
+_COMPLETE_UPGRADE: Final = (
+    "complete the upgrade with `oms cluster restart`; after a rollback, run `oms report rebuild`"
+    " first (docs/upgrades.md)"
+)
 
 
 class Ending(NamedTuple):
@@ -38,7 +44,7 @@ def ending(lines: list[str]) -> Ending | None:
     if refusal is None:
         return Ending(reason.splitlines()[0] if reason else last)
     what, why, do, read = refusal.groups()
-    return Ending(f"{what}: {why}", f"{do} ({read})")
+    return Ending(f"{what}: {why}", _COMPLETE_UPGRADE if why == _MIGRATED else f"{do} ({read})")
 
 
 def readable(line: str) -> str:

@@ -199,6 +199,7 @@ def test_a_migrated_reporting_database_prevents_neither_the_upgrade_nor_a_rollba
         orders = upgrade.oms(old, "report", "orders")
         upgrade.oms(NEW, "report", "orders")
         wait_for(lambda: venue.pids()["history"] is None)
+        assert "`oms cluster restart`" in upgrade.oms(NEW, "cluster", "health", code=4)
         assert "history: is not running" in upgrade.oms(NEW, "cluster", "restart", "h1", code=1)
         upgrade.oms(NEW, "cluster", "restart", "history", "h1")
         assert upgrade.releases()["history"] == installed_version()

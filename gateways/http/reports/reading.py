@@ -134,7 +134,11 @@ def _position(db: sqlite3.Connection, directory: Directory) -> tuple[int, int]:
     rebuild = "the operator can rebuild it with `oms report rebuild`"
     (layout,) = db.execute("PRAGMA user_version").fetchone()
     if layout not in (0, LAYOUT):
-        raise Refusal("UNAVAILABLE", f"another release wrote the reporting database; {rebuild}")
+        raise Refusal(
+            "UNAVAILABLE",
+            "another release wrote the reporting database; the operator must complete the upgrade"
+            " or rollback (docs/upgrades.md)",
+        )
     found = db.execute(_PROGRESS).fetchone() if layout else None
     if found is None:
         raise Refusal("NOT_YET", "the reporting database is still being built", retry_after_s=1)
