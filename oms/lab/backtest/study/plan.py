@@ -160,7 +160,9 @@ def _arguments_of(label: Hashable, day: object) -> dict[str, object]:
     arguments = {name: _absolute(one) if name in _PATHS else one for name, one in day.items()}
     sources = [arguments.pop(name) for name in ("source", "recording") if name in arguments]
     if len(sources) != 1:
-        raise TypeError(f'the day {label!r} must name its recording once, as in {{"source": path}}')
+        raise TypeError(
+            f'the day {label!r} must name its recording once, as in {{"recording": path}}'
+        )
     if "progress" in arguments:
         raise TypeError(f"progress is an argument of the sweep, not of the day {label!r}")
     _check_arguments(arguments)

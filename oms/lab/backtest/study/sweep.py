@@ -54,7 +54,7 @@ def sweep(
     Args:
         strategy: A function, as for `RecordedDay.backtest`.
         days: A list of paths, or a dictionary of days by label. A day is a path, or a dictionary
-            with the arguments of `Market.day` in which `"source"` is the recording.
+            with the arguments of `Market.day`. `"source"` is another name for `"recording"`.
         terms: The values of the arguments of `Market.day` that vary, such as `latency_ms`,
             `maker_bps` or `queue`. A term replaces a day's own argument of that name.
         executor: Any `concurrent.futures.Executor`, whose workers must be able to read the paths.
