@@ -96,7 +96,8 @@ class ImportPlan:
             except _Conflict as conflict:
                 problems.append(Problem(number, conflict.column, conflict.text))
         problems += [*self._excess_deposits(), *self._row_of_totals()]
-        self.errors = [*map(str, sorted(problems, key=lambda one: one.row)), *self._shortages()]
+        self.shortages = self._shortages()
+        self.errors = [*map(str, sorted(problems, key=lambda one: one.row)), *self.shortages]
 
     def _plan_row(self, row: int, trader: AddTrader) -> Work:
         self._claim(row, "name", trader.name)

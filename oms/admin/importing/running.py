@@ -36,10 +36,13 @@ def run_import(
     saved = PasswordFile(passwords, directory.cluster_id)
     plan = ImportPlan(sheet, saved.entries, directory, session)
     if plan.errors:
+        remedy = "correct the list and run the command again"
+        if plan.shortages:
+            remedy = "shorten the list, or create a new venue with higher values in [capacity]"
         raise InvalidArgument(
             what=f"cannot import {file}: {_counted(len(plan.errors), 'error')}",
             why="\n        ".join(plan.errors),
-            do="correct the list and run the command again; nothing was changed",
+            do=f"{remedy}; nothing was changed",
             read=READ,
         )
     for note in plan.notes:
