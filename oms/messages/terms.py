@@ -102,10 +102,13 @@ def keeping(terms: OrderTerms, before: OrderTerms) -> OrderTerms:
     )
 
 
-def in_words(terms: OrderTerms, scales: tuple[int, int], price_factor: int = 1) -> str:
-    """An order's terms but for its time, as text; `scales`: decimals of prices and quantities."""
+def in_words(terms: OrderTerms, scales: tuple[int, int] | tuple[int, int, int]) -> str:
+    """An order's terms but for its time, as text; `scales`: decimals of prices and quantities.
+
+    The scales of a saved backtest also have its price factor.
+    """
     digits = {Unit.PRICE: scales[0], Unit.QUANTITY: scales[1]}
-    factors = {Unit.PRICE: price_factor, Unit.QUANTITY: 1}
+    factors = {Unit.PRICE: scales[2] if len(scales) == 3 else 1, Unit.QUANTITY: 1}
     return ", ".join(
         f"{term.name.replace('_', ' ')} "
         + (

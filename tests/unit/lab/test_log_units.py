@@ -103,6 +103,18 @@ def test_a_rejection_is_explained_in_the_units_of_the_data(tmp_path):
     assert figures in rows("order BIG --file", log, "--store", tmp_path)[0]["explanation"]
 
 
+def test_a_stop_price_is_explained_in_the_units_of_the_data(tmp_path):
+    day = day_of("102.00390625", "102.01171875", "501", at="10:00:01")
+    bid, ask = day.best
+    day.trader().oco(1, side=1, qty=1, take_profit=bid, stop_loss=2 * ask)
+    day.sleep(1)
+    day.save(log := tmp_path / "day.log")
+    stop = rows("orders --account GST --file", log, "--store", tmp_path)[-1]
+    assert stop["stop_price"] == "204.0234375"
+    ticket = rows("order", stop["order_id"], "--store", tmp_path)  # It has both linked orders.
+    assert "stop price 204.0234375" in " ".join(row["explanation"] for row in ticket)
+
+
 def test_commands_that_cannot_convert_the_units_refuse_them(tmp_path):
     _, log = saved_backtest(tmp_path, *ETHER)
     units = "prices in units of 0.01 and quantities in units of 0.001"
