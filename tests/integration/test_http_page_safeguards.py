@@ -124,6 +124,7 @@ NUMBERS = [
     ("set-tick-table", "rows", "0:0.01,1:0.05", ["0:0.01", "1:0.05"]),
     ("set-tick-table", "rows", "0:0.01 1.000:0.05", None),
 ]
+SCOPES = {("cancel", "symbol"), ("set-risk", "account"), ("kill", "name")}
 FRACTIONS = {"rate", "maker", "taker", "seconds"}
 CASES = []
 
@@ -138,7 +139,7 @@ def rehearse(console, name, values):
     required = {
         one.name: one.choices[-1] if one.choices else arbitrary.get(one.name, "1")
         for one in fields.fields_of(OFFERED[name])
-        if one.is_required
+        if one.is_required or (name, one.name) in SCOPES
     }
     return console.page.run(f"return rehearse({name!r}, {json.dumps(required | values)})")
 
@@ -178,6 +179,39 @@ def the_question_states_what_will_be_done(console):
     for name, values, question in QUESTIONS:
         result = rehearse(console, name, values)
         assert (result.get("question"), "sent" in result) == (question, True)
+
+
+@case
+def names_get_the_letter_case_of_the_venue(console):
+    result = rehearse(console, "transfer", {"source": "a1", "target": " b1", "symbol": "oak"})
+    assert result["sent"] == A1_TO_B1 | OAK | {"amount": "1"}
+    assert rehearse(console, "add-account", {"account": "a1"})["sent"]["account"] == "a1"
+    assert rehearse(console, "deposit", {"account": "sam"}) == {
+        "invalid": "account",
+        "outcome": "SAM is a user, not an account. The user's accounts: B1.",
+    }
+
+
+@case
+def an_invalid_scope_is_rejected_before_the_question(console):
+    for name, values, field in (
+        ("cancel", {"symbol": ""}, "everything"),
+        ("cancel", {"everything": "on"}, "everything"),
+        ("set-risk", {"account": ""}, "account"),
+        ("kill", {"name": ""}, "name"),
+        ("disable-user", {"user": "rita"}, "user"),
+    ):
+        result = rehearse(console, name, values)
+        assert (result.get("question"), result["invalid"]) == (None, field)
+    assert "sent" in rehearse(console, "cancel", {"symbol": "", "everything": "on"})
+
+
+@case
+def an_account_is_shown_with_its_users(console):
+    console.set("#adminSearch", "sam")
+    assert column(console, 0) == ["B1"]
+    rehearse(console, "deposit", {"account": "B1"})
+    assert console.text("#confirmValues dd") == "B1 (used by SAM)"
 
 
 @case
@@ -247,9 +281,9 @@ def equity_is_cash_and_positions_in_one_currency(console):
     console.administer("deposit", account="B1", amount="5", currency="EUR")
     console.administer("set-last-price", symbol="OAK", price="101.50")  # B1 has 1,000 shares.
     show(console, "Accounts")
-    console.expect(lambda: console.rows("#overview")[2][2:4], ["1,000,000.70", "1,101,500.70"])
+    console.expect(lambda: console.rows("#overview")[2][3:5], ["1,000,000.70", "1,101,500.70"])
     console.set("#adminCurrency", "EUR")
-    assert console.rows("#overview")[2][2:4] == ["5.00", "5.00"]
+    assert console.rows("#overview")[2][3:5] == ["5.00", "5.00"]
     console.set("#adminCurrency", "USD")
 
 
@@ -274,12 +308,12 @@ def search_and_order_cover_all_pages(console):
     console.page.run(MANY_ACCOUNTS)
     show(console, "Accounts")
     amounts = [f"{number * Decimal('12.5'):,.2f}" for number in range(1000)]
-    console.press("#overview th:nth-child(3) button")
-    assert column(console, 2) == amounts[:100]
+    console.press("#overview th:nth-child(4) button")
+    assert column(console, 3) == amounts[:100]
     console.press("#adminPages button:last-child")
-    assert column(console, 2) == amounts[100:200]
-    console.press("#overview th:nth-child(3) button")
-    assert column(console, 2) == amounts[::-1][:100]
+    assert column(console, 3) == amounts[100:200]
+    console.press("#overview th:nth-child(4) button")
+    assert column(console, 3) == amounts[::-1][:100]
     console.press("#overview th:first-child button")
     assert column(console, 0) == [f"T{number}" for number in range(100)]
     console.set("#adminSearch", " t999 ")

@@ -42,7 +42,7 @@ def administer(console: Console) -> None:
         )
     page.open(f"{console.url}#token={console.world.token('ADA')}")
     page.wait(lambda: console.rows("#overview"))
-    console.press("#overview th:nth-child(4) button")
+    console.press("#overview th:nth-child(5) button")
     console.press("#overview td button")
     console.set("#fields [name=amount]", "100k")
     console.press("#apply")

@@ -1,6 +1,7 @@
 // The rows and columns of each table of the Admin page. A button in a row only fills in the form of
 // an operation (operations.js).
 import {ORDERS_PER_REQUEST} from "./api.js";
+import {usersByAccount} from "./form_names.js";
 import {grouped, money, rounded, total} from "./numbers.js";
 import {mayPerform, showForm} from "./operations.js";
 import {make} from "./rows.js";
@@ -28,6 +29,7 @@ const count = (field) => numbers((row) => row[field]);
 const amount = (field) => numbers((row) => row[field], 2);
 const isAdministrator = () => state.me.roles.includes("ADMINISTRATOR");
 export const onlyAdministrator = (...offered) => (isAdministrator() ? offered : []);
+const isConnection = (session) => session.is_logged_in && ["OUCH", "FIX"].includes(session.protocol);
 const isKilled = (user) => user.sessions.some((one) => one.is_killed);
 
 function settingText(name, value) {
@@ -56,10 +58,12 @@ function otherLimits(one) {
 /** Cash and equity are in one currency, as on the Account page. */
 function accountsOf(directory, accounts, currency) {
   const participants = new Map(directory.accounts.map((one) => [one.account, one.participant]));
+  const users = usersByAccount(directory);
   return accounts.map((one) => {
     const cash = one.balances.find((balance) => balance.currency === currency)?.cash ?? "0";
     const values = one.positions.filter(({symbol}) => instrument(symbol).currency === currency).map(marketValue);
-    return {...one, participant: participants.get(one.account) ?? "", cash, equity: rounded(total([cash, ...values]), 2)};
+    const equity = rounded(total([cash, ...values]), 2);
+    return {...one, users: users.get(one.account) ?? "", participant: participants.get(one.account) ?? "", cash, equity};
   });
 }
 const sessionsOf = ({users}) => users.flatMap((owner) => owner.sessions.map((one) => ({...one, user: owner.user, owner})));
@@ -83,6 +87,7 @@ function settingsOf({settings}) {
 export const VIEWS = {
   Accounts: {paged: "accounts", limit: ACCOUNTS_PER_REQUEST, listed: accountsOf, key: (one) => one.account, columns: {
     Account: (one) => one.account,
+    Users: (one) => one.users,
     Participant: (one) => one.participant,
     Cash: amount("cash"),
     Equity: amount("equity"),
@@ -99,7 +104,7 @@ export const VIEWS = {
     Role: (one) => labelOf((one.roles[0] ?? "").toLowerCase()),
     Accounts: (one) => Object.keys(one.accounts).join(", "),
     Status: (one) => (one.is_disabled ? ["disabled", "warn"] : ["active", "soft"]),
-    Connections: (one) => [...new Set(one.sessions.filter((it) => it.is_logged_in).map((it) => it.protocol))].join(", ") || ["none", "soft"],
+    Connections: (one) => [...new Set(one.sessions.filter(isConnection).map((it) => it.protocol))].join(", ") || ["none", "soft"],
     "Kill switch": (one) => switchText(isKilled(one)),
     " ": actions((one) => onlyAdministrator(
       ["Permissions", "grant", {user: one.user}],

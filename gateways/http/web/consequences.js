@@ -12,6 +12,9 @@ export const HARMLESS = [
 const DISCONNECT = "The open orders of a closed session are canceled if it uses cancel-on-disconnect.";
 const TRIP = "An account that reaches a daily limit becomes close-only, which cancels orders that would enlarge a position.";
 const STOPS = "Open orders stay in the book, but a stop order or leg that violates the setting can be canceled when it becomes active.";
+const AUCTION_END = "An auction in progress can end, which executes or cancels its orders.";
+const NO_TRADING = "Trading stops, and new orders are rejected.";
+const PHASE_EFFECTS = {CONTINUOUS: "Trading begins, and crossing orders trade.", HALTED: NO_TRADING, CANCEL_ONLY: NO_TRADING, CLOSED: NO_TRADING};
 const DAILY_FIELDS = ["max_day_loss", "max_day_value", "max_day_fills", "day_loss_from_close", "follow"];
 
 /**
@@ -97,7 +100,7 @@ export const CONSEQUENCES = {
 
   "set-phase": ({symbol, phase}) => ({
     action: `Set the phase of ${symbol === "all" ? "all instruments" : symbol.replace(/^symbol:/, "")} to ${phase}`,
-    effect: "If this ends an auction or opens trading, crossing orders trade, and unfilled orders for that auction are canceled.",
+    effect: `${PHASE_EFFECTS[phase] ?? "Orders are collected, but not matched."} ${phase === "HALTED" ? "" : AUCTION_END}`.trim(),
   }),
   "start-day": ({date}) => ({
     action: date ? `Start the trading day ${date}` : "Start the next trading day",

@@ -6,7 +6,10 @@ import {explain, readNumber} from "./typed_numbers.js";
 
 /** The text of a field cannot be read. `field` is the field's name. */
 export class InvalidField extends Error {
-  field = "";
+  constructor(message, field = "") {
+    super(message);
+    this.field = field;
+  }
 }
 
 // A unit has the options of `readNumber`, an example, and the function that formats its values.

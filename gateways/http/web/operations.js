@@ -3,6 +3,7 @@
 import {call, isUnknown} from "./api.js";
 import {isConfirmed} from "./confirmation.js";
 import {consequenceOf} from "./consequences.js";
+import {checkScope, withKnownNames, withUsers} from "./form_names.js";
 import {InvalidField, readForm} from "./form_values.js";
 import {$, make, put} from "./rows.js";
 import {state} from "./state.js";
@@ -120,10 +121,11 @@ async function submit(name) {
   const {fields, summary} = operations.get(name);
   for (const input of $("fields").querySelectorAll("[aria-invalid]")) input.ariaInvalid = null;
   const texts = Object.fromEntries(fields.map((field) => [field.name, textOf(inputOf(field.name))]));
-  const {values, shown} = readForm(fields, texts);
+  const {values, shown} = readForm(fields, withKnownNames(name, texts));
+  checkScope(name, values);
   const consequence = consequenceOf(name, summary, shown, state.directory?.currencies[0] ?? "");
   if ($("outcome").className === "sell") $("outcome").replaceChildren();
-  if (!consequence || (await isConfirmed(consequence, shown))) await send(name, JSON.stringify(values));
+  if (!consequence || (await isConfirmed(consequence, withUsers(shown)))) await send(name, JSON.stringify(values));
 }
 async function send(name, body) {
   const request = `${name} ${body}`, key = unsettled.get(request) ?? newKey();

@@ -40,6 +40,8 @@ export async function replaceToken(request) {
 function askForLogin() {
   isLoggedIn = false;
   if (dialog.open) return;
+  $("confirm").close();
+  if (!$("passwordOutcome").matches(".warn")) $("passwordDialog").close(); // An unknown outcome must be read.
   // The focus would return to this element, and a second Enter must not send an order.
   document.activeElement?.blur();
   put($("refused"), state.me ? "Your login has ended. Please log in again." : "");
