@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from oms.errors import StorageError
-from oms.history.described import stored_description
+from oms.history.described import changes_rows, stored_description
 from oms.history.postgres.errors import Unavailable, cannot_export
 from oms.history.postgres.lineage import Gap, Lineage, Restore
 from oms.history.postgres.rows import BUSTS, FILLS, MOVEMENTS, Rows, read_rows
@@ -146,6 +146,6 @@ def _check_format(db: sqlite3.Connection, layout: int, path: Path) -> None:
         why = f"{path} is empty, or has not been migrated from an older release yet"
         raise cannot_export(why, _START_HISTORY, Unavailable)
     description = stored_description(db)
-    if description.units is not None or description.terms:
+    if description.units is not None or changes_rows(description):
         why = f"{path} belongs to a backtest with its own units or contract terms"
         raise cannot_export(why, "use `oms report fills --out FILE` instead", StorageError)
