@@ -5,7 +5,9 @@ and parsed. Either costs more than reading the rows. All numbers of the format a
 """
 
 cimport cython
+from cpython.dict cimport PyDict_GetItem
 from cpython.mem cimport PyMem_Free, PyMem_Realloc
+from cpython.object cimport PyObject
 from cpython.unicode cimport PyUnicode_AsUTF8AndSize
 from libc.stdint cimport int32_t, int64_t, uint64_t
 from libc.string cimport memchr, memcpy
@@ -34,7 +36,7 @@ def encode(rows, columns):
             if not 0 <= column.place < len(row):
                 raise IndexError(f"a row has no value at place {column.place}")
             value = row[column.place]
-            output.field(column.kind, value if column.mapping is None else column.mapping[value])
+            output.field(column.kind, value if column.mapping is None else column.mapped(value))
     output.number(-1, 2)
     return output.data[:output.size]
 
@@ -47,6 +49,11 @@ cdef class Column:
 
     def __init__(self, str name, Py_ssize_t place, mapping):
         self.kind, self.place, self.mapping = TYPES[name], place, mapping
+
+    cdef inline object mapped(self, key):
+        """A subscript of a subclass of dict is a slow method call, so only a miss uses one."""
+        cdef PyObject* found = PyDict_GetItem(self.mapping, key)
+        return self.mapping[key] if found == NULL else <object> found
 
 
 @cython.final
