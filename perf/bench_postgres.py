@@ -62,7 +62,7 @@ def main() -> int:
         print(f"skipped: {postgres.MISSING}", file=sys.stderr)
         return 0
     with postgres.running_server() as server:
-        rate, lags_s = follow(server.new_database(), arguments.rate, arguments.seconds)
+        rate, lags_s = follow(server.dsn("postgres"), arguments.rate, arguments.seconds)
         fifth, whole = (bulk(server, fills) for fills in (arguments.fills // 5, arguments.fills))
     targets = {
         "fills per CPU s": whole["fills per CPU s"] >= FILLS_PER_CPU_S_MIN,
@@ -82,7 +82,9 @@ def main() -> int:
 
 def bulk(server: postgres.Server, fills: int) -> dict[str, float]:
     progress(f"building and copying {fills:,} fills")
-    dsn, peak_bytes, own = server.new_database(), 0, psutil.Process()
+    dsn, peak_bytes, own = server.dsn("postgres"), 0, psutil.Process()
+    # The vacuuming of an earlier measurement's rows must not count for this one.
+    postgres.query(dsn, "DROP SCHEMA IF EXISTS quorate CASCADE")
     with tempfile.TemporaryDirectory() as folder:
         report_workload.build(Path(folder) / FILE, fills, rare_trades=1)
         postgres.query(dsn, "CHECKPOINT")
