@@ -14,7 +14,7 @@ _REFUSAL: Final = re.compile(
 )
 _NO_MEMORY: Final = re.compile(r"MAP_FAILED|guarded != NULL|MemoryError|Cannot allocate memory")
 _GIVE_MEMORY: Final = "give it more memory (docs/configuration.md, Capacity), then run `oms up`"
-# The process's own advice says "this release", which is no longer the installed one.
+# The process's own hint assumes that its release is still the installed one.
 _MIGRATED: Final = "it was written by a newer release of Quorate"
 _COMPLETE_UPGRADE: Final = (
     "complete the upgrade with `oms cluster restart`; after a rollback, run `oms report rebuild`"

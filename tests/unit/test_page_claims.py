@@ -54,10 +54,7 @@ ITCH_REPORT = "unit/cli/test_report_itch.py"
 OUCH = "unit/wire/test_ouch_page.py"
 FIX_EXAMPLES = [found[2] for found in EXAMPLE.finditer(FIX_PAGE.read_text(encoding="utf-8"))]
 CLAIMS = {
-    "README.md": [
-        DOCTESTS,
-        Claim("integration/test_drill.py", "console"),
-    ],
+    "README.md": [DOCTESTS, Claim("integration/test_drill.py", "console")],
     "docs/accounts.md": [DOCTESTS],
     "docs/administration.md": [DOCTESTS],
     "docs/backup.md": section(
