@@ -26,10 +26,6 @@ EARLIER_ORDER_NAMES = [
     "NO_TERMS", "PEG_OF_CODE", "PRICE_TYPE_CODE", "SIDE_CODE", "SIDE_OF_CODE", "AnyEvent", "Terms",
     "reject_text", "side_code",
 ]  # fmt: skip
-# Their default timeout of None follows the election timeout, and is 30 s for the default one.
-SCALED_TIMEOUTS = {f"oms.local:LocalVenue.{name}" for name in ("restart", "start", "wait_equal")}
-# The default was raised, so that a new venue holds 1,000 traders. Whatever fitted still fits.
-MORE_SESSIONS = {"oms.local:CapacityConfig", "oms.config:CapacityConfig"}
 # systemd units and running processes of the previous release start these by name.
 STARTED_MODULES = [
     "oms.cli.control",
@@ -97,10 +93,6 @@ def test_every_released_name_accepts_its_released_arguments():
         except (AttributeError, KeyError):
             broken.append(f"{path} is missing")
         else:
-            if path in SCALED_TIMEOUTS:
-                present = present.replace("timeout_s=None", "timeout_s=30.0")
-            if path in MORE_SESSIONS:
-                present = present.replace("sessions_max=4096", "sessions_max=1024")
             if not is_compatible(released, present):
                 broken.append(f"{path} was {released}, and is {present}")
     assert not broken, "\n".join(broken)
