@@ -7,7 +7,11 @@ Git hosting service. They contain no Sphinx directives: the navigation is derive
 import re
 import tomllib
 from pathlib import Path
+from typing import ClassVar
 
+from pygments.lexer import inherit
+from pygments.lexers.sql import SqlLexer
+from pygments.token import Name
 from sphinx.application import Sphinx
 
 _PYPROJECT = Path(__file__).resolve().parents[1] / "pyproject.toml"
@@ -37,6 +41,12 @@ _REDIRECT = f"""<!DOCTYPE html>
 """
 _LISTED_PAGE = re.compile(r"^\* \[([^\]]+)\]\(([^)]+)\.md\)", re.MULTILINE)
 _RELATIVE_LINK = re.compile(r"\[([^\]]+)\]\(([\w./-]+)\)")
+
+
+class _SqlWithMacros(SqlLexer):
+    """Highlights SQL that may contain Grafana's macros, such as `$__timeFilter`."""
+
+    tokens: ClassVar = {"root": [(r"\$__\w+", Name.Function), inherit]}
 
 
 def _table_of_contents(text: str, options: str = "") -> str:
@@ -76,5 +86,6 @@ def _write_root_page(app: Sphinx, error: Exception | None) -> None:
 
 def setup(app: Sphinx) -> None:
     """Register the hooks that adapt each page, and redirect the site's root to the front page."""
+    app.add_lexer("sql", _SqlWithMacros)
     app.connect("source-read", _prepare_page)
     app.connect("build-finished", _write_root_page)
