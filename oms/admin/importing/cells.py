@@ -104,7 +104,7 @@ class CellReader:
                     f" {'point' if mark == '.' else 'comma'} is a decimal separator"
                 )
             text = before + after if mark == "," else f"{text}0"
-        match = _NUMBER.fullmatch(re.sub(r"[\s'\u2019]", " ", text.removeprefix("+")))
+        match = _NUMBER.fullmatch(re.sub(r"[^\S\r\n]|['\u2019]", " ", text.removeprefix("+")))
         if match is None or not match[0]:
             raise ValueError(f"{shown(text)} is not a number of 0 or more, such as 2500 or 2500.50")
         whole, fraction = re.sub(r"\D", "", match[1]) or "0", (match[3] or "").rstrip("0")

@@ -162,7 +162,7 @@ def _header_errors(headings: Sequence[str]) -> Iterator[str]:
 def _by_column(cells: Sequence[str], columns: Sequence[str]) -> dict[str, str]:
     """The column `shares` can be repeated, like the option."""
     pairs = [pair for pair in zip(columns, cells, strict=False) if all(pair)]
-    shares = " ".join(cell for column, cell in pairs if column == "shares")
+    shares = "; ".join(cell for column, cell in pairs if column == "shares")
     return dict(pairs) | ({"shares": shares} if shares else {})
 
 

@@ -211,6 +211,8 @@ def test_every_error_is_reported_with_its_row(tmp_path):
         ("name,cash,Cash\nA,1,2", "appears twice"),
         ("name,\nA,1", "no heading"),
         ('name,account\nA,"A\nB,B', "not closed"),
+        ("name,shares,shares\nA,ALDER=100,200", "not a number"),
+        ('name,shares\nA,"ALDER=100\n200"', "not a number"),
         ("A,1\nB,2", "no header row"),
         ("name,cash\n", "no traders"),
         ("", "empty"),
