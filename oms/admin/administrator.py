@@ -465,7 +465,7 @@ class Administrator(Performer):
         return self._perform(SetSession, values)
 
     def disable_user(self, user: str) -> Result:
-        """Disable a user, end the user's sessions, and cancel the user's open orders.
+        """Disable a user, end their sessions, and cancel their open orders.
 
         The user cannot log in until `enable_user`. All tokens, API keys, Ed25519 keys and feed keys
         are revoked permanently. The password, permissions, cash and positions are kept.

@@ -20,7 +20,7 @@ STAYS_DISABLED: Final = "the user stays disabled until `oms admin user enable`"
 
 
 class DisableUser(Operation[Result], frozen=True, kw_only=True):
-    """Disable a user, end the user's sessions, and cancel the user's open orders.
+    """Disable a user, end their sessions, and cancel their open orders.
 
     The user cannot log in until `oms admin user enable`. All tokens, API keys, Ed25519 keys and
     feed keys are revoked permanently. The password, permissions, cash and positions are kept.
