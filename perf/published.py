@@ -1,8 +1,8 @@
-"""The commands behind the figures of perf/README.md, with the most important first.
+"""The commands of `make benchmarks`, with the most important first.
 
-run_benchmarks.py runs them, and a test compares them with the page. The sizes and rounds are chosen
-so that all of them take less than half an hour on two cores. `$WORK` is a directory for generated
-inputs, and every other variable is a recording.
+run_benchmarks.py runs them. They repeat most measurements of perf/README.md, with sizes and rounds
+that aim at half an hour on two idle cores. `$WORK` is a directory for generated inputs, and every
+other variable is a recording.
 """
 
 from typing import Final, NamedTuple
