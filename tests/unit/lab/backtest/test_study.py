@@ -172,15 +172,16 @@ def test_an_interrupt_keeps_the_finished_rows_of_an_executor(days, noted):
 @pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGKILL])
 def test_a_program_holds_its_file_until_it_is_stopped_and_then_resumes(days, ending):
     text = f"""
-import os, signal, sys, time
+import os, signal, time
 from oms.lab import sweep
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 def take(s, qty):
+    is_resumed = os.path.exists("resumed")
     if qty % 2 == 0:  # Each worker has finished one run by now.
         os.write(1, b"%d\\n" % qty)
-        time.sleep(int(sys.argv[1]))
-    assert qty % 2 == 0 or sys.argv[1] != "0"
+        time.sleep(0 if is_resumed else 100)
+    assert qty % 2 == 0 or not is_resumed
     s.step(1)
     s.buy(None, qty)
 
@@ -188,14 +189,15 @@ days = {{"mon": {days["mon"]}}}
 print(sweep(take, days, results="runs.jsonl", workers=2, qty=range(1, 5))["position"])
 """
     command, options = [sys.executable, "-c", text], {"env": child_environment(), "text": True}
-    with subprocess.Popen([*command, "100"], stdout=subprocess.PIPE, **options) as program:
+    with subprocess.Popen(command, stdout=subprocess.PIPE, **options) as program:
         try:
             assert {program.stdout.readline() for _ in range(2)} == {"2\n", "4\n"}
             with pytest.raises(InvalidArgument, match=r"another sweep is writing to runs\.jsonl"):
                 sweep(take, days, results=RESULTS, qty=1)
         finally:
             program.send_signal(ending)
-    assert subprocess.check_output([*command, "0"], **options).endswith("[1. 2. 3. 4.]\n")
+    Path("resumed").touch()
+    assert subprocess.check_output(command, **options).endswith("[1. 2. 3. 4.]\n")
 
 
 @pytest.mark.parametrize(
