@@ -30,7 +30,7 @@ _Row = dict[str, Value]
 
 
 class StoredUnits(NamedTuple):
-    """The amounts for which the integer 1 stands in the tables."""
+    """The units of the tables' integer amounts."""
 
     price: Decimal
     quantity: Decimal
