@@ -38,6 +38,7 @@ from oms.gateways.api.roles import (
 from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
 from oms.gateways.http.admin import refusals, role_errors
+from oms.gateways.http.admin.continuing import continue_act
 from oms.gateways.http.admin.earlier import directories_before
 from oms.gateways.http.admin.scope import ROLES_FOR, visible_directory
 from oms.messages.commands import Act
@@ -123,6 +124,7 @@ class Performer:
         directory, _ = await self._venue.questions.ask(GetDirectory(), Directory)
         asker = self._authorize(request, directory)
         if answer.is_repeat or answer.reason != RejectReason.UNKNOWN_ID:
+            answer = await continue_act(self._acts, request.probe, answer, key=request.key)
             return await self._conclude(request, answer, directory)
         try:
             plan = await self._plan_for(asker, request, directory)
@@ -136,6 +138,9 @@ class Performer:
         answer = await self._send(request, plan, directory)
         if answer.reason == RejectReason.DIRECTORY_CHANGED or answer.is_repeat:
             return None  # For a repeat, the next attempt reads the directory that it has changed.
+        answer = await continue_act(
+            self._acts, request.probe, answer, key=request.key, commands=plan.commands
+        )
         return await self._conclude(request, answer, directory)
 
     async def _ask_for_key(self, request: _Request) -> ActAnswer:
