@@ -3,7 +3,7 @@
     python perf/bench_research.py [--messages 3000000] [--recording FILE] [--json]
 
 The long day repeats a generated recording. Figures are processor time, except those of the sweep.
-Each time of `why` is that of the first call for its order, directly after the backtest.
+Each time of `why` is that of the first call for its order, after the run's log has been written.
 """
 
 import argparse
@@ -81,7 +81,8 @@ def why_figures(count: int) -> dict[str, float]:
     progress(f"why in a day of {count:,} messages")
     run = long_day(count).backtest(maker)
     orders = run.orders
-    figures, ids = {}, np.zeros(0, np.int64)
+    figures = {f"writing the log, {count:,} messages, s": took_s(lambda: run.day)}
+    ids = np.zeros(0, np.int64)
     for state in ("canceled", "filled"):
         ids = np.asarray(orders["id"])[np.asarray(orders["state"]) == state]
         for when, place in (("late", len(ids) * 99 // 100), ("early", len(ids) // 100)):

@@ -1,8 +1,7 @@
 """The commands of `make benchmarks`, with the most important first.
 
-run_benchmarks.py runs them. They repeat most measurements of perf/README.md, with sizes and rounds
-that aim at half an hour on two idle cores. `$WORK` is a directory for generated inputs, and every
-other variable is a recording.
+run_benchmarks.py runs them. perf/README.md has their figures, and quotes each command. `$WORK` is a
+directory for generated inputs, and every other variable is a recording.
 """
 
 from typing import Final, NamedTuple
@@ -29,9 +28,12 @@ RECORDINGS: Final = {
 }
 
 BENCHMARKS: Final = {
-    "latency": [Command("bench_full.py --rounds 4 --seconds 4")],
+    "latency": [
+        Command("bench_full.py --rounds 6 --seconds 4", limit_s=300),
+        Command("bench_full.py --idle-clients --rounds 3 --seconds 4"),
+    ],
     "throughput": [Command("oms replay $APPLE --repeat 20 --json")],
-    "failover": [Command("bench_failover.py --kills 20 --stops 5", has_target=True)],
+    "failover": [Command("bench_failover.py --kills 50 --stops 10", has_target=True)],
     "loading": [
         Command(
             "bench_load.py --rounds 5 --recording $APPLE",
@@ -51,7 +53,7 @@ BENCHMARKS: Final = {
     ],
     "postgresql": [Command("bench_postgres.py", has_target=True)],
     "saturation": [Command("bench_saturation.py", has_target=True)],
-    "sessions": [Command("bench_full.py --sessions 1000 --rounds 1 --seconds 10")],
+    "sessions": [Command("bench_full.py --sessions 1000 --rounds 3 --seconds 8", limit_s=300)],
     "disk": [Command("bench_history.py --days --commands 80000")],
     "engine": [
         Command("workload.py exch $WORK/exch.bin --ops 2000000"),
@@ -69,18 +71,18 @@ BENCHMARKS: Final = {
         Command("bench_engine.py --workload $WORK/apple.bin --rounds 10"),
     ],
     "size": [Command("bench_size.py", has_target=True)],
-    "ouch": [Command("bench_wire.py --rate 0 --seconds 8")],
-    "fix": [Command("bench_fix.py --rounds 1", has_target=True)],
-    "http": [Command("bench_http.py --rounds 1", has_target=True)],
-    "grpc": [Command("bench_grpc.py --rounds 1", has_target=True, modules=("grpc",))],
-    "busy-latency": [Command("bench_full.py --rate 10000 --rounds 2 --seconds 3")],
+    "fix": [Command("bench_fix.py --rounds 3", has_target=True)],
+    "http": [Command("bench_http.py --rounds 3", has_target=True)],
+    "grpc": [Command("bench_grpc.py --rounds 3", has_target=True, modules=("grpc",))],
+    "busy-latency": [Command("bench_full.py --rate 10000 --rounds 4 --seconds 3")],
     "longest-entries": [
-        Command("worst_entry.py --rounds 3", has_target=True),
-        Command("worst_entry.py --positions 65536 --rounds 3", has_target=True),
+        Command("worst_entry.py", has_target=True),
+        Command("worst_entry.py --fill 1000 --instruments 100000 --rounds 3", has_target=True),
+        Command("worst_entry.py --positions 65536", has_target=True),
         Command("worst_entry.py --call 200000 --depth 100000 --rounds 3", has_target=True),
-        Command("worst_day.py --rounds 2", has_target=True),
+        Command("worst_day.py --instruments 100000 --rounds 2", has_target=True),
     ],
-    "restart": [Command("bench_restart.py --rounds 1", has_target=True)],
+    "restart": [Command("bench_restart.py --rounds 3", has_target=True)],
     "fills": [Command("bench_fills.py --rounds 5", has_target=True)],
     "reports": [
         Command("bench_history.py --commands 800000"),
@@ -99,4 +101,11 @@ BENCHMARKS: Final = {
     "backup": [Command("bench_backup.py --commands 1000000 --seconds 5")],
     "market-data": [Command("bench_feeds.py --rounds 3")],
     "bots": [Command("bench_dialects.py", has_target=True)],
+    "demo": [Command("oms demo --seconds 10")],
+    "pauses": [Command("bench_pauses.py --seconds 20")],
+    "idle": [Command("bench_rest.py --seconds 10")],
+    "log": [Command("bench_raft.py --engine")],
+    "check": [Command("bench_check.py --operations 200000", has_target=True)],
+    "steady": [Command("bench_steady.py --minutes 2", has_target=True, limit_s=400)],
+    "chaos": [Command("oms chaos --minutes 15 --seed 2036", limit_s=1_500)],
 }
