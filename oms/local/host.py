@@ -235,6 +235,7 @@ class Host:
                     load(kept, GatewaySettings),
                     except_for=(*restored.GATEWAY_PLACES, "listen"),
                 )
+            self._allow_own_name(gateway)
             return True
         settings = load_gateway(self.folder, gateway.name)
         moved = msgspec.structs.replace(
@@ -242,9 +243,19 @@ class Host:
         )
         if moved != settings:
             write_whole(self.folder.gateway_settings(gateway.name), to_toml(moved))
+            self._allow_own_name(gateway)
             gateways = list((here | {gateway.name: address}).values())
             keep(self.folder, msgspec.structs.replace(self.folder.venue, gateways=gateways))
         return False
+
+    def _allow_own_name(self, gateway: HostedGateway) -> None:
+        """Let an HTTP gateway accept requests for its host name in `cluster.toml`."""
+        if gateway.protocol != "http":
+            return
+        settings = load_gateway(self.folder, gateway.name)
+        if gateway.host not in settings.hosts:
+            named = msgspec.structs.replace(settings, hosts=[*settings.hosts, gateway.host])
+            write_whole(self.folder.gateway_settings(gateway.name), to_toml(named))
 
     def choose_history(self, *, is_wanted: bool | None) -> bool:
         """Save and return whether gateways run the process `history`. None keeps the choice."""

@@ -11,6 +11,7 @@ import pytest
 
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
 from oms.datadir.folder import open_folder
+from oms.gateways.http.hosts import Hosts
 from oms.local import host as host_module
 from oms.local.host import Host
 from oms.transport import keys
@@ -36,6 +37,16 @@ def test_a_host_is_formatted_and_its_processes_find_their_keys(site: Path) -> No
         pair = keys.load(Path(door.keys), keys.Role.GATEWAY)
         assert allowed[host_key(pair.public)] == "gateway"
     assert [one.name for one in open_folder(site / "g1").venue.gateways] == ["g1", "f1"]
+
+
+@pytest.mark.parametrize("name", ["10.0.1.14", "[fd00::14]"])
+def test_an_http_gateway_accepts_the_name_that_clients_are_given(tmp_path, name):
+    make(tmp_path / "web", gateways=(f"h1={name}:8443",))
+    host = Host(tmp_path / "web/h1")
+    host.format_gateway(host.gateway("h1"), "0.0.0.0:8443")
+    hosts = Hosts(load(tmp_path / "web/h1/h1/gateway.toml", GatewaySettings).hosts)
+    assert hosts.refusal({b"host": f"{name}:8443".encode()}) is None
+    assert hosts.refusal({b"host": b"other.example:8443"}) is not None
 
 
 def _of_another_cluster(site: Path) -> None:
