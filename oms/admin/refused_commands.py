@@ -93,7 +93,7 @@ _FIELDS: Final = {  # more about a wrong value than the field's name
     "defaults": (
         "--follow cannot be used for a limit that is also being set, or for the defaults themselves"
     ),
-    "client_order_ids_max": "must not be below the current capacity or above the maximum",
+    "client_order_ids_max": "must not be below the current capacity or above 16,000,000",
     "rate": "must be in range, and must be 1 for the first currency",
     "call_ns": "the duration must be in range, and is only allowed for an auction phase",
     "amount": "must not be 0, and must not exceed what an account or the venue can hold",

@@ -67,7 +67,8 @@ def too_many_commands(count: int) -> Refusal:
     return Refusal(
         "OPERATION_TOO_LARGE",
         f"the operation needs {count} commands, but at most {ACT_COMMANDS_MAX} can be applied"
-        " together; nothing was changed, so divide the request",
+        " together; nothing was changed, so divide the request, or ask the venue's owner to use"
+        " `oms admin`",
     )
 
 
