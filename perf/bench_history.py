@@ -168,7 +168,7 @@ def old_days(commands: int, entry_commands: int) -> Figures:
             oms("admin", "day", "start", *place)
             day = min((venue.folder.path / "n1/archive").iterdir())
             if read:
-                _wait_until_compressed(day)
+                wait_until_compressed(day)
             asked = ("log", "events", "--fills", "--day", day.name, *place)
             read.append(min(oms(*asked).cpu_s for _ in range(ROUNDS)))
         oms("report", "rebuild", *place)
@@ -193,7 +193,7 @@ def old_days(commands: int, entry_commands: int) -> Figures:
         }
 
 
-def _wait_until_compressed(day: Path) -> None:
+def wait_until_compressed(day: Path) -> None:
     """Wait for the events and the journal's segments. Snapshots are never compressed."""
     until_s = time.monotonic() + CATCH_UP_S
     while not all(is_packed(path) or path.suffix == ".snapshot" for path in day.iterdir()):

@@ -54,7 +54,10 @@ BENCHMARKS: Final = {
     "postgresql": [Command("bench_postgres.py", has_target=True)],
     "saturation": [Command("bench_saturation.py", has_target=True)],
     "sessions": [Command("bench_full.py --sessions 1000 --rounds 3 --seconds 8", limit_s=300)],
-    "disk": [Command("bench_history.py --days --commands 80000")],
+    "disk": [
+        Command("bench_history.py --days --commands 80000"),
+        Command("bench_disk.py", limit_s=400),
+    ],
     "engine": [
         Command("workload.py exch $WORK/exch.bin --ops 2000000"),
         Command("bench_engine.py --workload $WORK/exch.bin --rounds 10"),
