@@ -14,6 +14,7 @@ class Command(NamedTuple):
     has_target: bool = False  # It prints its figures, and exits with code 1 if it misses a target.
     modules: tuple[str, ...] = ()  # The optional packages that it requires.
     limit_s: float = 180
+    uses_stderr: bool = False  # It prints its figures to standard error.
 
 
 RECORDINGS: Final = {
@@ -104,11 +105,11 @@ BENCHMARKS: Final = {
     "backup": [Command("bench_backup.py --commands 1000000 --seconds 5")],
     "market-data": [Command("bench_feeds.py --rounds 3")],
     "bots": [Command("bench_dialects.py", has_target=True)],
-    "demo": [Command("oms demo --seconds 10")],
+    "demo": [Command("oms demo --seconds 10", uses_stderr=True)],
     "pauses": [Command("bench_pauses.py --seconds 20")],
     "idle": [Command("bench_rest.py --seconds 10")],
     "log": [Command("bench_raft.py --engine")],
     "check": [Command("bench_check.py --operations 200000", has_target=True)],
     "steady": [Command("bench_steady.py --minutes 2", has_target=True, limit_s=400)],
-    "chaos": [Command("oms chaos --minutes 15 --seed 2036", limit_s=1_500)],
+    "chaos": [Command("oms chaos --minutes 15 --seed 2036", limit_s=1_500, uses_stderr=True)],
 }

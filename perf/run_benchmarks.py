@@ -155,7 +155,7 @@ def classify(command: Command, code: int | None, *, figures: str, messages: str)
         return Result(Outcome.FAILED, f"{command.text} exceeded {command.limit_s:g} s")
     if not figures and (skipped := re.search(r"^skipped: (.+)", messages, re.MULTILINE)):
         return Result(Outcome.SKIPPED, skipped[1])
-    if code == 0 and figures:
+    if code == 0 and (messages if command.uses_stderr else figures):
         return Result(Outcome.MEASURED)
     if code == 1 and figures and command.has_target and "Traceback" not in messages:
         return Result(Outcome.MISSED, f"a target of {command.text}")

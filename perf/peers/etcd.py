@@ -55,7 +55,7 @@ START_S: Final = 30.0
 END_S: Final = 10.0
 POLL_S: Final = 0.05
 KEYS: Final = 10_000
-ORDERS_PER_S_MAX: Final = 100_000  # prepared; with more the run would end early, with a message
+ORDERS_PER_S_MAX: Final = 250_000  # prepared; with more the run would end early, with a message
 NAMES: Final = ("n1", "n2", "n3")
 MEMBER, LEADER, MEMBER_IN_HEADER = 1, 4, 2  # fields of etcd's StatusResponse
 

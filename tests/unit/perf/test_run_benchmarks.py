@@ -38,6 +38,12 @@ def test_a_missed_target_differs_from_a_failure(has_target, code, figures, messa
     assert result.outcome == outcome
 
 
+@pytest.mark.parametrize(("code", "outcome"), [(0, Outcome.MEASURED), (1, Outcome.FAILED)])
+def test_the_demo_reports_on_standard_error(code, outcome):
+    [demo] = run_benchmarks.BENCHMARKS["demo"]
+    assert classify(demo, code, figures="", messages="Summary after 11 s").outcome == outcome
+
+
 def test_a_missing_recording_skips_the_commands_that_depend_on_it():
     file = io.StringIO()
     assert run_benchmark(run_benchmarks.BENCHMARKS["engine-apple"], {}, file) == Outcome.SKIPPED
