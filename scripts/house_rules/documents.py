@@ -24,7 +24,7 @@ DIARY = re.compile(
     r"\b20\d\d-\d\d-\d\d\b|\b(?:no longer|previously|formerly|used to be)\b|\(before, \d",
     re.IGNORECASE,
 )
-DATED = ("CHANGELOG.md", "perf/")  # what happened when, and what was measured when, stands there
+DATED = ("CHANGELOG.md",)  # Only the changelog describes earlier releases.
 
 
 def read_documents(root: Path) -> dict[str, str]:

@@ -50,7 +50,7 @@ MESSAGES = {
     "numbered": "'{name}' leads nowhere (CONTRIBUTING.md, Documents): name the rule of"
     " ARCHITECTURE.md, or the README that has the reason",
     "diary": "'{name}': a document says how things are (CONTRIBUTING.md, Documents); how they were"
-    " is in git, figures with their day are in perf/README.md",
+    " is in git",
     "wording": "'{name}' makes the reader guess (CONTRIBUTING.md, Comments): name the thing, and"
     " what happens to it",
     "terms": "'{name}' is not standard technical English: write the term that a reader would"

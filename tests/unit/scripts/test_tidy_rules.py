@@ -178,7 +178,7 @@ def test_a_reference_by_number_is_found(line: str) -> None:
 
 
 def test_a_diary_is_found() -> None:
-    """What was measured on which day belongs to the figures; an example may have any day."""
+    """What was measured on which day belongs in git; an example may have any day."""
     text = "It took 5 s (2026-01-05).\nIt is no longer slow.\n`oms log --day 2026-01-05`\n"
     text += "```\n2026-01-05\n```\n\n    2026-01-05\n\nIt was slow on 2026-01-05.\n"
     assert [(one.line, one.rule) for one in documents.check_diary("docs/a.md", text)] == [
@@ -186,7 +186,8 @@ def test_a_diary_is_found() -> None:
         (2, "diary"),
         (10, "diary"),
     ]
-    assert not list(documents.check_diary("perf/README.md", text))
+    assert len(list(documents.check_diary("perf/README.md", text))) == 3
+    assert not list(documents.check_diary("CHANGELOG.md", text))
 
 
 @pytest.mark.parametrize(

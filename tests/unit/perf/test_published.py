@@ -1,0 +1,28 @@
+"""The page of figures quotes the commands that `make benchmarks` runs."""
+
+import re
+
+import pytest
+
+from perf.published import BENCHMARKS, RECORDINGS
+from perf.run_benchmarks import ROOT
+
+PAGE = (ROOT / "perf/README.md").read_text("utf-8")
+CITED_BY_NAME = ("engine", "engine-apple")
+
+
+@pytest.mark.parametrize("name", [name for name in BENCHMARKS if name not in CITED_BY_NAME])
+def test_the_page_quotes_each_command(name):
+    assert [one.text for one in BENCHMARKS[name] if f"`{one.text}`" not in PAGE] == []
+
+
+def test_the_page_names_each_recording():
+    assert dict(re.findall(r"^\| `\$(\w+)` \| `(.+?)`", PAGE, re.MULTILINE)) == RECORDINGS
+
+
+def test_the_headlines_of_the_readme_are_on_the_page():
+    section = (ROOT / "README.md").read_text("utf-8").split("## Performance")[1].split("\n## ")[0]
+    number = re.compile(r"\d+(?:[,.]\d+)*")
+    headlines = set(number.findall(section))
+    assert headlines
+    assert headlines <= set(number.findall(PAGE))
