@@ -34,6 +34,7 @@ BENCHMARKS: Final = {
         Command("bench_full.py --idle-clients --rounds 3 --seconds 4"),
     ],
     "throughput": [Command("oms replay $APPLE --repeat 20 --json")],
+    "flows": [Command("bench_flows.py", has_target=True, limit_s=400)],
     "failover": [Command("bench_failover.py --kills 50 --stops 10", has_target=True)],
     "loading": [
         Command(

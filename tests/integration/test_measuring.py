@@ -63,6 +63,20 @@ def test_dialects_are_measured_beside_the_native_api(tmp_path):
         assert set(table(figures, f"{api}_sweep_ms")) == {"2", "20"}
 
 
+def test_each_flow_receives_the_responses_of_its_plan(tmp_path):
+    figures = run(
+        tmp_path, "bench_flows.py", "--rounds", "1", "--orders", "200", "--lag-seconds", "0.01"
+    )
+    flows = table(figures, "venue")
+    assert {name: flow["rejected"] for name, flow in flows.items() if flow["rejected"]} == {
+        "fix-mixed": 8,
+        "ouch-mixed": 8,
+    }
+    assert all(flow["accepted"] + flow["rejected"] == 200 for flow in flows.values())
+    assert all(flow["gateway_us"] and flow["history_us"] for flow in flows.values())
+    assert table(figures, "history_lag")["venue"]["orders_per_s"]
+
+
 def test_a_venue_at_rest_is_measured_by_process(tmp_path):
     """The figures are by process, so that they show which one keeps a laptop warm."""
     figures = run(tmp_path, "bench_rest.py", "--seconds", "1")
