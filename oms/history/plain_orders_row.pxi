@@ -1,0 +1,149 @@
+"""An order on the fast path, and the rows that it has in the tables.
+
+Included by plain_orders.pyx, which applies the events. `order_rows.py` defines what a row means.
+An order can be converted to the general path's `OrderRow` after any event.
+"""
+
+cdef struct Line:  # The figures of an event, as `event_rows` has them.
+    uint64_t order_id
+    int64_t price
+    int64_t quantity
+    int64_t leaves
+    bint is_asked_for
+
+
+@cython.final
+@cython.no_gc
+cdef class Instrument:
+    cdef tuple scales, factors
+    cdef int64_t price_factor, quantity_factor
+
+
+@cython.final
+@cython.no_gc
+cdef class PlainOrder:
+    """The fields have the meanings of those of `OrderState` and `OrderRow`."""
+
+    cdef Instrument instrument
+    cdef object first_seq, order_id, day, fee_account_id
+    cdef tuple ref  # The key in `by_ref`: session_id and user_ref_num.
+    cdef str client_order_id
+    cdef uint64_t event_seq, entered_seq, queued_as
+    cdef uint64_t public_id  # This is the only one of its terms that can differ from 0.
+    cdef int64_t price, order_qty, traded, canceled, leaves, value, fee
+    cdef int64_t created_ns, entered_ns, updated_ns, place, last_place
+    cdef uint32_t account_id, instrument_id
+    cdef uint8_t side, ord_type, time_in_force, status, reason
+    cdef bint is_hidden, is_named, has_others_text, is_canceled, has_entry, has_end
+    cdef Line entry, end
+
+    def columns(self, kinds, list events not None):
+        cdef int64_t factor = self.instrument.quantity_factor
+        cdef int64_t price = self.price * self.instrument.price_factor
+        cdef int64_t ordered = self.traded + self.canceled + self.leaves
+        if self.ord_type == MARKET:
+            price = 0
+        if self.has_entry and not (
+            self.entry.order_id == <uint64_t> self.order_id and self.entry.price == price
+            and self.entry.quantity == self.entry.leaves == ordered * factor
+            and self.entry.is_asked_for
+        ):
+            events.append(self.entry_row())
+            self.has_entry = False
+        if self.has_end and not (
+            self.end.price == price and self.end.quantity == self.canceled * factor
+            and self.end.is_asked_for == (self.reason == BY_USER)
+        ):
+            events.append(self.end_row())
+            self.has_end = False
+        return untracked((
+            self.first_seq, self.order_id, self.place, self.day, self.account_id,
+            self.instrument_id, self.ref[0], self.ref[1], self.client_order_id,
+            self.kind(kinds, ordered), <object> price if price else None, self.traded * factor,
+            self.canceled * factor, self.leaves * factor, 0, self.value, self.fee,
+            <object> self.entered_seq if self.entered_seq else None, self.event_seq,
+            self.last_place, self.fee_account_id,
+            0 if self.queued_as == <uint64_t> self.order_id else self.queued_as,
+        ))
+
+    cdef object kind(self, kinds, int64_t ordered):
+        """The general path finds the kind of the first order with each set of shared values."""
+        cdef uint64_t codes = (
+            self.side | self.ord_type << 8 | self.time_in_force << 16 | self.is_hidden << 24
+            | self.is_canceled << 25 | self.has_entry << 26 | self.has_end << 27
+            | self.is_named << 28 | self.has_others_text << 29
+            | <uint64_t> self.status << 32 | <uint64_t> self.reason << 40
+        )
+        cdef dict known = kinds.of_plain_orders
+        key = (
+            codes, self.order_qty - ordered, self.price if self.ord_type == MARKET else 0,
+            self.instrument.price_factor, self.instrument.quantity_factor, self.public_id,
+        )
+        kind = known.get(key)
+        if kind is None:
+            kind = self.as_row().columns(kinds, [])[KIND_COLUMN]
+            known[key] = kind
+        return kind
+
+    cdef object as_row(self):
+        cdef int64_t factor = self.instrument.quantity_factor
+        order = OrderState(
+            self.order_id, self.ref[0], self.ref[1], self.account_id, self.instrument_id, self.side,
+            self.ord_type, self.time_in_force, self.price, self.order_qty, self.traded, self.value,
+            self.leaves, self.fee, self.status, CANCELS[self.reason] if self.is_canceled else "",
+            self.client_order_id, self.is_named, self.created_ns, self.entered_ns, self.updated_ns,
+            self.first_seq, self.event_seq, self.is_hidden,
+        )
+        order.has_terms, order.has_others_text = True, self.has_others_text
+        if self.public_id:
+            order.terms = NO_TERMS._replace(public_id=self.public_id)
+        return OrderRow(
+            order, self.instrument.scales, self.instrument.factors, self.day, self.traded * factor,
+            self.canceled * factor, 0, self.value, self.fee, self.fee_account_id, self.queued_as,
+            <object> self.entered_seq if self.entered_seq else None, self.place, self.last_place,
+            self.entry_row() if self.has_entry else None, self.end_row() if self.has_end else None,
+        )
+
+    cdef tuple entry_row(self):
+        return self.event_row(self.first_seq, self.place, "ACCEPTED", "", self.entry)
+
+    cdef tuple end_row(self):
+        return self.last_row("CANCELED", CANCELS[self.reason], self.end)
+
+    cdef tuple last_row(self, str what, reason, Line line):
+        return self.event_row(self.event_seq, self.last_place, what, reason, line)
+
+    cdef tuple event_row(self, event_seq, int64_t place, str what, reason, Line line):
+        return (
+            self.first_seq, event_seq, place, line.order_id, what, reason, line.price,
+            line.quantity, line.leaves, <int> line.is_asked_for, "",
+        )
+
+    cdef int take_name(self, Lead lead) except -1:
+        """The engine's own record of the order takes precedence, as in `order.change`."""
+        cdef const OrderNameEvent* name = lead.name
+        if lead.has_terms_record or (name != NULL and lead.has_more):
+            self.has_others_text = lead.has_text
+        if name == NULL:
+            return 0
+        cdef const char* field = <const char*> name.client_order_id
+        self.client_order_id = text_of(field, sizeof(name.client_order_id)) or self.client_order_id
+        self.is_named = self.is_named or has_text(name)
+        self.status, self.order_qty, self.price = name.ord_status, name.order_qty, name.price
+        self.ord_type, self.time_in_force = name.ord_type, name.time_in_force
+        return 0
+
+    cdef Line line_of(self, const EventRecord* event) noexcept:
+        cdef Line line
+        line.order_id = event.order_id
+        line.price = event.price * self.instrument.price_factor
+        line.quantity = event.qty * self.instrument.quantity_factor
+        line.leaves = event.leaves_qty * self.instrument.quantity_factor
+        line.is_asked_for = event.client_seq > 0
+        return line
+
+
+cdef inline tuple untracked(tuple values):
+    """Hide a tuple of numbers and texts from the cycle collector, which would scan it in vain."""
+    PyObject_GC_UnTrack(<void*> values)
+    return values
