@@ -27,13 +27,14 @@ cdef class PlainOrder:
     cdef Instrument instrument
     cdef object first_seq, order_id, day, fee_account_id
     cdef tuple ref  # The key in `by_ref`: session_id and user_ref_num.
-    cdef str client_order_id
+    cdef str client_order_id, note, entry_explanation
     cdef uint64_t event_seq, entered_seq, queued_as
-    cdef uint64_t public_id  # This is the only one of its terms that can differ from 0.
+    cdef OrderTerms terms
+    cdef uint64_t public_id  # The general path counts it among the terms.
     cdef int64_t price, order_qty, traded, canceled, leaves, value, fee
-    cdef int64_t created_ns, entered_ns, updated_ns, place, last_place
+    cdef int64_t created_ns, entered_ns, updated_ns, elected_ns, place, last_place
     cdef uint32_t account_id, instrument_id
-    cdef uint8_t side, ord_type, time_in_force, status, reason
+    cdef uint8_t side, ord_type, time_in_force, status, reason, elected_type
     cdef bint is_hidden, is_named, has_others_text, is_canceled, has_entry, has_end
     cdef Line entry, end
 
@@ -41,12 +42,12 @@ cdef class PlainOrder:
         cdef int64_t factor = self.instrument.quantity_factor
         cdef int64_t price = self.price * self.instrument.price_factor
         cdef int64_t ordered = self.traded + self.canceled + self.leaves
-        if self.ord_type == MARKET:
+        if not self.has_limit():
             price = 0
         if self.has_entry and not (
             self.entry.order_id == <uint64_t> self.order_id and self.entry.price == price
             and self.entry.quantity == self.entry.leaves == ordered * factor
-            and self.entry.is_asked_for
+            and self.entry.is_asked_for and not self.entry_explanation
         ):
             events.append(self.entry_row())
             self.has_entry = False
@@ -66,6 +67,9 @@ cdef class PlainOrder:
             0 if self.queued_as == <uint64_t> self.order_id else self.queued_as,
         ))
 
+    cdef bint has_limit(self) noexcept:
+        return self.ord_type != MARKET and self.ord_type != STOP
+
     cdef object kind(self, kinds, int64_t ordered):
         """The general path finds the kind of the first order with each set of shared values."""
         cdef uint64_t codes = (
@@ -73,11 +77,13 @@ cdef class PlainOrder:
             | self.is_canceled << 25 | self.has_entry << 26 | self.has_end << 27
             | self.is_named << 28 | self.has_others_text << 29
             | <uint64_t> self.status << 32 | <uint64_t> self.reason << 40
+            | <uint64_t> self.elected_type << 48
         )
         cdef dict known = kinds.of_plain_orders
         key = (
-            codes, self.order_qty - ordered, self.price if self.ord_type == MARKET else 0,
+            codes, self.order_qty - ordered, 0 if self.has_limit() else self.price,
             self.instrument.price_factor, self.instrument.quantity_factor, self.public_id,
+            terms_key(&self.terms), self.elected_ns, self.note,
         )
         kind = known.get(key)
         if kind is None:
@@ -95,8 +101,8 @@ cdef class PlainOrder:
             self.first_seq, self.event_seq, self.is_hidden,
         )
         order.has_terms, order.has_others_text = True, self.has_others_text
-        if self.public_id:
-            order.terms = NO_TERMS._replace(public_id=self.public_id)
+        order.terms, order.note = unpacked(&self.terms, self.public_id), self.note
+        order.elected_type, order.elected_ns = self.elected_type, self.elected_ns
         return OrderRow(
             order, self.instrument.scales, self.instrument.factors, self.day, self.traded * factor,
             self.canceled * factor, 0, self.value, self.fee, self.fee_account_id, self.queued_as,
@@ -105,27 +111,39 @@ cdef class PlainOrder:
         )
 
     cdef tuple entry_row(self):
-        return self.event_row(self.first_seq, self.place, "ACCEPTED", "", self.entry)
+        return self.event_row(
+            self.first_seq, self.place, "ACCEPTED", "", self.entry, self.entry_explanation
+        )
 
     cdef tuple end_row(self):
         return self.last_row("CANCELED", CANCELS[self.reason], self.end)
 
-    cdef tuple last_row(self, str what, reason, Line line):
-        return self.event_row(self.event_seq, self.last_place, what, reason, line)
+    cdef tuple last_row(self, str what, reason, Line line, str explanation=""):
+        return self.event_row(self.event_seq, self.last_place, what, reason, line, explanation)
 
-    cdef tuple event_row(self, event_seq, int64_t place, str what, reason, Line line):
-        return (
+    cdef tuple event_row(
+        self, event_seq, int64_t place, str what, reason, Line line, str explanation
+    ):
+        return untracked((
             self.first_seq, event_seq, place, line.order_id, what, reason, line.price,
-            line.quantity, line.leaves, <int> line.is_asked_for, "",
-        )
+            line.quantity, line.leaves, <int> line.is_asked_for, explanation,
+        ))
 
-    cdef int take_name(self, Lead lead) except -1:
+    cdef int take_lead(self, const Lead* lead) except -1:
         """The engine's own record of the order takes precedence, as in `order.change`."""
         cdef const OrderNameEvent* name = lead.name
-        if lead.has_terms_record or (name != NULL and lead.has_more):
-            self.has_others_text = lead.has_text
-        if name == NULL:
+        if name != NULL:
+            self.take_name(name)
+        if lead.record == NULL and (name == NULL or not lead.has_more):
             return 0
+        self.has_others_text = lead.text_size > 0 and not lead.has_kept_terms
+        if lead.has_kept_terms and (lead.has_note or self.note):
+            kept = kept_terms.read(lead.text[: lead.text_size], self.client_order_id)
+            if kept is not None:
+                self.note = kept.note
+        return 0
+
+    cdef int take_name(self, const OrderNameEvent* name) except -1:
         cdef const char* field = <const char*> name.client_order_id
         self.client_order_id = text_of(field, sizeof(name.client_order_id)) or self.client_order_id
         self.is_named = self.is_named or has_text(name)
