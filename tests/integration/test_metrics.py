@@ -42,6 +42,8 @@ WHAT_HAPPENED = [
     'quorate_gateway_order_seconds_count{process="h1"} > 0',
     'quorate_gateway_logins_refused_total{process="g1"} == 1',
     'quorate_rejects_total{reason="PRICE_COLLAR"} == 1',
+    'quorate_history_orders_total{path="compiled"} > 0',
+    'quorate_history_orders_total{path="general"} > 0',
 ]
 CONFIG = demo_config(0)
 PASSWORD = next(user.password for user in CONFIG.users if user.name == GUEST)

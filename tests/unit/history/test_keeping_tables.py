@@ -16,6 +16,7 @@ from oms.cli.report import tables as report_tables
 from oms.config import SettingsError
 from oms.history.following import Keeper
 from oms.history.store import FILE
+from oms.messages.enums import PostOnly
 from oms.messages.records import BATCH_HEADER
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
@@ -89,6 +90,22 @@ def test_a_log_that_ends_with_a_change_of_day_returns_its_progress_once(tmp_path
     with closing(Keeper(tmp_path / FILE, CLUSTER_ID, days.read)) as keeper:
         turns = [keeper.turn(itertools.count().__next__) for _ in range(len(days.entries) + 3)]
     assert [one.log_index for one in turns if one] == [len(days.entries)]
+
+
+def test_new_orders_are_counted_by_path_also_after_another_program_has_written(tmp_path, days):
+    def catch_up(keeper):
+        keeper.turn(lambda: 0.0)
+        return keeper.orders_by_path
+
+    days.cancel("EAST", days.order("EAST", BUY, 10, "9.00", post_only=PostOnly.CANCEL))
+    days.order("EAST", BUY, 0, "9.00")  # The venue rejects this order.
+    with closing(Keeper(tmp_path / FILE, CLUSTER_ID, days.read)) as keeper:
+        assert catch_up(keeper) == {"compiled": 3, "general": 1}
+        days.order("EAST", BUY, 10, "9.00")
+        with closing(Keeper(tmp_path / FILE, CLUSTER_ID, days.read)) as other:
+            assert catch_up(other) == {"compiled": 1, "general": 0}
+        days.order("EAST", BUY, 10, "9.00")
+        assert catch_up(keeper) == {"compiled": 4, "general": 1}
 
 
 def test_what_one_program_has_left_undone_another_one_does(
