@@ -4,7 +4,7 @@ Called by `process.py` on the gateway's loop, so that any answer proves that the
 Promises: no metric names a user, a session or an account.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable
 
@@ -24,6 +24,14 @@ class Describes(Protocol):
 
     def describe(self, sheet: Sheet) -> None:
         """Add them."""
+
+
+def describe_paths(sheet: Sheet, *, orders: Mapping[str, int], changes: Mapping[str, int]) -> None:
+    """Add the numbers of requests by path, which is `compiled` or `general`."""
+    means = "New orders from clients, by the path that translated them: compiled or general."
+    sheet.counters("quorate_gateway_orders_total", means, "path", orders)
+    means = "Replaces and cancels from clients, by the path that translated them."
+    sheet.counters("quorate_gateway_order_changes_total", means, "path", changes)
 
 
 @dataclass(eq=False)
@@ -66,6 +74,8 @@ class GatewayNumbers:
             means = "Number of logins rejected for an unknown user or a wrong password."
             refused = server.password_guard.refused_count
             sheet.counter("quorate_gateway_logins_refused_total", means, refused)
+            if server.paths is not None:
+                describe_paths(sheet, orders=server.paths.orders, changes=server.paths.changes)
         if isinstance(server, Describes):
             server.describe(sheet)
         if self._certificate is not None and self._certificate.valid_until_s is not None:

@@ -3,12 +3,14 @@
 Run as `python -m oms.gateways.binary.main --settings <gateway.toml>`.
 """
 
+import functools
 import sys
 
 from oms.gateways import process
 from oms.gateways.binary.session import Session
 from oms.gateways.tcp.listener import TcpListener
 from oms.link.directory import DirectoryIndex
+from oms.plane.link import PathCounts
 
 
 class Gateway(process.GatewayProcess):
@@ -18,7 +20,10 @@ class Gateway(process.GatewayProcess):
 
     def make_server(self, directory: DirectoryIndex) -> TcpListener:
         """Called when the venue is known."""
-        return self.tcp_listener(Session, directory)
+        paths = PathCounts()
+        listener = self.tcp_listener(functools.partial(Session, paths=paths), directory)
+        listener.paths = paths
+        return listener
 
 
 def main() -> int:

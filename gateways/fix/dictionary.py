@@ -67,6 +67,15 @@ def fault_of(reason: int, tag: bytes) -> Fault:
     return Fault(reason, tag, TEXTS[reason])
 
 
+class Syntax(NamedTuple):
+    """What a dictionary checks in a field. `kind` is TEXT, INT, DECIMAL, or else FIX's type."""
+
+    kind: str
+    has_listed_values: bool
+    is_header: bool
+    counts_group: bool
+
+
 class _Group(msgspec.Struct, frozen=True, gc=False):
     first: bytes
     fields: frozenset[bytes]
@@ -78,6 +87,7 @@ class _FieldRule(msgspec.Struct, frozen=True, gc=False):
     has_several: bool  # several values may stand there, with blanks between them
     is_header: bool
     group: _Group | None  # the repeating group whose members it counts
+    kind: str = "TEXT"  # As in Syntax.
 
 
 class _MessageRule(msgspec.Struct, frozen=True, gc=False):
@@ -137,6 +147,9 @@ class Dictionary:
             )
             for tag, words in (table.fields | dict(own_fields)).items()
         }
+        self._group_tags = _tags(
+            int(tag) for one in (table, *table.messages.values()) for tag in one.groups
+        )
         everywhere = (*table.header, *table.trailer, *map(int, own_fields))
         self._everywhere = _tags(everywhere)
         self._names = {tag.encode(): words.partition(" ")[0] for tag, words in table.fields.items()}
@@ -179,6 +192,13 @@ class Dictionary:
     def label(self, tag: bytes) -> str:
         """The name and tag of a standard field, such as "Symbol (55)"."""
         return f"{self._names[tag]} ({tag.decode()})"
+
+    def syntax(self) -> dict[bytes, Syntax]:
+        """Describe every field, including the venue's own."""
+        return {
+            tag: Syntax(rule.kind, bool(rule.values), rule.is_header, tag in self._group_tags)
+            for tag, rule in self._fields.items()
+        }
 
     def split_group(self, fields: list[Field], tag: bytes) -> tuple[list[Field], list[list[Field]]]:
         """Separate the entries of a repeating group from the other fields of a checked message."""
@@ -320,7 +340,16 @@ def _field_rule(words: str, *, is_header: bool, group: _Group | None) -> _FieldR
         kind in _WITH_SEVERAL_VALUES,
         is_header,
         group,
+        _kind_of(kind),
     )
+
+
+def _kind_of(fix_type: str) -> str:
+    if fix_type in _DECIMALS:
+        return "DECIMAL"
+    if fix_type in _COUNTS:
+        return "INT"
+    return fix_type if fix_type in _FORMATS else "TEXT"
 
 
 def _check_value(tag: bytes, value: bytes, rule: _FieldRule) -> Fault | None:

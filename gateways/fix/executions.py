@@ -9,10 +9,9 @@ from typing import Final
 
 from oms.gateways.fix import reasons
 from oms.gateways.fix.order_terms import TermsWriter, terms_at
-from oms.gateways.fix.parties import as_sent, list_id_in, read_parties, read_security_id
+from oms.gateways.fix.parties import as_sent, list_id_in, read_security_id, reported_parties
 from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of, without_sums
 from oms.gateways.fix.texts import CURRENT, wording_at
-from oms.gateways.fix.versions import has_value
 from oms.gateways.fix.wording import Wording
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventFlag, EventKind, FixVersion, Liquidity, OrdStatus
@@ -121,7 +120,7 @@ class ExecutionWriter:
         if is_refused:
             fields.append((b"103", b"%d" % reasons.ord_rej_reason(reason, is_42=self._is_42)))
         if not self._is_42:
-            fields += [*subject.more, *self._parties(echo_of(data, offset))]
+            fields += [*subject.more, *reported_parties(echo_of(data, offset), self._version)]
         fields += self._whose(account_id, instrument_id, side, echo_of(data, offset))
         fields.append((b"38", write_decimal(own.order_qty, quantity_scale)))
         fields += self._terms.fields(
@@ -183,10 +182,6 @@ class ExecutionWriter:
         if self._is_42 and kind == _K.ORDER_REPLACED and own.ord_status == _NEW:
             return _REPLACED_42
         return bytes((own.ord_status,))
-
-    def _parties(self, echo: bytes) -> list[Field]:
-        """The order's parties, without the roles and types that only a later version has."""
-        return [field for field in read_parties(echo) if has_value(self._version, *field)]
 
     def _whose(self, account_id: int, instrument_id: int, side: int, echo: bytes) -> list[Field]:
         """Account, instrument and side, as far as they are known: a refused order may lack them."""

@@ -15,6 +15,7 @@ from oms.gateways.fix.senders import Senders
 from oms.gateways.fix.versions import VERSIONS
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import FixVersion, SessionOption, SessionSetting
+from oms.plane.link import PathCounts
 
 # As numbers: arithmetic on flag enums is slow, and these are asked about for each message.
 _READS_COPIES: Final = int(SessionOption.READS_COPIES)
@@ -89,6 +90,7 @@ class Shared:
         }
         self.logged_on: dict[int, LoggedOn] = {}  # by session_id
         self.unnamed = UnnamedOrders()
+        self.paths = PathCounts()
 
     def is_in_use(self, session_id: int, now_ns: int) -> bool:
         other = self.logged_on.get(session_id)

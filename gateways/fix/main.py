@@ -30,7 +30,9 @@ class Gateway(FixProcess):
         make_session = functools.partial(
             Session, comp_id=self.settings.comp_id.encode(), shared=shared
         )
-        return self.tcp_listener(make_session, directory)
+        listener = self.tcp_listener(make_session, directory)
+        listener.paths = shared.paths
+        return listener
 
 
 if __name__ == "__main__":

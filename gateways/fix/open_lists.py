@@ -51,6 +51,10 @@ class OpenLists:
         """The ListID of the open order with this ClOrdID, or b"" if the order has none."""
         return self._list_ids.get(cl_ord_id) or self._replacing.get(cl_ord_id, b"")
 
+    def affects_replace(self, cl_ord_id: bytes) -> bool:
+        """Whether a replace of this order must wait for the index, or must update it."""
+        return self._awaited is not None or bool(self.list_id_of(cl_ord_id))
+
     def note_replace(self, *, old: bytes, new: bytes) -> None:
         """A client can refer to an order by its new ClOrdID before the replace is reported."""
         if list_id := self.list_id_of(old):

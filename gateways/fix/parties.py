@@ -84,3 +84,8 @@ def read_parties(text: bytes) -> list[Field]:
     """The parties in the text that the log repeats with an order's events."""
     fields = [(tag, value) for tag, _, value in (one.partition(b"=") for one in text.split(SOH))]
     return [field for field in fields if field[0] in PARTY_TAGS]  # the text has other fields, too
+
+
+def reported_parties(text: bytes, version: FixVersion) -> list[Field]:
+    """The order's parties, without the roles and types that only a later version has."""
+    return [field for field in read_parties(text) if has_value(version, *field)]

@@ -271,6 +271,7 @@ class Session(tcp.Session):
             terms=self._terms,
             asked_for=expected,
             now=self._now,
+            paths=self._shared.paths,
         )
         if is_ahead and not wanted:
             conversation.ask_for_missing(actions)

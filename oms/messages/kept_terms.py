@@ -12,6 +12,7 @@ older gateways read every word as a number and ignore those beyond the terms tha
 
 import zlib
 from collections.abc import Callable
+from operator import attrgetter
 from typing import Final, NamedTuple
 
 from oms.messages.commands import NewOrder, ReplaceOrder
@@ -24,6 +25,8 @@ _BEFORE_NOTE: Final = b" +"
 _LAST: Final = frozenset((int(TimeInForce.GTC), int(TimeInForce.GTD), int(TimeInForce.GTT)))
 _GTT: Final = int(TimeInForce.GTT)
 _HIDES: Final = ord("N")
+_VARYING: Final = ("stop_price", "min_qty", "display_qty", "expire_ns")  # in the order of TERMS
+_varying_terms: Final = attrgetter(*_VARYING)
 
 
 class KeptTerms(NamedTuple):
@@ -58,6 +61,20 @@ def text_of(
     numbers = (_checksum_of_id(called), int(request.display == _HIDES), *terms.values())
     text = BEGINS + b" ".join(b"%d" % number for number in numbers)
     return text + _BEFORE_NOTE + b"%d" % int.from_bytes(note.encode()) if note else text
+
+
+def template_of(text: bytes) -> bytes:
+    """A text without a note, for `from_template` to complete with the values of another order."""
+    _checksum, is_hidden, *terms = text.removeprefix(BEGINS).split()
+    words = (
+        b"%d" if term.name in _VARYING else word for term, word in zip(TERMS, terms, strict=True)
+    )
+    return BEGINS + b" ".join((b"%d", is_hidden, *words))
+
+
+def from_template(template: bytes, request: NewOrder, called: str) -> bytes:
+    """A faster `text_of` for an order that differs from the template's only in its amounts."""
+    return template % (_checksum_of_id(called), *_varying_terms(request))
 
 
 def read(text: bytes, name: str) -> KeptTerms | None:

@@ -6,7 +6,7 @@ declared in the subclass. `Action` and `Listener` are imported only for the type
 
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
-from typing import Final, Generic, ParamSpec, TypeAlias, final
+from typing import Any, Final, Generic, ParamSpec, TypeAlias, final
 
 from oms.gateways.tcp.actions import Action
 from oms.link.window import Listener
@@ -172,6 +172,21 @@ class ConnectionBase(RunListener):
 class StreamBase:
     client_seq: int
     next_out_seq: int
+
+@final
+class PathCounts:
+    """The requests of one gateway's clients, by path. The keys are `compiled` and `general`."""
+
+    @property
+    def orders(self) -> dict[str, int]:
+        """The numbers of new orders."""
+
+    @property
+    def changes(self) -> dict[str, int]:
+        """The numbers of replaces and cancels."""
+
+    def add(self, commands: list[Any], *, is_compiled: bool) -> None:
+        """Count the orders, replaces and cancels in a list. Other items are ignored."""
 
 class TranslatorBase:
     def command(

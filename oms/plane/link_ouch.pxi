@@ -21,10 +21,20 @@ cdef class StreamBase:
 
 cdef class TranslatorBase:
     cdef public object _plain
+    cdef public PathCounts _paths
 
     cpdef object command(self, packet, client_seq, not_after_ns):
-        plain = self._plain.read(packet, client_seq, not_after_ns)
-        return self.translate(packet, 1, client_seq, not_after_ns) if plain is None else plain
+        request = self._plain.read(packet, client_seq, not_after_ns)
+        if request is not None:
+            self._paths.count(request, is_compiled=True)
+            return request
+        request = self.translate(packet, 1, client_seq, not_after_ns)
+        if isinstance(request, tuple):  # It is a part of a link.
+            self._paths.count(request.order, is_compiled=False)
+        else:
+            self._paths.count(request, is_compiled=False)
+            self._plain.learn(packet, request)
+        return request
 
 
 cdef class OuchSessionBase:

@@ -1,4 +1,4 @@
-"""Reads and writes plain OUCH messages, in C. The Python code defines the results."""
+"""Reads and writes ordinary OUCH messages, in C. The Python code defines the results."""
 
 from collections.abc import Callable
 from typing import final
@@ -25,7 +25,7 @@ def encode_run(
 
 @final
 class OrderReader:
-    """Makes commands of one login's plain orders, replaces and cancels."""
+    """Makes commands of one login's requests, if they are plain or have a known shape."""
 
     def __init__(
         self,
@@ -46,9 +46,19 @@ class OrderReader:
         """Appendages with a firm and nothing else, and the firm; the caller adds them."""
 
     def use_names(self, accounts: dict[bytes, int], instruments: dict[bytes, int]) -> None:
-        """Use the names of a changed directory."""
+        """Use the names of a changed directory, and forget all shapes."""
+
+    def forget_shapes(self) -> None:
+        """Call this when the Python code would translate a message differently."""
+
+    @property
+    def shape_count(self) -> int:
+        """The number of remembered shapes."""
+
+    def learn(self, packet: bytes, command: object) -> None:
+        """Keep a packet's command as a model, if the model reproduces that command."""
 
     def read(
         self, packet: bytes, client_seq: int, not_after_ns: int
     ) -> NewOrder | ReplaceOrder | CancelOrder | None:
-        """The command in an unsequenced packet (without its length); None if it is not plain."""
+        """The command in an unsequenced packet (without its length); None if it needs Python."""

@@ -1,0 +1,112 @@
+"""Decides what the compiled reader of FIX orders learns from the general path.
+
+Called by `conversation.py`. Pure. A shape is a message without the values that change from order to
+order. The general path checks and translates the first message of a shape, and its command becomes
+the model for later ones. A new rule that depends on one of those values must also be added to
+`oms/wire/fix_orders.pyx`, or must prevent learning here.
+"""
+
+import functools
+from typing import Final
+
+from oms.config.fix import USER_TAGS_FROM
+from oms.gateways.fix.dictionary import Dictionary
+from oms.gateways.fix.head import CLOCKS_APART_NS
+from oms.gateways.fix.open_lists import OpenLists
+from oms.gateways.fix.parties import PARTY_TAGS, with_security_id
+from oms.gateways.fix.plain import REPORTED_TYPES, reported_times
+from oms.gateways.fix.request_fields import RULES, UNCLASSIFIED, Use
+from oms.gateways.fix.translate import Fields, Translator
+from oms.link.directory import DirectoryIndex
+from oms.messages.commands import CancelOrder, Named, NewOrder, ReplaceOrder
+from oms.messages.enums import FixVersion
+from oms.wire.fix import DATA_FIELDS, Field
+from oms.wire.fix_orders import FieldKinds, OrderReader
+
+# A ListID is compared with the session's lists. The reader cannot find the end of a data field.
+_PREVENT_LEARNING: Final = frozenset((b"66", *DATA_FIELDS))
+_INSTRUMENT_TAGS: Final = (b"55", b"48", b"22", b"15", b"120")
+_PARTY_NAMES: Final = (b"448", b"523")  # The reader copies them to the echo text.
+_DICTIONARIES_MAX: Final = 8
+
+
+class Shapes:
+    """The shapes of one login. `reader` is replaced when the rule version changes."""
+
+    def __init__(
+        self, translator: Translator, dictionary: Dictionary, version: FixVersion, lists: OpenLists
+    ) -> None:
+        self._translator = translator
+        self._kinds = _field_kinds(dictionary)
+        self._times = reported_times(version)
+        self._lists = lists
+        self._start_learning()
+
+    def use_names(self, names: DirectoryIndex) -> None:
+        """Follow the translator's new directory. No model depends on an account or instrument."""
+        if names.views.rule_version != self._rule_version:
+            self._start_learning()
+        self.reader.use_names(names.accounts, names.instruments, names.scales)
+
+    def learn(self, fields: list[Field], message: Fields, command: Named) -> None:
+        """Let the reader translate later messages with the shape of this valid one."""
+        if not self._is_ordinary(command) or not _PREVENT_LEARNING.isdisjoint(message):
+            return
+        if b"Y" in {message.get(b"43"), message.get(b"97")}:  # It may repeat an earlier message.
+            return
+        if b"126" in message and b"432" in message:  # The time must be compared with the date.
+            return
+        self.reader.learn(b"".join([b"%b=%b\x01" % field for field in fields]), command)
+
+    def _is_ordinary(self, command: Named) -> bool:
+        """Whether the request passes the gateway, and compiled code can write its reports."""
+        request = command.request
+        if isinstance(request, NewOrder | ReplaceOrder):
+            has_reports = (
+                request.ord_type in REPORTED_TYPES and request.time_in_force in self._times
+            )
+            return has_reports and not request.refuse_reason
+        return isinstance(request, CancelOrder) and not request.refuse_reason
+
+    def _start_learning(self) -> None:
+        translator = self._translator
+        self._rule_version = translator.names.views.rule_version
+        self.reader = OrderReader(
+            self._kinds,
+            apart_ns=CLOCKS_APART_NS,
+            has_rules_9=translator.has_rules_9,
+            unnamed=translator.unnamed,
+            identify=functools.partial(_identify, translator),
+            affects_replace=self._lists.affects_replace,
+        )
+
+
+def _identify(translator: Translator, values: tuple[bytes, ...]) -> tuple[int, bytes]:
+    fields = {tag: value for tag, value in zip(_INSTRUMENT_TAGS, values, strict=True) if value}
+    return translator.instrument_of(fields), with_security_id(b"", fields)
+
+
+@functools.lru_cache(_DICTIONARIES_MAX)
+def _field_kinds(dictionary: Dictionary) -> FieldKinds:
+    """A field is left out of the shape if the gateway only checks the format of its value."""
+    fields = dictionary.syntax()
+    formats = {
+        int(tag): syntax.kind
+        for tag, syntax in fields.items()
+        if _has_no_rule(tag) and not (syntax.has_listed_values or syntax.counts_group)
+    }
+    return FieldKinds(
+        known=[int(tag) for tag in fields],
+        formats=formats,
+        header=[int(tag) for tag, syntax in fields.items() if syntax.is_header],
+        groups=[int(tag) for tag, syntax in fields.items() if syntax.counts_group],
+        parties=[int(tag) for tag in PARTY_TAGS],
+        user_tags_from=USER_TAGS_FROM,
+    )
+
+
+def _has_no_rule(tag: bytes) -> bool:
+    if tag in _PARTY_NAMES or int(tag) >= USER_TAGS_FROM:
+        return True
+    uses = (RULES[msg_type].get(tag, UNCLASSIFIED).use for msg_type in (b"D", b"F", b"G"))
+    return all(use is Use.HARMLESS for use in uses)
