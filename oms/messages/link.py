@@ -424,6 +424,7 @@ class Entries(msgspec.Struct, frozen=True, array_like=True):
     first_index: int  # the first that this node has
     applied_index: int  # no entry between the last one here and this index is missing
     is_end: bool = False  # The node has applied no later entry. Older releases do not report this.
+    is_from_leader: bool = False  # Releases up to 0.35.0 do not report this.
 
 
 class StoredNames(msgspec.Struct, frozen=True, array_like=True):

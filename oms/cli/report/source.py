@@ -31,6 +31,7 @@ STATUS_S: Final = 0.5
 BEHIND_S: Final = 10.0  # how long to wait for restarted nodes to catch up
 BEHIND_PAUSE_S: Final = 0.1
 ARCHIVE_ATTEMPTS: Final = 10
+LEAVE_LEADER_S: Final = 5.0  # The least time between two searches for a follower.
 
 _Answer = TypeVar("_Answer", bound=msgspec.Struct)
 
@@ -54,6 +55,8 @@ class VenueLog:
         self._node_id = ""  # the node that answered last
         self._known_index = 0  # the highest applied index when all nodes were last asked
         self._behind_s = 0.0  # monotonic time since when the answering node is behind; 0: it is not
+        self._is_from_leader = False  # The last entries came from the leader.
+        self._leave_leader_s = 0.0  # The monotonic time from which the next search is allowed.
 
     def close(self) -> None:
         self._requests.close()
@@ -65,9 +68,7 @@ class VenueLog:
 
     def entries(self, from_index: int) -> Iterator[tuple[int, bytes]]:
         """Entries from this index to the present end. Raises: SettingsError, NoAnswer if live."""
-        while (
-            found := self._ask(link.ReplayLog(from_index, self._is_live), link.Entries)
-        ) is not None:
+        while (found := self._ask_for_entries(from_index)) is not None:
             if from_index < found.first_index:
                 self.last_index = max(self.last_index, self._known_index)
                 read = self._from_archives if self._is_of_several else self._from_files
@@ -118,6 +119,15 @@ class VenueLog:
     def look_around(self) -> None:
         """Have the next request go to all nodes: the present one may be cut off from the others."""
         self._node_id = ""
+
+    def _ask_for_entries(self, from_index: int) -> link.Entries | None:
+        """Leave a node that has become the leader, because its responses delay orders."""
+        if self._is_from_leader and time.monotonic() >= self._leave_leader_s:
+            self._leave_leader_s = time.monotonic() + LEAVE_LEADER_S
+            self.look_around()
+        found = self._ask(link.ReplayLog(from_index, self._is_live), link.Entries)
+        self._is_from_leader = found is not None and found.is_from_leader
+        return found
 
     def _ask(self, request: link.Request, answer: type[_Answer]) -> _Answer | None:
         """Ask who answered last, else a follower, else the leader. None: no node answers."""

@@ -21,21 +21,27 @@ AT_ONCE = 2  # entries of an answer
 
 
 class Nodes:
-    """The venue's nodes; n1 leads. `applied`: each node's last entry; one that is behind gets
-    another with each request. `silent_after`: how many answers a node gives.
+    """The venue's nodes; n1 leads at first. `applied`: each node's last entry; one that is behind
+    gets another with each request. `silent_after`: how many answers a node gives.
     """
 
     def __init__(self, applied: dict[str, int], silent_after: dict[str, int]) -> None:
         self.applied, self.left = applied, silent_after
         self.busy = 0  # how many status requests stay unanswered
+        self.leader = "n1"
+        self.asked: list[str] = []
+        self.searches = 0
 
     def ask_all(self, *_: object) -> dict[str, Any]:
+        self.searches += 1
         self.busy -= 1
         if self.busy >= 0:
             return dict.fromkeys(self.applied)
         return {
             name: SimpleNamespace(
-                node_id=name, applied_index=applied, role="leader" if name == "n1" else "follower"
+                node_id=name,
+                applied_index=applied,
+                role="leader" if name == self.leader else "follower",
             )
             for name, applied in self.applied.items()
             if self.left.get(name, 1)
@@ -49,7 +55,8 @@ class Nodes:
         first, last = request.from_index, self.applied[name]
         self.applied[name] = min(last + 1, len(ALL))
         found = [link.Entry(*entry) for entry in ALL[first - 1 : last]][:AT_ONCE]
-        return link.Entries(found, 1, first - 1 + len(found))
+        self.asked.append(name)
+        return link.Entries(found, 1, first - 1 + len(found), is_from_leader=name == self.leader)
 
     def close(self) -> None: ...
 
@@ -86,6 +93,33 @@ def test_how_far_it_goes_is_known_with_the_first_entry(opened: Any) -> None:
 
 def test_another_node_goes_on_where_one_falls_silent(opened: Any) -> None:
     assert list(opened({"n1": 9, "n2": 9, "n3": 5}, n2=2).entries(1)) == ALL
+
+
+def test_a_node_that_has_become_the_leader_is_left(opened: Any) -> None:
+    log = opened({"n1": 9, "n2": 9, "n3": 9})
+    nodes, entries = log._requests, log.entries(1)
+    found = [next(entries)]
+    nodes.leader = "n2"
+    assert found + list(entries) == ALL
+    assert nodes.asked[:2] == ["n2", "n2"]  # The second response shows the change.
+    assert set(nodes.asked[2:]) == {"n1"}
+
+
+def test_the_leader_is_read_until_a_follower_is_reachable(
+    opened: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A search waits for the unreachable nodes, so it is not repeated for every request."""
+    clock = SimpleNamespace(monotonic=lambda: 100.0)
+    monkeypatch.setattr(source, "time", clock)
+    log = opened({"n1": 9, "n2": 9, "n3": 9}, n2=0, n3=0)
+    nodes = log._requests
+    assert list(log.entries(1)) == ALL
+    assert (set(nodes.asked), nodes.searches) == ({"n1"}, 2)
+    del nodes.left["n3"]
+    nodes.asked.clear()
+    clock.monotonic = lambda: 105.0
+    assert list(log.entries(1)) == ALL
+    assert set(nodes.asked) == {"n3"}
 
 
 def test_busy_nodes_are_asked_again_before_files_are_read(opened: Any) -> None:

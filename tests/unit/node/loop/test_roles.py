@@ -1,5 +1,7 @@
 """What the loop publishes and forgets when its node leads, follows, is fenced or stops."""
 
+from types import SimpleNamespace
+
 import pytest
 
 from oms.messages.enums import EventKind
@@ -115,3 +117,12 @@ def test_a_stopping_leader_hands_over_before_it_goes(
     leading.wakeup.stop()
     leading.loop.run()
     assert (asked, turns) == ([None], 3)
+
+
+def test_entries_of_the_log_show_whether_their_node_leads(leading: Bench) -> None:
+    queries = leading.one.queries
+    queries.log = SimpleNamespace(first_index=1, read=lambda *_: [])
+    assert queries.replay_log(1).is_from_leader
+    leading.log.role = "follower"
+    leading.turn()
+    assert not queries.replay_log(1).is_from_leader
