@@ -33,6 +33,7 @@ Look = Callable[[Venue, str], Awaitable[tuple[object, msgspec.Struct]]]
 
 
 def cluster(venue: Venue) -> c.Cluster:
+    venue.watch_nodes()
     leader, now_ns = venue.leader, venue.requests.log_ns()
     directory = venue.names.directory
     return c.Cluster(

@@ -12,7 +12,7 @@ import msgspec
 from oms.link.asker import Wires
 from oms.messages.link import AnnounceGateway
 
-PERIOD_NS: Final = 1_000_000_000
+PERIOD_NS: Final = 950_000_000  # With the wait for the next tick, this is a second.
 REQUEST_ID: Final = bytes(8)  # Requests that expect a response are numbered from 1.
 
 

@@ -31,6 +31,9 @@ class Wires(Protocol):
     def subscribe(self, node_id: str) -> None:
         """Undo `unsubscribe`."""
 
+    def receive_statuses(self, node_id: str, *, is_sparse: bool) -> None:
+        """Receive only the sparse statuses of a node, or all of them again."""
+
 
 @dataclass(slots=True, eq=False)
 class Question:
@@ -67,6 +70,12 @@ class Asker:
         self._requests = Requests()
         self._open: dict[bytes, Question] = {}
         self._waiting: list[Question] = []
+        self.on_asked: Callable[[], None] = lambda: None
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether a question may have to be asked again."""
+        return bool(self._waiting) or any(one.is_retried for one in self._open.values())
 
     def ask(
         self,
@@ -83,6 +92,7 @@ class Asker:
         """
         question = Question(request, use, is_for_followers=is_for_followers, min_seq=min_seq)
         self._send(question, now_ns)
+        self.on_asked()
         return question
 
     def ask_once(
@@ -93,6 +103,7 @@ class Asker:
         request_id, body = self._requests.frames(request)
         if self._wires.ask(node_id, request_id, body):
             self._open[request_id] = question
+        self.on_asked()
         return question
 
     def cancel(self, question: Question) -> None:

@@ -55,7 +55,7 @@ cdef class EventsBase:
         cdef int64_t last_seq
         cdef dict event_seqs
         if size < 0 or header.version != frame_version or header.kind != engine_frame:
-            self._on_other(node_id, frame)
+            self._on_other(node_id, message[0], frame)
             return
         if size % EVENT_BYTES or header.number >> 62:
             self._on_unreadable(node_id, f"{size} bytes of events from number {header.number}")

@@ -5,6 +5,7 @@ ends in `|`, so that no topic is a prefix of another (ZeroMQ filters by prefix).
 publication is two ZeroMQ frames: the topic, then header and body (`oms/wire/frames.py`).
 
     status|            every node, on `pub` and `feed`
+    sparse|            every node, on `pub`: every fifth status, and each one after a change
     engine|            the leader, on `pub`: raw event records
     held.<gateway_id>| the leader, on `pub`: the same, in batches, for one gateway on standby
     exec.<account_id>| the leader, on `feed`
@@ -19,6 +20,7 @@ from typing import Final
 from oms.messages.account_readers import may_read as may_read  # noqa: PLC0414 - It is re-exported.
 
 STATUS: Final = b"status|"
+SPARSE_STATUS: Final = b"sparse|"
 ENGINE: Final = b"engine|"
 TOPIC_BYTES_MAX: Final = 32
 FOLLOWED_TOPICS_MAX: Final = 64  # of one reader with a login's key; more are refused

@@ -23,6 +23,7 @@ import zmq
 
 import oms.admin.genesis
 import oms.gateways.process
+import oms.link.pace
 import oms.link.sockets
 import oms.link.standby
 import oms.local.new_venue
@@ -400,6 +401,7 @@ class Seams:
         )
         yield oms.runtime.system, "reserve_blocks", self.disk.reserve_blocks
         yield oms.node.event_log, "EVENTS_AHEAD_BYTES", _EVENTS_AHEAD_BYTES
+        yield oms.link.pace, "ALERT_NS", 200 * MS
         yield oms.link.standby, "PERIOD_NS", 300 * MS
         yield oms.link.standby, "BUSY_EVENTS", 5
         yield bounds, "SNAPSHOT_CHUNK_BYTES", 4 << 10

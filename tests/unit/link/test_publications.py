@@ -31,7 +31,7 @@ class Recorder(EventsBase):
         self.leader = self
         self._order = Order(self.outcomes)
 
-    def _on_other(self, _node_id, frame):
+    def _on_other(self, _node_id, _topic, frame):
         self.outcomes.append(("other", frame))
 
     def _on_unreadable(self, _node_id, _reason):

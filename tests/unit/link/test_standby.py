@@ -11,7 +11,7 @@ import pytest
 
 from oms.bounds import EVENT_BYTES, HELD_BYTES_MAX
 from oms.link import standby
-from oms.link.commands import TICK_NS
+from oms.link.pace import TICK_NS
 from oms.messages import link
 from oms.messages.commands import Login
 from oms.node.clock import Clock

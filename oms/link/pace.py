@@ -1,0 +1,78 @@
+"""Decides how often a gateway does its periodic work. README.md lists the checks that depend on it.
+
+An alert gateway ticks every TICK_NS, and receives every status of every node. A relaxed gateway
+ticks when the leader's status has woken it anyway, and receives only the sparse statuses of the
+followers. Any doubt makes it alert, so that no failure is detected later. The I/O is in the wires,
+the clock and `schedule`.
+"""
+
+from collections.abc import Callable
+from typing import Final
+
+from oms.bounds import SPARSE_STATUS_EVERY, STATUS_PERIOD_NS
+from oms.link.asker import Wires
+from oms.link.events import Clock, VenueEvents
+from oms.transport import topics
+
+TICK_NS: Final = 50_000_000
+ALERT_NS: Final = 1_000_000_000  # A gateway relaxes after this time without a reason to be alert.
+LEADER_OVERDUE_NS: Final = STATUS_PERIOD_NS + 10_000_000
+SPARSE_OVERDUE_NS: Final = (SPARSE_STATUS_EVERY + 1) * STATUS_PERIOD_NS
+
+
+class Pace:
+    """The owner sets `schedule`, which moves its next tick to the given number of nanoseconds."""
+
+    def __init__(self, events: VenueEvents, wires: Wires, clock: Clock) -> None:
+        self.schedule: Callable[[int], None] = lambda _wait_ns: None
+        self.is_relaxed = False
+        self._events = events
+        self._wires = wires
+        self._clock = clock
+        self._alert_until_ns = clock.monotonic_ns() + ALERT_NS
+        self._sparse_heard_ns: dict[str, int] = {}  # An older node sends no sparse status.
+        self._sparse_ids: set[str] = set()  # The nodes whose other statuses are not subscribed.
+        events.on_status = self._note_status
+        events.asker.on_asked = self.alert
+
+    def alert(self) -> None:
+        """Tick at the full rate and receive every status, for at least ALERT_NS."""
+        self._alert_until_ns = self._clock.monotonic_ns() + ALERT_NS
+        if self.is_relaxed:
+            self.is_relaxed = False
+            self._subscribe(sparse_ids=set())
+            self.schedule(0)
+
+    def _note_status(self, node_id: str, topic: bytes) -> None:
+        if topic == topics.SPARSE_STATUS:
+            self._sparse_heard_ns[node_id] = self._clock.monotonic_ns()
+        elif self.is_relaxed and node_id == self._events.leader.leader_id:
+            self.schedule(0)
+            self._events.fetch_lost_tail(node_id)
+
+    def tick(self, now_ns: int) -> int:
+        """End a tick of the gateway, and return the nanoseconds until the next one."""
+        events = self._events
+        leader_id = events.leader.leader_id
+        left_ns = events.leader_heard_ns + LEADER_OVERDUE_NS - now_ns
+        is_overdue = leader_id is None or left_ns <= 0
+        if is_overdue and self.is_relaxed:
+            events.ask_followers_for_tail()
+        if is_overdue or events.asker.is_waiting:
+            self.alert()
+        if now_ns < self._alert_until_ns:
+            return TICK_NS
+        self.is_relaxed = True
+        sparse_ids = {
+            node_id
+            for node_id, heard_ns in self._sparse_heard_ns.items()
+            if node_id != leader_id and now_ns - heard_ns < SPARSE_OVERDUE_NS
+        }
+        if sparse_ids != self._sparse_ids:
+            self._subscribe(sparse_ids)
+        return left_ns
+
+    def _subscribe(self, sparse_ids: set[str]) -> None:
+        for node_id in sorted(sparse_ids ^ self._sparse_ids):
+            self._wires.receive_statuses(node_id, is_sparse=node_id in sparse_ids)
+        self._sparse_ids = sparse_ids
