@@ -4,9 +4,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from tests.integration.test_fix_engines import STRICT
 from tests.support.days import roll
-from tests.support.fix_engine import Engine, settings
+from tests.support.fix_engine import STRICT, Engine, settings
 from tests.support.shared_venue import PRICES
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(480)]

@@ -1,14 +1,12 @@
 """Engines that counterparties use, with dictionaries of their own, trade by FIX and resume."""
 
 import re
-import subprocess
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
-from pathlib import Path
 
 import pytest
 
-from tests.support.fix_engine import PEERS, Engine, fetched, settings
+from tests.support.fix_engine import STRICT, Engine, build_quickfixgo, settings
 from tests.support.operated_venue import wait_for
 from tests.support.shared_venue import PRICES, with_two_gateways
 
@@ -20,18 +18,6 @@ pytestmark = [
 
 TIME = f"60={datetime.now(UTC):%Y%m%d-%H:%M:%S}"
 TOMORROW = f"126={datetime.now(UTC) + timedelta(days=1):%Y%m%d-%H:%M:%S}"
-STRICT = {
-    "ConnectionType": "initiator",
-    "TargetCompID": "QUORATE",
-    "HeartBtInt": "30",
-    "ReconnectInterval": "1",
-    "StartTime": "00:00:00",
-    "EndTime": "00:00:00",
-    "UseDataDictionary": "Y",
-    "ValidateFieldsOutOfOrder": "Y",
-    "ValidateUserDefinedFields": "Y",
-    "AllowUnknownMsgFields": "N",
-}
 
 
 class Instrument:
@@ -251,11 +237,7 @@ def test_quickfixj_sees_lists_through_the_loss_of_the_gateway_and_the_leader(qui
 @pytest.mark.parametrize("begin", ["FIX.4.4", "FIXT.1.1"])
 def test_quickfixgo_enters_cancels_and_resumes(venue, new_user, tmp_path, begin):
     user, password, _ = new_user()
-    project = PEERS / "quickfixgo"
-    fetched(["go", "list", "-deps", "."], project)
-    subprocess.run(["go", "build", "-o", str(tmp_path / "peer"), "."], cwd=project, check=True)
-    where = ["go", "list", "-m", "-f", "{{.Dir}}", "github.com/quickfixgo/quickfix"]
-    spec = Path(fetched(where, project).strip()) / "spec"
+    command, spec = build_quickfixgo(tmp_path)
     dictionaries = {"DataDictionary": str(spec / "FIX44.xml")}
     if begin == "FIXT.1.1":
         dictionaries = {
@@ -269,7 +251,7 @@ def test_quickfixgo_enters_cancels_and_resumes(venue, new_user, tmp_path, begin)
         [{"BeginString": begin, "SenderCompID": user, "Password": password}],
     )
     here = Instrument("CEDAR")
-    engine = Engine([str(tmp_path / "peer"), str(file)], tmp_path / "quickfixgo.log")
+    engine = Engine([*command, str(file)], tmp_path / "quickfixgo.log")
     try:
         engine.until(begin, "on")
         engine.send(begin, here.order("a", 1, 100, "40=2", f"44={here.at(-10)}"))

@@ -10,10 +10,9 @@ from decimal import Decimal
 import pytest
 
 from oms.admin.samples import GUEST
-from tests.integration.test_fix_engines import STRICT
 from tests.support.crash_load import Load, new_seed
 from tests.support.fix_books import FixBooks, fields_of
-from tests.support.fix_engine import Engine, settings
+from tests.support.fix_engine import STRICT, Engine, settings
 from tests.support.oms_command import oms_here
 from tests.support.operated_venue import wait_for
 from tests.support.shared_venue import PASSWORD, SAMPLE, more_gateways

@@ -13,10 +13,9 @@ import pytest
 
 from oms.cli import up
 from oms.client import AsyncClient, Client, ClientError
-from tests.integration.test_fix_engines import STRICT
 from tests.support.certificates import make_certificate
 from tests.support.fault_clients import CLIENTS, Person
-from tests.support.fix_engine import Engine, fetched, settings
+from tests.support.fix_engine import STRICT, Engine, fetched, settings
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD, PRICES
 

@@ -1,6 +1,6 @@
 """Foreign FIX engines as processes: built here, given what to send, read line by line.
 
-Used by tests/integration/test_fix_engines.py. The programs are in tests/fix_peers; what they need
+Used by the FIX tests in tests/integration. The programs are in tests/fix_peers; what they need
 comes from their languages' registries, by their own clients.
 """
 
@@ -16,6 +16,19 @@ import pytest
 
 PEERS = Path(__file__).resolve().parents[1] / "fix_peers"
 PATIENCE_S = 110.0
+# With these settings, an engine validates every message against its dictionary.
+STRICT = {
+    "ConnectionType": "initiator",
+    "TargetCompID": "QUORATE",
+    "HeartBtInt": "30",
+    "ReconnectInterval": "1",
+    "StartTime": "00:00:00",
+    "EndTime": "00:00:00",
+    "UseDataDictionary": "Y",
+    "ValidateFieldsOutOfOrder": "Y",
+    "ValidateUserDefinedFields": "Y",
+    "AllowUnknownMsgFields": "N",
+}
 
 Message = dict[str, str]
 
@@ -42,6 +55,15 @@ def build_quickfixj(directory: Path) -> list[str]:
     # A short run does not repay the optimizing compiler or the parallel garbage collector.
     options = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
     return ["java", *options, "-cp", f"{directory}/*:{directory}", "Peer"]
+
+
+def build_quickfixgo(directory: Path) -> tuple[list[str], Path]:
+    """Build the quickfixgo peer. Returns its command and the directory of its dictionaries."""
+    project, program = PEERS / "quickfixgo", str(directory / "peer")
+    fetched(["go", "list", "-deps", "."], project)
+    subprocess.run(["go", "build", "-o", program, "."], cwd=project, check=True)
+    where = ["go", "list", "-m", "-f", "{{.Dir}}", "github.com/quickfixgo/quickfix"]
+    return [program], Path(fetched(where, project).strip()) / "spec"
 
 
 def settings(path: Path, common: Mapping[str, str], sessions: Sequence[Mapping[str, str]]) -> Path:
