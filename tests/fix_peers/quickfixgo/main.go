@@ -49,16 +49,39 @@ func (p peer) FromApp(message *quickfix.Message, session quickfix.SessionID) qui
 
 func read(text string) *quickfix.Message {
 	message := quickfix.NewMessage()
-	for _, field := range strings.Split(text, "|") {
-		number, value, _ := strings.Cut(field, "=")
-		tag, _ := strconv.Atoi(number)
+	sections := strings.Split(text, " + ")
+	for _, field := range strings.Split(sections[0], "|") {
+		tag, value := split(field)
 		if tag == 35 || tag == 97 {
-			message.Header.SetString(quickfix.Tag(tag), value)
+			message.Header.SetString(tag, value)
 		} else {
-			message.Body.SetString(quickfix.Tag(tag), value)
+			message.Body.SetString(tag, value)
 		}
 	}
+	if len(sections) > 1 {
+		message.Body.SetGroup(parties(sections[1:]))
+	}
 	return message
+}
+
+// Parties is the only repeating group that this peer sends.
+func parties(entries []string) *quickfix.RepeatingGroup {
+	group := quickfix.NewRepeatingGroup(453, quickfix.GroupTemplate{
+		quickfix.GroupElement(448), quickfix.GroupElement(447), quickfix.GroupElement(452),
+	})
+	for _, entry := range entries {
+		party := group.Add()
+		for _, field := range strings.Split(entry, "|") {
+			party.SetString(split(field))
+		}
+	}
+	return group
+}
+
+func split(field string) (quickfix.Tag, string) {
+	number, value, _ := strings.Cut(field, "=")
+	tag, _ := strconv.Atoi(number)
+	return quickfix.Tag(tag), value
 }
 
 func fail(err error) {

@@ -4,7 +4,7 @@
 // message, `FIX.4.4 35=D|11=a|...`, which the engine sends under its next number. It prints what
 // happens: `FIX.4.4 on`, `off`, `in MESSAGE`, `out MESSAGE`. The end of the input ends it.
 // Each order of a NewOrderList follows after ` + `, and so does each group entry of a
-// MarketDataRequest.
+// MarketDataRequest, and each party of a NewOrderSingle.
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -24,6 +24,7 @@ import quickfix.SessionSettings;
 import quickfix.SocketInitiator;
 import quickfix.field.NoMDEntryTypes;
 import quickfix.field.NoOrders;
+import quickfix.field.NoPartyIDs;
 import quickfix.field.NoRelatedSym;
 
 public final class Peer implements Application {
@@ -68,8 +69,9 @@ public final class Peer implements Application {
         }
         for (int at = 1; at < sections.length; at++) {
             String version = session.isFIXT() ? FixVersions.FIX50SP2 : session.getBeginString();
-            String type = sections[0].startsWith("35=V") ? "V" : "E";
+            String type = sections[0].substring("35=".length(), sections[0].indexOf('|'));
             int count = type.equals("E") ? NoOrders.FIELD
+                : type.equals("D") ? NoPartyIDs.FIELD
                 : sections[at].startsWith("269=") ? NoMDEntryTypes.FIELD : NoRelatedSym.FIELD;
             Group entry = new DefaultMessageFactory().create(version, type, count);
             for (String field : sections[at].split("\\|")) {
