@@ -190,7 +190,6 @@ def measure(rounds: int, fills: int) -> dict[str, list[dict[str, float]]]:
         check_output([oms, "admin", "feed-key", "USER", "--out", key, "--data", venue.folder.path])
         trader, names = Trader(venue.gateway_addresses[0]), list(CASES)
         for number in range(rounds):
-            progress(f"round {number + 1} of {rounds}")
             leader = next(node for node in venue.nodes if node.node_id == venue.leader())
             trader.enter(b"S", fills * len(names), FIRMS[-1])
             names.append(names.pop(0))
@@ -198,6 +197,7 @@ def measure(rounds: int, fills: int) -> dict[str, list[dict[str, float]]]:
                 case = CASES[name]
                 pipe.send((case, leader, venue.keys if case.kind == "sub" else key, fills))
                 results[name].append(run_case(trader, pipe, case, fills))
+            progress(f"round {number + 1} of {rounds} is complete")
     return results
 
 

@@ -274,11 +274,12 @@ def take_turns(one: Side, other: Side, rounds: int) -> None:
         side.at_full_speed(WARM_UP_ORDERS)
         side.orders_per_s.clear()
         side.gateway_us.clear()
+    progress("the warm-up is complete")
     for number in range(1, rounds + 1):
-        progress(f"round {number} of {rounds}")
         for work in (Side.slowly, Side.at_rate, Side.at_full_speed):
             for side in sides:
                 work(side)
+        progress(f"round {number} of {rounds} is complete")
     for side in sides:
         for line in side.lines:
             line.socket.close()

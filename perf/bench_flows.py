@@ -109,7 +109,7 @@ def measure_flows(
                 runs[build][name].append(run)
                 progress(
                     f"round {number + 1}/{rounds}, {build}, {name}: {run['orders_per_s']:,.0f} "
-                    f"orders/s, {run['venue_us']:.0f} µs per order, {run['stolen_ms']} ms stolen"
+                    f"orders/s, {run['venue_us']:.0f} µs per order"
                 )
     return runs
 

@@ -22,6 +22,7 @@ from oms.gateways.http.reports.reading import json_objects
 from oms.history.pages import Page
 from oms.history.positions import Key
 from oms.history.reports import REPORTS, Report, Selection
+from perf.figures import show_stolen_time
 from perf.report_workload import SELECTIONS, build, page_starts
 
 PAGE_ROWS: Final = 1_000
@@ -48,6 +49,7 @@ def main() -> None:
             ]
             print(f"{name:10}{label:48}", *(f"{rows:5} rows {ms:6.1f} ms" for ms, rows in slowest))
             is_missed = is_missed or max(slowest)[0] > PAGE_MS_MAX
+    show_stolen_time()
     sys.exit(int(is_missed))
 
 

@@ -18,7 +18,6 @@ this thread's CPU time but for what is called wall. Exit code 1 when a bar is mi
 import argparse
 import ctypes
 import gc
-import json
 import mmap
 import os
 import statistics
@@ -38,6 +37,7 @@ from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase, TimeInForce
 from oms.messages.packing import pack_batch
 from oms.runtime import system
+from perf.figures import show, show_stolen_time
 from perf.live_venue import NEVER, START_NS, LiveVenue, entries_of
 
 Figures = dict[str, float]
@@ -246,11 +246,12 @@ def main() -> int:
     if figures.get("replay_commands_per_s", REPLAY_MIN) < REPLAY_MIN:
         missed.append("replay_commands_per_s")
     if asked.json:
-        print(json.dumps({name: round(value, 3) for name, value in figures.items()}))
+        show({name: round(value, 3) for name, value in figures.items()}, as_json=True)
     else:
         for name, value in figures.items():
             bar = BARS.get(name)
             print(f"{name:>28} {value:>14,.3f}" + (f"  (at most {bar:,.0f})" if bar else ""))
+        show_stolen_time()
     for name in missed:
         print(f"bar missed: {name}", file=sys.stderr)
     return 1 if missed else 0

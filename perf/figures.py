@@ -1,6 +1,8 @@
 """How the measuring programs speak: progress to stderr, figures as a table or one JSON object.
 
-Called by the programs of this folder. Promises: stdout holds nothing but the figures.
+Called by the programs of this folder. Promises: stdout holds nothing but the figures. The figures
+include the CPU time that was stolen during the whole run, and each line of progress has the time
+that was stolen since the previous line.
 """
 
 import json
@@ -9,15 +11,20 @@ import sys
 import time
 from collections.abc import Mapping, Sequence
 
+from perf.stolen_time import StolenTime
+
 Figures = Mapping[str, object]
 
 _STARTED_S = time.monotonic()
+_STOLEN_IN_RUN = StolenTime()
+_STOLEN_IN_STEP = StolenTime()
 _PICKS = {"p50": 0.5, "p90": 0.9, "p99": 0.99, "p999": 0.999, "max": 1.0}
 
 
 def progress(text: str) -> None:
-    """One line of progress, with the seconds since the start."""
-    print(f"[{time.monotonic() - _STARTED_S:7.1f} s] {text}", file=sys.stderr, flush=True)
+    """Print a line with the seconds since the start, and the stolen time since the last line."""
+    times = f"{time.monotonic() - _STARTED_S:7.1f} s, {_STOLEN_IN_STEP.restart():4} ms stolen"
+    print(f"[{times}] {text}", file=sys.stderr, flush=True)
 
 
 def quantiles(values: Sequence[float], digits: int = 1) -> dict[str, float]:
@@ -38,11 +45,17 @@ def early(values: Sequence[float]) -> dict[str, float]:
 
 def show(figures: Figures, *, as_json: bool) -> None:
     """Print the figures: one line of JSON, or a line for each with tables of tables flattened."""
+    figures = {**figures, "stolen_cpu_ms": _STOLEN_IN_RUN.elapsed_ms()}
     if as_json:
         print(json.dumps(figures))
         return
     for name, value in _flat("", figures):
         print(f"{name:44} {value}")
+
+
+def show_stolen_time() -> None:
+    """Print the run's stolen CPU time, for a program that formats its other figures itself."""
+    show({}, as_json=False)
 
 
 def _flat(prefix: str, figures: Figures) -> list[tuple[str, object]]:

@@ -30,6 +30,7 @@ from perf.bench_rest import processor_s
 from perf.builds_in_turn import Run, compare
 from perf.figures import early, progress, quantiles
 from perf.recorded_load import CONNECTIONS, Request, drive, feed_reader, read_requests
+from perf.stolen_time import STOLEN, StolenTime
 
 LONE: Final = 1_000  # orders, one at a time
 WARM_UP: Final = 500  # orders of each kind that are not counted
@@ -110,7 +111,7 @@ def measure(measured: Measured, rate: int, seconds: int) -> Run:
     side.one_by_one(WARM_UP)
     lone_us = side.one_by_one(LONE)
     side.drive(WARM_UP, rate)
-    before_s = measured.used_s()
+    before_s, stolen = measured.used_s(), StolenTime()
     took_us = side.drive(rate * seconds, rate)
     used_s = measured.used_s() - before_s
     line.socket.close()
@@ -119,6 +120,7 @@ def measure(measured: Measured, rate: int, seconds: int) -> Run:
         **{f"{name}_us": value for name, value in early(took_us).items()},
         "p99_us": quantiles(took_us)["p99"],
         "processor_us_per_order": round(used_s * 1e6 / (rate * seconds), 1),
+        STOLEN: stolen.elapsed_ms(),
     }
 
 
@@ -126,7 +128,7 @@ def measure_recorded(measured: Measured, requests: list[Request], rate: int) -> 
     """One round with recorded flow. The first WARM_UP requests are not counted."""
     lines = [connected(measured.address, user) for user in _CONFIG.users]
     drive(lines, requests[:WARM_UP], rate)
-    before_s = measured.used_s()
+    before_s, stolen = measured.used_s(), StolenTime()
     took_us = drive(lines, requests[WARM_UP:], rate)
     used_s = measured.used_s() - before_s
     for line in lines:
@@ -135,6 +137,7 @@ def measure_recorded(measured: Measured, requests: list[Request], rate: int) -> 
         **{f"{name}_us": value for name, value in early(took_us).items()},
         "p99_us": quantiles(took_us)["p99"],
         "processor_us_per_request": round(used_s * 1e6 / (len(requests) - WARM_UP), 1),
+        STOLEN: stolen.elapsed_ms(),
     }
 
 

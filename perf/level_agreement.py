@@ -12,12 +12,16 @@ With `--binance`, the file is one of the Binance streams in the examples of hftb
 import argparse
 import gzip
 import json
+import sys
 import tempfile
 import time
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+
 from oms.lab import Market
 from oms.replay import recording
+from perf.figures import show_stolen_time
 
 
 def main() -> None:
@@ -38,6 +42,7 @@ def main() -> None:
         used_s = time.process_time() - start_s
         print(f"converted to {count:,} messages in {used_s:.2f} s: {count / used_s:,.0f} a second")
         print(*Market.day(path, **options).agreements, sep="\n")
+    show_stolen_time()
 
 
 def as_tardis(stream: Path, folder: Path) -> tuple[Path, Path]:

@@ -8,6 +8,7 @@ import os
 from pathlib import Path
 from typing import Final
 
+STOLEN: Final = "stolen_ms"  # The key in the figures of one round.
 _STAT: Final = Path("/proc/stat")
 _STEAL_COLUMN: Final = 8  # proc_stat(5): cpu user nice system idle iowait irq softirq steal
 
@@ -22,6 +23,12 @@ class StolenTime:
     def elapsed_ms(self) -> int:
         """Return the time so far, which is 0 on a system that does not report it."""
         return self._total_ms() - self._began_ms
+
+    def restart(self) -> int:
+        """Return the time so far, and count from zero again."""
+        elapsed_ms = self.elapsed_ms()
+        self._began_ms += elapsed_ms
+        return elapsed_ms
 
     def _total_ms(self) -> int:
         if not self._stat.exists():

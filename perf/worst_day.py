@@ -27,6 +27,7 @@ from oms.messages import commands as c
 from oms.messages.enums import CommandKind, Entitlement, EventKind, Phase, Protocol
 from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch
+from perf.figures import show_stolen_time
 from perf.live_venue import FREE, MIDDLE, NEVER, ORDERS, START_NS, TICK, entries_of
 
 BAR_MS: Final = 5.0
@@ -104,6 +105,7 @@ def main() -> int:
     print(f"{asked.instruments:,} instruments, {asked.sessions:,} sessions; longest entry of")
     for name, longest_ms in best.items():
         print(f"{name:>16} {longest_ms:7.2f} ms")
+    show_stolen_time()
     return int(max(best.values()) > BAR_MS)
 
 

@@ -54,6 +54,7 @@ from oms.messages.enums import (
 from oms.messages.links import link_policy
 from oms.messages.packing import pack_batch
 from perf.bench_size import replay_steps
+from perf.figures import show_stolen_time
 from perf.live_venue import DEPTH, PARTIES, LiveVenue, entries_of
 
 ADMIN, SESSION = 1, 2
@@ -316,6 +317,7 @@ def main() -> None:
         longest_s = call(asked.call, asked.depth, asked.rounds)
     else:
         longest_s = followers(asked)
+    show_stolen_time()
     sys.exit(longest_s > ENTRY_S_MAX)
 
 

@@ -28,7 +28,7 @@ from perf.flows.catalog import FLOWS
 from perf.flows.plan import MIDDLE_PRICES, Request, expected_responses, plan_requests
 from perf.flows.sessions import FixClient, OuchClient, Session
 from perf.started_venue import load_config
-from perf.stolen_time import StolenTime
+from perf.stolen_time import STOLEN, StolenTime
 
 SESSIONS: Final = 2  # Each flow has its own sessions, so that it cannot slow another flow's.
 WINDOW: Final = 1_000  # The number of unanswered requests of a session at saturation.
@@ -98,7 +98,7 @@ class FlowVenue:
             "history_us": used_ns[HISTORY] / orders / 1_000,
             "venue_us": used_ns.total() / orders / 1_000,
             "catch_up_s": caught_up_s - ended_s,
-            "stolen_ms": stolen.elapsed_ms(),
+            STOLEN: stolen.elapsed_ms(),
             **_compiled_percents(self._count_paths(gateway) - paths_before),
         }
 
