@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """Nanoseconds per operation of the engine on a workload file, everything switched on.
 
-    python perf/bench_engine.py --workload FILE [--rounds N] [--beside far|peg|shown-peg] [--json]
+    python perf/bench_engine.py --workload FILE [--rounds N] [--ids counter|uuid]
+                                [--beside far|peg|shown-peg] [--json]
 
 Every operation of the file becomes a command record of a session: admission and `client_seq`,
 entitlements, lot, tick, price collar, order and value limits, position limit, share and cash
 holds are checked, accounts and positions move with every trade, and every event record is written
-and taken into the digest, as in the node. Entries hold `--batch` commands.
+and taken into the digest, as in the node. Entries hold `--batch` commands. The commands have no
+client order IDs, like those of OUCH. With `--ids`, each has one, like those of FIX, REST and gRPC.
 
 A first, untimed pass applies one command per entry, learns what was executed (a replace names the
 chain's total) and compares trades, volume, notional and the order-sensitive trade hash with the
@@ -21,11 +23,10 @@ perf/workload.py writes the files, and perf/workloads/file_format.py describes t
 
 import argparse
 import gc
-import json
 import statistics
 import sys
 import time
-from itertools import product
+from itertools import pairwise, product
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -53,6 +54,8 @@ from oms.messages.enums import (
 from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch
 from oms.messages.records import BATCH_HEADER, BATCH_MARKER, BATCH_VERSION, ORDER
+from perf.client_order_ids import ID_STYLES, IdAssigner
+from perf.figures import show
 from perf.workloads.file_format import (
     CANCEL,
     FEED_FLAG,
@@ -74,6 +77,7 @@ MEANS: Final = {  # each operation's command, and its first event unless it is r
     REDUCE: (CommandKind.CANCEL_ORDER, EventKind.ORDER_CANCELED),
     REPLACE: (CommandKind.REPLACE_ORDER, EventKind.ORDER_REPLACED),
 }
+LEADING_KINDS: Final = bytes([EventKind.ORDER_NAME, EventKind.ORDER_TERMS])
 COMPANY: Final = ("far", "peg", "shown-peg")  # of the orders, see `company`
 ACCOUNTS: Final = 8
 TICK: Final = 100  # 0.01, where the file's prices leave room for it
@@ -143,7 +147,7 @@ def tick_of(workload: Workload) -> int:
     return TICK if int(workload.records["price"].max()) * TICK <= PRICE_MAX else 1
 
 
-def opening(workload: Workload) -> list[bytes]:
+def opening(workload: Workload, id_style: str | None = None) -> list[bytes]:
     """Genesis and logins: one session for each account, rich accounts, wide limits."""
     tick = tick_of(workload)
     price, symbol = workload.records["price"], workload.records["symbol"]
@@ -173,6 +177,7 @@ def opening(workload: Workload) -> list[bytes]:
         1, RULE_VERSION, len(made), max(1024, workload.max_live * 2 + 2 * workload.symbols),
         workload.symbols, len(parties), len(parties), len(parties), len(parties),
         len(parties) * workload.symbols,
+        client_order_ids_max=2 * len(workload.records) if id_style else 0,  # A user may use half.
     )  # fmt: skip
     every = [genesis, *made, *[c.Login(n, n, 1) for n in parties]]
     return [pack_batch(START_NS, every[n : n + 1000]) for n in range(0, len(every), 1000)]
@@ -243,20 +248,24 @@ class Translator:
             self.total[file_id] = 0
 
 
-def first_pass(workload: Workload, entries: list[bytes]) -> Measured:
+def first_pass(workload: Workload, entries: list[bytes], id_style: str | None = None) -> Measured:
     """Apply one command per entry; learn executions, add up the trades."""
     engine = start_engine(entries)
     translator = Translator(tick_of(workload))
-    header = entry_header(1)
+    assigner = IdAssigner(id_style) if id_style else None
     trades = volume = notional = trade_hash = refused = 0
     commands = bytearray()
     columns = [workload.records[name].tolist() for name in COLUMNS]
     for index, row in enumerate(zip(*columns, strict=True), start=len(entries) + 1):
         record = translator.record(*row)
+        answer = translator.answer
+        if assigner:
+            record = assigner.name(record)
+            answer = EventKind.CANCEL_REJECTED if answer == EventKind.COMMAND_IGNORED else answer
         commands += record
-        engine.apply(index, header + record)
+        engine.apply(index, entry_header(len(record) // COMMAND_BYTES) + record)
         data = engine.events()
-        refused += data[0] != translator.answer
+        refused += data[::EVENT_BYTES].lstrip(LEADING_KINDS)[0] != answer
         taker = row[4]
         if EventKind.ORDER_EXECUTED not in data[::EVENT_BYTES]:
             translator.settle(op=row[0], ioc=row[2], file_id=taker)
@@ -306,9 +315,15 @@ def differences(workload: Workload, measured: Measured) -> list[str]:
 
 def pack_entries(commands: bytes, batch: int) -> list[bytes]:
     """Records -> entries of at most `batch` commands."""
-    step = batch * COMMAND_BYTES
-    blocks = [commands[at : at + step] for at in range(0, len(commands), step)]
+    cuts = [*command_offsets(commands)[:-1:batch], len(commands)]
+    blocks = [commands[start:end] for start, end in pairwise(cuts)]
     return [entry_header(len(block) // COMMAND_BYTES) + block for block in blocks]
+
+
+def command_offsets(commands: bytes) -> list[int]:
+    """Return the offset of each command, including its client order IDs, and then the end."""
+    kinds = enumerate(commands[::COMMAND_BYTES], 1)
+    return [0, *(count * COMMAND_BYTES for count, kind in kinds if kind != CommandKind.ORDER_NAME)]
 
 
 def company(workload: Workload, kind: str) -> list[bytes]:
@@ -360,17 +375,18 @@ def main() -> int:
     parser.add_argument("--workload", type=Path, required=True)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--batch", type=int, default=256, help="commands in one log entry")
+    parser.add_argument("--ids", choices=ID_STYLES, help="give each command a client order ID")
     parser.add_argument("--beside", choices=COMPANY, help="also with such orders in each book")
     parser.add_argument("--json", action="store_true", help="one line of JSON, nothing else")
     asked = parser.parse_args()
     workload = read_workload(asked.workload)
-    entries = opening(workload)
-    measured = first_pass(workload, entries)
+    entries = opening(workload, asked.ids)
+    measured = first_pass(workload, entries, asked.ids)
     wrong = differences(workload, measured)
     if wrong:
         print(f"{asked.workload}: " + "; ".join(wrong), file=sys.stderr)
         return 1
-    cut = workload.warm * COMMAND_BYTES
+    cut = command_offsets(measured.commands)[workload.warm]
     warm = pack_entries(measured.commands[:cut], asked.batch)
     timed = pack_entries(measured.commands[cut:], asked.batch)
     beside = company(workload, asked.beside) if asked.beside else []
@@ -386,6 +402,7 @@ def main() -> int:
             kept.append(elapsed / workload.ops)
     result = {
         "workload": workload.name,
+        "client_order_ids": asked.ids or "none",
         "ns_per_op": round(statistics.median(rounds), 1),
         "ns_per_op_rounds": [round(figure, 1) for figure in rounds],
         "rounds": asked.rounds,
@@ -401,11 +418,7 @@ def main() -> int:
         result["ns_per_op_beside"] = round(statistics.median(beside_rounds), 1)
         ratios = (one / other for one, other in zip(beside_rounds, rounds, strict=True))
         result["beside_ratio"] = round(statistics.median(ratios), 3)
-    if asked.json:
-        print(json.dumps(result))
-    else:
-        for key, value in result.items():
-            print(f"{key:>18}  {value}")
+    show(result, as_json=asked.json)
     return 0
 
 

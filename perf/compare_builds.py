@@ -26,8 +26,9 @@ import numpy.typing as npt
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms._core import Engine
-from oms.bounds import COMMAND_BYTES
-from perf.bench_engine import first_pass, opening, pack_entries, read_workload
+from perf.bench_engine import command_offsets, first_pass, opening, pack_entries, read_workload
+from perf.client_order_ids import ID_STYLES
+from perf.figures import show_stolen_time
 
 Times = npt.NDArray[np.int64]
 
@@ -70,13 +71,14 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=10)
     parser.add_argument("--operations", type=int, default=500_000, help="of the file, at most")
     parser.add_argument("--batch", type=int, default=256, help="commands in one log entry")
+    parser.add_argument("--ids", choices=ID_STYLES, help="give each command a client order ID")
     asked = parser.parse_args()
     workload = read_workload(asked.workload)
     operations = workload.records[: workload.warm + asked.operations]
     workload = workload._replace(records=operations)
-    before = opening(workload)
-    commands = first_pass(workload, before).commands
-    cut = workload.warm * COMMAND_BYTES
+    before = opening(workload, asked.ids)
+    commands = first_pass(workload, before, asked.ids).commands
+    cut = command_offsets(commands)[workload.warm]
     before += pack_entries(commands[:cut], asked.batch)
     entries = pack_entries(commands[cut:], asked.batch)
     builds = [load(build) for build in asked.build]
@@ -89,8 +91,9 @@ def main() -> int:
             least[which] = np.minimum(least[which], times)
             digests.add(digest)
     for path, times in zip(asked.build, least, strict=True):
-        figure = times.sum() * COMMAND_BYTES / len(commands[cut:])
+        figure = times.sum() / (len(operations) - workload.warm)
         print(f"{figure:7.1f} ns  {times.sum() / least[0].sum():.3f}  {path}")
+    show_stolen_time()
     if len(digests) != 1:
         print("the builds came to different digests", file=sys.stderr)
         return 1

@@ -63,6 +63,8 @@ BENCHMARKS: Final = {
     "engine": [
         Command("workload.py exch $WORK/exch.bin --ops 2000000"),
         Command("bench_engine.py --workload $WORK/exch.bin --rounds 10"),
+        Command("bench_engine.py --workload $WORK/exch.bin --rounds 10 --ids counter"),
+        Command("bench_engine.py --workload $WORK/exch.bin --rounds 10 --ids uuid"),
         Command("workload.py equity $WORK/equity.bin --ops 500000"),
         Command("bench_engine.py --workload $WORK/equity.bin --rounds 10"),
         Command("workload.py sweep $WORK/sweep.bin --ops 500000"),

@@ -20,10 +20,10 @@ def _generate(path, family, *options):
     generator.main([family, str(path), *options])
 
 
-def _measure(path, program="perf/bench_engine.py"):
+def _measure(path, program="perf/bench_engine.py", *options):
     command = [sys.executable, program, "--workload", str(path), "--rounds", "1"]
     return subprocess.run(
-        [*command, "--json"],
+        [*command, *options, "--json"],
         cwd=ROOT,
         env={**os.environ, "PYTHONPATH": str(ROOT)},
         capture_output=True,
@@ -51,6 +51,20 @@ def test_the_engine_makes_the_trades_of_the_header(options, tmp_path):
     result = json.loads(done.stdout)
     assert result["ns_per_op"] > 0
     assert result["trades"] > 0
+
+
+@pytest.mark.parametrize(("family", "style"), [("exch", "uuid"), ("equity", "counter")])
+def test_client_order_ids_do_not_change_the_trades(family, style, tmp_path):
+    """The workload has enough IDs for the engine to prefetch them."""
+    workload = tmp_path / "workload.bin"
+    _generate(workload, family, "--ops", "6000")
+    done = _measure(workload, "perf/bench_engine.py", "--ids", style)
+    assert done.returncode == 0, done.stderr
+    result = json.loads(done.stdout)
+    assert int(result["trade_hash"], 16) == int.from_bytes(
+        workload.read_bytes()[TRADE_HASH_AT:][:8], "little"
+    )
+    assert result["events"] > 2 * result["ops"]  # Each response follows a record with its ID.
 
 
 def test_the_least_program_says_what_the_engine_says(tmp_path):
