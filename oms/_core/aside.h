@@ -3,13 +3,13 @@
  *
  * The child has only the calling thread: it must not use Python, and it runs only this file and the
  * snapshot writer (the C library's fork() keeps malloc usable). It has no open file but that one
- * and no signal handlers, and may use every core at a lower priority. On Linux it dies with the
- * thread that made it. On other systems it outlives that thread until it has written the file.
+ * and no signal handlers, and runs at a lower priority. On Linux it dies with the thread that made
+ * it. On other systems it outlives that thread until it has written the file. It inherits that
+ * thread's CPUs, so a pinned caller must move it (oms/node/state_copy.py).
  */
 #ifndef QUORATE_ASIDE_H
 #define QUORATE_ASIDE_H
 
-#include <sched.h>
 #include <signal.h>
 #include <stdint.h>
 #include <string.h>
@@ -68,11 +68,6 @@ __attribute__((unused)) static int quorate_fork_aside(int file)
     (void)close(0);
     (void)close(1);
     quorate_close_from(QUORATE_ASIDE_FD + 1);
-#ifdef __linux__
-    cpu_set_t every;
-    memset(&every, 0xFF, sizeof(every));
-    (void)sched_setaffinity(0, sizeof(every), &every);
-#endif
     (void)!nice(5);
     return 0;
 }

@@ -21,7 +21,7 @@ from oms.replication.journal_archive import SEGMENTS
 from oms.replication.packed_file import pack_in_steps
 from oms.replication.segment_maker import sync_folder
 from oms.replication.stored_log import DAY, EXCERPT
-from oms.runtime import system
+from oms.runtime import affinity
 from oms.runtime.process_log import Log
 
 REST: Final = 4  # The thread sleeps this many times as long as the last step took.
@@ -41,7 +41,6 @@ class OldDays:
         self._archive = archive
         self._kept = kept
         self._say = say
-        self._cores = system.allowed_cores()
         self._thread: threading.Thread | None = None
 
     def keep_snapshot(self, snapshot: Path, day: Path) -> None:
@@ -64,7 +63,7 @@ class OldDays:
 
     def _run(self) -> None:
         """Sleep between the steps, so that the loop's thread and the disk are mostly left alone."""
-        system.run_on(self._cores)  # off the core that the loop is pinned to
+        affinity.unpin()
         began_s = time.monotonic()
         for _ in self.steps():
             time.sleep(REST * (time.monotonic() - began_s))

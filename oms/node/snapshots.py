@@ -23,7 +23,7 @@ from oms.node.state_copy import StateCopy, copy_state
 from oms.replication import snapshot_file
 from oms.replication.port import SnapshotOffer
 from oms.replication.snapshot_file import Snapshot
-from oms.runtime import system
+from oms.runtime import affinity
 from oms.runtime.process_log import Log
 
 GROWTH_BYTES_PER_EVENT: Final = 64  # Trades, outcomes and names enlarge the state, as orders do.
@@ -95,7 +95,6 @@ class Snapshots:
         self._event_log = event_log
         self._cluster_id = cluster_id
         self._say = say
-        self._cores = system.allowed_cores()
         self._work: _Work | None = None
         self._thread: threading.Thread | None = None
         self._wakeup_fd = -1
@@ -202,7 +201,7 @@ class Snapshots:
         self.day_end_index = 0
 
     def _write_on_thread(self, work: _Work) -> None:
-        system.run_on(self._cores)  # off the core that the loop is pinned to
+        affinity.unpin()
         self._write(work)
 
     def _write(self, work: _Work) -> None:

@@ -12,7 +12,7 @@ from typing import Protocol, runtime_checkable
 
 from oms.bounds import SNAPSHOT_COPY_BYTES_MAX
 from oms.node.engine import Engine
-from oms.runtime import system
+from oms.runtime import affinity, system
 
 ORDER_BYTES = 64  # of a snapshot, at least
 
@@ -50,6 +50,7 @@ class CopiedBeside:
         except OSError:
             os.close(self._file)
             raise
+        affinity.unpin(self._process)
 
     def wait(self) -> bytes | memoryview:
         """Return the bytes when the process has ended. Raises: OSError when it failed."""

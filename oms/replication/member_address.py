@@ -11,6 +11,7 @@ from threading import Thread
 
 from oms.config import is_name
 from oms.replication.raft_sockets import parse
+from oms.runtime import affinity
 
 
 class MemberAddress:
@@ -35,6 +36,7 @@ class MemberAddress:
 
     def _look_up_name(self) -> None:
         """IPv4, as the member itself listens on when its address is a name."""
+        affinity.unpin()
         with contextlib.suppress(OSError):
             found = socket.getaddrinfo(self._host, self._port, socket.AF_INET, socket.SOCK_STREAM)
             self._found = str(found[0][4][0]), self._port

@@ -8,7 +8,7 @@ from typing import Final
 
 from oms.bounds import OPEN_FILES_MAX
 from oms.errors import InvalidConfiguration, VenueUnavailable
-from oms.runtime import system
+from oms.runtime import affinity, system
 from oms.transport.sockets import has_name
 
 NAME_WAIT_S: Final = 15
@@ -67,7 +67,7 @@ def pin_to_core(core: int | None) -> None:
             read=_READ,
         )
     try:
-        system.run_on({core})
+        affinity.pin(core)
     except (OSError, ValueError, OverflowError) as error:
         cores = ", ".join(str(number) for number in sorted(system.allowed_cores()))
         raise InvalidConfiguration(
