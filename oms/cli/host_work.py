@@ -12,13 +12,13 @@ from typing import Annotated, Final, NoReturn
 import typer
 
 from oms.admin.requests import NodeRequests
-from oms.cli import up_metrics
-from oms.cli.up_service import services_files
+from oms.cli import pin, up_metrics
+from oms.cli.up_service import is_service, services_files
 from oms.datadir import listening
 from oms.datadir.cluster_file import HostedNode, place
 from oms.datadir.ports import is_answered
 from oms.datadir.processes import HISTORY
-from oms.local import restored
+from oms.local import pinning, restored
 from oms.local.gateway_files import API_PROTOCOLS
 from oms.local.host import Host
 from oms.local.venue import LocalVenue
@@ -77,6 +77,8 @@ def format_node(
         ),
     ] = None,
     metrics: Metrics = None,
+    *,
+    pins: pin.Pin = None,
 ) -> None:
     """Initialize the node's data directory before its first start.
 
@@ -85,10 +87,14 @@ def format_node(
     """
     host = Host(data)
     node = host.node(name)
+    if pins:  # If there are too few cores, nothing is formatted.
+        pinning.choose_for(host.folder, [node.node_id])
     is_late = _is_begun(host, node)
     with services_files(data):
         is_new = host.format_node(node, listen, is_joining=is_late)
         up_metrics.keep(LocalVenue.open(data), _metrics_at([(node.node_id, node.host)], metrics))
+    if pins is not None:
+        _save_cores(LocalVenue.open(data), pins=pins)
     if not is_new:
         print(
             f"{node.node_id} is already formatted; its log was kept, and its addresses were"
@@ -97,6 +103,16 @@ def format_node(
         return
     print(f"{node.node_id} of cluster {host.cluster.cluster_id} is formatted in {host.path}")
     _print_next_step(host, "node run", node.node_id)
+
+
+def _save_cores(venue: LocalVenue, *, pins: bool) -> None:
+    reservation = pin.choose(venue.folder, pins=pins)
+    needs_restart = pin.needs_restart(venue, reservation)
+    pin.save(venue.folder, reservation)
+    if needs_restart:
+        print("the running processes keep their present cores until you restart them")
+        if is_service(venue.folder.path):
+            print(f"to restart them: {pin.restart_command(venue.folder.path)}")
 
 
 def _is_begun(host: Host, node: HostedNode) -> bool:

@@ -12,6 +12,7 @@ from typing import Annotated, Final
 import typer
 
 import oms
+from oms.cli import pin
 from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
 from oms.cli.up_service import check_unit_path, is_service, wanted_units, write_unit
@@ -70,6 +71,7 @@ def install_systemd(
     ] = False,
     export_to: ExportTo = None,
     export_metrics: ExportMetrics = None,
+    pins: pin.Pin = None,
 ) -> None:
     """Write systemd units that run the venue as a service.
 
@@ -80,6 +82,13 @@ def install_systemd(
     data = plain_path(data)
     venue, place = LocalVenue.open(data), Place(sys.executable, str(data))
     is_operators = venue.folder.is_operators
+    if pins is not None and (is_printed or root != Path("/") or export_to is not None):
+        raise typer.BadParameter(
+            "it applies to the nodes of this host, and cannot be used with --print, --root or"
+            " --export-to",
+            param_hint="--pin" if pins else "--no-pin",
+        )
+    reservation = None if pins is None else pin.choose(venue.folder, pins=pins)
     if not is_printed and root == Path("/"):  # else the files are for another machine
         check_places(data, is_operators=is_operators)
         if export_to is not None and not is_operators:
@@ -114,6 +123,10 @@ def install_systemd(
         steps += [f"systemctl restart {EXPORT}"]
     else:
         steps = _venue_steps(data, root, is_operators=is_operators, is_in_the_way=is_in_the_way)
+    if pins is not None:
+        if not is_in_the_way and pin.needs_restart(venue, reservation):
+            steps.append(pin.restart_command(data))
+        pin.save(venue.folder, reservation)
     print("now run these commands as root:", *steps, sep="\n  ")
 
 

@@ -11,20 +11,22 @@ import typer
 from oms.backup.changes import changes_on_hosts, changes_on_one_host
 from oms.backup.checking import Verified, verify
 from oms.backup.destination import held_for_reading
-from oms.backup.kept import READ_RESTORE
+from oms.backup.kept import READ_RESTORE, SETTINGS
 from oms.backup.node_restore import Restored, RestoreOptions
+from oms.backup.node_settings import settings_for
 from oms.backup.opening import open_backup, venue_files
 from oms.backup.rebuilding import EventsMissing
 from oms.backup.selection import TIMETABLE_FILE
 from oms.backup.to_hosts import restore_to_hosts
 from oms.cli.backup import print_warnings
 from oms.cli.progress import progress
+from oms.config import GatewaySettings, load
 from oms.datadir.cluster_file import ClusterFile
 from oms.datadir.folder import refuse_content
 from oms.errors import StorageError
 from oms.history.safe_text import utc_text
 from oms.lab.past import moment_of
-from oms.local import api_secrets
+from oms.local import api_secrets, pinning
 from oms.local.site import Placed, checked_places
 from oms.messages.enums import CredentialKind, Phase
 from oms.messages.records import RULES_OF_RESTORE
@@ -33,7 +35,13 @@ _SYMBOLS_SHOWN: Final = 10
 
 
 def restore_here(
-    backup: Path, data: Path, at: str | None, *, halts: bool, node_count: int | None
+    backup: Path,
+    data: Path,
+    at: str | None,
+    *,
+    halts: bool,
+    node_count: int | None,
+    pins: bool = False,
 ) -> None:
     """`node_count` is the value of --nodes, if that was given. Raises: SettingsError."""
     refuse_content(data)
@@ -45,6 +53,8 @@ def restore_here(
                 " to change their number",
                 param_hint="--nodes",
             )
+        if pins:
+            _check_cores(verified)
         with progress("restoring", "entries") as on_progress:
             restored = open_backup(verified, data, options, on_progress)
         print(f"created a venue in {data}: {_state_text(verified, options)}")
@@ -73,6 +83,19 @@ def restore_on_hosts(
         for line in changes_on_hosts(verified, nodes=node_ids, gateways=sorted(names)):
             print(line)
     return cluster
+
+
+def _check_cores(backup: Verified) -> None:
+    """Raises: SettingsError if --pin would fail for the restored venue."""
+    nodes = {name: settings_for(backup, name) for name in backup.kept.nodes}
+    directory = backup.kept.content(backup.path) / SETTINGS
+    files = {one.name: directory / f"{one.name}.toml" for one in backup.kept.gateways}
+    pinning.choose_here(
+        nodes={name: None if one is None else one.core for name, one in nodes.items()},
+        gateways={
+            name: load(file, GatewaySettings).core for name, file in files.items() if file.exists()
+        },
+    )
 
 
 def _refuse_inside(backup: Path, target: Path, option: str) -> None:

@@ -8,7 +8,7 @@ from typing import Final
 
 import typer
 
-from oms.cli import up_metrics
+from oms.cli import status_cores, up_metrics
 from oms.cli.cluster.health import ANSWER_S, silent_gateways
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
@@ -16,7 +16,7 @@ from oms.datadir import listening
 from oms.datadir.folder import GatewayAddress
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import COMPANIONS, COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE, Release
-from oms.local import releases
+from oms.local import placement, releases
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status, by_name
 
@@ -37,7 +37,8 @@ def status(data: Data, *, as_json: Json = False) -> None:
     """Show each process with its role, release and log index.
 
     The releases are those of the running processes. An "older release" is too old to report its
-    version. The release of a gateway on another host is "unknown" while no node can report it.
+    version. The release of a gateway on another host is "unknown" while no node can report it. If
+    threads are pinned, the line "cores" shows the CPUs on which they run.
 
     The exit code is 3 if no node accepts orders.
     """
@@ -50,6 +51,7 @@ def status(data: Data, *, as_json: Json = False) -> None:
         print(json.dumps(_as_json(venue, statuses, running, silent), indent=2))
     else:
         print_status(venue, statuses, running, silent)
+        status_cores.print_cores(venue, statuses)
         if not is_afar:
             print(up_metrics.line(venue.folder))
         for name, error in venue.folder.unusable.items():
@@ -142,11 +144,13 @@ def _as_json(
 ) -> dict[str, object]:
     is_afar = venue.folder.is_operators
     pids, metrics = venue.pids(), {} if is_afar else up_metrics.addresses(venue.folder)
+    placements = placement.observe(venue)
 
     def process(name: str) -> dict[str, object]:
         here = {} if is_afar else {"pid": pids[name], "metrics": metrics.get(name)}
+        cpus = {} if is_afar else status_cores.as_json(placements.get(name))
         release = running[name]
-        return {"id": name, **here, "release": release and release.version}
+        return {"id": name, **here, **cpus, "release": release and release.version}
 
     nodes = [
         process(node_id) | (by_name(found) if found else {}) for node_id, found in statuses.items()

@@ -15,7 +15,7 @@ import typer
 
 from oms.admin.limits_and_fees import lowest_limit
 from oms.admin.samples import coins_config, demo_config
-from oms.cli import gateway_administration, one_machine, up_metrics, up_service
+from oms.cli import gateway_administration, one_machine, pin, status_cores, up_metrics, up_service
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
 from oms.cli.status import print_status
@@ -28,7 +28,7 @@ from oms.datadir.folder import GatewayAddress, Options, is_formatted, settings_i
 from oms.datadir.gateway_kinds import KINDS, new_venues_others
 from oms.datadir.processes import HISTORY, ROBOTS
 from oms.history.sqlite_library import unmet_requirement
-from oms.local import administering, releases
+from oms.local import administering, pinning, releases
 from oms.local.venue import LocalVenue
 
 if TYPE_CHECKING:
@@ -142,6 +142,7 @@ def up(
             " The setting is saved; `oms gateway administration` changes it.",
         ),
     ] = False,
+    pins: pin.Pin = None,
     robots: Annotated[
         bool,
         typer.Option(
@@ -176,7 +177,7 @@ def up(
         if past or robots:
             option = "--past" if past else "--robots"
             raise typer.BadParameter("it cannot be used with --from", param_hint=option)
-        restore_here(backup, data, at, halts=halted, node_count=node_count)
+        restore_here(backup, data, at, halts=halted, node_count=node_count, pins=bool(pins))
     elif at is not None or halted:
         raise typer.BadParameter("it requires --from", param_hint="--halted" if halted else "--at")
     elif node_count is not None and is_formatted(data):
@@ -185,7 +186,7 @@ def up(
     places = {protocol: place for protocol, place in wanted.items() if place is not None}
     _up(
         data, config, nodes, places, past_hours=past, keeps_history=projector,
-        administers=administers, sample=sample, past_paths=past_paths or (),
+        administers=administers, sample=sample, past_paths=past_paths or (), pins=pins,
     )  # fmt: skip
     if robots and LocalVenue.open(data).settings_of(ROBOTS).exists():
         print("--robots is not needed, because this venue runs its own simulated traders")
@@ -198,13 +199,14 @@ def up(
 def _up(
     data: Path, config_file: Path | None, node_count: int, listen: Mapping[str, str], *,
     past_hours: int, keeps_history: bool | None, administers: bool, sample: Sample | None,
-    past_paths: Sequence[str],
+    past_paths: Sequence[str], pins: bool | None,
 ) -> None:  # fmt: skip
     """Make the venue if there is none, and start its processes. `listen`: addresses of the first
     gateways by protocol. Raises: SettingsError.
     """
     if is_formatted(data):
         venue = LocalVenue.open(data)
+        pin.before_start(venue, pins=pins)
         if config_file is not None:
             print(
                 f"--config is ignored, because the venue in {data} already exists; change it with"
@@ -225,6 +227,7 @@ def _up(
             return
     else:
         places = listening.places(listen)  # checked before anything is made
+        reservation = pinning.choose_for_new(node_count) if pins else None
         config = _sample_config(sample) if config_file is None else load(config_file, VenueConfig)
         wanted = Options(
             node_count=node_count,
@@ -240,6 +243,7 @@ def _up(
         else:
             venue = LocalVenue.format(data, config, **wanted)
         print(f"created a venue in {data}: cluster {venue.folder.venue.cluster_id}")
+        pin.save(venue.folder, reservation)
         warn_if_even(node_count)
         if units := lowest_limit(config):
             print(units)
@@ -368,6 +372,7 @@ def _shows_running(venue: LocalVenue) -> bool:
 def _show(venue: LocalVenue) -> None:
     statuses = venue.statuses()
     print_status(venue, statuses, releases.of_this_host(venue, statuses).by_name)
+    status_cores.print_cores(venue, statuses)
     print(up_metrics.line(venue.folder))
     gateways = [one for one in venue.folder.venue.gateways if one.name not in venue.folder.unusable]
     for gateway in gateways:

@@ -20,7 +20,7 @@ from oms.admin.session import AdminSession
 from oms.cli.up import LOGINS_FILE, SAMPLE_SEED
 from oms.client.errors import ClientError
 from oms.config import RobotsConfig, SettingsError, UserConfig, load, read_utf8
-from oms.datadir import control_on_demand
+from oms.datadir import control_on_demand, reserved_cores
 from oms.datadir.folder import load_gateway
 from oms.datadir.processes import ROBOTS
 from oms.errors import InvalidConfiguration
@@ -41,6 +41,7 @@ _READ: Final = "docs/operating.md, Start a venue"
 
 def trade(data: Path) -> None:
     """Trade until Ctrl-C. Raises: SettingsError (no sample venue, or it has ended)."""
+    reserved_cores.move_to_shared_cpus(data)
     sample = demo_config(SAMPLE_SEED)
     users = with_passwords(sample.users, data / LOGINS_FILE)
     known = RobotsConfig(SAMPLE_RATE, SAMPLE_SEED, sample.instruments, users)

@@ -56,7 +56,7 @@ class NodeSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         keys: The directory of the node's keys.
         genesis: The file that contains the first entries of the log.
         core: The number of the CPU core to which the node's main thread is pinned (Linux only). By
-            default it is not pinned.
+            default it is pinned only if `--pin` has reserved a core for it.
         durability: The only mode is "disk": an entry is synced before it is acknowledged.
         engine: "core" selects the Cython engine, and "reference" the much slower engine in plain
             Python.

@@ -10,6 +10,7 @@ process' settings cannot be used, the others are.
     <data>/genesis.bin           the first entries of the log, packed
     <data>/reset.bin             of a test venue alone: what `LocalVenue.reset` goes back to
     <data>/fix.toml              the settings of all FIX gateways, if any differ from the defaults
+    <data>/cores.toml            the cores that `--pin` has reserved, if any
     <data>/keys/                 secret keys and the cluster key
     <data>/n1/ n2/ n3/           a node: node.toml, its journal, snapshots and event log
     <data>/g1/                   a gateway: gateway.toml

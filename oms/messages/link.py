@@ -82,6 +82,8 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
         release: The node's release as ``oms version`` prints it, or "" if unknown.
         replaced: The node replacements that the log records, or None if the node has seen none.
         is_fetching_archive: Whether the node is still fetching archived days from other nodes.
+        pinned_cpu: The CPU to which the matching thread is pinned, or None if the thread is not
+            pinned. A node sets this field only in its response to a status request.
     """
 
     node_id: str
@@ -115,6 +117,7 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
     release: str = ""
     replaced: tuple[Replaced, ...] | None = None
     is_fetching_archive: bool = False
+    pinned_cpu: int | None = None
 
 
 def by_name(status: Status) -> dict[str, object]:

@@ -15,6 +15,7 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError, load
+from oms.datadir import reserved_cores
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import COMPANIONS, Processes, Program
 from oms.errors import CommandRejected
@@ -82,6 +83,7 @@ def main() -> None:
     arguments = parser.parse_args()
     data: Path = arguments.data
     try:
+        reserved_cores.move_to_shared_cpus(data)
         command = program(data, arguments.name).command()
         _claim_or_exit(Processes(data / "run", data / "logs"), arguments.name)
     except SettingsError as error:

@@ -8,13 +8,14 @@ from typing import Annotated, Final
 import typer
 
 from oms.admin.suggestions import there_are
+from oms.cli import pin
 from oms.cli.cluster import rolling
 from oms.cli.options import Data
 from oms.config import SettingsError
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import is_of_several, is_operators
 from oms.errors import InvalidArgument
-from oms.local import releases
+from oms.local import pinning, releases
 from oms.local.venue import LocalVenue
 from oms.service.units import unit_of
 
@@ -42,6 +43,7 @@ def restart(
     timeout: Annotated[
         float, typer.Option(min=1, help="Seconds to wait for the venue after each restart.")
     ] = rolling.TIMEOUT_S,
+    pins: pin.Pin = None,
 ) -> None:
     """Restart every process, one at a time, while the venue trades.
 
@@ -51,12 +53,19 @@ def restart(
 
     Example: oms cluster restart
     """
+    if pins is not None and (names or steps):
+        raise typer.BadParameter(
+            "it restarts every process, and cannot be used with NAME or --steps",
+            param_hint="--pin" if pins else "--no-pin",
+        )
     if is_of_several(data) and not is_operators(data):
         raise _rejected(
             f"{data} belongs to one of several hosts, and lacks the key to transfer leadership",
             "run `oms cluster restart --steps` with the operator's directory",
         )
     with contextlib.closing(LocalVenue.open(data)) as venue:
+        if pins is not None:
+            pinning.require_nodes(venue.folder)
         wanted = names or venue.names
         for name in wanted:
             if name not in venue.names:
@@ -72,12 +81,16 @@ def restart(
                 "add --steps, and run the commands that are printed",
             )
         else:
-            _restart(venue, wanted, timeout)
+            _restart(venue, wanted, timeout, pins=pins)
 
 
-def _restart(venue: LocalVenue, names: Sequence[str], timeout_s: float) -> None:
+def _restart(
+    venue: LocalVenue, names: Sequence[str], timeout_s: float, *, pins: bool | None
+) -> None:
     with venue.restarting():
-        rolling.require_healthy(venue, _NOTHING, names)
+        rolling.require_healthy(venue, _NOTHING, names, checks_cores=pins is None)
+        if pins is not None:
+            pin.save(venue.folder, pin.choose(venue.folder, pins=pins))
         venue.stop_control_process()  # An earlier release's process imports modules by old paths.
         for name in rolling.restart_each(venue, names, timeout_s):
             statuses = venue.statuses(releases.ANSWER_S)

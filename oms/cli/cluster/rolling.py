@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
-from oms.cli import up_metrics, up_service
+from oms.cli import pin, up_metrics, up_service
 from oms.cli.cluster.health import Criteria, look
 from oms.cli.cluster.transfer import transfer_leadership
 from oms.cli.texts import say
@@ -32,17 +32,22 @@ READ: Final = "docs/upgrades.md"
 _ADVICE: Final = "follow the advice of `oms cluster health`, and repeat the command"
 
 
-def require_healthy(venue: LocalVenue, what: str, to_restart: Sequence[str] = ()) -> Health:
+def require_healthy(
+    venue: LocalVenue, what: str, to_restart: Sequence[str] = (), *, checks_cores: bool = True
+) -> Health:
     """Check that a process can be stopped and started safely.
 
     `history` need not be running if it is named in `to_restart`. An earlier release's process
     exits as soon as a report of the newly installed release migrates the reporting database.
+    `checks_cores` is False if the caller replaces the saved choice of cores.
 
     Raises: SettingsError, with `what` as its first line.
     """
     for name, error in venue.folder.unusable.items():
         why = f"{name} could not start again with its current settings:\n{error}"
         raise InvalidConfiguration(what=what, why=why, do="correct the settings first", read=READ)
+    if checks_cores:
+        pin.check_saved(venue.folder.path)
     deadline = time.monotonic() + SETTLE_S
     while (found := _health(venue)).verdict is not Verdict.HEALTHY:
         if HISTORY in to_restart and found.ended == [HISTORY] and len(found.reasons) == 1:

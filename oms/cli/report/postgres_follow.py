@@ -15,6 +15,7 @@ from typing import Final, NoReturn
 from oms.cli.report.interrupts import exiting_at_signal
 from oms.cli.report.source import VenueLog
 from oms.config import METRICS_ANYWHERE
+from oms.datadir import reserved_cores
 from oms.errors import QuorateError
 from oms.history.postgres.connection import SCAN_S, Connection
 from oms.history.postgres.copying import Step, copy_batch
@@ -46,6 +47,7 @@ def keep_copying(
         stack.enter_context(exiting_at_signal(lambda: log.info("stopped"), is_success=True))
         if data is not None:
             VenueLog(data, is_live=True).close()  # This rejects a wrong directory at once.
+            reserved_cores.move_to_shared_cpus(data)
             stop = threading.Event()
             watcher = threading.Thread(target=_watch_venue, args=(data, status, stop))
             watcher.start()
