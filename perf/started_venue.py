@@ -33,8 +33,8 @@ def load_config(sessions: int) -> VenueConfig:
 
 
 @contextlib.contextmanager
-def started_venue(build: Path, config: VenueConfig) -> Iterator[LocalVenue]:
-    """Run `oms up`, and add OUCH gateways if the traders need more than one."""
+def started_venue(build: Path, config: VenueConfig, *options: str) -> Iterator[LocalVenue]:
+    """Run `oms up` with the options, and add OUCH gateways if the traders need more than one."""
     with guarded_folder() as folder:
         data, config_file = folder / "venue", folder / "config.toml"
         config_file.write_text(_as_toml(config))
@@ -46,7 +46,7 @@ def started_venue(build: Path, config: VenueConfig) -> Iterator[LocalVenue]:
                 command, cwd=build, env=environment, check=True, stdout=subprocess.DEVNULL
             )
 
-        run("up", "--config", str(config_file))
+        run("up", "--config", str(config_file), *options)
         try:
             for _ in range(1, math.ceil((len(config.users) - 1) / SESSIONS_PER_GATEWAY)):
                 run("gateway", "add", "--protocol", "binary")
