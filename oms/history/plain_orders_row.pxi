@@ -71,7 +71,9 @@ cdef class PlainOrder:
         return self.ord_type != MARKET and self.ord_type != STOP
 
     cdef object kind(self, kinds, int64_t ordered):
-        """The general path finds the kind of the first order with each set of shared values."""
+        """The key determines `shared_state` and the remainders that `standings.rest_of` keeps."""
+        cdef int64_t order_qty = self.order_qty - ordered
+        cdef int64_t price = 0 if self.has_limit() else self.price
         cdef uint64_t codes = (
             self.side | self.ord_type << 8 | self.time_in_force << 16 | self.is_hidden << 24
             | self.is_canceled << 25 | self.has_entry << 26 | self.has_end << 27
@@ -81,28 +83,39 @@ cdef class PlainOrder:
         )
         cdef dict known = kinds.of_plain_orders
         key = (
-            codes, self.order_qty - ordered, 0 if self.has_limit() else self.price,
-            self.instrument.price_factor, self.instrument.quantity_factor, self.public_id,
-            terms_key(&self.terms), self.elected_ns, self.note,
+            codes, order_qty, price, self.instrument.price_factor, self.instrument.quantity_factor,
+            self.public_id, terms_key(&self.terms), self.elected_ns, self.note,
         )
         kind = known.get(key)
         if kind is None:
-            kind = self.as_row().columns(kinds, [])[KIND_COLUMN]
+            order = self.shared_state()
+            order.price, order.order_qty = price, order_qty
+            rest = write_standing((*self.instrument.scales, order))
+            kind = kinds.of_order(order, rest, has_entry=self.has_entry, has_end=self.has_end)
             known[key] = kind
         return kind
 
-    cdef object as_row(self):
-        cdef int64_t factor = self.instrument.quantity_factor
-        order = OrderState(
-            self.order_id, self.ref[0], self.ref[1], self.account_id, self.instrument_id, self.side,
-            self.ord_type, self.time_in_force, self.price, self.order_qty, self.traded, self.value,
-            self.leaves, self.fee, self.status, CANCELS[self.reason] if self.is_canceled else "",
-            self.client_order_id, self.is_named, self.created_ns, self.entered_ns, self.updated_ns,
-            self.first_seq, self.event_seq, self.is_hidden,
-        )
+    cdef object shared_state(self):
+        """An `OrderState` with only the fields that have no column in the order's row."""
+        order = OrderState(0, 0, 0, 0, 0, self.side, self.ord_type, self.time_in_force)
+        order.status, order.reason = self.status, CANCELS[self.reason] if self.is_canceled else ""
+        order.is_named, order.is_hidden = self.is_named, self.is_hidden
         order.has_terms, order.has_others_text = True, self.has_others_text
         order.terms, order.note = unpacked(&self.terms, self.public_id), self.note
         order.elected_type, order.elected_ns = self.elected_type, self.elected_ns
+        return order
+
+    cdef object as_row(self):
+        cdef int64_t factor = self.instrument.quantity_factor
+        order = self.shared_state()
+        order.order_id, order.client_order_id = self.order_id, self.client_order_id
+        order.session_id, order.user_ref_num = self.ref
+        order.account_id, order.instrument_id = self.account_id, self.instrument_id
+        order.price, order.order_qty, order.leaves = self.price, self.order_qty, self.leaves
+        order.traded, order.value, order.fee = self.traded, self.value, self.fee
+        order.created_ns, order.entered_ns = self.created_ns, self.entered_ns
+        order.updated_ns = self.updated_ns
+        order.first_seq, order.event_seq = self.first_seq, self.event_seq
         return OrderRow(
             order, self.instrument.scales, self.instrument.factors, self.day, self.traded * factor,
             self.canceled * factor, 0, self.value, self.fee, self.fee_account_id, self.queued_as,
