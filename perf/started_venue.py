@@ -6,6 +6,7 @@ import math
 import os
 import subprocess
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -38,14 +39,7 @@ def started_venue(build: Path, config: VenueConfig, *options: str) -> Iterator[L
     with guarded_folder() as folder:
         data, config_file = folder / "venue", folder / "config.toml"
         config_file.write_text(_as_toml(config))
-
-        def run(*words: str) -> None:
-            command = [str(build / ".venv/bin/oms"), *words, "--data", str(data)]
-            environment = {**os.environ, "PYTHONPATH": str(build)}
-            subprocess.run(
-                command, cwd=build, env=environment, check=True, stdout=subprocess.DEVNULL
-            )
-
+        run = partial(run_oms, build, data)
         run("up", "--config", str(config_file), *options)
         try:
             for _ in range(1, math.ceil((len(config.users) - 1) / SESSIONS_PER_GATEWAY)):
@@ -53,6 +47,13 @@ def started_venue(build: Path, config: VenueConfig, *options: str) -> Iterator[L
             yield LocalVenue.open(data)
         finally:
             run("down", "--now")
+
+
+def run_oms(build: Path, data: Path, *words: str) -> None:
+    """Run a checkout's command `oms` on a data directory."""
+    command = [str(build / ".venv/bin/oms"), *words, "--data", str(data)]
+    environment = {**os.environ, "PYTHONPATH": str(build)}
+    subprocess.run(command, cwd=build, env=environment, check=True, stdout=subprocess.DEVNULL)
 
 
 def _as_toml(config: VenueConfig) -> str:
