@@ -24,6 +24,7 @@ CONNECTIONS_MAX: Final = 2_000  # beyond, new ones are closed
 _END: Final = b"\r\n\r\n"  # of a head
 HEADS_KEPT: Final = 1_024  # beyond, the oldest goes
 HEAD_KEPT_BYTES_MAX: Final = 1 << 10
+_UNIQUE_HEADERS: Final = frozenset((b"quorate-signature", b"idempotency-key"))
 # A request line up to the end of its query, if the parser would pass that query on unchanged.
 _QUERY: Final = re.compile(rb'[A-Z]+ [^\s?]+\?([!"$-~]+) ')
 
@@ -71,7 +72,8 @@ Answer = Callable[[HttpRequest], Awaitable[Reply]]
 Find = Callable[[bytes, bytes, dict[bytes, bytes]], Answer | None]  # by method, path and headers
 LatestRequest = Callable[[], HttpRequest]  # It returns a connection's latest request, without body.
 Outlet = Callable[[asyncio.Transport, LatestRequest], asyncio.Transport]
-Heads = dict[tuple[bytes, int], tuple[Answer, HttpRequest]]  # by head without query, body length
+# By a head without its query: the function that answers, the request, and the length of its body.
+Heads = dict[bytes, tuple[Answer, HttpRequest, int]]
 
 
 @dataclass(slots=True, eq=False)
@@ -99,6 +101,7 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
     _head_bytes = 0  # read since the last request's headers were complete
     _deadline: asyncio.TimerHandle | None = None
     _unparsed_request: HttpRequest | None = None  # the latest request, if `heads` had its head
+    _held_head = b""  # It is in `heads`, and has arrived without its body.
     url = b""  # of the latest request that the parser has read
     _wire: asyncio.Transport
     cycle: uvicorns_http.RequestResponseCycle | _Whole | None  # type: ignore[assignment]
@@ -144,45 +147,80 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
         self.transport.abort()
 
     def data_received(self, data: bytes) -> None:
-        is_first = self._is_between and (self.cycle is None or self.cycle.response_complete)
+        if not self._answer_known(data):
+            self._release_head()
+            self._parse(data)
+
+    def _is_idle(self) -> bool:
+        return self._is_between and (self.cycle is None or self.cycle.response_complete)
+
+    def _answer_known(self, data: bytes) -> bool:
+        """Take a request whose head is in `heads`. Returns False if the parser is needed.
+
+        Most libraries write the head and the body separately, so the head may have to wait here.
+        """
+        if not self._is_idle():
+            return False
+        data = self._held_head + data
         body_at = data.find(_END) + len(_END)
         lines, query = _split_head(data[:body_at])
-        head = lines, len(data) - body_at
-        if is_first and head in self._heads:
-            self._unset_keepalive_if_required()
-            self._stop_clock()
-            answer, asked = self._heads[head]
-            if query:
-                asked = asked._replace(target=f"{asked.target}?{query.decode()}", query=query)
+        if lines not in self._heads:
+            return False
+        answer, asked, body_bytes = self._heads[lines]
+        is_complete = len(data) == body_at + body_bytes
+        if not is_complete and len(data) != body_at:
+            return False
+        self._unset_keepalive_if_required()
+        self._stop_clock()
+        self._held_head = b"" if is_complete else data
+        if query:
+            asked = asked._replace(target=f"{asked.target}?{query.decode()}", query=query)
+        self._unparsed_request = asked
+        if is_complete:
             self.cycle = _Whole(answer, asked, keep_alive=True)
-            self._unparsed_request = asked
             self._start_answer(self.cycle, data[body_at:])
-            return
+        return True
+
+    def _release_head(self) -> None:
+        head, self._held_head = self._held_head, b""
+        if head:
+            self._parse(head)
+
+    def _parse(self, data: bytes) -> None:
+        was_idle, before = self._is_idle(), self.cycle
         if self.cycle is None or not self.cycle.more_body:
             self._head_bytes += len(data)
         super().data_received(data)
-        if is_first and self._is_between and isinstance(self.cycle, _Whole):
-            self._remember(head, query, self.cycle)
+        if was_idle and self.cycle is not before and isinstance(self.cycle, _Whole):
+            self._remember(data, self.cycle)
         if self._head_bytes:
             self._start_clock()
             if self._head_bytes > HEADER_BYTES_MAX and not self.transport.is_closing():
                 self.send_400_response("")
 
-    def _remember(self, head: tuple[bytes, int], query: bytes, whole: _Whole) -> None:
-        """Keep a parsed head that has come alone, and can come again."""
-        data, body_bytes = head
+    def _remember(self, data: bytes, whole: _Whole) -> None:
+        """Keep a parsed head that can come again, if `data` has only the head and its body."""
+        head, end, body = data.partition(_END)
+        lines, query = _split_head(head + end)
         asked = whole.asked
-        is_new_each_time = asked.query != query or b"quorate-signature" in asked.headers
+        is_new_each_time = asked.query != query or not _UNIQUE_HEADERS.isdisjoint(asked.headers)
+        is_alone = end and body == whole.body and (self._is_between or whole.more_body)
         if (
             whole.keep_alive
+            and is_alone
             and not is_new_each_time
-            and len(whole.body) == body_bytes
-            and len(data) <= HEAD_KEPT_BYTES_MAX
+            and len(lines) <= HEAD_KEPT_BYTES_MAX
         ):
             if len(self._heads) >= HEADS_KEPT:
                 del self._heads[next(iter(self._heads))]
             path = asked.target.partition("?")[0]
-            self._heads[head] = whole.answer, asked._replace(target=path, query=b"")
+            body_bytes = int(asked.headers.get(b"content-length", b"0"))
+            self._heads[lines] = whole.answer, asked._replace(target=path, query=b""), body_bytes
+
+    def shutdown(self) -> None:
+        """A request whose head has arrived is still answered."""
+        self._release_head()
+        super().shutdown()
 
     def send_400_response(self, msg: str) -> None:
         """The request cannot be read; `msg` is the library's."""
@@ -242,7 +280,9 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
 
     def _start_answer(self, whole: _Whole, body: bytes) -> None:
         whole.response_started, whole.more_body = True, False
-        asked = whole.asked._replace(body=body, peer=self.client[0] if self.client else "")
+        method, target, query, headers, _, path, _ = whole.asked
+        peer = self.client[0] if self.client else ""
+        asked = HttpRequest(method, target, query, headers, body, path, peer)
         task = self.loop.create_task(self._carry_out(whole, asked))
         task.add_done_callback(self.tasks.discard)
         self.tasks.add(task)
@@ -266,8 +306,8 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
         whole = [*self.server_state.default_headers, *length, NOT_KEPT, *headers]
         if not keep_alive:
             whole.append((b"connection", b"close"))
-        lines = b"".join([b"%s: %s\r\n" % header for header in whole])
-        self._wire.write(b"%s%s\r\n%s" % (uvicorns_http.STATUS_LINE[status], lines, body))
+        lines = b"\r\n".join(map(b": ".join, whole))
+        self._wire.write(b"%s%s\r\n\r\n%s" % (uvicorns_http.STATUS_LINE[status], lines, body))
 
     def connection_lost(self, exc: Exception | None) -> None:
         self._stop_clock()

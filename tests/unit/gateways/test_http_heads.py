@@ -123,7 +123,7 @@ def test_the_query_of_a_known_head_is_read_anew() -> None:
             assert answers == await told(api, parts, is_new=True), query
             assert b"Q9" in answers[0][1]
         await told(api, [known], is_new=False)
-        assert (known.replace(b"account=Q9", b""), 0) in api.server._heads
+        assert known.replace(b"account=Q9", b"") in api.server._heads
 
     play(scenario, rates={"orders": 100_000, "cancels": 100_000, "reads": 100_000})
 
@@ -145,6 +145,68 @@ def test_pieces_are_put_together() -> None:
             assert len(answers) == 6, cut
             for (_, text), name in zip(answers, (b"aa", b"aa", b"bb", b"bb", b"aa"), strict=False):
                 assert b'"/' + name + b'"' in text, (cut, named)
+
+    play(scenario)
+
+
+def test_a_head_and_a_body_that_arrive_separately_skip_the_parser(monkeypatch) -> None:
+    """This is how `requests` and httpx write a request."""
+    parsed, parse = [], protocol.BoundedHttp._parse
+
+    def note_and_parse(connection, data):
+        parsed.append(data)
+        parse(connection, data)
+
+    monkeypatch.setattr(protocol.BoundedHttp, "_parse", note_and_parse)
+
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        parsed.clear()
+        head = request(api, '{"aa": 1}')[:-9]
+        answers = await told(api, (head, b'{"aa": 1}', head, b'{"bb": 1}'), is_new=False)
+        assert b'"/aa"' in answers[0][1]
+        assert b'"/bb"' in answers[1][1]
+        assert parsed[:-1] == [head, b'{"aa": 1}']
+
+    play(scenario)
+
+
+def test_any_bytes_can_follow_a_known_head() -> None:
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        good = request(api, '{"aa": 1}')
+        head, body = good[:-9], b'{"bb": 1}'
+        for rest in ([body[:4], body[4:]], [body + good], [body + head, body], [good], []):
+            parts = good, head, *rest
+            assert await told(api, parts, is_new=False) == await told(api, parts, is_new=True), rest
+
+    play(scenario)
+
+
+def test_a_request_with_a_known_head_is_answered_when_the_gateway_stops() -> None:
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        good = request(api, '{"aa": 1}')
+        reader, writer = await asyncio.open_connection("127.0.0.1", api.server.port)
+        writer.write(good)
+        await reader.readuntil(b'"/aa"')
+        [served] = api.server._state.connections
+        served.data_received(good[:-9])
+        served.shutdown()
+        writer.write(b'{"bb": 1}')
+        assert b'"/bb"' in await asyncio.wait_for(reader.read(), 10)
+        writer.close()
+
+    play(scenario)
+
+
+def test_empty_lines_are_not_remembered_as_the_previous_request() -> None:
+    """Any other client could otherwise repeat that request, with the first client's token."""
+
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        await told(api, (request(api, line="GET /v1/orders"), b"\r\n\r\n"), is_new=False)
+        assert len(await told(api, [b"\r\n\r\n"], is_new=False)) == 1  # This is the last request.
 
     play(scenario)
 
@@ -173,11 +235,12 @@ def test_few_and_short_heads_are_remembered(monkeypatch: pytest.MonkeyPatch) -> 
         heads = api.server._heads
         sent = [request(api, "{" + " " * n + "}") for n in range(5)]
         await told(api, sent, is_new=False)
-        assert [head for head, _ in heads] == [one[: one.index(b"{")] for one in sent[2:]]
+        assert list(heads) == [one[: one.index(b"{")] for one in sent[2:]]
         kept = dict(heads)
         for changes in (
             {"line": f"GET /v1/orders?account={'x' * protocol.HEAD_KEPT_BYTES_MAX}"},
             {"lines": LINES + "quorate-signature: x\r\n"},
+            {"lines": LINES + "Idempotency-Key: x\r\n"},
             {"lines": LINES + f"x: {'x' * protocol.HEAD_KEPT_BYTES_MAX}\r\n"},
         ):
             await told(api, [request(api, **changes)] * 2, is_new=False)
