@@ -128,7 +128,7 @@ class AccountHistory:
     def _count(self, event: Event) -> None:
         self._follow_day()
         if event.event_seq >= self._counted_since:
-            turnover = self._turnovers.get(event.instrument_id, Turnover())
+            turnover = self._turnovers.get(event.instrument_id) or Turnover()
             self._turnovers[event.instrument_id] = turnover.plus(event, self._quantity_scale(event))
             self._recent_fills.append(event)
 

@@ -3,7 +3,8 @@
 Called by the API's gateways. Pure. Amounts are exact; averages are rounded, with six more digits.
 """
 
-from functools import partial
+from collections.abc import Mapping
+from functools import lru_cache, partial
 from typing import Final, cast
 
 from msgspec import convert
@@ -15,10 +16,16 @@ from oms.gateways.api import stream_messages as m
 from oms.gateways.api.minutes import FOREVER
 from oms.gateways.api.names import Label, Names
 from oms.gateways.api.order_states import Fill
-from oms.gateways.api.text import write_decimal, write_time
+from oms.gateways.api.text import AMOUNTS_KEPT, write_decimal, write_time
 from oms.messages import words
 from oms.messages.enums import DayLimit, EventKind
-from oms.messages.event_records import Event, unpack_auction, unpack_book_top, unpack_event
+from oms.messages.event_records import (
+    Event,
+    OrderTerms,
+    unpack_auction,
+    unpack_book_top,
+    unpack_event,
+)
 from oms.messages.history import report_number
 from oms.messages.order import (
     BUSTED,
@@ -106,20 +113,24 @@ def _value(state: OrderState, label: Label) -> str | None:
     return write_decimal(state.value, label.price_scale + label.quantity_scale)
 
 
-def _terms(state: OrderState, label: Label) -> dict[str, str | bool]:
-    found: dict[str, str | bool] = {"is_triggered": state.is_triggered}
-    if state.stop_type:
-        found["stop_type"] = _ORD_TYPES[state.stop_type]
-    for term, value in named_terms(state.terms):
-        if isinstance(value, str):
-            found[term.name] = value
-        elif term.unit is Unit.TIME:
-            found["expire_at"] = write_time(state.expires_ns)
-        else:
-            is_price = term.unit is Unit.PRICE
-            scale = label.price_scale if is_price else label.quantity_scale
-            found[term.name] = write_decimal(value, scale)
-    return found
+def _terms(state: OrderState, label: Label) -> Mapping[str, str | bool]:
+    found = _terms_as_text(state.terms, label)
+    if state.terms.expire_ns:
+        found = {**found, "expire_at": write_time(state.expires_ns)}
+    if stop_type := state.stop_type:
+        found = {**found, "stop_type": _ORD_TYPES[stop_type]}
+    return {**found, "is_triggered": True} if state.is_triggered else found
+
+
+@lru_cache(maxsize=AMOUNTS_KEPT)
+def _terms_as_text(terms: OrderTerms, label: Label) -> Mapping[str, str | bool]:
+    """Every term except the expiry. The result is cached, because many orders share their terms."""
+    scales = {Unit.PRICE: label.price_scale, Unit.QUANTITY: label.quantity_scale}
+    return {
+        term.name: value if isinstance(value, str) else write_decimal(value, scales[term.unit])
+        for term, value in named_terms(terms)
+        if term.unit is not Unit.TIME
+    }
 
 
 def link(orders: list[tuple[OrderState, c.Order]]) -> c.Link:
@@ -188,7 +199,7 @@ def order_event(
 
 
 def _cause(event: Event) -> str | None:
-    if is_canceled_by_limit(event):
+    if event.kind == CANCELED and is_canceled_by_limit(event):
         return RejectReason(event.reject_reason).name
     return _CAUSES[event.kind][event.reason] if event.kind in _CAUSES else None
 

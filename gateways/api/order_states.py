@@ -6,11 +6,11 @@ closed orders, FILLS_MAX executions, REQUESTS_MAX requests with ids: the newest.
 
 from collections import OrderedDict, deque
 from collections.abc import Iterable, Iterator
-from copy import copy
 from itertools import takewhile
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 from sortedcontainers import SortedDict
 
 from oms.bounds import LINK_ORDERS_MAX
@@ -250,8 +250,10 @@ class OrderStates(Orders):
 
     def request_of(self, session_ids: Iterable[int], client_order_id: str) -> OrderState | None:
         """The order as it was right after a request with that id from one of these sessions."""
-        found = (self._requests.get((one, client_order_id)) for one in session_ids)
-        return next(filter(None, found), None)
+        for session_id in session_ids:
+            if found := self._requests.get((session_id, client_order_id)):
+                return found
+        return None
 
     def named(self, session_ids: Iterable[int], client_order_id: str) -> OrderState | None:
         """The order that one of these sessions has given that id."""
@@ -294,7 +296,7 @@ class OrderStates(Orders):
     def _note_request(self, order: OrderState) -> None:
         self._note_stem(order)
         key = order.session_id, order.client_order_id
-        self._requests[key] = copy(order)
+        self._requests[key] = replace(order)
         self._requests.move_to_end(key)
         if len(self._requests) > REQUESTS_MAX:
             self._requests.popitem(last=False)

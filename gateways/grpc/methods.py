@@ -5,6 +5,7 @@ Called by `calls.py`. The functions put a message's fields into the path, query 
 
 import re
 from collections.abc import Callable
+from functools import partial
 from typing import Final, NamedTuple
 
 from google.protobuf.message import Message
@@ -39,6 +40,8 @@ def _plain(takes: type[Message], name: str) -> Method:
     """A method whose message has the variables of the path, and the fields of the body or query."""
     route = _ROUTES[name]
     in_path = re.findall(r"{(\w+)}", route.path)
+    if route.takes and not in_path:
+        return Method(takes, route, partial(RequestParts, route, {}, {}))
 
     def parts(said: JsonObject) -> RequestParts:
         path = {field: said.get(field, "") for field in in_path}

@@ -204,7 +204,7 @@ EVENT: Final = pick(*Event._fields)
 
 
 def unpack_event(data: bytes | memoryview, offset: int = 0) -> Event:
-    return Event._make(EVENT.unpack_from(data, offset))
+    return tuple.__new__(Event, EVENT.unpack_from(data, offset))  # This is faster than `_make`.
 
 
 def unpack_events(data: bytes | memoryview) -> list[Event]:

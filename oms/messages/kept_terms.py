@@ -12,6 +12,7 @@ older gateways read every word as a number and ignore those beyond the terms tha
 
 import zlib
 from collections.abc import Callable
+from functools import lru_cache
 from operator import attrgetter
 from typing import Final, NamedTuple
 
@@ -84,9 +85,14 @@ def read(text: bytes, name: str) -> KeptTerms | None:
     if not text.startswith(BEGINS):
         return None
     text, _, note = text.partition(_BEFORE_NOTE)
-    mark, is_hidden, *terms = (int(number) for number in text.removeprefix(BEGINS).split())
-    if mark != _checksum_of_id(name):
-        return None
+    mark, numbers = text.removeprefix(BEGINS).split(maxsplit=1)
+    return _read_terms(numbers, note) if int(mark) == _checksum_of_id(name) else None
+
+
+@lru_cache(maxsize=1_024)
+def _read_terms(numbers: bytes, note: bytes) -> KeptTerms:
+    """Cached, because the text precedes every event of an order, and many orders share it."""
+    is_hidden, *terms = map(int, numbers.split())
     names = (term.name for term in TERMS)  # an older gateway wrote fewer
     known = dict(zip(names, terms, strict=False))
     return KeptTerms(NO_TERMS._replace(**known), bool(is_hidden), _read_note(note))

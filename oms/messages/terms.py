@@ -87,16 +87,19 @@ _TRAIL_PERCENT: Final = Term("trail_percent", Unit.CODE, 218)
 TERMS_BY_NAME: Final = {term.name: term for term in TERMS}
 NO_TERMS: Final = OrderTerms(*(0 for _ in OrderTerms._fields))
 STAYING: Final = tuple(term.name for term in TERMS if term.stays)
-_asked = attrgetter(*(term.name for term in TERMS))
+_asked = attrgetter(*TERMS_BY_NAME)
+_staying = attrgetter(*STAYING)
 
 
 def asked_by(request: NewOrder | ReplaceOrder | OrderTerms) -> dict[str, int]:
     """Every term by name; 0: not asked for."""
-    return dict(zip((term.name for term in TERMS), _asked(request), strict=True))
+    return dict(zip(TERMS_BY_NAME, _asked(request), strict=True))
 
 
 def keeping(terms: OrderTerms, before: OrderTerms) -> OrderTerms:
     """The terms after a replace: those that it may leave out are kept."""
+    if _staying(terms) == _staying(before):
+        return terms
     return terms._replace(
         **{name: getattr(terms, name) or getattr(before, name) for name in STAYING}
     )
