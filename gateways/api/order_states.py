@@ -31,6 +31,7 @@ from oms.messages.order import (
 )
 from oms.messages.terms import TERMS
 from oms.messages.views import OrderView
+from oms.wire.order_events import apply_event
 
 CLOSED_MAX: Final = 10_000
 FILLS_MAX: Final = 10_000
@@ -57,7 +58,7 @@ class OrderStates(Orders):
     def __init__(self, account_id: int) -> None:
         self.account_id = account_id
         self._sorted = SortedDict()
-        super().__init__(self._sorted)
+        super().__init__(self._sorted, apply_event)
         self.fills: deque[Fill] = deque(maxlen=FILLS_MAX)
         self._closed: deque[int] = deque()
         # By session_id and client order id: the order as it was right after the request.

@@ -5,7 +5,7 @@ a client order id the record before each event has its state; for every other on
 here, by the same rules. `Orders` follows many orders, `happened` reads one event by itself.
 """
 
-from collections.abc import MutableMapping
+from collections.abc import Callable, MutableMapping
 from typing import Final, NamedTuple
 
 import msgspec
@@ -188,11 +188,24 @@ class Happened(NamedTuple):
     is_renamed: bool = False
 
 
+def apply_event(order: OrderState, event: Event, data: bytes, offset: int) -> bool:
+    """Apply an event to its order. Returns whether a client order ID precedes the event."""
+    name = _name_of(event, data, offset)
+    change(order, event, name, data, offset)
+    return name is not None
+
+
+ApplyEvent = Callable[[OrderState, Event, bytes, int], bool]
+
+
 class Orders:
     """The state of many orders, by order_id. Callers may remove orders from `by_id`."""
 
-    def __init__(self, by_id: MutableMapping[int, OrderState]) -> None:
+    def __init__(
+        self, by_id: MutableMapping[int, OrderState], apply: ApplyEvent = apply_event
+    ) -> None:
         self.by_id = by_id
+        self._apply_event = apply
         # Live ones, by session_id and user_ref_num: some replaces give an order another order_id.
         self.by_ref: dict[tuple[int, int], OrderState] = {}
         # By order_ids under which they traded before a replace: a busted trade has that one.
@@ -205,23 +218,23 @@ class Orders:
 
     def apply(self, data: bytes, offset: int) -> Happened:
         """Apply the next event of an order; `data` has the records before it, too."""
-        event, name = read_event(data, offset)
+        event = unpack_event(data, offset)
         order = self.by_id.get(event.order_id)
         if event.kind in REFUSALS:  # a refused request leaves the order that it is about as it was
-            return Happened(event, order or refused(event, name, data, offset))
+            return Happened(event, order or refused(*read_event(data, offset), data, offset))
         if order is None:
             order = self._before.get(event.order_id) if event.kind == BUSTED else self._find(event)
         if order is None:  # forgotten
             return happened(data, offset)
         was_over, was_called = order.status in OVER, order.client_order_id
         ref = order.session_id, order.user_ref_num
-        change(order, event, name, data, offset)
+        has_name = self._apply_event(order, event, data, offset)
         has_ended = order.status in OVER and not was_over
         if (has_ended or event.kind == REPLACED) and self.by_ref.get(ref) is order:
             del self.by_ref[ref]
         if event.kind in ENTERS and not has_ended:
             self.by_ref[order.session_id, order.user_ref_num] = order
-        is_renamed = name is not None and order.client_order_id != was_called
+        is_renamed = has_name and order.client_order_id != was_called
         return Happened(event, order, has_ended, is_renamed)
 
     def start_day(self) -> None:
@@ -250,12 +263,16 @@ class Orders:
 def read_event(data: bytes, offset: int) -> tuple[Event, OrderName | None]:
     """Unpack an event, and the client order id and state that precede it, if any."""
     event = unpack_event(data, offset)
+    return event, _name_of(event, data, offset)
+
+
+def _name_of(event: Event, data: bytes, offset: int) -> OrderName | None:
     if not event.flags & _HAS_NAME:
-        return event, None
+        return None
     name, meant = names_at(data, offset)
     if event.kind == CANCELED:  # OWN is the cancel request's id, if it had one
         name = meant or name
-    return event, name
+    return name
 
 
 def previous_name(data: bytes, offset: int) -> str | None:
@@ -272,14 +289,14 @@ def cancel_name(data: bytes, offset: int) -> str | None:
     return (words.text(own.client_order_id) or None) if own and meant else None
 
 
-def happened(data: bytes, offset: int) -> Happened:
+def happened(data: bytes, offset: int, apply: ApplyEvent = apply_event) -> Happened:
     """Read an event by itself, without knowledge of the order's earlier events."""
-    event, name = read_event(data, offset)
+    event = unpack_event(data, offset)
     if event.kind in REFUSALS:
         before = named_order(data, offset) if event.kind == _CANCEL_REJECTED else None
-        return Happened(event, before or refused(event, name, data, offset))
+        return Happened(event, before or refused(*read_event(data, offset), data, offset))
     order = new_state(event)
-    change(order, event, name, data, offset)
+    apply(order, event, data, offset)
     return Happened(event, order)
 
 

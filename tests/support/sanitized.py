@@ -47,6 +47,7 @@ PLANE_TESTS: Final = (
     "tests/unit/gateways/test_fix_plain.py",
     "tests/unit/gateways/test_fix_shapes.py",
     "tests/unit/wire/test_followed_events.py",
+    "tests/unit/wire/test_order_events.py",
     "tests/unit/wire/test_ouch_path.py",
     "tests/unit/wire/test_ouch_shapes.py",
     "tests/unit/wire/test_protobuf_writer.py",

@@ -1,0 +1,139 @@
+"""Applies acceptances and executions to the state of an order that has a client order ID.
+
+The HTTP and gRPC gateways call it for every event of their orders. It has the same result as
+`apply_event` in `oms/messages/order.py`, to which it passes every other event, and also linked
+orders, trailing stops and GTT orders.
+"""
+
+from cpython.bytes cimport PyBytes_AS_STRING
+from cpython.unicode cimport PyUnicode_DecodeLatin1
+
+from oms._core.layout.event_records cimport EventRecord, OrderNameEvent, TermsRecord
+from oms._core.layout.types cimport (
+    EVENT_BYTES, EVENT_ORDER_ACCEPTED, EVENT_ORDER_EXECUTED, EVENT_ORDER_NAME, FLAG_DORMANT,
+    FLAG_HAS_NAME, FLAG_HAS_TERMS, NAME_ROLE_ECHO, NAME_ROLE_ECHO_MORE, NAME_ROLE_OWN,
+    ORD_STATUS_NEW, ORD_STATUS_PARTIALLY_FILLED, TIF_GTT, TYPE_MARKET_TO_LIMIT, TYPE_STOP,
+    TYPE_STOP_LIMIT, TYPE_TRAILING_STOP, TYPE_TRAILING_STOP_LIMIT, WORD_FEE, int64_t,
+)
+
+from oms.messages import kept_terms
+from oms.messages.event_records import OrderTerms
+from oms.messages.order import apply_event as apply_in_python
+from oms.messages.order import settle
+from oms.messages.terms import NO_TERMS, keeping
+
+
+def apply_event(order, event, bytes data not None, Py_ssize_t offset):
+    return apply_ordinary(order, data, offset) or apply_in_python(order, event, data, offset)
+
+
+cpdef bint apply_ordinary(order, bytes data, Py_ssize_t offset) except -1:
+    if not 0 <= offset <= len(data) - EVENT_BYTES:
+        return False
+    cdef const EventRecord* event = <const EventRecord*> (PyBytes_AS_STRING(data) + offset)
+    cdef bint is_entry = event.kind == EVENT_ORDER_ACCEPTED
+    if not (is_entry or event.kind == EVENT_ORDER_EXECUTED) or not event.flags & FLAG_HAS_NAME:
+        return False
+    if not 0 < event.lead_count <= offset // EVENT_BYTES:
+        return False
+    cdef const OrderNameEvent* name = <const OrderNameEvent*> (event - event.lead_count)
+    cdef const TermsRecord* terms = NULL
+    if event.flags & FLAG_HAS_TERMS:
+        terms = <const TermsRecord*> (event - 1)
+    if not is_ordinary(name, terms) or (is_entry and order.terms is not NO_TERMS):
+        return False
+
+    if is_entry:
+        set_entry(order, event, terms)
+    else:
+        order.fee += (<const int64_t*> event)[WORD_FEE]
+        order.leaves = event.leaves_qty
+    set_as_named(order, name)
+    if terms != NULL or event.lead_count > 1:
+        if is_entry:
+            terms = NULL  # The terms before an entry are those of the request.
+        recall_terms(order, name, echo_of(name, event.lead_count), terms)
+    order.is_dormant = (event.flags & FLAG_DORMANT) != 0
+    if name.ord_status not in (ORD_STATUS_NEW, ORD_STATUS_PARTIALLY_FILLED):
+        settle(order)
+    order.updated_ns, order.event_seq = event.timestamp_ns, event.event_seq
+    return True
+
+
+cdef bint is_ordinary(const OrderNameEvent* name, const TermsRecord* terms) noexcept:
+    """The order's own ID is the first of the leading records, which are sorted by their roles."""
+    return (
+        name.kind == EVENT_ORDER_NAME
+        and name.role == NAME_ROLE_OWN
+        and name.ord_type not in (TYPE_TRAILING_STOP, TYPE_TRAILING_STOP_LIMIT)
+        and name.time_in_force != TIF_GTT
+        and (terms == NULL or not terms.terms.link_bits)
+    )
+
+
+cdef int set_entry(order, const EventRecord* event, const TermsRecord* terms) except -1:
+    order.session_id, order.user_ref_num = event.session_id, event.user_ref_num
+    order.price, order.leaves = event.price, event.qty
+    order.is_hidden = event.display == c"N"
+    if terms != NULL:
+        order.terms = terms_of(terms)
+    order.has_terms, order.entered_ns = True, event.timestamp_ns
+    return 0
+
+
+cdef int set_as_named(order, const OrderNameEvent* name) except -1:
+    cdef const char* text = <const char*> name.client_order_id
+    cdef Py_ssize_t size = sizeof(name.client_order_id)
+    while size and text[size - 1] == 0:
+        size -= 1
+    if size:
+        order.is_named = True
+    while size and text[size - 1] in b"\0 ":
+        size -= 1
+    if size:
+        order.client_order_id = PyUnicode_DecodeLatin1(text, size, NULL)
+    order.status, order.order_qty = name.ord_status, name.order_qty
+    order.traded, order.value = name.traded, name.value
+    if name.ord_type != TYPE_MARKET_TO_LIMIT:
+        order.price = name.price
+    order.ord_type, order.time_in_force = name.ord_type, name.time_in_force
+    return 0
+
+
+cdef int recall_terms(
+    order, const OrderNameEvent* name, bytes echo, const TermsRecord* repeated
+) except -1:
+    """Take the note from the echo, and the terms from the `repeated` record or from the echo."""
+    kept = kept_terms.read(echo, order.client_order_id) if echo else None
+    order.has_others_text = kept is None and len(echo) > 0 and kept_terms.is_of_others(echo)
+    if kept is not None:
+        order.note = kept.note
+    if repeated != NULL:
+        terms, is_hidden = terms_of(repeated), repeated.terms.hides != 0
+    elif kept is not None:
+        terms, is_hidden = kept.terms, kept.is_hidden
+    else:
+        return 0
+    if not order.has_terms:
+        order.terms, order.is_hidden, order.has_terms = terms, is_hidden, True
+    elif name.ord_type not in (TYPE_STOP, TYPE_STOP_LIMIT):
+        order.terms = keeping(order.terms, terms)
+    return 0
+
+
+cdef bytes echo_of(const OrderNameEvent* leads, int count):
+    cdef bytes text = b""
+    cdef const OrderNameEvent* lead
+    for lead in leads[:count]:
+        if lead.kind == EVENT_ORDER_NAME and lead.role in (NAME_ROLE_ECHO, NAME_ROLE_ECHO_MORE):
+            text += (<const char*> lead.client_order_id)[: sizeof(lead.client_order_id)]
+    return text.rstrip(b"\0")
+
+
+cdef object terms_of(const TermsRecord* record):
+    fields = (
+        record.terms.stop_price, record.terms.min_qty, record.terms.display_qty,
+        record.terms.trail, record.terms.self_trade, record.terms.post_only, record.terms.trigger,
+        record.terms.expire_ns, record.terms.peg_offset, record.public_id,
+    )
+    return tuple.__new__(OrderTerms, fields)
