@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api.names import Asker
+from oms.gateways.api.order_counts import OrderCounts
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import LEADS, EventReader
 from oms.gateways.api.text import write_time
@@ -64,6 +65,7 @@ class Requests:
     """See the module's header."""
 
     def __init__(self, link: VenueLink, reader: EventReader, clock: Clock, log: Log) -> None:
+        self.counts = OrderCounts()
         self._link = link
         self._reader = reader
         self._clock = clock
@@ -142,6 +144,7 @@ class Requests:
         except NoRoom:
             text = "too many requests are pending; nothing was sent"
             raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
+        self.counts.note(request)
 
     async def _ask(self, named: c.Named | c.NewLink, within_ms: int) -> Outcome:
         outcome: asyncio.Future[Outcome | None] = self._loop.create_future()

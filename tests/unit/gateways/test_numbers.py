@@ -19,7 +19,7 @@ from tests.support.link_venue import LinkVenue
 from tests.support.prometheus import complaints, values
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.lines import OUCH, Spoken
-from tests.unit.gateways.served_api import ServedApi
+from tests.unit.gateways.served_api import ServedApi, order
 from tests.unit.gateways.served_api import play as play_api
 from tests.unit.gateways.served_venue import ServedVenue, play
 
@@ -63,6 +63,27 @@ def test_answers_by_http_are_counted_by_status() -> None:
             name = f'quorate_gateway_http_responses_total{{status="{status}"}}'
             assert found[name] == count, name
         assert complaints(text) == ""
+
+    play_api(scenario)
+
+
+def test_orders_by_http_are_counted_on_the_general_path() -> None:
+    """A bracket has three orders. Queries and the gateway's own rejections do not count."""
+
+    async def scenario(served: ServedApi) -> None:
+        link, log = served.venue.link, CountedLog("h1", served.log)
+        numbers = GatewayNumbers(link, log, OrderTimer(), lambda: served.server)
+        await served.log_in()
+        placed = await served.call("POST", "/v1/orders", order("a", post_only="CANCEL"))
+        await served.call("POST", "/v1/orders", order("b", take_profit="101", stop_loss="90"))
+        await served.call("POST", "/v1/orders", order("c", price="99.005"))
+        await served.call("GET", "/v1/orders/by-client-order-id?client_order_id=a")
+        await served.call("PATCH", f"/v1/orders/{placed.body['order_id']}", {"price": "98"})
+        await served.call("DELETE", f"/v1/orders/{placed.body['order_id']}")
+        found = values(numbers.metrics())
+        assert found['quorate_gateway_orders_total{path="general"}'] == 4
+        assert found['quorate_gateway_orders_total{path="compiled"}'] == 0
+        assert found['quorate_gateway_order_changes_total{path="general"}'] == 2
 
     play_api(scenario)
 
