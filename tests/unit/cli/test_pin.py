@@ -3,6 +3,7 @@
 No process is started. tests/integration/test_pinning.py checks the threads of real ones.
 """
 
+import io
 import os
 import shutil
 import tomllib
@@ -10,7 +11,7 @@ import tomllib
 import pytest
 from typer.testing import CliRunner
 
-from oms.cli import install_systemd, up
+from oms.cli import install_systemd, up, up_robots
 from oms.cli.main import app
 from oms.config import SettingsError, VenueConfig
 from oms.datadir import reserved_cores
@@ -219,3 +220,30 @@ def test_a_running_service_gets_a_step_that_restarts_it(data, monkeypatch):
     monkeypatch.setattr(LocalVenue, "is_running", True)
     assert oms(data, "install-systemd", "--no-pin").endswith(f"oms cluster restart --data {data}\n")
     assert saved(data) is None
+
+
+def test_simulated_traders_in_the_foreground_leave_the_reserved_cores(
+    tmp_path, monkeypatch, kernel
+):
+    seen = []
+
+    async def trade(*_):
+        seen.append(kernel.affinity)
+
+    monkeypatch.setattr(up_robots, "_trade", trade)
+    oms(tmp_path / "venue", "up", "--pin", "--robots")
+    assert seen == [{0, 4}]
+
+
+def test_the_exporter_leaves_the_reserved_cores(data, monkeypatch, kernel):
+    postgres_follow = pytest.importorskip("oms.cli.report.postgres_follow")
+
+    def copy_batch(*_, **__):
+        raise InterruptedError(sorted(kernel.affinity))
+
+    monkeypatch.setattr(postgres_follow, "VenueLog", lambda *_, **__: io.BytesIO())
+    monkeypatch.setattr(postgres_follow, "_watch_venue", lambda *_: None)
+    monkeypatch.setattr(postgres_follow, "copy_batch", copy_batch)
+    oms(data, "up", "--pin")
+    with pytest.raises(InterruptedError, match=r"\[0, 4\]"):
+        postgres_follow.keep_copying(data, None, data, None, accepts_restore=False)
