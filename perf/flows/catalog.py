@@ -34,6 +34,7 @@ class Flow(NamedTuple):
     gateway_ratio_max: float | None = None
     venue_ratio_max: float | None = None
     varying_fields: tuple[Field, ...] = ()  # Every message has them, with its number for "%d".
+    has_quickfix_layout: bool = False  # Its messages resemble those in tests/fix_peers/recorded.
 
 
 TRADING_PERCENT: Final = 18
@@ -53,6 +54,9 @@ _VARYING_PARTY: Final = ((b"453", b"1"), (b"448", b"CLIENT%d"), (b"447", b"D"), 
 FLOWS: Final = {
     "fix-plain": Flow("fix", _PLAIN),
     "fix-mixed": Flow("fix", _MIXED, gateway_ratio_max=3.5, venue_ratio_max=1.6),
+    "fix-quickfix": Flow(
+        "fix", _MIXED, gateway_ratio_max=3.5, venue_ratio_max=1.6, has_quickfix_layout=True
+    ),
     "fix-post-only": Flow("fix", _only(Kind.POST_ONLY), gateway_ratio_max=2.0),
     "fix-gtc": Flow("fix", _only(Kind.GTC), gateway_ratio_max=2.0),
     "fix-stop": Flow("fix", _only(Kind.STOP), gateway_ratio_max=2.0),

@@ -38,6 +38,11 @@ _CANCEL_FIELDS: Final[Mapping[Kind, Sequence[Field]]] = {
     Kind.FURTHER_TAGS: [(b"58", b"basket"), (b"167", b"CS")],
     Kind.PARTIES: _PARTIES,
 }
+_QUICKFIX_FIELDS: Final[Mapping[Action, Sequence[Field]]] = {
+    Action.NEW: [(b"21", b"1"), (b"59", b"0")],
+    Action.REPLACE: [(b"21", b"1")],
+    Action.CANCEL: [],
+}
 _MSG_TYPES: Final = {Action.NEW: b"D", Action.REPLACE: b"G", Action.CANCEL: b"F"}
 _EXEC_TYPES: Final = {b"0": "accepted", b"8": "rejected", b"5": "replaced", b"4": "canceled"}
 _FAILURE: Final = re.compile(rb"\x0135=[359j]\x01")  # A Logout, or a reject of any other kind.
@@ -72,7 +77,7 @@ class FixClient:
         if not session.is_logged_on:
             raise ConnectionError(f"the Logon of {user.name} was rejected")
         self._sender = user.name.encode()
-        self._varying_fields = flow.varying_fields
+        self._flow = flow
         self._next_number = session.next_number
         self._received: list[bytes] = []
         self._partial_field = b""
@@ -81,17 +86,13 @@ class FixClient:
         first, began_ns = self._next_number, time.time_ns()
         self._next_number += len(requests)
         messages, now = [], b""
-        for at, (action, order, earlier) in enumerate(requests):
+        for at, request in enumerate(requests):
             if at % _MESSAGES_PER_MS == 0:
                 now = write_time(began_ns + at // _MESSAGES_PER_MS * 1_000_000)
-            number = b"%d" % (first + at)
-            fields = [(b"35", _MSG_TYPES[action]), (b"34", number), (b"49", self._sender)]
-            fields += [(b"52", now), (b"56", VENUE), (b"11", b"ORD-" + number)]
-            if action is not Action.NEW:
-                fields.append((b"41", b"ORD-%d" % (first + earlier)))
-            fields += _order_fields(action, order)
-            fields += [(tag, value.replace(b"%d", number)) for tag, value in self._varying_fields]
-            messages.append(encode(BEGIN_STRING, [*fields, (b"60", now)]))
+            header = [(b"35", _MSG_TYPES[request.action]), (b"34", b"%d" % (first + at))]
+            header += [(b"49", self._sender), (b"52", now), (b"56", VENUE)]
+            body = fix_body(self._flow, request, number=first + at, first_number=first, now=now)
+            messages.append(encode(BEGIN_STRING, header + body))
         return messages
 
     def receive(self, data: bytes) -> int:
@@ -149,6 +150,23 @@ class OuchClient:
         return counts
 
 
+def fix_body(
+    flow: Flow, request: Request, *, number: int, first_number: int, now: bytes
+) -> list[Field]:
+    """Return the fields after the header. `first_number` is that of the plan's first request."""
+    action, order, earlier = request
+    fields = [(b"11", b"ORD-%d" % number)]
+    if action is not Action.NEW:
+        fields.append((b"41", b"ORD-%d" % (first_number + earlier)))
+    fields += _order_fields(action, order)
+    fields += [(tag, value.replace(b"%d", b"%d" % number)) for tag, value in flow.varying_fields]
+    fields.append((b"60", now))
+    if not flow.has_quickfix_layout:
+        return fields
+    values = dict([*_QUICKFIX_FIELDS[action], *fields])
+    return sorted(values.items(), key=lambda field: int(field[0]))
+
+
 def _order_fields(action: Action, order: Order) -> list[Field]:
     fields = [(b"55", order.symbol), (b"54", b"1" if order.is_buy else b"2")]
     fields.append((b"38", b"%d" % order.qty))
@@ -164,7 +182,9 @@ def _decimal(price: int) -> bytes:
     return (b"%d.%04d" % divmod(price, 10_000)).removesuffix(b"00")
 
 
-def _ouch_message(request: Request, number: int, first_number: int) -> m.Message:
+def _ouch_message(
+    request: Request, number: int, first_number: int
+) -> m.EnterOrder | m.ReplaceRequest | m.CancelRequest:
     action, order, earlier = request
     if action is Action.CANCEL:
         return m.CancelRequest(first_number + earlier)

@@ -70,6 +70,7 @@ def test_each_flow_receives_the_responses_of_its_plan(tmp_path):
     flows = table(figures, "venue")
     assert {name: flow["rejected"] for name, flow in flows.items() if flow["rejected"]} == {
         "fix-mixed": 8,
+        "fix-quickfix": 8,
         "ouch-mixed": 8,
     }
     assert all(flow["accepted"] + flow["rejected"] == 200 for flow in flows.values())

@@ -4,8 +4,10 @@ from collections import Counter
 
 import pytest
 
+from perf.builds_in_turn import OWN
 from perf.flows.catalog import FLOWS, Kind
-from perf.flows.plan import Action, plan_requests
+from perf.flows.plan import Action, Order, Request, plan_requests
+from perf.flows.sessions import fix_body
 from perf.flows.summary import missed_by_flows, missed_by_lag, summarize
 
 
@@ -32,6 +34,26 @@ def test_each_resting_order_is_changed_by_its_latest_id_and_ends_canceled(name):
             resting.add(at)
     assert not resting
     assert 1_830 <= len(requests) <= 1_930
+
+
+@pytest.mark.parametrize(
+    ("engine", "action", "msg_type"),
+    [
+        ("quickfixcpp", Action.NEW, "D"),
+        ("quickfixcpp", Action.REPLACE, "G"),
+        ("quickfixcpp", Action.CANCEL, "F"),
+        ("quickfixgo", Action.NEW, "D"),
+        ("quickfixgo", Action.CANCEL, "F"),
+        ("quickfixj", Action.NEW, "D"),
+    ],
+)
+def test_the_quickfix_flow_has_the_tags_of_recorded_messages(engine, action, msg_type):
+    lines = (OWN / f"tests/fix_peers/recorded/{engine}-FIX.4.4.log").read_text().splitlines()
+    bodies = [line[line.index("|11=") + 1 :] for line in lines if f"|35={msg_type}|" in line]
+    recorded = [[field.partition("=")[0] for field in body.split("|")[:-2]] for body in bodies]
+    request = Request(action, Order(Kind.PLAIN, b"ELM", is_buy=True, qty=100, price=10_000))
+    fields = fix_body(FLOWS["fix-quickfix"], request, number=2, first_number=1, now=b"")
+    assert [tag.decode() for tag, _ in fields] in recorded
 
 
 def rounds_of(*gateway_us, history_us=20):
