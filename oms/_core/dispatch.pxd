@@ -27,6 +27,7 @@ from oms._core.trading.logins cimport (
 from oms._core.trading.look_ahead cimport (
     is_worth_looking, look_ahead, look_at_first, look_behind_first,
 )
+from oms._core.trading.look_ahead_names cimport look_ahead_names
 from oms._core.trading.mass_cancel cimport mass_cancel, work_start
 from oms._core.trading.named_links cimport perform_link
 from oms._core.trading.named_request cimport name_before
@@ -60,6 +61,7 @@ cdef inline void apply_entry(
     mix_header(state, log_index, state.numbers.last_timestamp, header.count)
     state.other_commands = 0
     state.first_command = records
+    state.names_ahead.record_count = header.count
     calls_start(state)
     if header.count and UNLIKELY(commands[0].kind == LATER_RESTORE):
         apply_restore(state, <const RestoreRecord*>commands)
@@ -136,9 +138,12 @@ cdef inline void apply_other(State* state, const CommandRecord* command) noexcep
             state.numbers.genesis_left -= 1
             answer_genesis(state, command, apply_admin(state, command, True))
             go_on(state)
+    elif kind == COMMAND_ORDER_NAME:
+        look_ahead_names(state, command)
     elif is_admin_kind(state, kind):
         apply_admin_command(state, <const OrderRecord*>command)
     elif COMMAND_NAMED_NEW_ORDER <= kind <= COMMAND_NAMED_MASS_CANCEL:
+        look_ahead_names(state, command)
         apply_named(state, <const OrderRecord*>command)
     elif kind == COMMAND_NEW_LINK and state.numbers.rule_version >= RULES_LINKS:
         apply_link(state, <const OrderRecord*>command)

@@ -9,7 +9,7 @@ from libc.string cimport memcmp
 from oms._core.books.order_pool cimport ORDER_MARKET, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order
 from oms._core.events.name_events cimport stand
 from oms._core.layout.types cimport *
-from oms._core.state.hash cimport Hash, hash_end, hash_start_at, take
+from oms._core.state.hash cimport Hash, folded, hash_end, hash_start_at, mix_lanes, take
 from oms._core.state.order_names cimport (
     OrderName, OrderNames, Standing, is_name_over, name_drop, name_enter, name_link, take_place,
 )
@@ -36,26 +36,39 @@ cdef inline bint are_same_ids(const uint64_t* one, const uint64_t* other) noexce
 
 cdef inline bint is_id_visible(const uint64_t* id) noexcept nogil:
     """Whether an id has only visible characters, followed by zeros."""
-    cdef const uint8_t* text = <const uint8_t*>id
-    cdef uint32_t size = ID_BYTES
+    cdef uint64_t high_bits = 0x8080808080808080ULL
+    cdef uint32_t last = ID_WORDS - 1
     cdef uint32_t i
-    while size and text[size - 1] == 0:
-        size -= 1
-    for i in range(size):
-        if text[i] < 0x21 or text[i] > 0x7E:
+    while id[last] == 0:
+        if last == 0:
+            return True
+        last -= 1
+    for i in range(last):
+        if visible_bytes(id[i]) != high_bits:
             return False
-    return True
+    return visible_bytes(id[last]) == high_bits >> (56 - highest_bit(id[last]) // 8 * 8)
+
+
+cdef inline uint64_t visible_bytes(uint64_t word) noexcept nogil:
+    """The high bit of each byte that is between 0x21 and 0x7E. No sum carries into another byte."""
+    cdef uint64_t each_byte = 0x0101010101010101ULL
+    cdef uint64_t low_bits = word & (each_byte * 0x7F)
+    cdef uint64_t from_0x21 = low_bits + each_byte * (0x80 - 0x21)
+    cdef uint64_t from_0x7f = low_bits + each_byte * (0x80 - 0x7F)
+    return from_0x21 & ~from_0x7f & ~word & (each_byte * 0x80)
 
 
 cdef inline void key_of(uint64_t* key, const uint64_t* id) noexcept nogil:
     """Hash an id to 128 bits."""
+    key[0] = half_key_of(id, 0)
+    key[1] = half_key_of(id, 1)
+
+
+cdef inline uint64_t half_key_of(const uint64_t* id, uint32_t half) noexcept nogil:
     cdef Hash hash_
-    cdef uint32_t half, i
-    for half in range(2):
-        hash_start_at(&hash_, 4 * half + 1)
-        for i in range(<uint32_t>ID_WORDS):
-            take(&hash_, id[i])
-        key[half] = hash_end(&hash_)
+    hash_start_at(&hash_, 4 * half + 1)
+    mix_lanes(hash_.lanes, id, ID_BYTES)
+    return folded(hash_.lanes)
 
 
 cdef inline uint64_t fingerprint_of(
@@ -94,6 +107,11 @@ cdef inline uint32_t find_name(State* state, uint32_t owner, const uint64_t* id)
     """The place of an id of that owner; 0: it is not known."""
     cdef uint64_t key[2]
     key_of(key, id)
+    return find_key(state, owner, key)
+
+
+cdef inline uint32_t find_key(State* state, uint32_t owner, const uint64_t* key) noexcept nogil:
+    """Like `find_name`, for an id that has been hashed."""
     return known_at(state, name_link(&state.order_names, owner, key))
 
 
@@ -107,7 +125,10 @@ cdef inline bint make_room_for(State* state, uint32_t owner, uint32_t count) noe
             break
         names.looked_at = names.looked_at + 1 if names.looked_at < names.highest else 1
         name = &names.names[names.looked_at]
-        if name.owner:
+        # Most ids have not expired, and are spared the cache misses of a look-up.
+        if name.owner and is_name_over(
+            names, names.looked_at, date_of_names(state), state.numbers.last_timestamp
+        ):
             known_at(state, name_link(names, name.owner, name.key))
     return names.index.count + count <= names.names_max and (
         2 * <uint64_t>(names.held[owner] + count - 1) < names.names_max
@@ -115,12 +136,14 @@ cdef inline bint make_room_for(State* state, uint32_t owner, uint32_t count) noe
 
 
 cdef inline uint32_t new_name(
-    State* state, uint32_t owner, const OrderNameRecord* own, uint64_t fingerprint
+    State* state, uint32_t owner, const OrderNameRecord* own, const uint64_t* key,
+    uint64_t fingerprint,
 ) noexcept nogil:
     """Add the id of a request, for which there is room. Returns its place."""
     cdef uint32_t place = take_place(&state.order_names)
     cdef OrderName* name = &state.order_names.names[place]
-    key_of(name.key, own.client_order_id)
+    name.key[0] = key[0]
+    name.key[1] = key[1]
     name.fingerprint = fingerprint
     name.enter_before_ns = own.enter_before_ns
     name.owner = <uint16_t>owner

@@ -6,12 +6,11 @@ inserted before it and its ORDER_TERMS. Promises: the only place where the trade
 are added up, and where its ids are marked as ended.
 """
 
-from libc.string cimport memcpy
-
 from oms._core.books.order_pool cimport (
     ORDER_CALLED, ORDER_HAS_ECHO, ORDER_HAS_TERMS, ORDER_NAMED, Order, public_id_of, slot_of_any,
 )
 from oms._core.events.order_terms cimport make_room, terms_now
+from oms._core.layout.small_copies cimport copy_small
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport (
     NAME_HAD_ECHO, NAME_SAYS_ECHO, NAME_SAYS_TERMS, Echo, NameInForce, OrderName,
@@ -135,7 +134,7 @@ cdef inline EventRecord* lead(
     for i in range(count):
         name = <OrderNameEvent*>&events[i]
         name.role = <uint8_t>(NAME_ROLE_OWN + i)
-        memcpy(name.client_order_id, &ids[8 * i], sizeof(name.client_order_id))
+        copy_small(name.client_order_id, &ids[8 * i], sizeof(name.client_order_id))
         name.ord_status = standing.status
         name.value = standing.value
         name.traded = standing.traded
@@ -146,7 +145,7 @@ cdef inline EventRecord* lead(
     for i in range(parts):
         name = <OrderNameEvent*>&events[count + i]
         name.role = <uint8_t>(NAME_ROLE_ECHO + i)
-        memcpy(name.client_order_id, &echo.text[8 * i], sizeof(name.client_order_id))
+        copy_small(name.client_order_id, &echo.text[8 * i], sizeof(name.client_order_id))
     events = &events[count + parts + terms]
     events.flags |= FLAG_HAS_NAME
     events.lead_count = <uint8_t>(count + parts + terms)
@@ -182,7 +181,7 @@ cdef inline void name_next(State* state, uint32_t place, uint64_t order_id) noex
     its.name = place
     its.root = place
     its.last_match = 0
-    memcpy(its.text, state.naming.ids[0], sizeof(its.text))
+    copy_small(its.text, state.naming.ids[0], sizeof(its.text))
     state.order_names.names[place].order_id = order_id
     state.naming.flags = ORDER_CALLED if state.naming.has_echo else ORDER_NAMED
 
@@ -203,7 +202,7 @@ cdef inline void take_name(State* state, const Order* order) noexcept nogil:
     date_names(state, its)
     state.order_names.names[place].root = its.root
     its.name = place
-    memcpy(its.text, state.naming.ids[0], sizeof(its.text))
+    copy_small(its.text, state.naming.ids[0], sizeof(its.text))
     state.naming.place = 0
 
 
@@ -228,7 +227,7 @@ cdef inline void keep_last_name(
     if state.trades_max == 0 or its.last_match < first_trade(state):
         return
     place = side_place(state, its.last_match, order.side != SIDE_BUY)
-    memcpy(state.ended_names[place].text, its.text, sizeof(its.text))
+    copy_small(state.ended_names[place].text, its.text, sizeof(its.text))
 
 
 cdef inline EventRecord* name_event(

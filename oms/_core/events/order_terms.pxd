@@ -4,7 +4,7 @@ Called by all that write events of orders, and by answers about orders that have
 before rule version 7 only entries and refusals have them.
 """
 
-from libc.string cimport memmove, memset
+from libc.string cimport memmove
 
 from oms._core.books.link_table cimport link_place, member_of
 from oms._core.books.order_pool cimport (
@@ -12,12 +12,13 @@ from oms._core.books.order_pool cimport (
 )
 from oms._core.checks.stop_terms cimport is_peg
 from oms._core.layout.event_buffer cimport buffer_take
+from oms._core.layout.small_copies cimport zero_small
 from oms._core.layout.types cimport *
 from oms._core.state.state cimport State
 
 
 cdef inline void copy_terms(OrderTerms* terms, const OrderRecord* record) noexcept nogil:
-    memset(terms, 0, sizeof(OrderTerms))
+    zero_small(terms, sizeof(OrderTerms))
     terms.stop_price = record.stop_price
     terms.trigger = record.trigger
     terms.trail = record.trail
@@ -82,8 +83,8 @@ cdef inline EventRecord* make_room(State* state, uint64_t at, uint32_t count) no
     events = &state.buffer.events[at]
     session_id = events.session_id
     memmove(&events[count], events, moved * EVENT_BYTES)
-    memset(events, 0, count * EVENT_BYTES)
     for i in range(count):
+        zero_128(&events[i])
         events[i].kind = EVENT_ORDER_NAME
         events[i].session_id = session_id
         events[i].timestamp_ns = state.numbers.last_timestamp

@@ -4,12 +4,11 @@ Called by requests with a client order id, and by the work on queries about whol
 Promises: numbered only in the asker's stream, after the ids that the answer has.
 """
 
-from libc.string cimport memcpy, memset
-
 from oms._core.books.order_pool cimport ORDER_DORMANT, Order
 from oms._core.events.known_names cimport are_same_ids, has_id
 from oms._core.events.name_events cimport asked_echo, echo_of, lead_answer
 from oms._core.events.order_terms cimport lead_by_terms, lead_by_terms_of
+from oms._core.layout.small_copies cimport copy_small, zero_small
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport NAME_SAYS_ECHO, NAME_SAYS_TERMS, Echo, Standing
 from oms._core.state.state cimport State, add_event
@@ -18,12 +17,12 @@ from oms._core.state.state cimport State, add_event
 cdef inline void ask_with(State* state, const uint64_t* own, const uint64_t* other) noexcept nogil:
     """Set the ids for the next answer: each that is not empty once, or one empty id."""
     cdef uint32_t count = 0
-    memset(state.naming.ids, 0, sizeof(state.naming.ids))
+    zero_small(state.naming.ids, sizeof(state.naming.ids))
     if has_id(own):
-        memcpy(state.naming.ids[0], own, sizeof(state.naming.ids[0]))
+        copy_small(state.naming.ids[0], own, sizeof(state.naming.ids[0]))
         count = 1
     if has_id(other) and not are_same_ids(own, other):
-        memcpy(state.naming.ids[count], other, sizeof(state.naming.ids[0]))
+        copy_small(state.naming.ids[count], other, sizeof(state.naming.ids[0]))
         count += 1
     state.naming.count = count if count else 1
 

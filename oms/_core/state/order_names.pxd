@@ -13,6 +13,7 @@ from oms._core.books.chain_table cimport (
     CHAIN_LINE, CHAIN_LINES, ChainTable, chain_close, chain_home, chain_is_full, chain_open,
     chain_stretch, chain_widen,
 )
+from oms._core.layout.small_copies cimport copy_small
 from oms._core.layout.types cimport *
 
 cdef struct OrderName:  # 96 bytes
@@ -138,9 +139,20 @@ cdef inline void order_names_stretch(OrderNames* names, uint32_t names_max) noex
 # ---- finding
 
 
+cdef inline uint32_t name_chain(const OrderNames* names, uint64_t first_half) noexcept nogil:
+    """The chain of a key, which depends only on the key's first half."""
+    return chain_home(&names.index, <uint32_t>(first_half >> 32), <uint32_t>first_half)
+
+
 cdef inline uint32_t* name_home(const OrderNames* names, const uint64_t* key) noexcept nogil:
     """The first link of a key's chain."""
-    return &names.index.heads[chain_home(&names.index, <uint32_t>(key[0] >> 32), <uint32_t>key[0])]
+    return &names.index.heads[name_chain(names, key[0])]
+
+
+cdef inline void prefetch_name(const OrderNames* names, uint32_t place) noexcept nogil:
+    """Prefetch both cache lines of an entry."""
+    prefetch(&names.names[place])
+    prefetch(&names.names[place].said)
 
 
 cdef inline uint32_t* name_link(
@@ -169,6 +181,8 @@ cdef inline void names_widen(OrderNames* names) noexcept nogil:
     cdef uint32_t first, home, place, behind
     for _line in range(CHAIN_LINES):
         first = chain_widen(&names.index)
+        for home in range(first + CHAIN_LINE, first + 2 * CHAIN_LINE):
+            prefetch_name(names, names.index.heads[home])  # The next line's entries move next.
         for home in range(first, first + CHAIN_LINE):
             place = names.index.heads[home]
             names.index.heads[home] = 0
@@ -231,9 +245,16 @@ cdef inline bint is_name_over(
     const OrderNames* names, uint32_t place, uint32_t trading_date, int64_t now_ns
 ) noexcept nogil:
     """Whether an id has expired, and may be used as if it were new."""
-    cdef const OrderName* name = &names.names[place]
-    if names_live_order(names, place):
-        return False
+    # The order comes last, because reading it costs a cache miss.
+    return is_name_outdated(&names.names[place], place, trading_date, now_ns) and (
+        not names_live_order(names, place)
+    )
+
+
+cdef inline bint is_name_outdated(
+    const OrderName* name, uint32_t place, uint32_t trading_date, int64_t now_ns
+) noexcept nogil:
+    """Whether an id has expired unless a live order has it."""
     if trading_date >= ABOVE_DATES and name.trading_date != trading_date:
         return True  # FORGET_NAMES has forgotten it
     if name.root == place and name.enter_before_ns:
@@ -249,5 +270,5 @@ cdef inline bint is_name_over(
 
 cdef inline void name_follows(OrderNames* names, uint32_t slot) noexcept nogil:
     """Move the incoming order's client order id to the slot that the order has got."""
-    names.in_force[slot] = names.in_force[0]
+    copy_small(&names.in_force[slot], &names.in_force[0], sizeof(NameInForce))
     names.names[names.in_force[slot].root].slot = slot

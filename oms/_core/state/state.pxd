@@ -33,8 +33,8 @@ from oms._core.state.officer_values cimport OfficerValues
 from oms._core.state.order_names cimport OrderNames, order_names_close, order_names_open
 from oms._core.state.sessions cimport Session, WINDOW_WORDS
 from oms._core.state.state_parts cimport (
-    ActOutcome, Copies, Currency, EndedName, FeeSchedule, History, KeyedPosting, Moving, Naming,
-    PositionBefore, Restating, Tasks, TickTable, TradeRecord,
+    ActOutcome, Copies, Currency, EndedName, FeeSchedule, History, KeyedPosting, Moving,
+    NamesAhead, Naming, PositionBefore, Restating, Tasks, TickTable, TradeRecord,
 )
 
 cdef struct Capacities:
@@ -149,6 +149,7 @@ cdef struct State:
     ActOutcome* acts  # the last ACT_KEYS_MAX, a ring
     uint64_t acts_taken
     uint64_t directory_changes  # from rule version 9 on
+    NamesAhead names_ahead
 
 
 cdef inline size_t grants_size(const State* state) noexcept nogil:

@@ -102,6 +102,14 @@ cdef struct Naming:
     uint16_t has_echo  # the request has text to echo
     uint16_t reserved[2]
 
+cdef enum:
+    CHAINS_AHEAD = 16
+
+# What look_ahead_names.pxd keeps from one record to the next. It is not part of the state.
+cdef struct NamesAhead:
+    uint32_t record_count  # The number of records in this entry.
+    uint32_t chains[CHAINS_AHEAD]  # The chains of the next IDs, by their record's number.
+
 # Counts of this entry's events, for sessions that read copies of accounts' events. Derived from the
 # sessions' options, no part of the state.
 cdef struct Copies:

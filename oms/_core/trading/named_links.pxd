@@ -242,9 +242,13 @@ cdef inline void enter_named_link(
 ) noexcept nogil:
     cdef Request member
     cdef OrderName* name
+    cdef uint64_t key[2]
     cdef uint32_t place
     for place in range(asked.link.count):
-        asked.places[place] = new_name(state, owner, asked.names[place], asked.request.fingerprint)
+        key_of(key, asked.names[place].client_order_id)
+        asked.places[place] = new_name(
+            state, owner, asked.names[place], key, asked.request.fingerprint
+        )
         name = &state.order_names.names[asked.places[place]]
         name.enter_before_ns = asked.request.own.enter_before_ns
         asked.link.records[place].user_ref_num = first_number + place

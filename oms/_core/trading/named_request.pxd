@@ -30,6 +30,7 @@ cdef struct Request:
     const OrderNameRecord* meant  # NULL: it refers to no order
     OrderRecord plain  # the same as a plain command of the asker, without numbers yet
     Session* asker
+    uint64_t key[2]  # The hash of its own id. A link does not set it.
     uint64_t fingerprint
     uint64_t other_id[8]  # present id of the order meant, before the request is applied
     Standing known  # the state of that order, present or last

@@ -10,15 +10,16 @@ from libc.string cimport memcpy, memset
 from oms._core.books.order_pool cimport ORDER_NAMED, Order
 from oms._core.checks.numbering cimport next_number
 from oms._core.events.known_names cimport (
-    find_name, fingerprint_of, has_id, is_id_visible, make_room_for, new_name, standing_of,
+    find_key, fingerprint_of, has_id, is_id_visible, key_of, make_room_for, new_name, standing_of,
 )
 from oms._core.events.name_events cimport (
     asked_echo, echo_of, keep_standing, lead_answer, name_next, stand,
 )
 from oms._core.events.order_terms cimport are_terms_kept
+from oms._core.layout.small_copies cimport zero_small
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport (
-    NAME_SAYS_ECHO, NAME_SAYS_TERMS, OrderName, OrderNames, Standing,
+    NAME_SAYS_ECHO, NAME_SAYS_TERMS, OrderName, OrderNames, Standing, name_home,
 )
 from oms._core.state.sessions cimport Session, hear
 from oms._core.state.state cimport State
@@ -43,7 +44,9 @@ cdef inline void perform_named(
     cdef Session* asker = find_asker(state, session, record, own.asker_session_id)
     cdef Request request
     hear(session, own.msg_seq)
-    memset(&request, 0, sizeof(Request))
+    zero_small(&request, sizeof(Request))
+    key_of(request.key, own.client_order_id)
+    prefetch(name_home(&state.order_names, request.key))  # It arrives while the order is found.
     request.record = record
     request.own = own
     request.meant = name_before(state, record, 2, NAME_ROLE_MEANT)
@@ -91,7 +94,7 @@ cdef inline void apply_or_refuse(State* state, Request* request) noexcept nogil:
         refuse(state, request, NAME_REJECT_BAD_CLIENT_ORDER_ID)
         return
     if has_id(own.client_order_id):
-        place = find_name(state, owner, own.client_order_id)
+        place = find_key(state, owner, request.key)
     if place:
         answer_again(state, request, place)
     elif is_late:  # after the search: a repeat of a request that was in time is not late
@@ -101,7 +104,7 @@ cdef inline void apply_or_refuse(State* state, Request* request) noexcept nogil:
     elif not make_room_for(state, owner, 1):
         refuse(state, request, REJECT_CAPACITY)
     else:
-        place = new_name(state, owner, own, request.fingerprint)
+        place = new_name(state, owner, own, request.key, request.fingerprint)
         if is_new:
             enter_named(state, request, place)
         else:

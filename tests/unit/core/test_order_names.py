@@ -82,6 +82,20 @@ def test_nobody_has_more_than_half_of_the_room() -> None:
     venue.engine.verify()
 
 
+@pytest.mark.parametrize("byte", [0x00, 0x01, 0x20, 0x21, 0x7E, 0x7F, 0x80, 0xA1, 0xFE, 0xFF])
+def test_an_id_has_only_visible_characters_at_every_position(byte: int) -> None:
+    """The engine checks eight characters at once. Only the zeros at the end are padding."""
+    venue = NamingVenue()
+    venue.administrate(ac.SetCapacity, 10_000)
+    for size in (1, 7, 8, 9, 16, 36, 57, 63, 64):
+        for at in range(size):
+            sent = b"x" * at + bytes([byte]) + b"y" * (size - at - 1)
+            text = sent.rstrip(b"\0")
+            is_valid = bool(text) and all(0x21 <= one <= 0x7E for one in text)
+            answer = venue.named(BUYER, sent, tif=TimeInForce.IOC)
+            assert (answer.reason != NameReject.BAD_CLIENT_ORDER_ID) == is_valid, sent
+
+
 def test_ids_of_old_days_make_room_when_somebody_needs_it() -> None:
     """Each new id checks two old ones; those of live orders stay, whatever their age."""
     venue = NamingVenue()
