@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES
+from oms.gateways.api.deadlines import Deadlines
 from oms.gateways.api.names import Asker
 from oms.gateways.api.order_counts import OrderCounts
 from oms.gateways.api.problems import Refusal
@@ -71,6 +72,7 @@ class Requests:
         self._clock = clock
         self._log = log
         self._loop = asyncio.get_running_loop()
+        self._deadlines: Deadlines[Outcome] = Deadlines(self._loop)
         self._asking: AskingSession | None = None
         self._cause = _NO_CAUSE  # It belongs to the answer that is being read.
         self._status = (0, 0, 0)  # event_seq, flags and account_id of the last one
@@ -154,12 +156,11 @@ class Requests:
                 outcome.set_result(self._outcome(answer))
 
         self.push(named, take)
-        # This costs half as much as asyncio.wait_for, and returns a turn of the loop earlier.
-        timer = self._loop.call_later(within_ms / 1000 + OUTCOME_GRACE_S, _end_unanswered, outcome)
+        self._deadlines.add(outcome, within_ms / 1000 + OUTCOME_GRACE_S)
         try:
             found = await outcome
         finally:
-            timer.cancel()
+            self._deadlines.remove(outcome)
         if found is None:
             certain_at = write_time(named.enter_before_ns)
             text = f"the request was not acknowledged in time; query the order after {certain_at}"
@@ -262,8 +263,3 @@ def _cause_before(data: bytes, offset: int) -> tuple[bytes, int | None]:
             return refusal, later_orders
         later_orders += 1
     return _NO_CAUSE
-
-
-def _end_unanswered(outcome: "asyncio.Future[Outcome | None]") -> None:
-    if not outcome.done():
-        outcome.set_result(None)

@@ -102,6 +102,8 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
     _deadline: asyncio.TimerHandle | None = None
     _unparsed_request: HttpRequest | None = None  # the latest request, if `heads` had its head
     _held_head = b""  # It is in `heads`, and has arrived without its body.
+    _idle_since_s: float | None = None  # It is None while a request is in progress.
+    _idle_timer: asyncio.TimerHandle | None = None
     url = b""  # of the latest request that the parser has read
     _wire: asyncio.Transport
     cycle: uvicorns_http.RequestResponseCycle | _Whole | None  # type: ignore[assignment]
@@ -283,21 +285,45 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
         method, target, query, headers, _, path, _ = whole.asked
         peer = self.client[0] if self.client else ""
         asked = HttpRequest(method, target, query, headers, body, path, peer)
-        task = self.loop.create_task(self._carry_out(whole, asked))
-        task.add_done_callback(self.tasks.discard)
-        self.tasks.add(task)
+        self.tasks.add(self.loop.create_task(self._carry_out(whole, asked)))
 
     async def _carry_out(self, whole: _Whole, asked: HttpRequest) -> None:
-        reply = await whole.answer(asked)
-        if self.flow.write_paused:
-            await self.flow.drain()
+        try:
+            reply = await whole.answer(asked)
+            if self.flow.write_paused:
+                await self.flow.drain()
+        finally:  # A callback of the task would need another turn of the loop.
+            self.tasks.discard(cast("asyncio.Task[None]", asyncio.current_task()))
         if self._wire.is_closing():  # uvicorn sets `disconnected` only for the latest request.
             return
         self._write(reply, keep_alive=whole.keep_alive)
         whole.response_complete = True
         if not whole.keep_alive:
             self.transport.close()
-        self.on_response_complete()
+        if self.pipeline or self._wire.is_closing():
+            self.on_response_complete()
+        else:
+            self._become_idle()
+
+    def _become_idle(self) -> None:
+        """Wait for the next request. uvicorn would start and cancel a timer for each one."""
+        self.flow.resume_reading()
+        self._idle_since_s = self.loop.time()
+        if self._idle_timer is None:
+            self._idle_timer = self.loop.call_later(self.timeout_keep_alive, self._close_if_idle)
+
+    def _unset_keepalive_if_required(self) -> None:
+        self._idle_since_s = None
+        super()._unset_keepalive_if_required()
+
+    def _close_if_idle(self) -> None:
+        self._idle_timer = None
+        if self._idle_since_s is not None:
+            left_s = self._idle_since_s + self.timeout_keep_alive - self.loop.time()
+            if left_s > 0:
+                self._idle_timer = self.loop.call_later(left_s, self._close_if_idle)
+            else:
+                self.timeout_keep_alive_handler()
 
     def _write(self, reply: Reply, *, keep_alive: bool) -> None:
         status, body, headers = reply
@@ -311,4 +337,6 @@ class BoundedHttp(uvicorns_http.HttpToolsProtocol):
 
     def connection_lost(self, exc: Exception | None) -> None:
         self._stop_clock()
+        if self._idle_timer is not None:
+            self._idle_timer.cancel()
         super().connection_lost(exc)

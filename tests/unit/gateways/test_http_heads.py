@@ -7,6 +7,7 @@ from collections.abc import Sequence
 import pytest
 
 from oms.gateways.http import protocol
+from oms.gateways.http.server import KEEP_ALIVE_S
 from tests.unit.gateways.served_api import ServedApi, play
 
 ANSWER = re.compile(rb"HTTP/1\.1 (\d+) .*?content-length: (\d+)\r\n.*?\r\n\r\n", re.DOTALL)
@@ -245,5 +246,29 @@ def test_few_and_short_heads_are_remembered(monkeypatch: pytest.MonkeyPatch) -> 
         ):
             await told(api, [request(api, **changes)] * 2, is_new=False)
             assert heads == kept, changes
+
+    play(scenario)
+
+
+def test_a_connection_is_closed_only_when_it_has_been_idle_for_long_enough() -> None:
+    """The test runs the connection's timer early, and moves the start of its idle time."""
+
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        good = request(api, '{"aa": 1}')
+        reader, writer = await asyncio.open_connection("127.0.0.1", api.server.port)
+        writer.write(good)
+        await reader.readuntil(b'"/aa"')
+        [served] = api.server._state.connections
+        served._close_if_idle()
+        assert not served.transport.is_closing()
+        served._idle_since_s -= KEEP_ALIVE_S
+        served.data_received(good[:-9])
+        served._close_if_idle()
+        assert not served.transport.is_closing()
+        served.timeout_keep_alive = 0.01
+        writer.write(b'{"bb": 1}')
+        assert b'"/bb"' in await asyncio.wait_for(reader.read(), 10)  # It reads to the end.
+        writer.close()
 
     play(scenario)
