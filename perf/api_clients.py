@@ -76,7 +76,7 @@ def unary_client(address: str, token: str, stack: ExitStack) -> Send:
     def send(orders: Sequence[Order], in_flight: int) -> None:
         calls: deque[grpc.Future] = deque()
         for order in orders:
-            calls.append(enter.future(pb.OrderEntry(**order), TIMEOUT_S, metadata))
+            calls.append(enter.future(_entry_of(order), TIMEOUT_S, metadata))
             if len(calls) == in_flight:
                 calls.popleft().result()
         for call in calls:
@@ -92,7 +92,7 @@ def trade_client(address: str, token: str, stack: ExitStack) -> Send:
     def send(orders: Sequence[Order], in_flight: int) -> None:
         outbox: queue.SimpleQueue[pb.TradeRequest | None] = queue.SimpleQueue()
         outbox.put(pb.TradeRequest(login=pb.TradeLogin()))
-        unsent = (pb.TradeRequest(enter=pb.OrderEntry(**order)) for order in orders)
+        unsent = (pb.TradeRequest(enter=_entry_of(order)) for order in orders)
         metadata = [("authorization", f"Bearer {token}")]
         for message in stub.Trade(iter(outbox.get, None), metadata=metadata):
             events = [event.event for event in message.events]
@@ -105,6 +105,10 @@ def trade_client(address: str, token: str, stack: ExitStack) -> Send:
                 outbox.put(next(unsent, None))  # None ends the requests.
 
     return send
+
+
+def _entry_of(order: Order) -> pb.OrderEntry:
+    return pb.OrderEntry(**order)  # type: ignore[arg-type]  # The flows use only text fields.
 
 
 def _stub(address: str, stack: ExitStack) -> QuorateStub:
