@@ -1,9 +1,9 @@
 """Decides how often a gateway does its periodic work. README.md lists the checks that depend on it.
 
 An alert gateway ticks every TICK_NS, and receives every status of every node. A relaxed gateway
-ticks when the leader's status has woken it anyway, and receives only the sparse statuses of the
-followers. Any doubt makes it alert, so that no failure is detected later. The I/O is in the wires,
-the clock and `schedule`.
+ticks once after each status of the leader, and receives only the sparse statuses of the followers.
+Any doubt makes it alert, so that no failure is detected later. The I/O is in the wires, the clock
+and `schedule`.
 """
 
 from collections.abc import Callable
@@ -15,6 +15,7 @@ from oms.link.events import Clock, VenueEvents
 from oms.transport import topics
 
 TICK_NS: Final = 50_000_000
+DELAYS_NS: Final = range(5_000_000, TICK_NS, 1_000_000)
 ALERT_NS: Final = 1_000_000_000  # A gateway relaxes after this time without a reason to be alert.
 LEADER_OVERDUE_NS: Final = STATUS_PERIOD_NS + 10_000_000
 SPARSE_OVERDUE_NS: Final = (SPARSE_STATUS_EVERY + 1) * STATUS_PERIOD_NS
@@ -23,12 +24,14 @@ SPARSE_OVERDUE_NS: Final = (SPARSE_STATUS_EVERY + 1) * STATUS_PERIOD_NS
 class Pace:
     """The owner sets `schedule`, which moves its next tick to the given number of nanoseconds."""
 
-    def __init__(self, events: VenueEvents, wires: Wires, clock: Clock) -> None:
+    def __init__(self, events: VenueEvents, wires: Wires, clock: Clock, gateway_id: int) -> None:
         self.schedule: Callable[[int], None] = lambda _wait_ns: None
         self.is_relaxed = False
         self._events = events
         self._wires = wires
         self._clock = clock
+        # The leader's status wakes all gateways at once, so each ticks at its own time after it.
+        self._delay_ns = DELAYS_NS[gateway_id % len(DELAYS_NS)]
         self._alert_until_ns = clock.monotonic_ns() + ALERT_NS
         self._sparse_heard_ns: dict[str, int] = {}  # An older node sends no sparse status.
         self._sparse_ids: set[str] = set()  # The nodes whose other statuses are not subscribed.
@@ -47,7 +50,7 @@ class Pace:
         if topic == topics.SPARSE_STATUS:
             self._sparse_heard_ns[node_id] = self._clock.monotonic_ns()
         elif self.is_relaxed and node_id == self._events.leader.leader_id:
-            self.schedule(0)
+            self.schedule(self._delay_ns)
             self._events.fetch_lost_tail(node_id)
 
     def tick(self, now_ns: int) -> int:
