@@ -147,9 +147,8 @@ class Dictionary:
             )
             for tag, words in (table.fields | dict(own_fields)).items()
         }
-        self._group_tags = _tags(
-            int(tag) for one in (table, *table.messages.values()) for tag in one.groups
-        )
+        of_messages = (tag for message in table.messages.values() for tag in message.groups)
+        self._group_tags = _tags(map(int, (*table.groups, *of_messages)))
         everywhere = (*table.header, *table.trailer, *map(int, own_fields))
         self._everywhere = _tags(everywhere)
         self._names = {tag.encode(): words.partition(" ")[0] for tag, words in table.fields.items()}

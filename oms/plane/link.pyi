@@ -6,7 +6,7 @@ declared in the subclass. `Action` and `Listener` are imported only for the type
 
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any, Final, Generic, ParamSpec, TypeAlias, final
+from typing import Final, Generic, ParamSpec, TypeAlias, TypeVar, final
 
 from oms.gateways.tcp.actions import Action
 from oms.link.window import Listener
@@ -14,6 +14,7 @@ from oms.messages.commands import Act, Command, OrderCommand
 from oms.plane.clocks import Clocks
 
 _P = ParamSpec("_P")
+_Item = TypeVar("_Item")
 _OnMessage: TypeAlias = Callable[[list[bytes]], None]
 
 MESSAGES_PER_TURN: Final[int]
@@ -185,7 +186,7 @@ class PathCounts:
     def changes(self) -> dict[str, int]:
         """The numbers of replaces and cancels."""
 
-    def add(self, commands: list[Any], *, is_compiled: bool) -> None:
+    def add(self, commands: list[_Item], *, is_compiled: bool) -> None:
         """Count the orders, replaces and cancels in a list. Other items are ignored."""
 
 class TranslatorBase:
