@@ -55,6 +55,7 @@ class VenueLog:
         self._node_id = ""  # the node that answered last
         self._known_index = 0  # the highest applied index when all nodes were last asked
         self._behind_s = 0.0  # monotonic time since when the answering node is behind; 0: it is not
+        self._has_followers = len(nodes) > 1
         self._is_from_leader = False  # The last entries came from the leader.
         self._leave_leader_s = 0.0  # The monotonic time from which the next search is allowed.
 
@@ -122,7 +123,7 @@ class VenueLog:
 
     def _ask_for_entries(self, from_index: int) -> link.Entries | None:
         """Leave a node that has become the leader, because its responses delay orders."""
-        if self._is_from_leader and time.monotonic() >= self._leave_leader_s:
+        if self._is_from_leader and self._has_followers and time.monotonic() >= self._leave_leader_s:
             self._leave_leader_s = time.monotonic() + LEAVE_LEADER_S
             self.look_around()
         found = self._ask(link.ReplayLog(from_index, self._is_live), link.Entries)
@@ -141,7 +142,10 @@ class VenueLog:
         if not found and self._asked:
             self._asked = []  # from now on only the files are read
         self._known_index = max((status.applied_index for status in found), default=0)
-        found.sort(key=lambda one: -one.applied_index if self._behind_s else one.role == "leader")
+        if self._behind_s:
+            found.sort(key=lambda one: -one.applied_index)
+        else:
+            found = _by_preference(found)
         for status in found:
             with contextlib.suppress(NoAnswer):
                 return self._ask_one(status.node_id, request, answer)
@@ -235,6 +239,22 @@ class VenueLog:
         if len(there) <= len(names) // 2:
             there = names  # then the error names the first lost one
         return [folder for name in there for folder in chosen_nodes(self._data, name)], len(names)
+
+
+def _by_preference(statuses: list[link.Status]) -> list[link.Status]:
+    """Put the present leader's followers first, and last the nodes that may receive no entries."""
+    leaders = [status for status in statuses if status.role == "leader"]
+    leader = max(leaders, key=lambda status: status.term, default=None)
+    if leader is None:
+        return statuses
+    followers = [
+        status
+        for status in statuses
+        if (status.role, status.term, status.leader_id) == ("follower", leader.term, leader.node_id)
+        and not status.is_joining
+    ]
+    preferred = [*followers, leader]
+    return preferred + [status for status in statuses if status not in preferred]
 
 
 def _key_of(folder: DataFolder) -> str:

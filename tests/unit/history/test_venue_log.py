@@ -31,6 +31,7 @@ class Nodes:
         self.leader = "n1"
         self.asked: list[str] = []
         self.searches = 0
+        self.unusual: dict[str, dict[str, Any]] = {}
 
     def ask_all(self, *_: object) -> dict[str, Any]:
         self.searches += 1
@@ -41,11 +42,16 @@ class Nodes:
             name: SimpleNamespace(
                 node_id=name,
                 applied_index=applied,
-                role="leader" if name == self.leader else "follower",
+                **self.standing(name),
             )
             for name, applied in self.applied.items()
             if self.left.get(name, 1)
         }
+
+    def standing(self, name: str) -> dict[str, Any]:
+        role = "leader" if name == self.leader else "follower"
+        usual = {"role": role, "term": 2, "leader_id": self.leader, "is_joining": False}
+        return usual | self.unusual.get(name, {})
 
     def ask(self, name: str, request: link.ReplayLog, *_: object) -> link.Entries:
         if not self.left.get(name, 1):
@@ -69,7 +75,8 @@ def opened(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
 
         def open_log(applied: dict[str, int], **silent_after: int) -> VenueLog:
             folder = SimpleNamespace(venue=SimpleNamespace(cluster_id="1"))
-            venue = SimpleNamespace(folder=folder, nodes=[], keys=None, asked=lambda: list(applied))
+            names = list(applied)
+            venue = SimpleNamespace(folder=folder, nodes=names, keys=None, asked=names.copy)
             nodes = Nodes(applied, silent_after)
             monkeypatch.setattr(source.LocalVenue, "open", lambda _: venue)
             monkeypatch.setattr(source, "NodeRequests", lambda *_: nodes)
@@ -103,6 +110,33 @@ def test_a_node_that_has_become_the_leader_is_left(opened: Any) -> None:
     assert found + list(entries) == ALL
     assert nodes.asked[:2] == ["n2", "n2"]  # The second response shows the change.
     assert set(nodes.asked[2:]) == {"n1"}
+
+
+@pytest.mark.parametrize(
+    "standing",
+    [
+        {"role": "leader", "term": 1, "leader_id": "n1"},
+        {"role": "candidate", "leader_id": None},
+        {"role": "fenced", "leader_id": None},
+        {"term": 1, "leader_id": None},
+        {"is_joining": True},
+    ],
+    ids=["deposed", "candidate", "fenced", "cut off", "joining"],
+)
+@pytest.mark.parametrize(("others", "expected"), [({}, "n2"), ({"n3": 9}, "n3")])
+def test_a_node_that_does_not_follow_the_leader_is_not_chosen(opened, standing, others, expected):
+    """Such a node receives no new entries, so its log would seem to have ended."""
+    log = opened({"n1": 9, "n2": 9, **others})
+    nodes = log._requests
+    nodes.leader, nodes.unusual = "n2", {"n1": standing}
+    assert list(log.entries(1)) == ALL
+    assert set(nodes.asked) == {expected}
+
+
+def test_a_single_node_is_never_left(opened):
+    log = opened({"n1": 9})
+    assert list(log.entries(1)) == ALL
+    assert log._requests.searches == 1
 
 
 def test_the_leader_is_read_until_a_follower_is_reachable(
