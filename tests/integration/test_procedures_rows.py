@@ -14,6 +14,7 @@ pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 PAGES = ("operating.md", "monitoring.md", "upgrades.md", "security.md")
 ELSEWHERE = {  # which test types it, and with which words
     "oms up --robots": ("integration/test_up_down.py", '"up", "--robots"'),
+    "oms up --pin": ("integration/test_pinning.py", '"up", "--pin"'),
     "oms install-systemd": ("integration/test_systemd.py", "oms install-systemd --data"),
     "oms admin rules 7": ("hosts/test_older_folder.py", '"admin", "rules", "7"'),
     "oms down history": ("integration/test_upgrade.py", '"down", "history"'),

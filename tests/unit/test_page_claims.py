@@ -20,7 +20,7 @@ PAGES = ["README.md"] + [
     for path in sorted(DOCS.rglob("*.md"))
     if path.parent.name != "reference"  # These pages are generated.
 ]
-SOURCE_LANGUAGES = {"go", "ini", "js", "mermaid", "nginx", "python", "sh", "sql", "toml"}
+SOURCE_LANGUAGES = {"go", "ini", "js", "mermaid", "nginx", "promql", "python", "sh", "sql", "toml"}
 OUTPUT_OF_PYTHON = "text after python"
 
 
