@@ -113,6 +113,7 @@ def _unusable(data: Path, why: str) -> InvalidConfiguration:
     return InvalidConfiguration(
         what=f"cannot use the cores in {data / FILE_NAME}",
         why=why,
-        do="choose the cores again with --pin, or release them with --no-pin",
+        do="choose the cores again with --pin, or release them with --no-pin; in an operator's"
+        " directory, delete the file",
         read=READ,
     )

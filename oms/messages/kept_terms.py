@@ -99,7 +99,7 @@ def _read_terms(numbers: bytes, note: bytes) -> KeptTerms:
 
 
 def _read_note(digits: bytes) -> str:
-    """Only ASCII is written, but a client of another protocol can send any text to echo."""
+    """Decode a note, which `text_of` stores as one number. Any other text gives an empty note."""
     number = int(digits) if digits.isdigit() else 0
     return number.to_bytes((number.bit_length() + 7) // 8).decode("ascii", "replace")
 
