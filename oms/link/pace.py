@@ -2,14 +2,14 @@
 
 An alert gateway ticks every TICK_NS, and receives every status of every node. A relaxed gateway
 ticks once after each status of the leader, and receives only the sparse statuses of the followers.
-Any doubt makes it alert, so that no failure is detected later. The I/O is in the wires, the clock
-and `schedule`.
+While it has neither commands nor events, it ticks only after every fourth status. Any doubt makes
+it alert, so that no failure is detected later. The I/O is in the wires, the clock and `schedule`.
 """
 
 from collections.abc import Callable
 from typing import Final
 
-from oms.bounds import SPARSE_STATUS_EVERY, STATUS_PERIOD_NS
+from oms.bounds import IDLE_AFTER_NS, SPARSE_OVERDUE_NS, STATUS_PERIOD_NS
 from oms.link.asker import Wires
 from oms.link.events import Clock, VenueEvents
 from oms.transport import topics
@@ -18,13 +18,21 @@ TICK_NS: Final = 50_000_000
 DELAYS_NS: Final = range(5_000_000, TICK_NS, 1_000_000)
 ALERT_NS: Final = 1_000_000_000  # A gateway relaxes after this time without a reason to be alert.
 LEADER_OVERDUE_NS: Final = STATUS_PERIOD_NS + 10_000_000
-SPARSE_OVERDUE_NS: Final = (SPARSE_STATUS_EVERY + 1) * STATUS_PERIOD_NS
+IDLE_TICK_NS: Final = 4 * STATUS_PERIOD_NS
 
 
 class Pace:
     """The owner sets `schedule`, which moves its next tick to the given number of nanoseconds."""
 
-    def __init__(self, events: VenueEvents, wires: Wires, clock: Clock, gateway_id: int) -> None:
+    def __init__(
+        self,
+        events: VenueEvents,
+        wires: Wires,
+        clock: Clock,
+        gateway_id: int,
+        has_commands: Callable[[], bool],
+    ) -> None:
+        """`has_commands` returns whether anything was pushed since the last heartbeat."""
         self.schedule: Callable[[int], None] = lambda _wait_ns: None
         self.is_relaxed = False
         self._events = events
@@ -33,6 +41,10 @@ class Pace:
         # The leader's status wakes all gateways at once, so each ticks at its own time after it.
         self._delay_ns = DELAYS_NS[gateway_id % len(DELAYS_NS)]
         self._alert_until_ns = clock.monotonic_ns() + ALERT_NS
+        self._has_commands = has_commands
+        self._event_seq = 0  # The last event at the leader's previous status.
+        self._idle_from_ns = 0
+        self._ticked_ns = 0
         self._sparse_heard_ns: dict[str, int] = {}  # An older node sends no sparse status.
         self._sparse_ids: set[str] = set()  # The nodes whose other statuses are not subscribed.
         events.on_status = self._note_status
@@ -49,13 +61,24 @@ class Pace:
     def _note_status(self, node_id: str, topic: bytes) -> None:
         if topic == topics.SPARSE_STATUS:
             self._sparse_heard_ns[node_id] = self._clock.monotonic_ns()
-        elif self.is_relaxed and node_id == self._events.leader.leader_id:
-            self.schedule(self._delay_ns)
-            self._events.fetch_lost_tail(node_id)
+        elif node_id == self._events.leader.leader_id:
+            self._note_leader(node_id, self._clock.monotonic_ns())
+
+    def _note_leader(self, leader_id: str, now_ns: int) -> None:
+        event_seq = self._events.leader.event_seqs[leader_id]
+        if event_seq != self._event_seq or self._has_commands():
+            self._event_seq, self._idle_from_ns = event_seq, now_ns + IDLE_AFTER_NS
+        if not self.is_relaxed:
+            return
+        # Half a period of tolerance keeps the jitter of the statuses from skipping a tick.
+        tick_due_ns = self._ticked_ns - self._delay_ns + IDLE_TICK_NS - STATUS_PERIOD_NS // 2
+        may_skip = self._idle_from_ns <= now_ns < tick_due_ns
+        self.schedule(LEADER_OVERDUE_NS if may_skip else self._delay_ns)
+        self._events.fetch_lost_tail(leader_id)
 
     def tick(self, now_ns: int) -> int:
         """End a tick of the gateway, and return the nanoseconds until the next one."""
-        events = self._events
+        events, self._ticked_ns = self._events, now_ns
         leader_id = events.leader.leader_id
         left_ns = events.leader_heard_ns + LEADER_OVERDUE_NS - now_ns
         is_overdue = leader_id is None or left_ns <= 0

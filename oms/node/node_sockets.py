@@ -120,7 +120,7 @@ class NodeSockets:
             node.pub,
             pair=self._pair,
             server_public=public,
-            subscriptions=(topics.STATUS,),
+            subscriptions=(topics.STATUS, topics.SPARSE_STATUS),
         )
         return Peer(node.node_id, self._open(connect))
 

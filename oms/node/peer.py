@@ -16,3 +16,5 @@ class Peer:
     node_id: str
     socket: Socket
     watchdog: Watchdog = field(default_factory=Watchdog)
+    is_sparse: bool = False  # The socket is subscribed only to the sparse statuses.
+    sparse_heard_ns: int | None = None  # The monotonic time of the last sparse status.

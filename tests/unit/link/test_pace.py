@@ -217,6 +217,7 @@ def test_a_lost_status_of_a_new_leader_is_repeated_in_the_next_period():
 
 def test_a_relaxed_gateway_is_woken_less_often_and_keeps_its_lease():
     venue = TimedVenue()
+    venue.run_for(400, orders_every_ms=100)
     venue.received, venue.ticks, venue.frames_pushed = dict.fromkeys(NODES, 0), 0, 0
     venue.requests.clear()
     venue.run_for(1_000, orders_every_ms=100)
@@ -225,10 +226,19 @@ def test_a_relaxed_gateway_is_woken_less_often_and_keeps_its_lease():
     assert not venue.requests
 
 
-def test_a_node_that_restarts_with_an_older_release_is_heard_again():
+def test_an_idle_gateway_ticks_less_often_and_never_seems_silent():
+    """The leader takes a gateway for silent after 600 ms without a push."""
+    venue = TimedVenue()
+    venue.ticks = venue.frames_pushed = 0
+    venue.run_for(2_000)
+    assert (venue.ticks, venue.frames_pushed) == (5, 5)
+
+
+@pytest.mark.parametrize(("orders_every_ms", "within_ms"), [(100, 700), (0, 1_000)])
+def test_a_node_that_restarts_with_an_older_release_is_heard_again(orders_every_ms, within_ms):
     venue = TimedVenue()
     venue.old_nodes.add("n3")
-    venue.run_for(700)
+    venue.run_for(within_ms, orders_every_ms=orders_every_ms)
     assert venue.sparse_ids == {"n2"}
 
 

@@ -1,0 +1,33 @@
+"""Decides whether a node receives every status of a peer, or only the sparse ones.
+
+Called by the loop. Pure: the time is an argument. While no entry is applied and no clock is set, a
+status repeats the previous one, so an idle node needs few of them. A peer publishes the end of its
+idleness and a step of its clock as sparse statuses, so digests and clocks are compared no later.
+"""
+
+from oms.bounds import IDLE_AFTER_NS, SPARSE_OVERDUE_NS
+from oms.messages.link import Status
+from oms.node.peer import Peer
+
+
+class PeerPace:
+    """Follows this node's own statuses, to find out whether the node is idle."""
+
+    def __init__(self) -> None:
+        self._state: tuple[object, ...] = ()
+        self._idle_from_ns = 0
+
+    def observe(self, own: Status, clock_offset_ns: int, now_ns: int) -> None:
+        state = (own.term, own.leader_id, own.applied_index, clock_offset_ns)
+        is_settled = own.leader_id is not None and own.may_lead and not own.is_joining
+        if state != self._state or not is_settled:
+            self._state, self._idle_from_ns = state, now_ns + IDLE_AFTER_NS
+
+    def is_idle(self, now_ns: int) -> bool:
+        return now_ns >= self._idle_from_ns
+
+    def is_sparse_enough(self, peer: Peer, now_ns: int) -> bool:
+        """An older release publishes no sparse statuses."""
+        heard_ns = peer.sparse_heard_ns
+        has_sparse = heard_ns is not None and now_ns - heard_ns < SPARSE_OVERDUE_NS
+        return has_sparse and self.is_idle(now_ns)
