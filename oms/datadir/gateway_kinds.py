@@ -19,6 +19,7 @@ class GatewayKind(NamedTuple):
     extra: str = ""  # the extra of this package that it needs
     needs: Mapping[str, tuple[int, int]] = {}  # the extra's packages with their lowest versions
     ports: int = 1  # how many consecutive ports it listens on
+    late_imports: tuple[str, ...] = ()  # Large modules that the program imports in its `main`.
 
 
 KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for it
@@ -66,6 +67,7 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
             "grpcio-reflection": (1, 76),
             "googleapis-common-protos": (1, 69),
         },
+        late_imports=("oms.gateways.grpc.server",),
     ),
     "itch": GatewayKind(
         letter="i",

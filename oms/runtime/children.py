@@ -7,8 +7,13 @@ contain a `signal.py` or a `secrets.py`.
 import os
 import sys
 from pathlib import Path
+from typing import Final
 
 import oms
+
+# For a venue's processes, which do no linear algebra. Otherwise, importing NumPy starts a thread
+# for each core, and these threads spin before they sleep.
+WITHOUT_BLAS_THREADS: Final = {"OPENBLAS_NUM_THREADS": "1"}
 
 
 def module_command(module: str) -> list[str]:

@@ -19,6 +19,7 @@ from oms.datadir import reserved_cores
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import COMPANIONS, Processes, Program
 from oms.errors import CommandRejected
+from oms.runtime.children import WITHOUT_BLAS_THREADS
 from oms.service.exit_codes import exit_code
 
 _NODE_MODULE: Final = "oms.node.main"
@@ -89,7 +90,8 @@ def main() -> None:
     except SettingsError as error:
         sys.stderr.write(f"{error}\n")
         sys.exit(exit_code(error))
-    os.execv(command[0], command)  # noqa: S606  # our own program
+    environment = {**os.environ, **WITHOUT_BLAS_THREADS}
+    os.execve(command[0], command, environment)  # noqa: S606  # our own program
 
 
 if __name__ == "__main__":

@@ -123,7 +123,11 @@ class VenueLog:
 
     def _ask_for_entries(self, from_index: int) -> link.Entries | None:
         """Leave a node that has become the leader, because its responses delay orders."""
-        if self._is_from_leader and self._has_followers and time.monotonic() >= self._leave_leader_s:
+        if (
+            self._is_from_leader
+            and self._has_followers
+            and time.monotonic() >= self._leave_leader_s
+        ):
             self._leave_leader_s = time.monotonic() + LEAVE_LEADER_S
             self.look_around()
         found = self._ask(link.ReplayLog(from_index, self._is_live), link.Entries)

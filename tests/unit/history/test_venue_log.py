@@ -39,11 +39,7 @@ class Nodes:
         if self.busy >= 0:
             return dict.fromkeys(self.applied)
         return {
-            name: SimpleNamespace(
-                node_id=name,
-                applied_index=applied,
-                **self.standing(name),
-            )
+            name: SimpleNamespace(node_id=name, applied_index=applied, **self.standing(name))
             for name, applied in self.applied.items()
             if self.left.get(name, 1)
         }
