@@ -34,6 +34,7 @@ if TYPE_CHECKING:
 
 pytest_plugins = [
     "pytest_quorate.bot",
+    "pytest_quorate.kept_launchers",
     "pytest_quorate.port_shares",
     "pytest_quorate.unused_faults",
 ]
