@@ -15,6 +15,7 @@ from functools import partial
 
 import pytest
 
+from oms.bounds import IDLE_AFTER_NS
 from oms.client import Client, FeedReader
 from oms.client.terms import Terms
 from oms.datadir.processes import Release
@@ -160,6 +161,41 @@ def test_gateways_and_nodes_with_and_without_standby_work_together(tmp_path):
         upgrade.oms(NEW, "down")
         venue.close()
     trader.judge(venue.folder.path)
+
+
+@pytest.mark.parametrize("release", ["0.35.0"])
+def test_processes_with_and_without_sparse_statuses_fail_over_together(release, tmp_path):
+    """Each node leads in turn, and is killed after the venue has become idle."""
+    upgrade = Upgrade(released.tree_of(release), tmp_path)
+    venue, key = upgrade.venue, tmp_path / "key"
+    programs = {"n1": NEW, "n2": NEW, "n3": upgrade.old}
+    try:
+        upgrade.oms(upgrade.old, "up")
+        upgrade.oms(NEW, "cluster", "restart", "n1", "n2", "g1", "h1", "history")
+        upgrade.oms(NEW, "admin", "feed-key", "GUEST", "--out", key)
+        new_gateway, old_gateway = venue.gateway_addresses
+        with (
+            FeedReader(venue.nodes, key, "exec.9|", from_seq=1) as feed,
+            Client.connect([new_gateway], "GUEST", upgrade.guest_password) as guest,
+            Client.connect([old_gateway], OWNER, upgrade.password) as owner,
+        ):
+            for qty, (leader, program) in enumerate(programs.items(), 1):
+                wait_for(partial(is_led_by, upgrade, leader))
+                time.sleep(2 * IDLE_AFTER_NS / 1e9)
+                assert venue.kill(leader)
+                for client in (guest, owner):
+                    client.enter("ALDER", "BUY", qty, "100").outcome(timeout=60)
+                    assert [one.leaves_qty for one in client.open_orders()] == [1, 2, 3][:qty]
+                assert feed.next(60).topic_seq == qty
+                upgrade.oms(program, "up")
+                upgrade.oms(NEW, "cluster", "health", "--exit-when-healthy")
+        assert len(upgrade.open_orders()) == len(programs)
+        assert upgrade.fix(b"D", {})[b"150"] == b"0"
+        upgrade.oms(NEW, "report", "check")
+        assert upgrade.oms(NEW, "log", "verify").count(": intact;") == len(venue.nodes)
+    finally:
+        upgrade.oms(NEW, "down")
+        venue.close()
 
 
 def test_subscribers_and_nodes_with_and_without_the_account_feed_work_together(tmp_path):
