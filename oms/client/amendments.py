@@ -91,15 +91,15 @@ def _check_known(order: Order, changes: Mapping[str, object]) -> None:
     terms, name = order.terms, f"order {order.urn}"
     if not order.symbol:
         raise ValueError(f"the attributes of {name} are unknown; connect with from_seq=1")
-    if not order.is_from_earlier_day or order.time_in_force in CROSS_OF_TIME:
+    if not order.is_listed or order.time_in_force in CROSS_OF_TIME:
         return
     is_unknown = {
-        "lives_s": not terms.lives_s,
+        "lives_s": order.outlives_day and not terms.lives_s,
         "is_post_only": not (terms.stop_price or terms.is_trailing or terms.peg),
     }
     for term, is_needed in is_unknown.items():
         if is_needed and term not in changes:
             raise ValueError(
                 f"{term} is required to amend {name}, because the gateway does not report it for "
-                "an order of an earlier day"
+                "an order of an earlier day or from before from_seq"
             )

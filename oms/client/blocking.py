@@ -161,8 +161,8 @@ class Client(Requesting[BlockingOrder, BlockingLink]):
             user: The user name, up to 6 characters.
             password: The password, up to 10 characters.
             from_seq: The sequence number of the first message to receive. The default, 1, replays
-                the trading day and rebuilds the open orders. With 0, only new messages are
-                received.
+                the trading day. With 0, only new messages are received. With any value,
+                `open_orders` includes the orders of earlier clients.
             reconnect: Whether to reconnect after a lost connection and on a new trading day.
             timeout_s: How long to keep trying to log in, in seconds.
             silent_s: The number of seconds without data after which a connection counts as lost. A

@@ -70,8 +70,13 @@ class OrderTable:
     def open_orders(self) -> list[Order]:
         return list(self._orders.values())
 
-    def complete(self, listed: list[ListedOrder], now_ns: int = 0) -> None:
-        """Take what the stream lacks about orders of earlier days from the list of open orders."""
+    def complete(
+        self, listed: list[ListedOrder], now_ns: int = 0, *, has_whole_day: bool = True
+    ) -> None:
+        """Take what the received messages lack from the list of open orders.
+
+        Only the whole day's messages show that an order without an acceptance is of an earlier day.
+        """
         for used_qty, public_id, accepted in listed:
             if not accepted.user_ref_num:  # Another order has taken its number.
                 continue
@@ -80,10 +85,14 @@ class OrderTable:
                 first = first.original
             if not order.order_id:
                 self._set_terms(order, accepted)
-                order.public_id, order.is_from_earlier_day = public_id, True
+                order.public_id, order.is_listed = public_id, True
+                order.is_from_earlier_day = has_whole_day
+                order.outlives_day = has_whole_day or accepted.time_in_force == m.TIF_GTT
                 _set_expiry(order, None, now_ns)
             elif first.order_id:
                 continue
+            else:  # A Replaced message lacks the account.
+                order.firm = _firm_of(accepted) or order.firm
             earlier_qty = used_qty - order.cum_qty
             order.cum_qty += earlier_qty
             order.kept_qty += earlier_qty
@@ -170,9 +179,7 @@ class OrderTable:
         order.cl_ord_id = message.cl_ord_id.decode("ascii", "replace")
         if order.time_in_force == "DAY":
             order.time_in_force = _time_in_force(message)
-        for tag, value in parse_appendage(message.appendage):
-            if tag == Tag.FIRM and isinstance(value, bytes):
-                order.firm = value.decode("ascii", "replace")
+        order.firm = _firm_of(message) or order.firm
         order.terms = terms_of_message(message.display, message.appendage)
         self._set_live_or_canceled(order, message.state)
         self._set_link(order, numbers_of(message.appendage))
@@ -383,6 +390,13 @@ def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled, announced
                     "the venue rejected the replace and canceled the original order: "
                     + replace_cause_text(replacement, code, said)
                 )
+
+
+def _firm_of(message: m.Accepted) -> str:
+    for tag, value in parse_appendage(message.appendage):
+        if tag == Tag.FIRM and isinstance(value, bytes):
+            return value.decode("ascii", "replace")
+    return ""
 
 
 def _time_in_force(message: m.Accepted) -> str:

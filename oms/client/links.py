@@ -51,8 +51,8 @@ class Link(Generic[OrderT_co]):
     """Linked orders: a bracket, a one-cancels-other pair, or an entry with one leg.
 
     The client creates and updates these objects, so treat them as read-only. After a replace, the
-    link contains the replacement. It lacks orders that ended before the trading day on which the
-    client started.
+    link contains the replacement. It lacks orders that ended before the first message that the
+    client has received.
 
     Attributes:
         link_id: The venue's ID of the link, or 0 until the link is accepted.

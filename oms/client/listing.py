@@ -17,11 +17,17 @@ class Listing:
         self.orders: list[ListedOrder] = []
         self.as_of = 0  # the message after which the list is valid; 0: there is no complete list
         self._is_arriving = False
+        self._is_of_all = False
+
+    @property
+    def includes_today(self) -> bool:
+        """Whether today's orders are certainly included. Only an empty list can omit them."""
+        return self._is_of_all or bool(self.orders)
 
     def receive(self, frame: bytes) -> None:
         """Take a Debug packet, which may have any other text. Raises: ProtocolError."""
-        if frame == open_orders.BEGIN:
-            self._is_arriving = True
+        if frame in (open_orders.BEGIN, open_orders.BEGIN_ALL):
+            self._is_arriving, self._is_of_all = True, frame == open_orders.BEGIN_ALL
         elif self._is_arriving and frame.startswith(open_orders.ROW):
             self.orders.append(open_orders.parse_row(frame))
         elif self._is_arriving and frame.startswith(open_orders.END):

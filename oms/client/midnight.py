@@ -31,7 +31,7 @@ class Midnight:
             return
         for order in self._orders.open_orders():
             waits_for_open = order.is_dormant and order.time_in_force == "AT_THE_OPEN"
-            is_lasting = order.terms.lives_s or order.is_from_earlier_day or waits_for_open
+            is_lasting = order.terms.lives_s or order.outlives_day or waits_for_open
             if order.state is OrderState.LIVE and not is_lasting:
                 self._unacknowledged.give_up(order, events, AWAY)
 

@@ -120,7 +120,11 @@ class Order:
         answer: The event that ended the state PENDING, or None.
         is_triggered: Whether the order is a stop order that has been triggered.
         is_from_earlier_day: Whether an earlier client entered the order on an earlier trading day.
-            The prices of its fills on those days are then unknown.
+            The prices of its fills on those days are then unknown. Only a client with
+            `from_seq=1` can tell, so it is False for other clients.
+        is_listed: Whether the client has the order from the gateway's list of open orders, because
+            the order was accepted on an earlier day or before `from_seq`. Such an order lacks its
+            `cl_ord_id`, some of its `terms`, and the prices of its earlier fills.
         link: The `Link` to which the order belongs, or None.
         is_dormant: Whether the order is open, but waits for its link's entry or for its auction.
         fills: The quantity of each fill that has not been busted, by match ID.
@@ -154,14 +158,16 @@ class Order:
     is_dormant: bool = field(default=False, kw_only=True)
     exact_reason: RejectReason | None = field(default=None, kw_only=True)
     is_amendment: bool = field(default=False, kw_only=True)
+    is_listed: bool = field(default=False, kw_only=True)
     # for the session's own use
+    outlives_day: bool = field(default=False, kw_only=True)  # It is set only for a listed order.
     expiry: Expiry | None = field(default=None, kw_only=True)
     # Whether a stop order has a limit. OUCH does not show it, so it is None for replayed orders.
     has_stop_limit: bool | None = field(default=None, kw_only=True)
     is_rejected_for_other: bool = field(default=False, kw_only=True)  # another order of its link
     fill_prices: dict[int, int] = field(default_factory=dict, kw_only=True)  # of `fills`
     kept_value: int = field(default=0, kw_only=True)  # `cum_value` without busted trades
-    unpriced_qty: int = field(default=0, kw_only=True)  # filled on days that the client has missed
+    unpriced_qty: int = field(default=0, kw_only=True)  # filled in messages that the client lacks
     request_number: int = 0  # of the request that entered it, until it is answered
     cancel_numbers: list[int] = field(default_factory=list)  # of the cancels without an outcome
     replacements: "list[Order]" = field(default_factory=list)  # replaces of it without an answer

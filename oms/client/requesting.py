@@ -286,8 +286,9 @@ class Requesting(ABC, Generic[_Order, _Link]):
     def open_orders(self) -> list[_Order]:
         """List the orders that can still be filled, according to the events received so far.
 
-        Orders of an earlier client of the same user are included if this client has replayed the
-        trading day, as it does with `from_seq=1`. That includes orders of earlier trading days.
+        The OUCH orders of the user's earlier clients and of earlier trading days are included,
+        whatever `from_seq` is. Unless `from_seq` is 1, a gateway of release 0.35.0 or earlier can
+        omit the orders that were entered before this client's first message.
 
         Returns:
             The orders in state PENDING or LIVE, oldest first.

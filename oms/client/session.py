@@ -15,8 +15,8 @@ the number of the login; with others a second login finds it (`connection.py`).
 its first message. Requests of the old day never become orders of the new one. UserRefNums continue,
 so an order that lives for several days keeps its number.
 
-**Orders of earlier days.** The day's stream lacks their acceptance. A client that replays the day
-therefore requests the gateway's list of open orders with its login's query (`listing.py`).
+**Earlier orders.** The client receives no acceptance from an earlier day or from before `from_seq`.
+It therefore requests the gateway's list of open orders with its login's query (`listing.py`).
 
 **Requests without an answer.** The venue ignores a cancel or replace that comes too late. It counts
 as done when a later request is answered; if there is none, the session sends a query.
@@ -97,7 +97,8 @@ class Session(Generic[OrderT]):
         self.why_down = self.why_closed = ""
         self._make_link = make_link
         self._next_urn = 0  # 0: not known before the first login
-        self._wants_listing = from_seq == 1
+        self._wants_listing = True
+        self._replays_day = from_seq == 1
         self.queries = Queries()
         self._out: list[bytes] = []
         self._oldest = 0
@@ -198,7 +199,7 @@ class Session(Generic[OrderT]):
         self._check_ready()
         _require_order(order)
         is_for_auction = order.time_in_force in CROSS_OF_TIME
-        lacks_lifetime = order.is_from_earlier_day and not (terms.lives_s or is_for_auction)
+        lacks_lifetime = order.outlives_day and not (terms.lives_s or is_for_auction)
         if lacks_lifetime and terms is order.terms and terms is not NO_TERMS:
             msg = (
                 f"the terms of order {order.urn} lack its lifetime, because OUCH cannot express"
@@ -350,14 +351,17 @@ class Session(Generic[OrderT]):
     def _apply_listing(self, last_seq: int, now_ns: int) -> None:
         """Apply the list of open orders, if it is valid after the message `last_seq`."""
         listing = self.connection.listing
-        if self._wants_listing and 0 < listing.as_of == last_seq:
+        is_due = self._wants_listing and 0 < listing.as_of == last_seq
+        if is_due and (self._replays_day or listing.includes_today):
             self._wants_listing = False
-            self.orders.complete(listing.orders, now_ns)
+            self.orders.complete(listing.orders, now_ns, has_whole_day=self._replays_day)
 
     def _query_end_of_past(self, events: list[AnyEvent]) -> None:
         """The login was accepted: send the query whose answer proves that the past was read."""
         self.state = SessionState.CATCHING_UP
         if self._wants_listing:
+            if not self._replays_day:  # A gateway answers the first request that it supports.
+                self._out.append(open_orders.packet(open_orders.REQUEST_ALL))
             self._out.append(open_orders.packet(open_orders.REQUEST))
         self._out.append(requests.QUERY_PACKET)
         self.queries.write(LOGIN)

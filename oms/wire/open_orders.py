@@ -17,8 +17,10 @@ from oms.wire import ouch, outbound, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.errors import ProtocolError
 
-REQUEST: Final = b"+list orders"  # This and the next three are frames, or their first words.
+REQUEST: Final = b"+list orders"  # This and the next five are frames, or their first words.
+REQUEST_ALL: Final = b"+list all orders"  # The response never omits today's orders.
 BEGIN: Final = b"+orders follow"
+BEGIN_ALL: Final = b"+all orders follow"
 ROW: Final = b"+order "
 END: Final = b"+orders as of "
 _AGENCY: Final = ord("A")

@@ -33,6 +33,7 @@ INTERNAL = {
         "unpriced_qty",
         "is_leaving",
         "has_stop_limit",
+        "outlives_day",
         "is_rejected_for_other",
         "quantity_scales",
         "replacements",

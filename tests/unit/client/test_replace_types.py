@@ -86,11 +86,13 @@ def test_older_rules_name_the_version_that_a_market_order_needs(monkeypatch):
         me.replace(entered(me, None, tif="AT_THE_CLOSE"), 50, None).outcome(timeout=5)
 
 
-def test_a_trip_reduces_a_stop_order_whose_size_the_client_does_not_know(market, me):
+def test_a_trip_reduces_a_stop_order_whose_size_the_client_does_not_know(market, me, monkeypatch):
     other = market.client("MAKE1")
     market.admin("limits", "GST", "--short-limit", "100")
     me.enter("ALDER", "SELL_SHORT", 100, None, terms=Terms(stop_price="100")).outcome(timeout=5)
     me.close()
+    # An older gateway can leave the client without a list of the open orders.
+    monkeypatch.setattr("oms.client.session.Session._apply_listing", lambda *_: None)
     me = market.client("GUEST", from_seq=0)
     market.admin("set-risk", "--account", "GST", "--max-day-fills", "1")
     other.enter("ALDER", "BUY", 1_000, "108.00").outcome(timeout=5)
