@@ -7,8 +7,8 @@ are imported by the fixtures.
         client = venue_client("MAKE1")
         client.enter("ALDER", "BUY", 100, "25.10").outcome(timeout=2)
 
-`venue` is started once for the whole run; override `venue_config` to change its configuration. A
-test may kill its processes, which are started again when the test ends.
+Consecutive tests share `venue` while their `venue_config` is equal (`configuration.py`). A test may
+kill its processes, which are started again when the test ends.
 """
 
 import contextlib
@@ -16,7 +16,7 @@ import signal
 import time
 from collections.abc import Callable, Generator, Iterator, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Protocol, cast
 from urllib.parse import quote
 
 import pytest
@@ -34,8 +34,10 @@ if TYPE_CHECKING:
 
 pytest_plugins = [
     "pytest_quorate.bot",
+    "pytest_quorate.configuration",
     "pytest_quorate.kept_launchers",
     "pytest_quorate.port_shares",
+    "pytest_quorate.renewal",
     "pytest_quorate.unused_faults",
 ]
 SEED = 1
@@ -56,7 +58,8 @@ class ClientMaker(Protocol):
         Args:
             user: The user name. The default is GUEST.
             from_seq: The first message to receive. The default, 0, receives only new messages, and
-                1 replays the trading day.
+                1 replays the trading day. In both cases, `open_orders()` includes the orders of
+                the user's earlier clients.
             strict_prices: Whether a plain int as a price raises ValueError.
 
         Returns:
@@ -116,15 +119,20 @@ class AdminFailed(Exception):
 
 
 @pytest.fixture(scope="session")
-def venue_config() -> "VenueConfig | Mapping[str, object] | Path":
+def venue_config(request: pytest.FixtureRequest) -> "VenueConfig | Mapping[str, object] | Path":
     """The configuration of the `venue` and `market` fixtures.
 
     Override this fixture, with session scope, to define your own instruments, accounts and users.
-    An override can return a dict, the path of a configuration file, or a `VenueConfig`.
+    An override can return a dict, the path of a configuration file, or a `VenueConfig`. Each test
+    gets the definition that pytest resolves for it, and you can parametrize the fixture.
 
     Returns:
-        The configuration of ``oms demo``, without simulated traders.
+        The configuration of ``oms demo`` without simulated traders, or the test's parameter.
     """
+    # pytest also passes the parameter of an override to the definition that the override extends.
+    requester = getattr(request, "_parent_request", request)
+    if hasattr(request, "param") and requester.fixturename != request.fixturename:
+        return cast("VenueConfig | Mapping[str, object] | Path", request.param)
     fail_if_oms_is_not_quorate()
     from oms.admin.samples import demo_config
 
@@ -132,23 +140,27 @@ def venue_config() -> "VenueConfig | Mapping[str, object] | Path":
 
 
 @pytest.fixture(scope="session")
-def venue(request: pytest.FixtureRequest) -> Iterator["LocalVenue"]:
-    """A running three-node test venue, shared by all tests of the run.
+def venue(
+    request: pytest.FixtureRequest, _quorate_shared_config: "VenueConfig"
+) -> Iterator["LocalVenue"]:
+    """A running three-node test venue, shared by consecutive tests with equal configurations.
 
     It has two OUCH gateways, a FIX gateway, an HTTP gateway and, with the extra `grpc`, a gRPC
     gateway. A user who has a role can administer it by REST. After each test, killed processes
     are restarted and pending faults and price paths are canceled. Call `venue.reset()` to also
     reset orders, balances and prices.
 
+    If a test has another `venue_config`, a new venue replaces this one. Fixtures of any scope that
+    depend on the venue are torn down first, and are set up again when a test needs them.
+
     Yields:
         The `oms.local.LocalVenue`, which is removed after the last test.
     """
-    fail_if_oms_is_not_quorate()
     from oms.datadir.gateway_kinds import new_venues_others
     from oms.local.venue import LocalVenue
 
     with LocalVenue.temporary(
-        _read_config(request), gateway_count=GATEWAYS, others=new_venues_others(), administers=True
+        _quorate_shared_config, gateway_count=GATEWAYS, others=new_venues_others(), administers=True
     ) as running:
         request.config.stash[_RUNNING] = running
         yield running
@@ -196,7 +208,7 @@ def venue_admin(venue: "LocalVenue") -> Administrator:
 
 
 @pytest.fixture(scope="session")
-def venue_logins(request: pytest.FixtureRequest) -> dict[str, str]:
+def venue_logins(_quorate_shared_config: "VenueConfig") -> dict[str, str]:
     """The passwords that `venue_client` and `venue_fix` use.
 
     If a test adds a user to the venue, add the user's password to this dict.
@@ -204,7 +216,7 @@ def venue_logins(request: pytest.FixtureRequest) -> dict[str, str]:
     Returns:
         The password of each configured user, by user name in upper case.
     """
-    return {user.name.upper(): user.password for user in _read_config(request).users}
+    return {user.name.upper(): user.password for user in _quorate_shared_config.users}
 
 
 @pytest.fixture
@@ -228,7 +240,8 @@ def venue_client(
 ) -> Iterator[ClientMaker]:
     """A function that connects clients, as in ``venue_client("GUEST", from_seq=0)``.
 
-    When the test ends, the clients' open orders are canceled and the clients are closed.
+    When the test ends, the open orders that the clients have entered or replayed are canceled, and
+    the clients are closed.
 
     Yields:
         A `ClientMaker`, which returns a logged-in `oms.client.Client`.
@@ -236,9 +249,10 @@ def venue_client(
     from oms.admin.samples import GUEST
     from oms.client.blocking import Client
     from oms.client.session import SessionState
+    from pytest_quorate.configuration import read_config
 
-    made: list[tuple[str, Client]] = []
-    instruments = _read_config(request).instruments
+    made: list[tuple[str, int, Client]] = []
+    instruments = read_config(request.getfixturevalue("venue_config")).instruments
     scales = {one.symbol: one.quantity_scale for one in instruments if one.quantity_scale}
 
     with contextlib.ExitStack() as open_clients:
@@ -253,16 +267,22 @@ def venue_client(
                 strict_prices=strict_prices,
             )
             client.quantity_scales.update(scales)
-            made.append((user, open_clients.enter_context(client)))
+            made.append((user, from_seq, open_clients.enter_context(client)))
             return client
 
         yield make
-        for user, client in made[:]:  # a copy, because the list may grow meanwhile
-            if client.open_orders():
-                is_closed = client.session.state is SessionState.CLOSED  # the test has closed it
-                canceling = make(user, from_seq=1) if is_closed else client
-                canceling.cancel_all()
-                canceling.settle()
+        for user, from_seq, client in made[:]:  # a copy, because the list may grow meanwhile
+            # An order from before `from_seq` may belong to a fixture that outlives this test.
+            orders = [one for one in client.open_orders() if from_seq == 1 or not one.is_listed]
+            if not orders:
+                continue
+            canceling = client
+            if client.session.state is SessionState.CLOSED:  # The test has closed it.
+                canceling = make(user, from_seq=1)
+                orders = canceling.open_orders()
+            for order in orders:
+                canceling.cancel(order)
+            canceling.settle()
 
 
 @pytest.fixture
@@ -283,10 +303,12 @@ def venue_fix(
     from oms.admin.samples import GUEST
     from oms.local.testvenue.fix_failure import describe
     from oms.local.testvenue.fix_settings import Sender, begin_string_of, fix_login, named_sessions
+    from pytest_quorate.configuration import read_config
 
     since_ns = time.time_ns()
     request.node.stash[_DESCRIBE_FIX] = lambda: describe(venue.folder, since_ns)
-    configured = {session.name for session in _read_config(request).fix.sessions}
+    config = read_config(request.getfixturevalue("venue_config"))
+    configured = {session.name for session in config.fix.sessions}
 
     def sender_named(name: str) -> Sender:
         if name.upper() in venue_logins and name not in configured:
@@ -339,19 +361,3 @@ def _password_of(logins: dict[str, str], user: str) -> str:
         msg = f"the venue has no user {user!r}; its users are {', '.join(logins) or 'none'}"
         raise LookupError(msg)
     return logins[user.upper()]
-
-
-def _read_config(request: pytest.FixtureRequest) -> "VenueConfig":
-    fail_if_oms_is_not_quorate()
-    from oms.config import venue_config
-
-    try:
-        return venue_config(request.getfixturevalue("venue_config"))
-    except pytest.fail.Exception as error:
-        if "ScopeMismatch" not in str(error):
-            raise
-    pytest.fail(
-        "the venue fixture is shared by the whole test run, so venue_config must have session "
-        'scope; decorate it with @pytest.fixture(scope="session")',
-        pytrace=False,
-    )

@@ -184,3 +184,55 @@ def test_our_suite_fails_only_the_file_that_changes_the_shared_venue(tmp_path):
     )
     assert "test_a.py changed the shared venue: g1/gateway.toml differs" in said
     assert "2 passed, 1 error" in said, said
+
+
+WITH_CASH = """
+import pytest
+from oms.client import Client
+
+@pytest.fixture(scope="session")
+def venue_config():
+    return {
+        "participants": ["MINE"],
+        "instruments": [{"symbol": "OWN", "reference_price": "10.00"}],
+        "accounts": [{"firm": "A1", "participant": "MINE", "cash": str(CASH), "all_shares": 10}],
+        "users": [
+            {"name": name, "participant": "MINE", "password": "SECRET", "accounts": ["A1"]}
+            for name in ("BOT", "OTHER")
+        ],
+    }
+
+def test_the_account_has_the_configured_cash(venue_client):
+    assert venue_client("BOT").account().cash == CASH
+"""
+WITH_AN_EARLIER_ORDER = """
+@pytest.fixture(scope="module")
+def earlier(venue):
+    with Client.connect(venue.gateway_addresses, "BOT", "SECRET") as bot:
+        return bot.enter("OWN", "BUY", 10, "9.00").outcome(timeout=60).order
+
+def test_a_client_has_the_earlier_order(earlier, venue_client):
+    client = venue_client("BOT")
+    assert [order.order_id for order in client.open_orders()] == [earlier.order_id]
+    client.enter("OWN", "BUY", 10, "8.00").outcome(timeout=60)
+
+def test_only_the_earlier_order_stays_and_it_survives_a_failover(earlier, venue, venue_client):
+    client = venue_client("BOT")
+    (order,) = client.open_orders()
+    assert venue.kill("g1") and venue.kill("leader")
+    assert venue_client("OTHER").enter("OWN", "SELL", 4, "9.00").wait(60).name == "FILLED"
+    client.settle(60)
+    assert (order.order_id, order.cum_qty, order.leaves_qty) == (earlier.order_id, 4, 6)
+    client.cancel(order)
+    assert order.wait(60).name == "CANCELED"
+    assert not venue.administrator.orders("BOT", linearizable=True).orders
+"""
+
+
+def test_each_file_has_its_own_configuration_and_clients_have_earlier_orders(tmp_path):
+    said = run_pytest(
+        tmp_path,
+        test_a=f"CASH = 1000000{WITH_CASH}",
+        test_b=f"CASH = 500{WITH_CASH}{WITH_AN_EARLIER_ORDER}",
+    )
+    assert "4 passed in" in said, said

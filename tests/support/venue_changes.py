@@ -16,8 +16,9 @@ _ORIGINAL = pytest.StashKey()
 def pytest_fixture_setup(request):
     value = yield
     stash = request.config.stash
-    if _ORIGINAL not in stash and stash.get(_RUNNING, None) is not None:
-        stash[_ORIGINAL] = OriginalVenue(stash[_RUNNING])
+    running = stash.get(_RUNNING, None)
+    if running is not None and (_ORIGINAL not in stash or stash[_ORIGINAL].venue is not running):
+        stash[_ORIGINAL] = OriginalVenue(running)
     return value
 
 
