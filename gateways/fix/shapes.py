@@ -9,6 +9,7 @@ the model for later ones. A new rule that depends on one of those values must al
 import functools
 from typing import Final
 
+from oms.bounds import SHAPES_MAX
 from oms.config.fix import USER_TAGS_FROM
 from oms.gateways.fix.dictionary import Dictionary
 from oms.gateways.fix.head import CLOCKS_APART_NS
@@ -28,6 +29,10 @@ _PREVENT_LEARNING: Final = frozenset((b"66", *DATA_FIELDS))
 _INSTRUMENT_TAGS: Final = (b"55", b"48", b"22", b"15", b"120")
 _PARTY_NAMES: Final = (b"448", b"523")  # The reader copies them to the echo text.
 _DICTIONARIES_MAX: Final = 8
+# Learning costs a tenth of the general path. After many requests in a row that no model has
+# matched, only a sample of the requests is learned.
+MISSES_BEFORE_SAMPLING: Final = 2 * SHAPES_MAX
+SAMPLE_EVERY: Final = 17  # A prime number, so that a short cycle of shapes is sampled completely.
 
 
 class Shapes:
@@ -40,6 +45,7 @@ class Shapes:
         self._kinds = _field_kinds(dictionary)
         self._times = reported_times(version)
         self._lists = lists
+        self._missed_seq = self._misses = 0
         self._start_learning()
 
     def use_names(self, names: DirectoryIndex) -> None:
@@ -50,6 +56,10 @@ class Shapes:
 
     def learn(self, fields: list[Field], message: Fields, command: Named) -> None:
         """Let the reader translate later messages with the shape of this valid one."""
+        self._misses = self._misses + 1 if command.client_seq == self._missed_seq + 1 else 1
+        self._missed_seq = command.client_seq
+        if self._misses > MISSES_BEFORE_SAMPLING and self._misses % SAMPLE_EVERY:
+            return
         if not self._is_ordinary(command) or not _PREVENT_LEARNING.isdisjoint(message):
             return
         if b"Y" in {message.get(b"43"), message.get(b"97")}:  # It may repeat an earlier message.
@@ -61,6 +71,8 @@ class Shapes:
     def _is_ordinary(self, command: Named) -> bool:
         """Whether the request passes the gateway, and compiled code can write its reports."""
         request = command.request
+        if isinstance(request, NewOrder) and not request.account_id:
+            return False  # Its rejection repeats the fields as they were sent.
         if isinstance(request, NewOrder | ReplaceOrder):
             has_reports = (
                 request.ord_type in REPORTED_TYPES and request.time_in_force in self._times

@@ -10,6 +10,7 @@ from oms.bounds import INSTRUMENT_NAMES_MAX, SHAPES_MAX
 from oms.gateways.fix.dictionary import read_table
 from oms.gateways.fix.logon import Terms
 from oms.gateways.fix.request_fields import RULES, UNCLASSIFIED, Use
+from oms.gateways.fix.shapes import MISSES_BEFORE_SAMPLING, SAMPLE_EVERY
 from oms.gateways.fix.versions import VERSIONS
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import SessionOption, SessionSetting
@@ -270,6 +271,29 @@ def test_the_number_of_shapes_is_limited():
         twins.send("D", f"{BASES['D']}|{10_000 + n}=x")
         counts.append(twins.fast._shapes.reader.learned[0])
     assert counts == [*range(1, SHAPES_MAX + 1), 1]
+
+
+def test_a_client_whose_shapes_never_repeat_is_only_sampled_until_one_does():
+    twins = twins_of(b"FIX.4.4")
+    for n in range(MISSES_BEFORE_SAMPLING + 1 + 3 * SAMPLE_EVERY):
+        twins.send("D", f"{BASES['D']}|{10_000 + n}=x")
+    assert twins.fast._shapes.reader.learned[0] == 3
+    for _ in range(SAMPLE_EVERY + 1):
+        twins.send("D", BASES["D"])
+    compiled = twins.paths.orders["compiled"]
+    assert compiled > 0
+    for _ in range(2):
+        twins.send("D", f"{BASES['D']}|18=6")
+    assert twins.paths.orders["compiled"] == compiled + 1
+
+
+def test_an_order_of_a_session_without_a_default_account_is_no_model():
+    """Long Parties leave no room for the fields that the rejection would otherwise repeat."""
+    twins = twins_of(b"FIX.4.4")
+    twins.fast.translator.default_account_id = twins.general.translator.default_account_id = 0
+    twins.send("D", f"{BASES['D']}|{ANN.replace('ANN', 'x' * 104)}")
+    [command] = twins.send("D", f"{BASES['D']}|{ANN}")
+    assert b"55=OAK" in command.echo
 
 
 def test_the_number_of_instrument_names_is_limited():

@@ -10,6 +10,8 @@ from oms.messages.enums import EventFlag, EventKind, Phase
 from oms.messages.event_records import unpack_event, unpack_terms
 from oms.messages.link import ReplayEvents
 from oms.messages.packing import pack_batch
+from oms.plane.link import RunListener
+from oms.wire.event_runs import numbered
 from tests.support.link_venue import SESSION, LinkVenue, Recorder
 
 NEVER_NS = 1 << 62
@@ -457,3 +459,29 @@ def test_unreadable_publication_is_logged_and_survived(venue: LinkVenue) -> None
     venue.link.events.on_publication("n1", [b"status|", b"short"])
     venue.link.events.on_publication("n1", [b"status|", b"\x01\x01" + bytes(22) + b"\xc1"])
     assert venue.log_text.getvalue().count("publication_unreadable") == 2
+
+
+class RunRecorder(Recorder, RunListener):
+    """Takes runs of acceptances, as a gateway's compiled writer does."""
+
+    def deliver_run(self, data, start, end):
+        for offset, out_seq in numbered(data, start, end, SESSION):
+            if unpack_event(data, offset).kind != EventKind.ORDER_ACCEPTED:
+                return offset
+            self.events.append((out_seq, "in a run"))
+        return end
+
+    def deliver(self, _data, _offset, out_seq):
+        self.events.append((out_seq, "alone"))
+
+
+def test_the_events_after_an_unusual_one_are_delivered_in_a_run_again(venue):
+    recorder = RunRecorder()
+    venue.link.login(SESSION, recorder)
+    venue.step()
+    prices = (990_000, 990_001, 990_000, 990_000)  # The second price is off the tick.
+    orders = [venue.order(recorder, n, price=price) for n, price in enumerate(prices, 1)]
+    venue.link.submit(recorder.window, orders)
+    venue.step()
+    ways = ("in a run", "alone", "in a run", "in a run")
+    assert recorder.events == list(enumerate(ways, 2))  # The start of the day has the number 1.
