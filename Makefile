@@ -37,7 +37,7 @@ types: build ## Run mypy in strict mode, for Linux and macOS
 	$(PY) scripts/build_cache mypy .mypy_cache/linux --platform linux
 	$(PY) scripts/build_cache mypy .mypy_cache/darwin --platform darwin oms pytest_quorate
 
-test: ## Run the quick list (TESTS=--all for all tests, TESTS="tests/unit -k replace" for a selection)
+test: ## Run the quick list (TESTS=--all for the CI list, TESTS="tests/unit -k replace" for a selection)
 	@scripts/test $(TESTS)
 
 check: lint types test ## Run lint, types and test, which every change must pass
@@ -73,7 +73,8 @@ lock: build ## Write the installed versions to requirements.lock
 	     | grep -viE '^(pip|wheel|quorate.venue)([ =@]|$$)'; } >requirements.lock.new
 	@mv requirements.lock.new requirements.lock
 
-release: build ## Build the source distribution and a wheel for each CPython found, in dist/
+release: build ## Build the distributions in dist/, if the release run has passed for this commit
+	@scripts/test --release-status
 	@scripts/release
 
 clean: ## Remove build output and caches, but keep .venv and the build cache

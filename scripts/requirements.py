@@ -12,6 +12,20 @@ _PYPROJECT = Path(__file__).parent.parent / "pyproject.toml"
 _USERS_EXTRAS = ("grpc", "gym", "notebook", "parquet", "postgres")
 
 
+def requirements(extra: str, *, is_oldest: bool = False) -> list[str]:
+    """Return what building and running Quorate requires, and what `extra` adds if it is given."""
+    document = tomllib.loads(_PYPROJECT.read_text())
+    project = document["project"]
+    extras = project["optional-dependencies"]
+    wanted = document["build-system"]["requires"] + project["dependencies"]
+    if is_oldest:
+        wanted += [requirement for name in _USERS_EXTRAS for requirement in extras[name]]
+        wanted = [oldest(requirement) for requirement in wanted]
+    elif extra:
+        wanted += extras[extra]
+    return with_extras(wanted, project["name"], extras)
+
+
 def with_extras(wanted: list[str], name: str, extras: dict[str, list[str]]) -> list[str]:
     """Replace each requirement of the project's own extras by what those extras require."""
     found: list[str] = []
@@ -36,16 +50,7 @@ def main() -> None:
         "--oldest", action="store_true", help="print the oldest versions that a user may have"
     )
     options = parser.parse_args()
-    document = tomllib.loads(_PYPROJECT.read_text())
-    project = document["project"]
-    extras = project["optional-dependencies"]
-    wanted = document["build-system"]["requires"] + project["dependencies"]
-    if options.oldest:
-        wanted += [requirement for extra in _USERS_EXTRAS for requirement in extras[extra]]
-        wanted = [oldest(requirement) for requirement in wanted]
-    elif options.extra:
-        wanted += extras[options.extra]
-    print("\n".join(with_extras(wanted, project["name"], extras)))
+    print("\n".join(requirements(options.extra, is_oldest=options.oldest)))
 
 
 if __name__ == "__main__":

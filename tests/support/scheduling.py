@@ -1,24 +1,21 @@
 """Assigns test files to pytest-xdist's workers, in the same way in every run.
 
-The plan depends only on the collected files, the number of workers and `tests/durations.txt`. Tests
+The plan depends only on the collected files, the number of workers and `tests/costs.txt`. Tests
 with processes mostly wait, so the last worker prefers files that only compute. Each worker begins
 with its part of the quick list.
 """
 
 import re
-from collections import Counter
 from enum import IntEnum
 from functools import cache
-from pathlib import Path
 from typing import Final
 
 from xdist.scheduler import LoadFileScheduling
 
-ROOT: Final = Path(__file__).parents[2]
-QUICK_LIST: Final = ROOT / "tests/quick.txt"
-DURATIONS: Final = ROOT / "tests/durations.txt"
+from tests.support.cost_record import read_costs
+from tests.support.lists import QUICK_LIST, ROOT, entries, file_of
+
 PROCESSES: Final = ("tests/hosts/", "tests/integration/", "tests/life/", "tests/portability/")
-RECORDED_FROM_S: Final = 3
 UNRECORDED_S: Final = 0.7
 # On a slow host, the other workers' venues leave the last worker little CPU time. It gets less
 # work, because it must not finish alone while a core is idle. Two workers can use both cores.
@@ -33,10 +30,6 @@ class Kind(IntEnum):
     COMPUTE = 2
 
 
-def file_of(test_id):
-    return test_id.partition("::")[0]
-
-
 @cache
 def kind_of(file):
     if not file.startswith(PROCESSES):
@@ -47,15 +40,10 @@ def kind_of(file):
     return Kind.SHARE_A_VENUE if is_shared else Kind.START_PROCESSES
 
 
-def entries(path):
-    """Return the lines of a list, without comments and empty lines."""
-    return [line for line in path.read_text("utf-8").splitlines() if line and line[0] != "#"]
-
-
 def plan(files, worker_count):
     """Return each worker's files in order. The worker with the least work takes the next file."""
-    quick = set(map(file_of, entries(QUICK_LIST)))
-    recorded = {file: int(seconds) for seconds, file in map(str.split, entries(DURATIONS))}
+    quick = set(map(file_of, entries(ROOT / QUICK_LIST)))
+    recorded = {file: cost.duration_s for file, cost in read_costs(ROOT).files.items()}
     left = {file: recorded.get(file, UNRECORDED_S) for file in files}
     queues, totals_s = [[] for _ in range(worker_count)], [0.0] * worker_count
     while left:
@@ -66,18 +54,6 @@ def plan(files, worker_count):
         is_crowded_out = worker == worker_count - 1 >= 2 and file not in quick
         totals_s[worker] += left.pop(file) * (LAST_WORKER_WEIGHT if is_crowded_out else 1)
     return queues
-
-
-def record_durations(reports):
-    """Rewrite `tests/durations.txt` from the reports of a complete run."""
-    totals = Counter()
-    for report in reports:
-        totals[file_of(report.nodeid)] += report.duration
-    lines = ["# Seconds per file, written by `./scripts/test --all --record-durations`."]
-    lines += [
-        f"{totals[one]:.0f} {one}" for one in sorted(totals) if totals[one] >= RECORDED_FROM_S
-    ]
-    DURATIONS.write_text("\n".join(lines) + "\n", "utf-8")
 
 
 class FixedScheduling(LoadFileScheduling):
@@ -100,3 +76,10 @@ class FixedScheduling(LoadFileScheduling):
             super()._assign_work_unit(node)
         if len(files) <= 1:
             node.shutdown()
+
+
+class SharingScheduling(FixedScheduling):
+    """Lets a worker take the others' files after its own. A release run has no recorded times."""
+
+    def _files_left_for(self, node):
+        return list(dict.fromkeys([*super()._files_left_for(node), *self.workqueue]))

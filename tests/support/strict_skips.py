@@ -17,11 +17,19 @@ EXPECTED: Final = {
 }
 
 
-def fail_if_unexpected(report):
+def skip_message(report):
+    return report.longrepr[2].removeprefix("Skipped: ")
+
+
+def is_unexpected_skip(report):
     if not report.skipped or hasattr(report, "wasxfail"):
-        return
-    message = report.longrepr[2].removeprefix("Skipped: ")
-    if not any(re.search(pattern, message) for pattern in EXPECTED):
+        return False
+    return not any(re.search(pattern, skip_message(report)) for pattern in EXPECTED)
+
+
+def fail_if_unexpected(report):
+    if is_unexpected_skip(report):
+        message = skip_message(report)
         report.outcome = "failed"
         report.longrepr = (
             f"Skipped with --strict-skips: {message}\n"

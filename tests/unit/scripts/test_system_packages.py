@@ -128,3 +128,26 @@ def test_the_quick_list_runs_only_its_entries_and_needs_no_package(clone):
     assert clone.run("--strict", "--install-system-packages", selection=()).returncode == 0
     assert [call.split()[0] for call in clone.calls] == ["setup", "python"]
     assert clone.calls[-1].endswith("--strict-skips tests/a.py tests/b.py::test[1]")
+    assert clone.calls[0].startswith("setup --quick")
+
+
+def test_the_ci_list_continues_after_a_failure_in_the_quick_environment(clone):
+    for name in ("faketime", "go", "mvn", "rm"):
+        clone.add(f"bin/{name}", "")
+    clone.add("tests/fix_peers/quickfixgo/main.go", "")
+    clone.add("tests/bot_peers/main.go", "")
+    (clone.path / "tests/quick.txt").write_text("tests/a.py\n")
+    clone.add("build/quick-venv/bin/python", f'echo "quick $*" >>{clone.log}; exit 1')
+    assert clone.run("--all", selection=()).returncode == 1
+    setup, environment, quick, rest, budget = clone.calls
+    assert setup == "setup --test"
+    assert environment.endswith("quick_environment build/quick-venv")
+    assert quick.endswith("--strict-skips --write-costs=build/costs/quick.json tests/a.py")
+    assert rest.endswith("--without-quick --without-release --write-costs=build/costs/rest.json")
+    assert budget.endswith("budget check")
+
+
+@pytest.mark.parametrize("options", [("--all", "--release"), ("--release-status", "tests")])
+def test_options_that_would_have_no_effect_are_rejected(clone, options):
+    assert clone.run(*options, selection=()).returncode == 2
+    assert not clone.calls

@@ -4,10 +4,11 @@ import os
 import subprocess
 import sys
 
-from tests.support.scheduling import QUICK_LIST, ROOT, entries, file_of, plan
+from tests.support.lists import QUICK_LIST, ROOT, entries, file_of
+from tests.support.scheduling import plan
 
 FILES = [str(path.relative_to(ROOT)) for path in (ROOT / "tests").rglob("test_*.py")]
-QUICK = set(map(file_of, entries(QUICK_LIST)))
+QUICK = set(map(file_of, entries(ROOT / QUICK_LIST)))
 CONFTEST = """
 from tests.support.scheduling import FixedScheduling
 

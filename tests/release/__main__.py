@@ -1,0 +1,108 @@
+"""Runs every test file that has not passed for this commit, and prints what is still missing.
+
+`scripts/test --release` runs this module in the root of the clone. The exit status is 0 only if the
+working tree is clean and every test file has passed for its commit (tests/README.md, The release
+run).
+"""
+
+import argparse
+import fcntl
+import os
+import sys
+from collections import Counter
+from pathlib import Path
+from typing import Final
+
+from tests.release.record import (
+    FAILED,
+    PASSED,
+    Record,
+    Result,
+    all_test_files,
+    changes,
+    current_commit,
+)
+
+WORKERS_MAX: Final = 3
+NOT_RUN: Final = "not run"
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="scripts/test --release", description=__doc__)
+    parser.add_argument("--status", action="store_true", help="Print the state, and run nothing.")
+    parser.add_argument("paths", nargs="*", type=Path, help="Run only these files or directories.")
+    arguments = parser.parse_args()
+    root = Path.cwd()
+    record, files = Record(root, current_commit(root)), all_test_files(root)
+    if arguments.status and arguments.paths:
+        parser.error("the status covers all files, and takes no path")
+    chosen = set() if arguments.paths else set(files)
+    for path in arguments.paths:
+        below = {file for file in files if (root / file).is_relative_to(path.resolve())}
+        if not below:
+            parser.error(f"{path} is not a committed test file, or a directory that contains one")
+        chosen |= below
+    has_succeeded = True
+    if not arguments.status:
+        if not is_clean(root, record):
+            return 1
+        has_succeeded = run(record, chosen)
+    has_passed = print_status(record, files)
+    return 0 if is_clean(root, record) and has_passed and has_succeeded else 1
+
+
+def run(record: Record, files: set[str]) -> bool:
+    """Run pytest in this process, so that its workers end if this process is killed."""
+    import pytest  # noqa: PLC0415  # The status does not require pytest.
+
+    if "QUORATE_SEED" in os.environ:
+        sys.exit("A release run chooses its own seed. Unset QUORATE_SEED.")
+    record.directory.mkdir(parents=True, exist_ok=True)
+    with (record.directory / "lock").open("w") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            sys.exit("Another release run is testing this commit. Wait for it, or stop it.")
+        passed = {file for file, result in record.latest().items() if result.state == PASSED}
+        pending = sorted(files - passed)
+        if not pending:
+            return True
+        os.environ["QUORATE_SEED"] = seed = record.choose_seed()
+        os.environ.pop("PYTEST_ADDOPTS", None)  # An option could select a part of a file.
+        options = [
+            "-p", "tests.release.plugin", f"--release-commit={record.commit}",
+            f"--hypothesis-seed={seed}", f"--numprocesses={min(WORKERS_MAX, len(pending))}",
+            "--continue-on-collection-errors",
+        ]  # fmt: skip
+        return pytest.main([*options, *pending]) == pytest.ExitCode.OK
+
+
+def print_status(record: Record, files: list[str]) -> bool:
+    """List each file that has not passed, and return whether there is none."""
+    latest = record.latest()
+    results = [latest.get(file, Result(file, NOT_RUN)) for file in files]
+    once_failed = {result.file for result in record.results() if result.state == FAILED}
+    for result in sorted(results, key=lambda one: one.state != NOT_RUN):
+        if result.state != PASSED:
+            print(f"{result.state}: {result.file}" + f" ({result.detail})" * bool(result.detail))
+        elif result.file in once_failed:
+            print(f"passed after a failure: {result.file}")
+    counts = Counter(result.state for result in results)
+    summary = ", ".join(f"{count} {state}" for state, count in sorted(counts.items()))
+    print(f"Test files of commit {record.commit[:12]}, seed {record.seed() or 'none'}: {summary}")
+    return counts.keys() == {PASSED}
+
+
+def is_clean(root: Path, record: Record) -> bool:
+    """Return whether the working tree is the record's commit, and print why if it is not."""
+    if current_commit(root) != record.commit:
+        print("These results do not apply to the commit that was checked out during the run.")
+        return False
+    if changed := changes(root, with_untracked=True):
+        print("Release results apply only to a commit. Commit or remove these changes:")
+        print("\n".join(changed))
+    return not changed
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,116 @@
+"""A release run passes only when every file has passed completely, for exactly this commit."""
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+from tests.release.record import PASSED, Record, Result, current_commit
+from tests.support.lists import ROOT
+from tests.support.seeds import CI_SEED
+
+LOGS_ITS_RUN = """
+import os
+def test_it():
+    with open("build/runs", "a") as runs:
+        print(__name__, os.environ["QUORATE_SEED"], file=runs)
+"""
+KILLS_THE_FIRST_RUN = """
+def test_kill():
+    if not os.path.exists("build/killed"):
+        open("build/killed", "w").close()
+        os.killpg(0, 9)
+"""
+PASSES = "import pytest\ndef test_it(): pass\n"
+
+
+class Clone:
+    def __init__(self, path, **tests):
+        self.path = path
+        (path / "tests").mkdir()
+        (path / ".gitignore").write_text("build\n__pycache__\n.hypothesis\n")
+        (path / "pytest.ini").write_text("[pytest]\naddopts = -p xdist -p _hypothesis_pytestplugin")
+        for name, text in tests.items():
+            (path / f"tests/test_{name}.py").write_text(text)
+        self.git("init")
+        self.commit()
+
+    def git(self, *words):
+        options = "-c", "user.name=Test", "-c", "user.email=t@example.com", "-c", "commit.gpgsign=0"
+        subprocess.run(["git", *options, *words], cwd=self.path, check=True, capture_output=True)
+
+    def commit(self):
+        self.git("add", ".")
+        self.git("commit", "--allow-empty", "-m", "A commit")
+
+    def release(self, *words):
+        environment = {
+            "PATH": os.environ["PATH"], "PYTHONPATH": str(ROOT), "CI": "true",
+            "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+        }  # fmt: skip
+        return subprocess.run(
+            [sys.executable, "-m", "tests.release", *words], cwd=self.path, env=environment,
+            capture_output=True, text=True, check=False, start_new_session=True,
+        )  # fmt: skip
+
+
+def test_a_killed_run_resumes_with_its_new_seed(tmp_path):
+    clone = Clone(tmp_path, a=LOGS_ITS_RUN, b=LOGS_ITS_RUN + KILLS_THE_FIRST_RUN)
+    first = clone.release("tests/test_a.py")
+    assert (first.returncode, "not run: tests/test_b.py" in first.stdout) == (1, True)
+    assert clone.release().returncode == -9
+    assert "unfinished: tests/test_b.py" in clone.release("--status").stdout
+    assert clone.release().returncode == 0
+    names, seeds = zip(
+        *map(str.split, (tmp_path / "build/runs").read_text().splitlines()), strict=True
+    )
+    assert names == ("test_a", "test_b", "test_b")
+    [seed] = set(seeds)
+    assert seed != CI_SEED
+
+
+def test_a_file_with_a_failed_skipped_or_deselected_test_has_not_passed(tmp_path):
+    (tmp_path / "conftest.py").write_text(
+        "def pytest_collection_modifyitems(items):\n"
+        "    items[:] = [one for one in items if one.name != 'test_left_out']\n"
+    )
+    clone = Clone(
+        tmp_path,
+        a=PASSES + "def test_ipv6(): pytest.skip('no IPv6 here')",
+        b="def test_bug(): assert False\n" + PASSES,
+        c=PASSES + "def test_tool(): pytest.skip('no browser')",
+        d=PASSES + "pytest.importorskip('no_library')",
+        e=PASSES + "def test_left_out(): pass",
+    )
+    done = clone.release()
+    assert done.returncode == 1
+    *lines, summary = done.stdout.splitlines()[-5:]
+    assert [line.partition(" (")[0] for line in lines] == [
+        "failed: tests/test_b.py", "skipped: tests/test_c.py", "skipped: tests/test_d.py",
+        "unfinished: tests/test_e.py",
+    ]  # fmt: skip
+    assert summary.endswith("1 failed, 1 passed, 2 skipped, 1 unfinished")
+
+
+def test_a_change_during_the_run_prevents_a_pass(tmp_path):
+    clone = Clone(tmp_path, a="def test_edit():\n    with open(__file__, 'w'): pass")
+    assert clone.release().returncode == 1
+    clone.git("checkout", ".")
+    assert "unfinished: tests/test_a.py" in clone.release("--status").stdout
+
+
+@pytest.mark.parametrize("changed", ["tests/test_a.py", "new.py"])
+def test_results_apply_to_neither_a_changed_tree_nor_another_commit(tmp_path, changed):
+    clone = Clone(tmp_path, a=PASSES)
+    record = Record(tmp_path, current_commit(tmp_path))
+    record.directory.mkdir(parents=True)
+    (record.directory / "results.jsonl").write_text('{"file": "an interrupted wri')
+    record.append(Result("tests/test_a.py", PASSED))
+    assert clone.release("--status").returncode == 0
+    (tmp_path / changed).write_text("")
+    done = clone.release("--status")
+    assert (done.returncode, changed in done.stdout) == (1, True)
+    clone.commit()
+    done = clone.release("--status")
+    assert (done.returncode, "not run: tests/test_a.py" in done.stdout) == (1, True)
