@@ -1,5 +1,5 @@
-"""Deliberate faults in CI: all of them can be planted, and a sample of them is caught; and the
-sound engine passes under the compiler's sanitizers, in the same build.
+"""CI checks that every deliberate fault can be planted, and that the sound engine passes under the
+compiler's sanitizers in the same build. The release run also checks that a sample is caught.
 
 The sample depends only on the version number; `python -m tests.mutants` hunts them all.
 """

@@ -1,8 +1,7 @@
 """Hundreds of thousands of random commands through both engines; the run's seed is printed.
 
-`scripts/test --all` plays 400,000, and
-`scripts/test tests/properties/test_million.py -m slow` a million: the same kinds of states, reached
-more often.
+Both cases are in the release list. `scripts/test tests/properties/test_million.py` plays 400,000
+commands, and with `-m slow` it plays a million, which reach the same kinds of states more often.
 """
 
 import subprocess
