@@ -5,12 +5,13 @@ would in a fresh clone, and so does every process that the test starts. The envi
 links to this interpreter's packages, so it needs no download and almost no space.
 """
 
+import os
 import sys
 import sysconfig
 import venv
 from collections.abc import Iterable
 from importlib import metadata
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
@@ -22,7 +23,8 @@ def create(directory: Path) -> None:
     """Replace `directory` with the environment."""
     source = Path(sysconfig.get_path("purelib"))
     installed = {
-        canonicalize_name(one.name): one for one in metadata.distributions(path=[str(source)])
+        canonicalize_name(metadata.PathDistribution(one).name): one
+        for one in source.glob("*.*-info")
     }
     wanted = {"pip", "quorate-venue"} | _with_dependencies(requirements("quick"), installed)
     venv.create(directory, clear=True, symlinks=True)
@@ -41,9 +43,7 @@ def create(directory: Path) -> None:
         (target / name).symlink_to(source / name)
 
 
-def _with_dependencies(
-    wanted: Iterable[str], installed: dict[str, metadata.Distribution]
-) -> set[str]:
+def _with_dependencies(wanted: Iterable[str], installed: dict[str, Path]) -> set[str]:
     """Return the names of the distributions that pip would install for these requirements."""
     seen, pending = set(), [(text, "") for text in wanted]
     while pending:
@@ -55,13 +55,20 @@ def _with_dependencies(
         for extra in ("", *requirement.extras):
             if (name, extra) not in seen:
                 seen.add((name, extra))
-                pending += [(one, extra) for one in installed[name].requires or ()]
+                requires = metadata.PathDistribution(installed[name]).requires or ()
+                pending += [(one, extra) for one in requires]
     return {name for name, _ in seen}
 
 
-def _files_of(distribution: metadata.Distribution) -> list[PurePosixPath]:
-    lines = (distribution.read_text("RECORD") or "").splitlines()
-    return [PurePosixPath(line.rsplit(",", 2)[0]) for line in lines if "__pycache__" not in line]
+def _files_of(info: Path) -> list[Path]:
+    """Return a distribution's files, relative to site-packages."""
+    if info.suffix == ".egg-info":  # Older versions of pip use this form for source packages.
+        lines = (info / "installed-files.txt").read_text("utf-8").splitlines()
+        names = [os.path.normpath(Path(info.name, line)) for line in lines]
+    else:
+        lines = (info / "RECORD").read_text("utf-8").splitlines()
+        names = [line.rsplit(",", 2)[0] for line in lines]
+    return [Path(name) for name in names if "__pycache__" not in name]
 
 
 def _copy_command(command: Path, directory: Path) -> None:

@@ -11,7 +11,16 @@ print(*(name for name in sys.argv[1:] if importlib.util.find_spec(name)))
 START_CHILD = (
     "import subprocess, sys; subprocess.run([sys.executable, '-I', *sys.argv[1:]], env={})"
 )
-NEEDED = ["oms", "pytest", "pluggy", "xdist", "nasdaq_protocols", "grpc", "google.protobuf"]
+NEEDED = [
+    "oms",
+    "pytest",
+    "pluggy",
+    "pysyncobj",
+    "xdist",
+    "nasdaq_protocols",
+    "grpc",
+    "google.protobuf",
+]
 OTHERS = ["numba", "pandas", "pyarrow", "grpc_tools", "schemathesis", "requests"]
 
 
