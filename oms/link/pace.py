@@ -9,7 +9,7 @@ it alert, so that no failure is detected later. The I/O is in the wires, the clo
 from collections.abc import Callable
 from typing import Final
 
-from oms.bounds import IDLE_AFTER_NS, SPARSE_OVERDUE_NS, STATUS_PERIOD_NS
+from oms.bounds import GATEWAY_LEASE_NS, IDLE_AFTER_NS, SPARSE_OVERDUE_NS, STATUS_PERIOD_NS
 from oms.link.asker import Wires
 from oms.link.events import Clock, VenueEvents
 from oms.transport import topics
@@ -19,6 +19,8 @@ DELAYS_NS: Final = range(5_000_000, TICK_NS, 1_000_000)
 ALERT_NS: Final = 1_000_000_000  # A gateway relaxes after this time without a reason to be alert.
 LEADER_OVERDUE_NS: Final = STATUS_PERIOD_NS + 10_000_000
 IDLE_TICK_NS: Final = 4 * STATUS_PERIOD_NS
+
+assert IDLE_TICK_NS * 5 <= GATEWAY_LEASE_NS, "an idle gateway's lease survives four lost heartbeats"
 
 
 class Pace:

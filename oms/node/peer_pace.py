@@ -21,7 +21,11 @@ class PeerPace:
         state = (own.term, own.leader_id, own.applied_index, clock_offset_ns)
         is_settled = own.leader_id is not None and own.may_lead and not own.is_joining
         if state != self._state or not is_settled:
-            self._state, self._idle_from_ns = state, now_ns + IDLE_AFTER_NS
+            self._state = state
+            self.wake(now_ns)
+
+    def wake(self, now_ns: int) -> None:
+        self._idle_from_ns = now_ns + IDLE_AFTER_NS
 
     def is_idle(self, now_ns: int) -> bool:
         return now_ns >= self._idle_from_ns

@@ -3,6 +3,7 @@
 import msgspec
 import pytest
 
+from oms.node.clock_watch import ClockWatch
 from oms.node.egress import Egress
 from oms.node.peer import Peer
 from oms.node.peer_pace import PeerPace
@@ -89,3 +90,25 @@ def test_every_status_of_an_older_release_is_received():
     pair.is_peer_old = True
     pair.received(6)
     assert pair.received(20) == 20
+
+
+def periods_until_distrust(pair):
+    """Both peers' clocks are set back by two seconds, which leaves this node's clock alone."""
+    watch = ClockWatch(3)
+    for period in range(-120, 120):
+        pair.peer_offset_ns = -2 * 10**9 if period >= 0 else 0
+        if pair.period():
+            for peer in ("n1", "n2"):
+                watch.heard(peer, pair.now_ns + pair.peer_offset_ns, pair.now_ns)
+                if watch.is_falling_behind(peer):
+                    pair.own.wake(pair.now_ns)
+        watch.look(pair.now_ns, pair.now_ns)
+        if period >= 0 and not watch.may_stamp:
+            return period
+    pytest.fail("the step was not detected")
+
+
+@pytest.mark.parametrize("more_periods", range(5))
+def test_peers_whose_clocks_are_set_back_are_noticed_as_soon_as_with_every_status(more_periods):
+    with_every_status = periods_until_distrust(Pair(is_peer_old=True))
+    assert periods_until_distrust(idle_pair(more_periods)) == with_every_status
