@@ -41,6 +41,7 @@ class Launcher:
         """Raises: OSError."""
         self.venues: set[Path] = set()
         self.is_reusable = not enter  # What the command enters may end with the venue.
+        self.has_failed = False  # Another launcher would probably fail in the same way.
         self._lock = threading.Lock()
         self._socket, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         try:
@@ -88,9 +89,11 @@ class Launcher:
             except BaseException:
                 self._kill()  # Its response would pass for the response to the next request.
                 raise
-            if not response:
+            pid = int(response or 0)
+            if not pid:
+                self.has_failed, self.is_reusable = True, False
                 self._kill()
-            return int(response or 0)
+            return pid
 
     def _has_response_in_time(self, poll: Callable[[], None]) -> bool:
         deadline = time.monotonic() + RESPONSE_TIMEOUT_S
@@ -131,7 +134,10 @@ _POOL: Final = _Pool()
 
 
 def launcher_for(venue: Path, enter: Sequence[str], log: Path) -> Launcher | None:
-    """Return a launcher for the calling thread. The output of a new launcher goes to `log`."""
+    """Return a launcher for the calling thread. The output of a new launcher goes to `log`.
+
+    A launcher that has failed is not replaced until its venues have stopped.
+    """
     environment = marked(venue) | {MARK: PLACEHOLDER}
     environment.pop("PYTEST_CURRENT_TEST", None)  # It changes with every test.
     try:
@@ -140,7 +146,7 @@ def launcher_for(venue: Path, enter: Sequence[str], log: Path) -> Launcher | Non
         key = repr((kind, inherited_state(environment)))
         with _POOL.lock:
             launcher = _POOL.launchers.pop(key, None)
-            if launcher is not None and not launcher.is_alive:
+            if launcher is not None and not (launcher.is_alive or launcher.has_failed):
                 launcher.close()
                 launcher = None
             launcher = _POOL.launchers[key] = launcher or Launcher(environment, enter, log)
@@ -148,7 +154,7 @@ def launcher_for(venue: Path, enter: Sequence[str], log: Path) -> Launcher | Non
             _close(list(_POOL.launchers)[:-LAUNCHERS_MAX])
     except OSError:  # For example, there is no /proc.
         return None
-    return launcher
+    return None if launcher.has_failed else launcher
 
 
 def release(venue: Path) -> None:

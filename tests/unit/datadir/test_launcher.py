@@ -176,6 +176,10 @@ def test_a_launcher_that_hangs_is_killed_and_the_program_is_spawned(place, monke
 def test_a_program_is_spawned_if_an_import_makes_a_fork_unsafe(place, modules, source):
     (modules / "library.py").write_text(source)
     assert not place.probe(preload=("probe", "library"))["is_forked"]
+    assert not place.probe()["is_forked"]  # Further attempts would double the cost of the start.
+    with launchers.kept():
+        place.stop()
+        assert not launchers._POOL.launchers
     assert place.probe()["is_forked"]
 
 
