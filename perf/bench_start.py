@@ -3,12 +3,13 @@
     python perf/bench_start.py [--quiet-seconds 4] [--beside BUILD] [--rounds 5] [--json]
 
 The start is the CPU time of all new processes up to the first acknowledgment. The other figures
-each follow a quiet period with one client connected: the CPU time per second, the latency of an
-order, and the time from suspending or killing the leader to the next acknowledgment.
+each follow a quiet period with one client connected: the CPU time per second, the median
+latency of an order, and the time from suspending or killing the leader to the next acknowledgment.
 """
 
 import argparse
 import signal
+import statistics
 import sys
 import time
 from pathlib import Path
@@ -28,6 +29,7 @@ from perf.figures import show
 
 SYMBOL: Final = "AAPL"
 SETTLE_S: Final = 2.0  # A process slows its timers after one second without work.
+FIRST_ORDERS: Final = 5
 TIMEOUT_S: Final = 30.0
 
 
@@ -35,7 +37,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(
         description="The cost of starting a venue, and of an idle one."
     )
-    parser.add_argument("--quiet-seconds", type=float, default=4, help="before the timed order")
+    parser.add_argument("--quiet-seconds", type=float, default=4, help="the first quiet period")
     parser.add_argument("--beside", type=build_folder, help="another checkout, with its .venv")
     parser.add_argument("--rounds", type=int, default=5, help="with --beside (default: 5)")
     parser.add_argument("--json", action="store_true")
@@ -74,7 +76,11 @@ def measure(quiet_s: float) -> Run:
         before_ms = cpu_ms()
         time.sleep(quiet_s - SETTLE_S)
         run["idle_cpu_ms_per_s"] = (cpu_ms() - before_ms) / (quiet_s - SETTLE_S)
-        run["first_order_ms"] = order_ms(client)
+        first_orders_ms = [order_ms(client)]
+        for _ in range(FIRST_ORDERS - 1):
+            time.sleep(SETTLE_S)
+            first_orders_ms.append(order_ms(client))
+        run["first_order_ms"] = statistics.median(first_orders_ms)
         run["suspended_leader_ms"] = failover_ms(venue, client, signal.SIGSTOP)
         run["killed_leader_ms"] = failover_ms(venue, client, signal.SIGKILL)
     return {name: round(value, 2) for name, value in run.items()}

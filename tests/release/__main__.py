@@ -72,7 +72,7 @@ def run(record: Record, files: set[str]) -> bool:
         options = [
             "-p", "tests.release.plugin", f"--release-commit={record.commit}",
             f"--hypothesis-seed={seed}", f"--numprocesses={min(WORKERS_MAX, len(pending))}",
-            "--continue-on-collection-errors",
+            "--continue-on-collection-errors", "--max-worker-restart=0",
         ]  # fmt: skip
         return pytest.main([*options, *pending]) == pytest.ExitCode.OK
 

@@ -34,11 +34,23 @@ def pytest_configure(config):
     settings.load_profile("release")
     if hasattr(config, "workerinput"):
         config.pluginmanager.register(Recorder(config))
+    else:
+        config.pluginmanager.register(CrashRecorder(config))
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_xdist_make_scheduler(config, log):
     return SharingScheduling(config, log)
+
+
+class CrashRecorder:
+    """Runs in the controller, which alone learns that a worker has crashed."""
+
+    def __init__(self, config):
+        self._record = Record(config.rootpath, config.getoption("--release-commit"))
+
+    def pytest_handlecrashitem(self, crashitem):
+        self._record.append(Result(file_of(crashitem), FAILED, f"a crash in {crashitem}"))
 
 
 class Recorder:

@@ -93,6 +93,13 @@ def test_a_file_with_a_failed_skipped_or_deselected_test_has_not_passed(tmp_path
     assert summary.endswith("1 failed, 1 passed, 2 skipped, 1 unfinished")
 
 
+def test_a_crash_of_a_worker_is_a_failure_even_if_it_does_not_recur(tmp_path):
+    clone = Clone(tmp_path, a="import os" + KILLS_THE_FIRST_RUN.replace("killpg(0, 9)", "_exit(1)"))
+    assert clone.release().returncode == 1
+    assert "failed: tests/test_a.py (a crash in" in clone.release("--status").stdout
+    assert "passed after a failure: tests/test_a.py" in clone.release().stdout
+
+
 def test_a_change_during_the_run_prevents_a_pass(tmp_path):
     clone = Clone(tmp_path, a="def test_edit():\n    with open(__file__, 'w'): pass")
     assert clone.release().returncode == 1
