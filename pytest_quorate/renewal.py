@@ -15,6 +15,8 @@ import pytest
 
 from pytest_quorate.configuration import SHARED, SOURCE, read_config
 
+__tracebackhide__ = True  # The wrappers would clutter the report of every fixture that fails.
+
 _ROOTS: Final = ("venue", "venue_admin", "venue_logins")
 _DEPENDENTS: Final[pytest.StashKey[set[str]]] = pytest.StashKey()
 

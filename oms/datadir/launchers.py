@@ -49,7 +49,7 @@ class Launcher:
                 self._process = subprocess.Popen(  # noqa: S603  # our own program
                     [*enter, *module_command("oms.datadir.launcher"), PLACEHOLDER],
                     env=environment,
-                    stdin=theirs,
+                    stdin=theirs.fileno(),
                     stdout=output,
                     stderr=output,
                     start_new_session=True,
