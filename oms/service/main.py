@@ -90,8 +90,8 @@ def main() -> None:
     except SettingsError as error:
         sys.stderr.write(f"{error}\n")
         sys.exit(exit_code(error))
-    environment = {**os.environ, **WITHOUT_BLAS_THREADS}
-    os.execve(command[0], command, environment)  # noqa: S606  # our own program
+    os.environ.update(WITHOUT_BLAS_THREADS)
+    os.execv(command[0], command)  # noqa: S606  # our own program
 
 
 if __name__ == "__main__":
