@@ -17,10 +17,18 @@ import msgspec
 
 from oms.config import SettingsError
 from oms.datadir import listening
-from oms.datadir.folder import DataFolder, load_gateway, load_node, to_toml, write_whole
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import (
+    DataFolder,
+    is_of_several,
+    load_gateway,
+    load_node,
+    to_toml,
+    write_whole,
+)
 from oms.datadir.ports import free_ports
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
-from oms.datadir.venue_ports import port_of, venue_ports
+from oms.datadir.venue_ports import cluster_ports, port_of, venue_ports
 from oms.local.venue import LocalVenue
 from oms.metrics.companion import TARGETS_FILE, place_of
 
@@ -96,7 +104,8 @@ def _place(folder: DataFolder, name: str) -> str:
 def _taken(folder: DataFolder) -> set[int]:
     """Ports in any process' settings, whether it runs or not."""
     for_metrics = {port_of(place) for place in _places(folder).values() if place}
-    return venue_ports(folder.venue) | for_metrics
+    of_hosts = cluster_ports(read_cluster(folder.path)) if is_of_several(folder.path) else set()
+    return venue_ports(folder.venue) | for_metrics | of_hosts
 
 
 def _write_address(folder: DataFolder, name: str, place: str) -> None:

@@ -7,6 +7,7 @@ import errno
 import os
 from collections.abc import Iterable, Mapping
 
+from oms.datadir.cluster_file import PORTS_OF_NODE, ClusterFile
 from oms.datadir.folder import GatewayAddress, VenueFile
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.ports import is_free
@@ -34,6 +35,16 @@ def venue_ports(venue: VenueFile) -> set[int]:
         for address in (node.raft, node.pull, node.pub, node.feed, node.router)
     ]
     return {port_of(address) for address in addresses if address} | gateway_ports(venue.gateways)
+
+
+def cluster_ports(cluster: ClusterFile) -> set[int]:
+    """Return the ports on all hosts, because several of the directories may share one host."""
+    of_nodes = {node.port + offset for node in cluster.nodes for offset in range(PORTS_OF_NODE)}
+    return of_nodes | {
+        gateway.port + offset
+        for gateway in cluster.gateways
+        for offset in range(KINDS[gateway.protocol].ports if gateway.protocol in KINDS else 1)
+    }
 
 
 def has_lost_port(venue: VenueFile, fixed: Mapping[str, str], failure: str) -> bool:
