@@ -25,20 +25,20 @@ def test_a_process_without_readable_settings_hides_no_other(tmp_path: Path) -> N
 
 
 def test_a_gateways_metrics_avoid_the_ports_of_a_node_on_its_host(tmp_path):
-    """The node is not formatted yet, so its five ports look free."""
-    [first] = free_ports(1, in_a_row=8)
-    nodes = [f"--node=n{n}=127.0.0.{n}:{first}" for n in (1, 2, 3)]
+    """The nodes are not formatted yet, so their fifteen ports look free."""
+    [first] = free_ports(1, in_a_row=18)
+    nodes = [f"--node=n{n}=127.0.0.{n}:{first + 5 * (n - 1)}" for n in (1, 2, 3)]
     places = [
         str(ROOT / "config/venue.example.toml"),
         *nodes,
-        f"--gateway=g1=127.0.0.1:{first + 5}",
+        f"--gateway=g1=127.0.0.1:{first + 15}",
     ]
     done = oms_here("cluster", "init", *places, "--out", str(tmp_path / "site"), environment={})
     assert done.returncode == 0, done.stderr
     data = tmp_path / "site/n1"
-    ports = {"OMS_PORTS": f"{first}-{first + 7}"}
+    ports = {"OMS_PORTS": f"{first}-{first + 17}"}
     done = oms_here("gateway", "format", "g1", "--data", str(data), environment=ports)
     assert done.returncode == 0, done.stderr
     found = up_metrics.addresses(LocalVenue.open(data).folder).values()
     assert found
-    assert {int(address.rpartition(":")[2]) for address in found} <= {first + 6, first + 7}
+    assert {int(address.rpartition(":")[2]) for address in found} <= {first + 16, first + 17}
