@@ -44,11 +44,44 @@ groups:
           do: oms cluster health
 
       - alert: StateDiffers
-        expr: quorate_node_role{role="fenced"} == 1 or quorate_node_differing_nodes > 0
+        expr: |
+          (quorate_node_role{role="fenced"} == 1 unless ignoring (role) quorate_node_entries_lost == 1)
+            or quorate_node_differing_nodes > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.process }} and the other nodes have different states."
           do: keep the node's directory, and see docs/trouble.md, Replace a node
+
+      - alert: EntriesLost
+        expr: quorate_node_entries_lost == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.process }} has lost log entries that it had acknowledged, and is fenced."
+          do: docs/trouble.md, A node has lost entries
+
+      - alert: ClockStepRefused
+        expr: quorate_node_clock_step_refused_seconds > 0
+        for: 10s
+        labels: {severity: warning}
+        annotations:
+          summary: The clock on the host of {{ $labels.process }} has jumped forward by {{ $value | humanizeDuration }}.
+          do: docs/trouble.md, A clock has jumped forward
+
+      - alert: LogAhead
+        expr: quorate_node_log_ahead_seconds > 1 and quorate_node_accepting == 1
+        for: 10s
+        labels: {severity: warning}
+        annotations:
+          summary: The log of {{ $labels.cluster }} is {{ $value | humanizeDuration }} ahead of the leader's clock.
+          do: docs/trouble.md, The log is ahead of the clock
+
+      - alert: LinkBroken
+        expr: quorate_node_unreachable_nodes > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.process }} has no working replication link to another node."
+          do: oms cluster health
 
       - alert: NodeBehind
         expr: |
@@ -66,7 +99,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The disk of {{ $labels.process }} takes {{ $value | humanizeDuration }} to sync.
-          do: check whether another program writes to that disk
+          do: docs/trouble.md, A disk is slow
 
       - alert: LeaderChanges
         expr: max by (cluster) (increase(quorate_node_leader_changes_total[1h])) > 3

@@ -208,11 +208,10 @@ def identify(
     Failures count against the address `peer`. It is None for a lookup that grants no access.
     """
     venue, identity = shared.venue, shared.logins.identity
-    now_ms = venue.requests.log_ns() // _MS
     kind, _, token = headers.get(b"authorization", b"").decode("latin-1").partition(" ")
     if kind.lower() == "bearer":
         try:
-            token = token.strip()
+            token, now_ms = token.strip(), venue.requests.log_ns() // _MS
             return Login(identity.of_token(token, venue.names, now_ms), b"", token), b""
         except Refusal as refusal:
             return refusal if peer is None else _token_failed(shared, token, peer, refusal), b""
@@ -227,6 +226,7 @@ def identify(
     user, signature = header(b"quorate-user"), header(b"quorate-signature")
 
     def verify() -> Login:
+        now_ms = venue.requests.clock_ns() // _MS
         return Login(*identity.of_signature(user, timestamp, signature, text, venue.names, now_ms))
 
     try:

@@ -20,7 +20,6 @@ from oms.gateways.login_throttle import Source
 from oms.gateways.tcp.actions import CheckPassword
 from oms.gateways.tcp.password_pool import PasswordPool
 from oms.link.directory import NOBODY, Credentials, DirectoryIndex
-from oms.link.events import Clock
 from oms.messages.enums import Protocol
 
 _MS: Final = 1_000_000
@@ -82,7 +81,6 @@ class Logins:
     directory: DirectoryIndex
     identity: Identity
     _passwords: PasswordPool
-    _clock: Clock
     password_guard: PasswordGuard
     key_guard: KeyGuard
 
@@ -135,7 +133,7 @@ class Logins:
     def renew(self, who: Login) -> c.Token:
         if not who.token:  # the request was signed
             return self.make_token(who)
-        token, expiry_ms = self.identity.renew(who.token, self._clock.wall_ns() // _MS)
+        token, expiry_ms = self.identity.renew(who.token, self._venue.requests.log_ns() // _MS)
         return c.Token(token, write_time(expiry_ms * _MS))
 
     def make_token(self, who: Login) -> c.Token:

@@ -105,6 +105,10 @@ class Requests:
         """The log's current time, which is the same at every gateway."""
         return self._link.events.log_ns()
 
+    def clock_ns(self) -> int:
+        """The leader's clock. It equals the log's time, unless the log is ahead."""
+        return self.log_ns() - self._link.events.log_ahead_ns()
+
     async def submit(
         self,
         asker: Asker,

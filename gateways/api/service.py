@@ -44,7 +44,7 @@ class ApiService:
         self._link = link
         self._passwords = PasswordPool(clock, cores)
         guards = PasswordGuard(API_PASSWORDS, clock, log), KeyGuard(clock, log)
-        logins = Logins(self.venue, directory, Identity(secret), self._passwords, clock, *guards)
+        logins = Logins(self.venue, directory, Identity(secret), self._passwords, *guards)
         # The HTTP gateway replaces the function `reset_ns` later.
         limits = Limits(rates, weight_per_minute, lambda: self.venue.reset_ns())  # noqa: PLW0108
         self.shared = Shared(self.venue, logins, limits, clock, log)

@@ -20,6 +20,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
 from oms.messages.enums import Phase
+from oms.messages.link import log_time_ns
 from oms.messages.words import NS_PER_MS
 from oms.runtime.release import installed_version
 
@@ -54,7 +55,7 @@ def cluster(venue: Venue) -> c.Cluster:
                 log_index=str(one.applied_index),
                 digest=one.digest,
                 room=one.room,
-                silent_ms=max(0, now_ns - one.timestamp_ns) // NS_PER_MS,
+                silent_ms=max(0, now_ns - log_time_ns(one)) // NS_PER_MS,
             )
             for name, one in sorted(leader.statuses.items())
         ],

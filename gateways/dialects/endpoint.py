@@ -162,7 +162,7 @@ class DialectEndpoint:
         if is_public:
             return Login(asker, b"", api_key_id=key_id), b""
         secret = self._secret_of(number, asker.user.user_id, key_id)
-        now_ms = venue.requests.log_ns() // _MS
+        now_ms = venue.requests.clock_ns() // _MS
         signed = guard.check(
             Source.of(asker.user.name, http_request.peer, f"API key {key_id}"),
             lambda: self.dialect.check(http_request, parameters, secret, now_ms),

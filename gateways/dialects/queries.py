@@ -41,6 +41,11 @@ def now_ms(request: DialectRequest) -> int:
     return request.call.venue.requests.log_ns() // NS_PER_MS
 
 
+def server_time_ms(request: DialectRequest) -> int:
+    """The time with which the timestamp of a signed request is compared."""
+    return request.call.venue.requests.clock_ns() // NS_PER_MS
+
+
 def own_account(request: DialectRequest) -> str:
     """The name of the login's account. Raises: Refusal, where it has none or several."""
     names = request.call.venue.names

@@ -3,7 +3,7 @@
 Called by the FIX session. Pure. Promises: nobody takes over a session whose client is still heard.
 """
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from datetime import UTC, tzinfo
 from typing import Final, NamedTuple
 from typing import Protocol as Interface
@@ -91,6 +91,7 @@ class Shared:
         self.logged_on: dict[int, LoggedOn] = {}  # by session_id
         self.unnamed = UnnamedOrders()
         self.paths = PathCounts()
+        self.log_ahead_ns: Callable[[], int] = lambda: 0  # The log's time minus the leader's clock.
 
     def is_in_use(self, session_id: int, now_ns: int) -> bool:
         other = self.logged_on.get(session_id)

@@ -27,6 +27,7 @@ class Gateway(FixProcess):
     def make_server(self, directory: DirectoryIndex) -> TcpListener:
         venue = read_venue(Path(self.settings.keys).parent / VENUE_FILE)
         shared = Shared(self.fix, zone(venue.time_zone))
+        shared.log_ahead_ns = self.link.events.log_ahead_ns
         make_session = functools.partial(
             Session, comp_id=self.settings.comp_id.encode(), shared=shared
         )

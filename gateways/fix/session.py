@@ -86,7 +86,8 @@ class Session(tcp.Session):
         return self.state is State.CLOSED
 
     def _set_time(self, now_ns: int, not_after_ns: int) -> None:
-        self._now = Now(now_ns, not_after_ns - bounds.COMMAND_TTL_NS, not_after_ns)
+        clock_ns = not_after_ns - bounds.COMMAND_TTL_NS - self._shared.log_ahead_ns()
+        self._now = Now(now_ns, clock_ns, not_after_ns)
         if self.conversation is not None:
             self.conversation.now = self._now
 

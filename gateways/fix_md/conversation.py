@@ -5,7 +5,7 @@ numbers exist only here, and no message is kept, so a ResendRequest receives a g
 client's messages are handled in the order of their numbers; no message follows our Logout.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final
 
 from oms.gateways.fix.dictionary import WRONG_TYPE, WRONG_VALUE, Dictionary, Fault, fault_of
@@ -40,6 +40,7 @@ class Conversation:
         self, logon: Fields, dictionary: Dictionary, terms: Terms, requests: Requests, wall_ns: int
     ) -> None:
         self.wall_ns = wall_ns
+        self.log_ahead_ns: Callable[[], int] = lambda: 0
         self.requests = requests
         self.logout_reason: str | None = None  # It is set once our Logout has been generated.
         self.heartbeat_s = 0
@@ -49,6 +50,11 @@ class Conversation:
         self._inbound = Inbound(2)
         self._next_number = 1
         self._asked = 0, 0  # the first number in our last ResendRequest, and its time
+
+    @property
+    def log_ns(self) -> int:
+        """The time of market data, whereas `wall_ns` is the time of the session."""
+        return self.wall_ns + self.log_ahead_ns()
 
     def write(self, body: Body) -> bytes:
         """A complete message. A gap fill has the number of the first message that it replaces."""
@@ -133,7 +139,7 @@ class Conversation:
         elif (fault := self._check(fields, message)) is not None:
             yield self._reject(message, fault)
         elif msg_type in ID_TAGS:
-            yield from self.requests.serve(fields, self.wall_ns)
+            yield from self.requests.serve(fields, self.log_ns)
         elif msg_type == b"1":
             yield b"0", [(b"112", message[b"112"])]
         elif msg_type == b"2":

@@ -33,6 +33,7 @@ class Gateway(FixProcess):
         assert isinstance(link, BooksLink), "it is of `link_type`"
         market = Market(link.market, directory)
         shared = Shared(self.fix, self.settings.comp_id, market)
+        shared.log_ahead_ns = link.events.log_ahead_ns
         server = self.tcp_listener(functools.partial(Session, shared=shared), directory)
         assert isinstance(server, Server), "it is of `listener_type`"
         server.market = market

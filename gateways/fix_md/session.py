@@ -7,7 +7,7 @@ up; a call generates a limited amount; no more than INBOX_BYTES_MAX and one read
 """
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final
 
 from oms import bounds
@@ -48,6 +48,7 @@ class Shared:
     def __init__(self, settings: FixSettings, comp_id: str, market: Market) -> None:
         self.comp_id = comp_id.encode()
         self.market = market
+        self.log_ahead_ns: Callable[[], int] = lambda: 0  # The log's time minus the leader's clock.
         self.has_update_time = settings.last_update_time
         self.listing = Listing(settings)
         self.senders = Senders(settings)
@@ -94,7 +95,7 @@ class Session(tcp.Session):
         actions: list[Action] = []
         if self._is_closed:
             return actions
-        wall_ns = not_after_ns - bounds.COMMAND_TTL_NS
+        wall_ns = not_after_ns - bounds.COMMAND_TTL_NS - self._shared.log_ahead_ns()
         self._wall_offset_ns = wall_ns - now_ns
         self._pulse.hear(now_ns)
         try:
@@ -172,6 +173,7 @@ class Session(tcp.Session):
         )  # fmt: skip
         wall_ns = now_ns + self._wall_offset_ns
         conversation = Conversation(self._logon, dictionary, terms, requests, wall_ns)
+        conversation.log_ahead_ns = self._shared.log_ahead_ns
         actions.append(conversation.write(conversation.answer_logon(self._logon)))
         if conversation.logout_reason is not None:
             self._close(actions, f"Logon rejected: {conversation.logout_reason}")
@@ -225,7 +227,7 @@ class Session(tcp.Session):
 
     def _next_response(self, conversation: Conversation) -> Iterator[Body]:
         if not self._inbox:
-            return conversation.requests.subscriptions.next_update(conversation.wall_ns)
+            return conversation.requests.subscriptions.next_update(conversation.log_ns)
         message, received_ns = self._inbox.popleft()
         self._inbox_bytes -= len(message)
         fields = parse(message)

@@ -23,6 +23,7 @@ from oms.cli.progress import progress
 from oms.errors import InvalidArgument
 from oms.history.safe_text import utc_text
 from oms.local.venue import LocalVenue
+from oms.messages.link import log_time_ns
 from oms.node.snapshot_shelf import NodeFolder, stopped
 
 NICE: Final = 19  # Of the copying thread, so that orders have priority.
@@ -159,7 +160,7 @@ def _copy_running(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Back
     # Files can be shared with the earlier backup only if they come from the same node.
     same = read_backup(out).node_id if (out / FILE).exists() else None
     status = current_status(venue, {one.node_id: rank_of(one, same) for one in nodes})
-    end = Agreed(status.applied_index, status.digest, status.timestamp_ns)
+    end = Agreed(status.applied_index, status.digest, log_time_ns(status))
     with (
         ThreadPoolExecutor(1, initializer=os.nice, initargs=(NICE,)) as aside,
         progress(f"{status.node_id} checking", "entries") as on_progress,

@@ -9,7 +9,8 @@ from typing import Final
 import typer
 
 from oms.cli import status_cores, up_metrics
-from oms.cli.cluster.health import ANSWER_S, silent_gateways
+from oms.cli.cluster.health import silent_gateways
+from oms.cli.cluster.probes import ANSWER_S
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
 from oms.datadir import listening

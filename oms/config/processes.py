@@ -67,6 +67,9 @@ class NodeSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             and an empty string turns them off.
         election_timeout_ms: How long the leader may be silent before this node starts an election,
             in milliseconds. The default is 300. Use the same value on all nodes.
+        clock_step_limit_s: The largest forward step of the host's clock that the node adopts by
+            itself, in seconds. The default is 60, and a test venue has no limit by default. Use the
+            same value on all nodes.
     """
 
     node_id: str
@@ -82,6 +85,7 @@ class NodeSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     has_journal: bool = False
     metrics: MetricsAddress = METRICS_ANYWHERE
     election_timeout_ms: ElectionTimeout | None = None  # Older releases reject the key.
+    clock_step_limit_s: Annotated[int, Meta(ge=1)] | None = None  # They reject this one too.
 
     def __post_init__(self) -> None:
         _make_plain(self, "data", "keys", "genesis")

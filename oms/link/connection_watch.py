@@ -13,6 +13,8 @@ from oms.messages.link import ANSWER, Announced, Status
 from oms.transport.requests import parse
 from oms.transport.watchdog import Watchdog
 
+HEARD_WITHIN_NS: Final = 2_000_000_000  # An idle gateway receives two statuses a second.
+
 _decode_announced: Final = msgspec.msgpack.Decoder(Announced).decode
 
 
@@ -24,12 +26,15 @@ class ConnectionWatch:
         self.dealer = Watchdog()
         self.push = Watchdog()
         self._status: Status | None = None
+        self._heard_ns = 0
+        self.has_statuses = False
 
     def tick(self, latest: Status | None, now_ns: int) -> None:
         """Expect the node's next status, and its response to the next announcement."""
         if latest is not self._status:
-            self._status = latest
+            self._status, self._heard_ns = latest, now_ns
             self.subscriber.received()
+        self.has_statuses = latest is not None and now_ns - self._heard_ns <= HEARD_WITHIN_NS
         self.subscriber.expect(now_ns)
         self.dealer.expect(now_ns)
 

@@ -12,11 +12,21 @@ class LogClock:
         self._reported_ns = 0
         self._arrived_ns = 0  # on the monotonic clock
         self._has_heard_leader = False
+        self.ahead_ns = 0  # How far the log's time is ahead of the leader's clock.
 
-    def hear(self, reported_ns: int, monotonic_ns: int, *, is_leader: bool) -> None:
-        """Take a node's time. Another node's time counts only until a leader has been heard."""
-        if not self._has_heard_leader or (is_leader and reported_ns > self._reported_ns):
+    def hear(
+        self, clock_ns: int, monotonic_ns: int, *, is_leader: bool, ahead_ns: int | None = None
+    ) -> None:
+        """Take a node's time. Another node's time counts only until a leader has been heard.
+
+        `ahead_ns` is None for a node of release 0.35.0. If that node's clock is set back, its log
+        may be ahead, so the earlier time is ignored.
+        """
+        reported_ns = clock_ns + (ahead_ns or 0)
+        is_reliable = ahead_ns is not None or reported_ns > self._reported_ns
+        if not self._has_heard_leader or (is_leader and is_reliable):
             self._reported_ns, self._arrived_ns = reported_ns, monotonic_ns
+            self.ahead_ns = ahead_ns or 0
         self._has_heard_leader |= is_leader
 
     def now_ns(self, monotonic_ns: int) -> int:

@@ -1,15 +1,17 @@
 """Judges a cluster's health by its nodes' status; no sockets. Digests are of one log index."""
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
-from datetime import UTC, datetime, timedelta
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from datetime import UTC, datetime
 from enum import IntEnum
 from typing import Final
 
 import msgspec
 
-from oms.bounds import CLOCK_SKEW_MAX_NS
 from oms.datadir.last_words import Ending
 from oms.datadir.processes import TIMETABLE
+from oms.local.health_clocks import clock_findings, log_findings
+from oms.local.health_finding import Finding
+from oms.local.health_redundancy import loss_findings
 from oms.messages.link import Status
 
 FENCED: Final = "fenced"
@@ -21,7 +23,6 @@ SILENT: Final = "does not accept connections"
 MARKET: Final = "the market"
 NOBODY: Final[Mapping[str, str]] = {}
 NOBODY_SAYS: Final[Mapping[str, Ending]] = {}
-APART_NS: Final = 1_000_000_000  # the same for an operator's clock, the leader's and the log's time
 
 
 class Verdict(IntEnum):
@@ -55,6 +56,8 @@ class Health(msgspec.Struct, frozen=True):
     remarks: list[str] = []  # worth knowing, although orders are accepted
     market: str = ""  # the trading day, phases, the next change
     bad_certificates: list[str] = []  # gateways whose TLS certificate is invalid or unreadable
+    remedies: list[str] = []  # For the findings that have one, the most urgent first.
+    to_replace: list[str] = []  # The nodes that have lost acknowledged entries.
 
 
 class ServedCertificate(msgspec.Struct, frozen=True):
@@ -81,9 +84,14 @@ def _utc(time_s: float) -> str:
     return f"{datetime.fromtimestamp(time_s, UTC):%Y-%m-%d %H:%M:%S} UTC"
 
 
+def comparable(statuses: Mapping[str, Status | None]) -> dict[str, Status]:
+    """The nodes that can be asked for a digest."""
+    return {name: one for name, one in statuses.items() if one and not one.has_lost_entries}
+
+
 def index_to_compare(statuses: Mapping[str, Status | None]) -> int:
     """The highest log index that every answering node has applied; 0 when fewer than two answer."""
-    indexes = [status.applied_index for status in statuses.values() if status is not None]
+    indexes = [status.applied_index for status in comparable(statuses).values()]
     return min(indexes) if len(indexes) > 1 else 0
 
 
@@ -97,16 +105,27 @@ def judge(
     ended: Mapping[str, str] = NOBODY,
     endings: Mapping[str, Ending] = NOBODY_SAYS,
     certificates: Mapping[str, str] = NOBODY,
+    probed: Sequence[Finding] = (),
+    log_ahead_ns: int = 0,
+    ignores_clocks: bool = False,
 ) -> Health:
     """`digests`: at log index `compared_at`, of the nodes that had them. `ended`: gateways and
     other processes that do not run, with what this machine sees of each. `endings`: why.
-    `certificates`: complaints about TLS certificates, by gateway.
+    `certificates`: complaints about TLS certificates, by gateway. `probed`: the findings that a
+    single status cannot show. With `ignores_clocks`, findings about clocks are only remarks.
     """
     answering = {node_id: item for node_id, item in statuses.items() if item is not None}
     leader = leader_of(answering.values())
     right = _right_digest(digests, None if leader is None else leader.node_id)
+    responses = list(answering.values())
+    losses = [one for one in loss_findings(responses) if one.subject in statuses]
+    of_clocks = [*clock_findings(responses, len(statuses)), *log_findings(log_ahead_ns)]
+    findings = [*losses, *probed, *([] if ignores_clocks else of_clocks)]
     nodes = [
-        _judge_node(node_id, statuses[node_id], leader, digests.get(node_id), right, lag_max)
+        _with_findings(
+            _judge_node(node_id, statuses[node_id], leader, digests.get(node_id), right, lag_max),
+            findings,
+        )
         for node_id in statuses
     ]
     complaints = [f"{node.node_id}: {node.complaint}" for node in nodes if node.complaint]
@@ -116,10 +135,11 @@ def judge(
         if ending is not None:
             complaints[at] = f"{complaint}: {ending.why}"
     complaints += [f"{name}: {complaint}" for name, complaint in certificates.items()]
+    complaints += [str(finding) for finding in findings if finding.subject not in statuses]
     well = sum(1 for node in nodes if not node.complaint)
     is_majority_well = well >= len(nodes) // 2 + 1
     if any(node.digest == "different" for node in nodes) or any(
-        item.role == FENCED for item in answering.values()
+        item.role == FENCED and not item.has_lost_entries for item in responses
     ):
         verdict = Verdict.DIFFERENT
     elif leader is None:
@@ -130,9 +150,17 @@ def judge(
         verdict = Verdict.HEALTHY
     reasons = complaints if leader is not None else ["no leader accepts orders", *complaints]
     leader_id = None if leader is None else leader.node_id
-    bad = list(certificates)
     return Health(
-        verdict, reasons, leader_id, compared_at, nodes, list(ended), bad_certificates=bad
+        verdict,
+        reasons,
+        leader_id,
+        compared_at,
+        nodes,
+        list(ended),
+        remarks=[str(finding) for finding in of_clocks] if ignores_clocks else [],
+        bad_certificates=list(certificates),
+        remedies=[finding.remedy for finding in findings],
+        to_replace=[finding.subject for finding in losses],
     )
 
 
@@ -147,14 +175,14 @@ def advice(
     whose folder is gone. `endings`: why others do not run, by their logs.
     """
     silent = [node.node_id for node in found.nodes if node.status is None]
-    hanging = [name for name in silent if name in running]
     answering = [node.status for node in found.nodes if node.status is not None]
     full = [status.node_id for status in answering if status.room in {ROOM_LOW, ROOM_RESERVE}]
-    wrong = [status.node_id for status in answering if _is_clock_wrong(status)]
     if found.verdict is Verdict.HEALTHY:
         return ""
     if found.verdict is Verdict.DIFFERENT:
         return "keep every node's directory as evidence of this bug, then replace the node"
+    silent = [name for name in silent if name not in found.to_replace]
+    hanging = [name for name in silent if name in running]
     for name in [*silent, *found.ended]:
         if name in endings and endings[name].do:
             return f"{name}: {endings[name].do}"
@@ -168,8 +196,8 @@ def advice(
         )
     if full:
         return f"free space on the disk of {full[0]}, for example by moving archived days"
-    if wrong:
-        return f"correct the clock on the host of {wrong[0]}"
+    if found.remedies:
+        return found.remedies[0]
     if found.bad_certificates:
         return (
             f"install a valid certificate and key that {found.bad_certificates[0]} can read; it"
@@ -186,6 +214,7 @@ def advice(
 def advice_from_afar(found: Health) -> str:
     """The same on another machine, where a silent node may have ended or be out of reach."""
     silent = [node.node_id for node in found.nodes if node.status is None]
+    silent = [name for name in silent if name not in found.to_replace]
     silent += [name for name in found.ended if name != TIMETABLE]
     if silent and found.verdict is not Verdict.HEALTHY:
         unit = f"quorate-{'gateway' if silent[0] in found.ended else 'node'}@{silent[0]}"
@@ -196,32 +225,6 @@ def advice_from_afar(found: Health) -> str:
     if TIMETABLE in found.ended:
         return "run `oms admin timetable resume` on the host where the trading schedule was set"
     return advice(found, running=(), lost=())
-
-
-def clocks_apart(leader_ns: int, asked_ns: int, answered_ns: int, log_ns: int) -> list[str]:
-    """Remarks on clocks that differ. `leader_ns`: the leader's, from an answer that came between
-    `asked_ns` and `answered_ns` of this machine's; `log_ns`: the time of the log's last event.
-    """
-    remarks: list[str] = []
-    if leader_ns - answered_ns > APART_NS:
-        remarks.append(
-            f"this host's clock is {_duration(leader_ns - answered_ns)} behind the venue's"
-        )
-    elif asked_ns - leader_ns > APART_NS:
-        remarks.append(
-            f"this host's clock is {_duration(asked_ns - leader_ns)} ahead of the venue's"
-        )
-    if log_ns - leader_ns > APART_NS:
-        ahead = f"the log's time is {_duration(log_ns - leader_ns)} ahead of the leader's clock"
-        remarks.append(
-            f"{ahead}; it will not advance until the clock catches up, so orders expire late"
-        )
-    return remarks
-
-
-def _duration(duration_ns: int) -> str:
-    seconds = duration_ns / 1e9
-    return f"{seconds:,.1f} s" if seconds < 120 else f"{timedelta(seconds=round(seconds))}"
 
 
 def leader_of(statuses: Iterable[Status | None]) -> Status | None:
@@ -256,6 +259,8 @@ def _judge_node(
     else:
         agreement = "equal" if digest == right else "different"
     lag = None if leader is None else max(0, leader.commit_index - status.applied_index)
+    if status.has_lost_entries:
+        return NodeHealth(node_id, status, lag, agreement)  # Its finding says everything.
     complaints = list(_own_complaints(status))
     if status.role == FENCED:
         complaints.insert(0, "fenced itself, because its state differs from the majority's")
@@ -268,13 +273,16 @@ def _judge_node(
     return NodeHealth(node_id, status, lag, agreement, "; ".join(complaints))
 
 
+def _with_findings(node: NodeHealth, findings: Iterable[Finding]) -> NodeHealth:
+    texts = [finding.text for finding in findings if finding.subject == node.node_id]
+    return msgspec.structs.replace(
+        node, complaint="; ".join(filter(None, [node.complaint, *texts]))
+    )
+
+
 def _own_complaints(status: Status) -> Iterator[str]:
     if status.is_joining:
         yield "is joining, and cannot vote until it has caught up"
-    elif _is_clock_wrong(status):
-        side = "ahead of" if status.clock_skew_ns > 0 else "behind"
-        text = f"its clock is {abs(status.clock_skew_ns) / 1e6:,.0f} ms {side} the others'"
-        yield text if status.may_lead else f"{text}, so it cannot be the leader"
     if status.room == ROOM_LOW:
         yield "its disk is full, so it has left the quorum"
     elif status.room == ROOM_RESERVE:
@@ -283,11 +291,3 @@ def _own_complaints(status: Status) -> Iterator[str]:
         yield f"is still fetching {status.outputs_missing:,} events from the other nodes"
     if status.is_fetching_archive:
         yield "is still fetching archived days from the other nodes"
-
-
-def _is_clock_wrong(status: Status) -> bool:
-    """Whether its clock differs too much from the others'. `may_lead` alone does not tell: a node
-    that has just started may not lead either, and without a majority for one time all may.
-    """
-    bound_ns = CLOCK_SKEW_MAX_NS if status.may_lead else CLOCK_SKEW_MAX_NS // 2
-    return abs(status.clock_skew_ns) > bound_ns

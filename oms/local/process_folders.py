@@ -24,7 +24,14 @@ from oms.datadir.venue_ports import venue_ports
 from oms.replication.journal import DiskJournal
 
 # The settings that a replacement takes from the node that it replaces.
-_KEPT: Final = ("core", "durability", "engine", "archive_days", "election_timeout_ms")
+_KEPT: Final = (
+    "core",
+    "durability",
+    "engine",
+    "archive_days",
+    "election_timeout_ms",
+    "clock_step_limit_s",
+)
 NOTHING_MORE: Final[Mapping[str, bytes]] = {}
 
 

@@ -45,6 +45,14 @@ class Replaced(msgspec.Struct, frozen=True, array_like=True, gc=False):
     key: str  # its public one, in Z85
 
 
+class LostEntries(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """A follower lacks the entry at `log_index`, although it has acknowledged it to this leader."""
+
+    node_id: str
+    log_index: int
+    log_term: int
+
+
 class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """The state of one node, as the node reports it.
 
@@ -58,7 +66,7 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
         applied_index: The index of the last log entry that the engine has applied.
         event_seq: The sequence number of the last event.
         digest: The chain digest at `applied_index`, as 16 hexadecimal digits.
-        timestamp_ns: The time of the status, in nanoseconds since 1970.
+        timestamp_ns: The node's clock at the time of the status, in nanoseconds since 1970.
         trading_date: The trading date, as the number YYYYMMDD.
         durability: Where an entry is stored before it is acknowledged, which is always "disk".
         journal_bytes: The size of the journal, in bytes.
@@ -84,6 +92,16 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
         is_fetching_archive: Whether the node is still fetching archived days from other nodes.
         pinned_cpu: The CPU to which the matching thread is pinned, or None if the thread is not
             pinned. A node sets this field only in its response to a status request.
+        refused_step_ns: How far the host's clock is ahead of the node's clock because the node has
+            refused a forward step, in nanoseconds.
+        log_ahead_ns: How far the log's time is ahead of the node's clock in nanoseconds, or None if
+            the node's release does not report it.
+        has_venue_time: Whether a node that starts may take the venue's time from this node.
+        sync_ns: The typical time of the journal's recent syncs in nanoseconds. It is 0 before the
+            first sync, and None if the node's release does not report it.
+        unreachable: The nodes to which this node has no working replication link.
+        lost_entries: The followers that this leader has found to lack acknowledged entries.
+        has_lost_entries: Whether this node is fenced because it has lost acknowledged entries.
     """
 
     node_id: str
@@ -118,12 +136,25 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
     replaced: tuple[Replaced, ...] | None = None
     is_fetching_archive: bool = False
     pinned_cpu: int | None = None
+    refused_step_ns: int = 0
+    log_ahead_ns: int | None = None
+    has_venue_time: bool = False
+    sync_ns: int | None = None
+    unreachable: tuple[str, ...] = ()
+    lost_entries: tuple[LostEntries, ...] = ()
+    has_lost_entries: bool = False
+
+
+def log_time_ns(status: Status) -> int:
+    """The log's time at the time of a status."""
+    return status.timestamp_ns + (status.log_ahead_ns or 0)
 
 
 def by_name(status: Status) -> dict[str, object]:
     """Convert a status for JSON output: in messages its fields have no names."""
     replaced = [msgspec.structs.asdict(one) for one in status.replaced or ()]
-    return msgspec.structs.asdict(status) | {"replaced": replaced}
+    lost = [msgspec.structs.asdict(one) for one in status.lost_entries]
+    return msgspec.structs.asdict(status) | {"replaced": replaced, "lost_entries": lost}
 
 
 class NotLeader(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -268,6 +299,14 @@ class ReplaceNode(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=16
     by: Replaced
 
 
+class AcceptClock(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=17):
+    """-> Status, once the node follows its host's clock again. Admin only."""
+
+
+class MeasureSync(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=18):
+    """-> SyncTime of one small write to the journal's disk. Admin only."""
+
+
 class AnnounceGateway(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=20):
     """-> Announced. Only for gateways, which send it to every node once a second."""
 
@@ -275,6 +314,7 @@ class AnnounceGateway(msgspec.Struct, frozen=True, array_like=True, gc=False, ta
     name: Annotated[str, msgspec.Meta(max_length=255)]
     release: Annotated[str, msgspec.Meta(max_length=255)]
     rules_known: int  # the highest rule version that its release supports
+    is_connected: bool = True  # It also has its connections for this node's commands and events.
 
 
 class GetGateways(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=21):
@@ -360,6 +400,8 @@ Request = (
     | FollowTopic
     | ReplayLog
     | ReplaceNode
+    | AcceptClock
+    | MeasureSync
     | AnnounceGateway
     | GetGateways
     | SubmitOrder
@@ -470,6 +512,13 @@ class LeadershipTransferred(msgspec.Struct, frozen=True, array_like=True):
 
     leader_id: str
     term: int
+
+
+class SyncTime(msgspec.Struct, frozen=True, array_like=True):
+    """How long a sync took, and the node's election timeout, which it must stay well below."""
+
+    sync_ns: int
+    election_timeout_ms: int
 
 
 class Announced(msgspec.Struct, frozen=True, array_like=True):

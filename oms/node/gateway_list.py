@@ -5,10 +5,15 @@ gateway repeats its announcement to every node. It holds at most GATEWAYS_MAX ga
 """
 
 from collections.abc import Collection
+from typing import Final
+
+from msgspec.structs import replace
 
 from oms.bounds import GATEWAY_LEASE_NS, GATEWAYS_MAX
 from oms.messages.link import AnnounceGateway, Gateways
 from oms.node.leases import Leases
+
+CONNECTED_NS: Final = 3_000_000_000  # A gateway announces itself once a second.
 
 
 class GatewayList:
@@ -34,6 +39,10 @@ class GatewayList:
         """Return the valid announcements. Only the leader's leases are up to date."""
         # An announcement outlasts the lease, so a gateway that has exited is never unannounced.
         valid_ns = self._leases.lease_ns + GATEWAY_LEASE_NS
-        valid = [one for at_ns, one in self._latest.values() if now_ns - at_ns <= valid_ns]
+        valid = [
+            one if now_ns - at_ns <= CONNECTED_NS else replace(one, is_connected=False)
+            for at_ns, one in self._latest.values()
+            if now_ns - at_ns <= valid_ns
+        ]
         unannounced = self._leases.gateway_ids - {one.gateway_id for one in valid}
         return Gateways(valid, len(unannounced) if is_leader else 0)

@@ -7,9 +7,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from oms.messages.link import Replaced
-from oms.node.clock import Clock
 from oms.node.clock_watch import ClockWatch
 from oms.node.digests import DigestWatch
+from oms.node.disk_watch import DiskWatch
 from oms.node.egress import Egress
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
@@ -24,6 +24,7 @@ from oms.node.sequencer import Sequencer
 from oms.node.snapshots import Snapshots
 from oms.node.status import StatusReader
 from oms.node.trading_days import TradingDays
+from oms.node.venue_clock import VenueClock
 from oms.node.wakeup import Wakeup
 from oms.replication.port import ReplicatedLog
 from oms.runtime.process_log import Log
@@ -44,6 +45,7 @@ class NodeParts:
     leases: Leases
     digests: DigestWatch
     clock_watch: ClockWatch
+    disk_watch: DiskWatch
     ingress: Ingress
     egress: Egress
     feed: Feed
@@ -58,7 +60,7 @@ class NodeParts:
     reconnect: Callable[[Socket], Socket]  # Closes a peer's socket, and returns its replacement.
     wakeup: Wakeup
     supervisor: Supervisor
-    clock: Clock
+    clock: VenueClock
     say: Log
     genesis_entries: int  # entries of a genesis that must be applied first; 0 after a snapshot
     signaled: Callable[[], frozenset[str]] = frozenset  # Processes that a test has stopped.

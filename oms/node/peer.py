@@ -3,8 +3,11 @@
 The loop replaces `socket` when the watchdog expires, so no other code may keep a reference to it.
 """
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
+from oms.bounds import SPARSE_OVERDUE_NS
+from oms.messages.link import Status
 from oms.transport.sockets import Socket
 from oms.transport.watchdog import Watchdog
 
@@ -18,3 +21,13 @@ class Peer:
     watchdog: Watchdog = field(default_factory=Watchdog)
     is_sparse: bool = False  # The socket is subscribed only to the sparse statuses.
     sparse_heard_ns: int | None = None  # The monotonic time of the last sparse status.
+    status: Status | None = None  # The last status,
+    heard_ns: int = 0  # and the monotonic time of its arrival.
+
+
+def recent_statuses(peers: Iterable[Peer], now_ns: int) -> list[Status]:
+    return [
+        peer.status
+        for peer in peers
+        if peer.status is not None and now_ns - peer.heard_ns <= 2 * SPARSE_OVERDUE_NS
+    ]

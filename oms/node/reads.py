@@ -70,7 +70,7 @@ class Reads:
         """Answer the reads of an entry that proves that this node led after they came."""
         for waiting in self._for_proof.pop(token, ()):
             if waiting.request.min_index <= self.queries.applied_index:
-                self.replies.query(waiting.asker, waiting.request)
+                self.replies.query_waiting(waiting.asker, waiting.request)
             else:
                 self._for_index.append(waiting)
 
@@ -81,7 +81,7 @@ class Reads:
             for waiting in all_waiting:
                 index = waiting.request.min_index
                 if index <= self.queries.applied_index:
-                    self.replies.query(waiting.asker, waiting.request)
+                    self.replies.query_waiting(waiting.asker, waiting.request)
                 elif now_ns > waiting.until_ns:
                     self.replies.refuse(waiting.asker, f"index {index} is not applied yet")
                 else:

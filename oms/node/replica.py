@@ -20,6 +20,7 @@ from oms.plane.node import ReplicaBase
 from oms.runtime.process_log import Log
 
 OnSubmitsApplied = Callable[[list[int], bytes], None]  # tokens, the entry's events
+OnSlowEntry = Callable[[int, bytes, int], None]  # log index, entry, nanoseconds
 
 
 @dataclass(kw_only=True, eq=False)
@@ -37,6 +38,7 @@ class Replica(ReplicaBase):
     clock: Clock
     say: Log
     on_submits_applied: OnSubmitsApplied
+    on_slow_entry: OnSlowEntry
 
     def __post_init__(self) -> None:
         self.entries_applied = 0  # since the start of this process

@@ -14,6 +14,7 @@ import zmq
 
 from oms.messages import link
 from oms.node.queries import CannotAnswer, Queries
+from oms.node.slow_requests import SlowRequests
 from oms.plane.zmq_socket import ZmqSocket
 from oms.replication.errors import SCARCE
 from oms.transport.keys import Role
@@ -35,7 +36,8 @@ class Asker:
 class Replies:
     """The sending side of the `router` socket."""
 
-    def __init__(self, socket: Socket, queries: Queries) -> None:
+    def __init__(self, socket: Socket, queries: Queries, slow: SlowRequests) -> None:
+        self.slow = slow
         self._socket = ZmqSocket(socket)
         self._queries = queries
         self.sent_count = 0
@@ -46,6 +48,12 @@ class Replies:
         answer = self.read(asker, partial(self._queries.answer, request, asker.role))
         if answer is not None:
             self.answer(asker, answer)
+
+    def query_waiting(self, asker: Asker, request: link.Request) -> None:
+        """Like `query`, for a request that has waited since an earlier turn."""
+        began_ns = self.slow.monotonic_ns()
+        self.query(asker, request)
+        self.slow.finished(type(request).__name__, began_ns)
 
     def read(self, asker: Asker, read: Callable[[], _T]) -> _T | None:
         """The result of `read`; None: it failed, and the reason was sent to the asker."""

@@ -21,12 +21,14 @@ from oms.messages.enums import EventKind
 from oms.messages.event_records import Event, unpack_event
 from oms.node import conditional_orders
 from oms.node.gateway_list import GatewayList
+from oms.node.host_requests import HostRequests
 from oms.node.leases import Leases
 from oms.node.login_requests import LoginRequests
 from oms.node.queries import Queries
 from oms.node.reads import Reads
 from oms.node.replies import Asker, Replies
 from oms.node.sequencer import Sequencer
+from oms.node.slow_requests import INVALID, SlowRequests
 from oms.node.standby_gateways import StandbyGateways
 from oms.node.transfers import Transfers
 from oms.runtime.process_log import Log
@@ -71,6 +73,8 @@ class Requests:
         sequencer: Sequencer,
         leases: Leases,
         standby: StandbyGateways,
+        host: HostRequests,
+        slow: SlowRequests,
         not_leader: Callable[[], link.NotLeader],
         say: Log,
         is_test_venue: bool = False,
@@ -78,7 +82,10 @@ class Requests:
         self._queries = queries
         self._is_test_venue = is_test_venue
         self.socket = socket
-        self._replies = Replies(socket, queries)
+        self._replies = Replies(socket, queries, slow)
+        self._host = host
+        self.slow = slow
+        self.refusal = ""  # While it is set, the node answers only requests for its status.
         self._sequencer = sequencer
         self._leases = leases
         self.standby = standby
@@ -115,15 +122,23 @@ class Requests:
                 self._say.warning("request_malformed", frames=len(parts))
                 continue
             asker = Asker(parts[0].bytes, parts[1].bytes, role_of(str(parts[2].get("User-Id"))))
-            try:
-                request = _decode(parts[2].buffer)
-            except (ValueError, RecursionError) as error:
-                self._replies.refuse(asker, f"invalid request: {error}")
-                continue
-            if asker.role is Role.LOGIN:
-                self.logins.take(asker, key_of(parts[2]), request, now_ns)
-            else:
-                self._dispatch(asker, request, now_ns)
+            began_ns = self.slow.monotonic_ns()
+            self.slow.finished(self._serve(asker, parts[2], now_ns), began_ns)
+
+    def _serve(self, asker: Asker, body: zmq.Frame, now_ns: int) -> str:
+        """Return the kind of the request."""
+        try:
+            request = _decode(body.buffer)
+        except (ValueError, RecursionError) as error:
+            self._replies.refuse(asker, f"invalid request: {error}")
+            return INVALID
+        if self.refusal and not isinstance(request, link.GetStatus):
+            self._replies.refuse(asker, self.refusal)
+        elif asker.role is Role.LOGIN:
+            self.logins.take(asker, key_of(body), request, now_ns)
+        else:
+            self._dispatch(asker, request, now_ns)
+        return type(request).__name__
 
     def _dispatch(self, asker: Asker, request: link.Request, now_ns: int) -> None:
         if isinstance(request, link.Submit):
@@ -138,6 +153,9 @@ class Requests:
                 asker
             ):
                 self.transfers.take(asker, request)
+        elif isinstance(request, link.AcceptClock | link.MeasureSync):
+            if self._is_admin(asker, f"send {type(request).__name__}"):
+                self._host.serve(self._replies, asker, request)
         elif isinstance(request, link.AnnounceGateway | link.GetGateways):
             self._serve_gateway_list(asker, request, now_ns)
         elif isinstance(request, link.HoldEvents | link.ReleaseEvents):

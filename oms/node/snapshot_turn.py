@@ -1,5 +1,6 @@
 """The loop's periodic work on snapshots: it completes one, and starts or refuses the next."""
 
+from oms.messages.link import CreateSnapshot
 from oms.node.parts import NodeParts
 from oms.replication.port import ROOM_AMPLE, LogStatus
 
@@ -25,5 +26,8 @@ def take_snapshots(parts: NodeParts, status: LogStatus, *, has_genesis: bool) ->
     is_wanted = parts.requests.is_snapshot_wanted and not parts.snapshots.is_writing
     is_leading, base_index = status.role == "leader", status.base_index
     if is_wanted or parts.snapshots.is_due(is_leading=is_leading, base_index=base_index):
+        began_ns = parts.clock.monotonic_ns()
         parts.requests.snapshot_started()
         parts.snapshots.start()
+        if is_wanted:
+            parts.requests.slow.finished(CreateSnapshot.__name__, began_ns)

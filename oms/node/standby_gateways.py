@@ -6,9 +6,9 @@ The list is not replicated. A gateway leaves standby when the leader changes.
 from typing import Final
 
 from oms.messages.link import HoldEvents
-from oms.node.clock import Clock
 from oms.node.egress import Egress
 from oms.node.leases import Leases
+from oms.node.venue_clock import VenueClock
 from oms.plane.node import HeldEvents
 from oms.transport import topics
 
@@ -19,7 +19,7 @@ OVERLAP_NS: Final = 200_000_000
 class StandbyGateways:
     """Adds gateways to `Egress.held`, and removes them."""
 
-    def __init__(self, egress: Egress, leases: Leases, clock: Clock) -> None:
+    def __init__(self, egress: Egress, leases: Leases, clock: VenueClock) -> None:
         self._egress = egress
         self._leases = leases
         self._clock = clock
@@ -37,7 +37,7 @@ class StandbyGateways:
         held = self._egress.held.get(gateway_id)
         if held is not None:
             held.ends_ns = now_ns + OVERLAP_NS
-            self._egress.publish_held(held, self._clock.now_ns())
+            self._egress.publish_held(held, self._clock.log_ns())
 
     def expire(self, now_ns: int) -> None:
         """Release the gateways that have become silent, and remove those whose overlap is over."""

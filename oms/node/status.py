@@ -10,12 +10,13 @@ from typing import Final, NamedTuple
 from oms.messages import link
 from oms.messages.records import RULES_KNOWN
 from oms.node.archive_fetch import ArchiveFetch
-from oms.node.clock import Clock
 from oms.node.clock_watch import ClockWatch
 from oms.node.digests import Scrub
+from oms.node.disk_watch import DiskWatch
 from oms.node.engine import Engine
 from oms.node.event_log import EventLog
 from oms.node.trading_days import TradingDays
+from oms.node.venue_clock import VenueClock
 from oms.replication.port import LogStatus
 from oms.runtime.process_log import Log
 from oms.runtime.release import installed_version
@@ -49,10 +50,11 @@ class StatusReader:
     engine: Engine
     event_log: EventLog
     days: TradingDays
-    clock: Clock
+    clock: VenueClock
     cluster_id: int
     durability: str
     clock_watch: ClockWatch
+    disk_watch: DiskWatch
     scrub: Scrub
     skip_orders: int
     say: Log
@@ -83,6 +85,7 @@ class StatusReader:
         if log.leader_id is not None and self._led != (log.leader_id, log.term):
             self._led = (log.leader_id, log.term)
             self.leader_changes += 1
+        clock, is_sound = self.clock, not loop_state.is_fenced
         status = link.Status(
             node_id=log.node_id,
             role=FENCED if loop_state.is_fenced else log.role,
@@ -93,7 +96,7 @@ class StatusReader:
             applied_index=engine.applied_index,
             event_seq=self.event_log.event_seq,
             digest=f"{engine.digest():016x}",
-            timestamp_ns=self.clock.now_ns(),
+            timestamp_ns=clock.now_ns(),
             trading_date=self.days.trading_date,
             durability=self.durability,
             journal_bytes=log.journal_bytes,
@@ -115,6 +118,13 @@ class StatusReader:
             release=_RELEASE,
             replaced=log.replaced,
             is_fetching_archive=self.archive_fetch is not None and self.archive_fetch.is_pending,
+            refused_step_ns=clock.refused_ns,
+            log_ahead_ns=clock.log_ahead_ns,
+            has_venue_time=is_sound and clock.has_venue_time and self.clock_watch.may_stamp,
+            sync_ns=self.disk_watch.sync_ns,
+            unreachable=log.unreachable if is_sound else (),
+            lost_entries=log.lost_entries if is_sound else (),
+            has_lost_entries=log.has_lost_entries,
         )
         self.seen = Seen(status, self.clock.monotonic_ns(), engine.open_orders)
         return status
@@ -131,6 +141,8 @@ class StatusReader:
 
 def status_line(status: link.Status) -> str:
     """Role and leader, as `systemctl status` shows them."""
+    if status.has_lost_entries:
+        return "fenced: acknowledged entries were lost; replace this node"
     if status.role == FENCED:
         return "fenced: state differs from the majority's"
     if status.role == "leader":

@@ -6,6 +6,7 @@ is answered once: with the new leader, with NotLeader, or with the reason why th
 
 import re
 import struct
+from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Final, Protocol
 
@@ -30,7 +31,7 @@ class Transferable(Protocol):
 
     def transfer(self, to: str | None) -> str: ...
 
-    def replace(self, by: link.Replaced) -> str: ...
+    def replace(self, by: link.Replaced, voters: Collection[str]) -> str: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,6 +50,7 @@ class Transfers:
         self._replies = replies
         self._wanted: list[tuple[Asker, Wish]] = []
         self._begun: list[_Begun] = []
+        self.voters: Collection[str] = ()  # The peers whose last status shows that they can vote.
 
     def __len__(self) -> int:
         return len(self._wanted) + len(self._begun)
@@ -74,7 +76,7 @@ class Transfers:
             self._replies.not_leader(asker, link.NotLeader(status.term, status.leader_id))
             return
         if isinstance(wish, link.ReplaceNode):
-            if refusal := unusable(wish.by) or log.replace(wish.by):
+            if refusal := unusable(wish.by) or log.replace(wish.by, self.voters):
                 self._replies.refuse(asker, refusal)
             else:
                 self._replies.query(asker, link.GetStatus())

@@ -30,6 +30,7 @@ cdef inline int64_t system_monotonic_ns() noexcept nogil:
 @cython.final
 cdef class Clocks:
     cdef object monotonic, wall  # None stands for the system's clock.
+    cdef int64_t correction_ns  # It is added to the wall clock.
 
     cdef inline int64_t monotonic_ns(self) except? -1:
         if self.monotonic is None:
@@ -38,5 +39,5 @@ cdef class Clocks:
 
     cdef inline int64_t wall_ns(self) except? -1:
         if self.wall is None:
-            return read_clock(CLOCK_REALTIME)
-        return self.wall()
+            return read_clock(CLOCK_REALTIME) + self.correction_ns
+        return <int64_t> self.wall() + self.correction_ns

@@ -61,6 +61,7 @@ class EventOrderBase:
 
 class EventsBase:
     log_time_ns: int
+    log_offset_ns: int
     whole_seq: int
     def on_publication(self, node_id: str, message: list[bytes]) -> None:
         """Handle a message from a node's PUB socket."""

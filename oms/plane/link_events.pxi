@@ -45,6 +45,8 @@ cdef class EventOrderBase:
 
 cdef class EventsBase:
     cdef public int64_t log_time_ns, whole_seq, _needed_seq, _directory_seq
+    # While the log does not follow the leader's host clock: its time minus the monotonic time.
+    cdef public int64_t log_offset_ns
     cdef public EventOrderBase _order
     cdef public object leader, _inbox, _reader, on_delivered
 

@@ -6,7 +6,9 @@ from libc.stdint cimport int64_t, uint8_t, uint64_t
 from oms._core.layout.types cimport BATCH_HEADER_BYTES, COMMAND_BYTES, COMMAND_START_DAY
 from oms.plane.clocks cimport Clocks
 
-from oms.bounds import SCRUB_EVERY_ENTRIES
+from oms.bounds import SCRUB_EVERY_ENTRIES, SLOW_REQUEST_NS
+
+cdef int64_t slow_request_ns = SLOW_REQUEST_NS
 
 
 cpdef bint may_start_day(bytes entry) except -1:
@@ -41,7 +43,7 @@ cdef class ApplyNoteBase:
 
 
 cdef class ReplicaBase:
-    cdef public object engine, guard, days, scrub, clock, say, on_submits_applied
+    cdef public object engine, guard, days, scrub, clock, say, on_submits_applied, on_slow_entry
     cdef public EventLogBase event_log
     cdef public EgressBase egress
     cdef public SequencerBase sequencer
@@ -63,9 +65,14 @@ cdef class ReplicaBase:
         self.engine_events = self.engine.events
         self.engine_digest = self.engine.digest
 
+    def correct_clock(self, int64_t correction_ns):
+        self.clocks.correction_ns = correction_ns
+        # The process may have started with a clock that was ahead.
+        self.tally.began_ns = min(self.tally.began_ns, self.clocks.wall_ns())
+
     def on_commit(self, log_index, term, bytes entry not None):
         cdef bytes data = b""
-        cdef int64_t now_ns
+        cdef int64_t now_ns, took_ns, began_ns = self.clocks.monotonic_ns()
         applied = self.engine.applied_index
         if <int64_t> log_index <= <int64_t> applied:
             self.say.error("entry_refused", log_index=log_index, term=term, applied=applied)
@@ -91,6 +98,9 @@ cdef class ReplicaBase:
             tokens = self.sequencer.on_applied(entry)
             if tokens:
                 self.on_submits_applied(tokens, data)
+        took_ns = self.clocks.monotonic_ns() - began_ns
+        if took_ns > slow_request_ns:
+            self.on_slow_entry(log_index, entry, took_ns)
 
     cdef bytes apply(self, log_index, bytes entry):
         """Return the entry's events. If the process dies here, the next start knows the entry."""

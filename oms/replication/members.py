@@ -13,8 +13,9 @@ with another list, as one that came later, does not follow it.
 change is there before its entry is in the journal; one whose entry is not there came to nothing.
 """
 
+import dataclasses
 import zlib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from pathlib import Path
 from typing import Final, NoReturn
 
@@ -44,11 +45,18 @@ def change_in(payload: bytes) -> Replaced | None:
     return _decode(payload[_HEAD_BYTES:]) if payload[:1] == CHANGE else None
 
 
-def obstacle_among(followers: Sequence[Successor], old: str) -> str:
+def obstacle_among(followers: Sequence[Successor], old: str, voters: Collection[str] = ()) -> str:
     """Why a leader with these followers cannot replace `old` now, or "" if it can.
 
     The nodes that stay must be able to commit the entry, because nothing else is committed first.
+    `voters` are known to have a vote. If one of them may not lead, the cause is only its clock.
     """
+    followers = [
+        dataclasses.replace(one, may_lead=True)
+        if one.node_id in voters and one.may_lead is False
+        else one
+        for one in followers
+    ]
     node_count = len(followers) + 1
     majority = node_count // 2 + 1
     if node_count - 1 < majority:

@@ -4,14 +4,14 @@ Called by the node's loop. Entries cross this border as bytes. The log calls bac
 `tick`, `on_ready` and their steady counterparts, on the caller's thread.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, Protocol
 
 import msgspec
 
-from oms.messages.link import Replaced
+from oms.messages.link import LostEntries, Replaced
 
 ROOM_AMPLE: Final = "ample"  # this node has room for entries
 ROOM_LOW: Final = "low"  # it has not, the others have: it is out of the quorum
@@ -39,6 +39,9 @@ class LogStatus(msgspec.Struct, frozen=True):
     installing: int = 0  # log index of the snapshot that is being received, 0: none
     trading_date: int = 0  # the newest this node knows of, YYYYMMDD
     replaced: tuple[Replaced, ...] = ()  # members that entries of the log have changed
+    unreachable: tuple[str, ...] = ()  # The peers to which this node has no working link.
+    lost_entries: tuple[LostEntries, ...] = ()  # What this leader's followers have lost.
+    has_lost_entries: bool = False  # This log is fenced, and its owner must close it at once.
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,11 +146,20 @@ class ReplicatedLog(Protocol):
         goes on); anything else is the reason why not.
         """
 
-    def replace(self, by: Replaced) -> str:
+    def replace(self, by: Replaced, voters: Collection[str] = ()) -> str:
         """Put another member in the place of one that is lost, by an entry of the log. "" means
         that it is in this leader's log, or was carried out before (then `status` has it in
-        `replaced`); anything else is the reason why not.
+        `replaced`); anything else is the reason why not. `voters` are known not to be joining.
         """
+
+    def confirm_loss(self, lost: LostEntries, leader_term: int) -> bool:
+        """Check a leader's report that this node lacks an entry which it has acknowledged.
+
+        If the report is true, the log is permanently marked as fenced, and the result is True.
+        """
+
+    def measure_sync(self) -> int:
+        """Write to the log's disk, and return the nanoseconds that the sync takes."""
 
     def set_may_lead(self, may_lead: bool) -> None:  # noqa: FBT001  # a state, not an option
         """False: this node does not campaign, and hands over if it leads."""

@@ -1,7 +1,9 @@
 """Term and vote on disk: what Raft must not forget, in two checked copies.
 
 Beside them the mark *joining*: a node that takes another one's place has not yet seen what that one
-had acknowledged, so it does not vote until it has (oms/replication/README.md).
+had acknowledged, so it does not vote until it has (oms/replication/README.md). The mark
+*fenced* is permanent: the node has lost entries that it had acknowledged. A fenced node is also
+marked as joining, so that releases which do not know the mark do not count its vote either.
 
 Called by journal.py. Promises: when `store` returns, both copies are on disk; whatever single
 fault follows (a torn write, a flipped bit, an unreadable copy) the newest stored pair is found
@@ -11,8 +13,8 @@ alternating alone would take a damaged newest copy for a torn one and forget a v
 A copy, 64 bytes at offset 0 and at offset 4096, little endian:
 
     0 u32 magic   4 u32 version 2   8 u64 cluster_id   16 u64 update (counts stores)
-    24 u64 term   32 16s voted_for (empty: nobody)   48 u32 flags (1: joining)   52 8x reserved
-    60 u32 crc32 of 0..59
+    24 u64 term   32 16s voted_for (empty: nobody)   48 u32 flags (1: joining, 2: fenced)
+    52 8x reserved   60 u32 crc32 of 0..59
 """
 
 import os
@@ -27,6 +29,7 @@ from oms.runtime import system
 _MAGIC: Final = 0x4554_4F56
 _VERSION: Final = 2
 _JOINING: Final = 1
+_FENCED: Final = 2
 _BODY: Final = struct.Struct("<IIQQQ16sI8x")
 _CRC: Final = struct.Struct("<I")
 COPY_OFFSETS: Final = (0, 4096)
@@ -40,6 +43,7 @@ class _Copy(NamedTuple):
     term: int
     voted_for: str | None
     is_joining: bool
+    is_fenced: bool = False
 
 
 class VoteFile:
@@ -55,7 +59,7 @@ class VoteFile:
         try:
             raw = [os.pread(self._fd, COPY_BYTES, offset) for offset in COPY_OFFSETS]
             newest = _newest(cluster_id, raw)
-            self._update, self.term, self.voted_for, self._is_joining = newest
+            self._update, self.term, self.voted_for, self._is_joining, self.is_fenced = newest
             self.store(self.term, self.voted_for)  # heals the copy that was torn or damaged
         except BaseException:
             os.close(self._fd)
@@ -83,10 +87,15 @@ class VoteFile:
         self._is_joining = False
         self.store(self.term, self.voted_for)
 
+    def fence(self) -> None:
+        """Take the node's vote away permanently. Raises: as `store`."""
+        self._is_joining = self.is_fenced = True
+        self.store(self.term, self.voted_for)
+
     def store(self, term: int, voted_for: str | None) -> None:
         """Put term and vote on disk. Raises: OSError; the caller must then not go on."""
         self._update += 1
-        copy = _Copy(self._update, term, voted_for, self._is_joining)
+        copy = _Copy(self._update, term, voted_for, self._is_joining, self.is_fenced)
         data = _pack(self._cluster_id, copy)
         for offset in COPY_OFFSETS:
             os.pwrite(self._fd, data, offset)
@@ -113,7 +122,7 @@ def _newest(cluster_id: int, raw: list[bytes]) -> _Copy:
 
 def _pack(cluster_id: int, copy: _Copy) -> bytes:
     voted_for = (copy.voted_for or "").encode()
-    flags = _JOINING if copy.is_joining else 0
+    flags = (_JOINING if copy.is_joining else 0) | (_FENCED if copy.is_fenced else 0)
     body = _BODY.pack(_MAGIC, _VERSION, cluster_id, copy.update, copy.term, voted_for, flags)
     return body + _CRC.pack(zlib.crc32(body))
 
@@ -127,4 +136,4 @@ def _unpack(cluster_id: int, data: bytes) -> _Copy | None:
     if (magic, version, cluster) != (_MAGIC, _VERSION, cluster_id):
         return None
     name = voted_for.rstrip(b"\0").decode() or None
-    return _Copy(update, term, name, bool(flags & _JOINING))
+    return _Copy(update, term, name, bool(flags & _JOINING), bool(flags & _FENCED))

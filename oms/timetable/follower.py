@@ -67,7 +67,7 @@ class Follower:
                 self._say.warning("no_leader")
             self._leader = None
             return min(self._doubling_pause_s(), LOOK_S)
-        self._leader, now_ns = leader.node_id, leader.timestamp_ns
+        self._leader, now_ns = leader.node_id, link.log_time_ns(leader)
         self._look_at_market(leader.node_id)
         if timetable is None:
             self._plan = Plan()

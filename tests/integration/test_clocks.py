@@ -1,23 +1,32 @@
 """Clocks that are apart, an operator's or all nodes': the market still obeys its operator."""
 
+import hmac
 import os
 import re
 import shutil
 import subprocess
 import sys
+import time
+from contextlib import closing
 from datetime import timedelta
 
 import pytest
+from msgspec.structs import replace
 
 from oms.admin.session import AdminSession
 from oms.admin.trading_day import date_of
-from oms.cli.cluster.health import Criteria, look
-from oms.messages.admin_commands import DepositCash
-from tests.support.node_rig import TIMEOUT_S, node_venue
-from tests.support.troubles import MODULE, clock_file, set_skew
+from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
+from oms.local.health import Verdict
+from tests.support.fix_client import FixClient
+from tests.support.http_client import fetch, url_of
+from tests.support.node_parts import CONFIG
+from tests.support.node_rig import TIMEOUT_S
+from tests.support.procedures import Terminal
+from tests.support.troubled_venue import DAY_NS, PATIENCE_S, troubled_venue
+from tests.support.troubles import MODULE
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
-HOUR_NS = 3_600_000_000_000
+MINUTE_NS = 60_000_000_000
 
 
 def typed(venue, *words, clock):
@@ -47,19 +56,90 @@ def test_an_operators_clock_may_be_anything(venue):
     assert f"started the trading day {tomorrow:%Y%m%d}" in said.stdout
 
 
-def test_all_clocks_are_set_back_and_the_market_can_be_stopped(tmp_path):
-    """The log's time stands still for an hour; its operator does not wait for it."""
-    with node_venue(tmp_path, node_module=MODULE) as venue:
-        clocks = [clock_file(venue.folder.node_settings(node.node_id)) for node in venue.nodes]
-        for clock in clocks:
-            set_skew(clock, HOUR_NS)
-        venue.start(TIMEOUT_S)
-        administrator = AdminSession(venue.requests())
-        administrator.execute(DepositCash(0, 0, 0, 0, account_id=1, amount=1))
-        for clock in clocks:
-            set_skew(clock, 0)
-        for session in (administrator, AdminSession(venue.requests())):
-            session.execute(DepositCash(0, 0, 0, 0, account_id=1, amount=1))
-        found = look(venue, venue.requests(), Criteria(lag_max=1_000))
-        [remark] = found.remarks
-        assert remark.startswith("the log's time is ")
+def venue_ahead_ns(troubled):
+    """How far the log's time, as the next order gets it, is ahead of the true time."""
+    troubled.trade()
+    return AdminSession(troubled.venue.requests()).log_time_ns() - time.time_ns()
+
+
+def refusing(found):
+    return [node.node_id for node in found.nodes if node.status and node.status.refused_step_ns]
+
+
+def test_a_refused_step_survives_a_failover_and_a_rolling_restart(tmp_path):
+    with troubled_venue(tmp_path, election_timeout_ms=TEST_ELECTION_TIMEOUT_MS) as troubled:
+        venue = troubled.venue
+        troubled.set_clocks(30 * DAY_NS)
+        assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
+        leader = troubled.leader()
+        venue.kill(leader)
+        assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
+        venue.start_node(leader)
+        troubled.wait_for_health(lambda found: len(refusing(found)) == len(found.reasons) == 3)
+        restarted = troubled.oms("cluster", "restart")
+        assert restarted.returncode == 0, restarted.stdout
+        assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
+
+        terminal = Terminal(tmp_path, venue.folder.path, node_module=MODULE)
+        terminal.follow("A clock has jumped forward")
+        assert abs(venue_ahead_ns(troubled) - 30 * DAY_NS) < MINUTE_NS
+        assert "nothing to accept" in troubled.oms("cluster", "accept-time").stdout
+
+
+def test_one_wrong_host_blocks_no_restart_and_cannot_be_accepted(tmp_path):
+    with troubled_venue(tmp_path, election_timeout_ms=TEST_ELECTION_TIMEOUT_MS) as troubled:
+        ahead, behind = troubled.followers()
+        troubled.set_clock(ahead, DAY_NS)
+        rejected = troubled.oms("cluster", "accept-time")
+        assert (rejected.returncode, "no majority" in rejected.stdout) == (1, True)
+        troubled.set_clock(ahead, 0)
+        troubled.set_clock(behind, -DAY_NS)
+        troubled.wait_for_health(lambda found: "cannot be the leader" in "".join(found.reasons))
+        restarted = troubled.oms("cluster", "restart", *troubled.node_ids)
+        assert restarted.returncode == 0, restarted.stdout
+        troubled.set_clock(behind, 0)  # This forward step brings the clock to the venue's time.
+        troubled.wait_for_health()
+
+
+def test_a_single_node_keeps_its_time_in_a_restart_but_not_in_a_new_start(tmp_path):
+    with troubled_venue(tmp_path, node_count=1) as troubled:
+        troubled.wait_for_health()
+        troubled.set_clocks(DAY_NS)
+        assert troubled.oms("cluster", "restart", "n1").returncode == 0
+        assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
+        troubled.venue.restart("n1")
+        assert abs(venue_ahead_ns(troubled) - DAY_NS) < MINUTE_NS
+
+
+def test_a_venue_whose_log_is_ahead_still_serves_its_clients(tmp_path):
+    """A test venue follows the step. The gateways start afterwards, and know only the statuses."""
+    options = {"node_count": 1, "is_test": True, "others": ["fix", "http"]}
+    config = replace(CONFIG, users=[replace(CONFIG.users[0], accounts=["A1"])])
+    with troubled_venue(tmp_path, config=config, **options) as troubled:
+        venue = troubled.venue
+        key = venue.administrator.add_api_key("U1")
+        troubled.set_clocks(30 * DAY_NS)
+        assert abs(venue_ahead_ns(troubled) - 30 * DAY_NS) < MINUTE_NS
+        venue.stop()
+        troubled.set_clocks(0)
+        venue.start(PATIENCE_S)
+        found = troubled.wait_for_health(lambda found: len(found.reasons) == 1)
+        assert found.verdict is Verdict.DEGRADED
+        assert re.match(r"the log: its time is (29 days, 23:5|30 days, 0:00)", found.reasons[0])
+
+        with closing(FixClient(venue.addresses_of("fix")[0], "U1", "P1")) as fix:
+            assert fix.log_on()[b"35"] == b"A"
+        query = f"symbol=OAK&side=BUY&type=LIMIT_MAKER&quantity=1&price=99&timestamp={now_ms()}"
+        signature = hmac.new(key.secret.encode(), query.encode(), "sha256").hexdigest()
+        url = url_of(
+            venue.addresses_of("http")[0], f"/binance/api/v3/order?{query}&signature={signature}"
+        )
+        assert fetch(url, "", {"X-MBX-APIKEY": key.key_id}).status == 200
+
+        venue.administrator.set_risk(account="A1", order_rate=1, rate_window_ms=100)
+        for _ in range(3):  # If the log's time stood still, only one order would be accepted.
+            troubled.trade()
+
+
+def now_ms():
+    return time.time_ns() // 1_000_000

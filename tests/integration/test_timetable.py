@@ -31,7 +31,7 @@ AHEAD_NS = 5 * round(TIMETABLE_LOOK_S * 1e9)  # the process waits for the very m
 def venue(tmp_path, monkeypatch):
     """Three nodes and a timetable's process, not started; `clock` in the data folder is theirs."""
     monkeypatch.setitem(COMPANIONS, TIMETABLE, MODULE)
-    with node_venue(tmp_path, node_module=MODULE) as made:
+    with node_venue(tmp_path, node_module=MODULE, is_test=True) as made:
         written(made.folder.path, NIGHT)
         set_skew(clock_file(made.timetable), 0)
         for node in made.nodes:

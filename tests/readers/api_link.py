@@ -30,6 +30,9 @@ class MemoryLink(Member):
     def log_ns(self):
         return self._stage.now_ns
 
+    def log_ahead_ns(self):
+        return 0
+
     def monotonic_ns(self):
         return self._stage.monotonic_ns
 

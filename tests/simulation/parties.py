@@ -47,11 +47,11 @@ class TurnedLoop(Loop):
 
 
 class NodeClock(Clock):
-    """A node's two clocks."""
+    """A node's clocks."""
 
     def __init__(self, world: World) -> None:
         self.now_ns = world.wall_ns
-        self.monotonic_ns = world.monotonic_ns
+        self.monotonic_ns = self.boottime_ns = world.monotonic_ns
 
 
 class NodeProcess(Member):

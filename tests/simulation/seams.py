@@ -42,6 +42,7 @@ import oms.runtime.system
 import oms.transport.sockets
 from oms import bounds
 from oms.node.old_days import OldDays
+from oms.plane.histogram import Histogram
 from oms.replication.errors import NO_SPACE
 from oms.replication.journal import DiskJournal
 from oms.replication.journal_index import SegmentIndex
@@ -375,6 +376,7 @@ class Seams:
         yield hashlib, "scrypt", cheap_hash
         yield oms.node.polling, "Poller", Poller
         yield oms.node.main, "Wakeup", Wakeup
+        yield oms.node.main, "SYNCS", Histogram()  # The journal measures syncs in real time.
         yield oms.replication.journal, "SegmentMaker", Maker
         yield oms.node.trading_days, "OldDays", SteppedOldDays
         yield oms.replication.raft_sockets, "socket", self.tcp

@@ -38,14 +38,18 @@ class FakeClock(Clock):
     def __init__(self) -> None:
         self.elapsed_ns = 0
         self.wrong_ns = 0
+        self.suspended_ns = 0
 
     def now_ns(self) -> int:
         """Wall time."""
-        return NOW_NS + self.elapsed_ns + self.wrong_ns
+        return NOW_NS + self.boottime_ns() + self.wrong_ns
 
     def monotonic_ns(self) -> int:
         """Time since some start."""
         return self.elapsed_ns
+
+    def boottime_ns(self) -> int:
+        return self.elapsed_ns + self.suspended_ns
 
 
 class FakePoller:
@@ -115,8 +119,9 @@ class Bench:
     """A loop with everything around it."""
 
     def __init__(self, folder: Path, genesis_entries: int = 1, node_count: int = 1) -> None:
-        self.one = one = OneReplica(folder)
-        self.log, self.clock, self.wakeup = one.log, FakeClock(), Wakeup()
+        self.clock = FakeClock()
+        self.one = one = OneReplica(folder, clock=self.clock)
+        self.log, self.wakeup = one.log, Wakeup()
         self.pull, self.peer, self.zap = FakeSocket(), FakeSocket(), FakeZap()
         self.peers_wrong_ns = 0
         self.supervisor = HeardSupervisor()
@@ -132,6 +137,7 @@ class Bench:
                 leases=self.leases,
                 digests=one.digests,
                 clock_watch=self.clock_watch,
+                disk_watch=one.status.disk_watch,
                 ingress=Ingress(self.pull.as_socket, one.sequencer, self.leases, silent_log()),
                 egress=one.egress,
                 feed=one.feed,
@@ -146,7 +152,7 @@ class Bench:
                 join=lambda _: None,
                 wakeup=self.wakeup,
                 supervisor=self.supervisor,
-                clock=self.clock,
+                clock=one.status.clock,
                 say=silent_log(),
                 genesis_entries=genesis_entries,
             )
@@ -177,7 +183,7 @@ class Bench:
             for event in unpack_events(body)
         ]
 
-    def peer_says(self, node_id: str, applied_index: int, digest: int) -> None:
+    def peer_says(self, node_id: str, applied_index: int, digest: int, **fields) -> None:
         """A peer's status arrives."""
         status = msgspec.structs.replace(
             self.one.status.status(),
@@ -185,7 +191,9 @@ class Bench:
             applied_index=applied_index,
             digest=f"{digest:016x}",
             timestamp_ns=NOW_NS + self.clock.elapsed_ns + self.peers_wrong_ns,
+            has_venue_time=False,
         )
+        status = msgspec.structs.replace(status, **fields)
         frame = frames.pack(FrameKind.STATUS, 1, 0, 0, encode(status))
         self.peer.incoming.append([topics.STATUS, frame])
 

@@ -232,6 +232,7 @@ class MemoryLog:
         self.term = 1
         self.is_transferring = False
         self.may_lead = True
+        self.sync_ns = 1_000_000
 
     def propose(self, entry: bytes) -> bool:
         """Append, unless `refuses` is set."""
@@ -294,6 +295,9 @@ class MemoryLog:
     def transfer(self, to: str | None) -> str:
         """There is no other node."""
         return f"{to} is not there"
+
+    def measure_sync(self) -> int:
+        return self.sync_ns
 
     def set_may_lead(self, may_lead: bool) -> None:  # noqa: FBT001  # as the port has it
         """Remembered."""

@@ -6,6 +6,7 @@ Used by the tests of egress, feed, queries, requests and replica.
 import io
 from pathlib import Path
 
+from oms.bounds import CLOCK_STEP_LIMIT_S, ELECTION_TIMEOUT_MS
 from oms.messages.commands import Command
 from oms.messages.event_records import Event, unpack_events
 from oms.messages.packing import pack_batch
@@ -13,20 +14,25 @@ from oms.node import poison
 from oms.node.clock import Clock
 from oms.node.clock_watch import ClockWatch
 from oms.node.digests import DigestWatch, Scrub
+from oms.node.disk_watch import DiskWatch
 from oms.node.egress import Egress
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
 from oms.node.feed import Feed
+from oms.node.host_requests import HostRequests
 from oms.node.leases import Leases
 from oms.node.queries import Queries
 from oms.node.replica import Replica
 from oms.node.requests import Requests
 from oms.node.sequencer import Sequencer
+from oms.node.slow_requests import SlowRequests
 from oms.node.snapshots import Snapshots
 from oms.node.standby_gateways import StandbyGateways
 from oms.node.status import StatusReader
 from oms.node.symbols import Symbols
 from oms.node.trading_days import TradingDays
+from oms.node.venue_clock import VenueClock
+from oms.plane.histogram import Histogram
 from oms.reference.engine import Engine
 from oms.runtime.process_log import Log
 from oms.transport import topics
@@ -38,7 +44,10 @@ from tests.support.node_parts import CLUSTER_ID, NOW_NS, FakeSocket, MemoryLog, 
 class OneReplica:
     """A leader after the genesis; nothing is published of that, as after a restart."""
 
-    def __init__(self, folder: Path, engine: Engine | None = None) -> None:
+    def __init__(
+        self, folder: Path, engine: Engine | None = None, clock: Clock | None = None
+    ) -> None:
+        host_clock = clock or Clock()
         self.engine = engine or Engine()
         self.event_log = EventLog(folder / "events.log")
         self.index = EventIndex(self.event_log)
@@ -70,13 +79,17 @@ class OneReplica:
             snapshots=self.snapshots,
             say=self.say,
         )
+        venue_clock = VenueClock(host_clock, CLOCK_STEP_LIMIT_S * 1_000_000_000, self.say)
+        self.syncs = Histogram()
+        self.slow = SlowRequests(host_clock.monotonic_ns, self.say)
         self.status = StatusReader(
             node_id="n1",
             engine=self.engine,
             event_log=self.event_log,
             days=self.days,
-            clock=Clock(),
+            clock=venue_clock,
             clock_watch=ClockWatch(1),
+            disk_watch=DiskWatch(self.syncs),
             cluster_id=CLUSTER_ID,
             durability="disk",
             scrub=self.scrub,
@@ -98,7 +111,9 @@ class OneReplica:
             queries=self.queries,
             sequencer=self.sequencer,
             leases=self.leases,
-            standby=StandbyGateways(self.egress, self.leases, Clock()),
+            standby=StandbyGateways(self.egress, self.leases, venue_clock),
+            host=HostRequests(self.status, self._measure_sync, ELECTION_TIMEOUT_MS),
+            slow=self.slow,
             not_leader=self.status.not_leader,
             say=silent_log(),
             is_test_venue=True,
@@ -112,15 +127,20 @@ class OneReplica:
             scrub=self.scrub,
             guard=self.guard,
             days=self.days,
-            clock=Clock(),
+            clock=host_clock,
             say=self.say,
             on_submits_applied=self.requests.on_submits_applied,
+            on_slow_entry=self.slow.note_entry,
         )
+        venue_clock.on_correction = self.replica.correct_clock
         self.log = MemoryLog(self.replica.on_commit, self.replica.on_skip)
         for entry in genesis():
             self.log.propose(entry)
         self.log.tick()
         self.now_ns = NOW_NS
+
+    def _measure_sync(self):
+        return self.log.measure_sync()
 
     def lead(self) -> None:
         """Become leader and drop what is published at that moment."""

@@ -39,10 +39,14 @@ def engine_kind() -> str:
 
 
 @contextlib.contextmanager
-def node_venue(folder, config=CONFIG, *, node_module=""):
+def node_venue(folder, config=CONFIG, *, node_module="", is_test=False):
     """Three formatted nodes without gateways, not started; nothing runs afterwards."""
     venue = LocalVenue.format(
-        folder / "venue", config, gateway_count=0, election_timeout_ms=TEST_ELECTION_TIMEOUT_MS
+        folder / "venue",
+        config,
+        gateway_count=0,
+        is_test=is_test,
+        election_timeout_ms=TEST_ELECTION_TIMEOUT_MS,
     )
     venue.node_module = node_module
     for node in venue.nodes:

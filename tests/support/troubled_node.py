@@ -8,6 +8,7 @@ import mmap
 import os
 import signal
 import sys
+import time
 from pathlib import Path
 from unittest import mock
 
@@ -166,12 +167,24 @@ def fill_disks(has_room):
     return property(lambda events: has_room.fget(events) and not full.exists())
 
 
+def delay_syncs(original):
+    path = SETTINGS.with_name(troubles.SYNC_DELAY)
+
+    def wrapped(descriptor):
+        if path.exists():
+            time.sleep(int(path.read_text()) / 1_000)
+        original(descriptor)
+
+    return wrapped
+
+
 def run_node():
     if os.environ.get(troubles.UNSYNCED):
         wrap(os, "fdatasync", lambda _original: lambda _descriptor: None)
         return node.main()
     add_places_of_a_node()
     wrap(EventLog, "has_room", fill_disks)
+    wrap(os, "fdatasync", delay_syncs)
     if (SETTINGS.parent.parent / troubles.SMALL).exists():
         RaftLog.__init__.__kwdefaults__["segment_bytes"] = troubles.SMALL_BYTES
         event_log.EVENTS_AHEAD_BYTES = troubles.SMALL_BYTES

@@ -5,6 +5,7 @@ switches. The product itself has none.
 
     set_skew(clock_file(settings), ns)  its clock is wrong; seen at once
     (settings.parent / FULL).touch()    the node's disk is full, as long as the file is there
+    set_sync_delay(settings, ms)        each sync of the node takes so much longer; seen at once
     an order named POISON               kills every node that applies it
     place(venue, name).touch()          kills whoever gets there first with an order named MARK
     (venue / NO_TIMER).touch()          gateways resend nothing by timer while the file exists
@@ -24,6 +25,7 @@ from pathlib import Path
 
 MODULE = "tests.support.troubled_node"
 FULL = "full"
+SYNC_DELAY = "sync-delay-ms"
 POISON = b"POISON"
 MARK = b"DIE HERE"
 NO_TIMER = "no-resend-timer"
@@ -50,3 +52,10 @@ def set_skew(path: Path, skew_ns: int) -> None:
     """Set a clock wrong, also that of a process that runs."""
     with path.open("r+b" if path.exists() else "wb") as file:
         file.write(SKEW.pack(skew_ns))
+
+
+def set_sync_delay(settings: Path, delay_ms: int) -> None:
+    """Make the disk of the node with these settings slow, or fast again with 0."""
+    path = settings.with_name(SYNC_DELAY)
+    path.with_suffix(".new").write_text(str(delay_ms))
+    path.with_suffix(".new").rename(path)

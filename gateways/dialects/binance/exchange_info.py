@@ -12,7 +12,7 @@ from oms.gateways.api.limits import WINDOW_S, Limits
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.binance import market, self_trade
 from oms.gateways.dialects.binance.amounts import write_amount, write_units
-from oms.gateways.dialects.queries import now_ms, plain
+from oms.gateways.dialects.queries import plain, server_time_ms
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.records import RULES_OF_LINKS
 from oms.messages.views import Directory, TickTableView
@@ -48,7 +48,7 @@ async def exchange_info(request: DialectRequest) -> object:
     statuses = market.statuses(venue.names, directory)
     return {
         "timezone": "UTC",
-        "serverTime": now_ms(request),
+        "serverTime": server_time_ms(request),
         "rateLimits": [
             weight_limit(request.limits),
             _bucket_limit("ORDERS", request.limits.size("orders")),

@@ -5,7 +5,7 @@ from typing import Final
 from oms.gateways.dialects.binance import depth, klines, tickers, trades
 from oms.gateways.dialects.binance.exchange_info import exchange_info
 from oms.gateways.dialects.binance.tickers import for_symbols
-from oms.gateways.dialects.queries import now_ms
+from oms.gateways.dialects.queries import server_time_ms
 from oms.gateways.dialects.table import DialectRequest, Operation
 
 _SYMBOLS: Final = "symbol symbols symbolStatus"
@@ -15,7 +15,7 @@ _KLINES: Final = Operation(
 
 
 async def _server_time(request: DialectRequest) -> object:
-    return {"serverTime": now_ms(request)}
+    return {"serverTime": server_time_ms(request)}
 
 
 MARKET: Final = {

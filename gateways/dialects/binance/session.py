@@ -51,7 +51,7 @@ class Session:
         self._last_events: list[bytes] = []  # They are sent after the present response.
 
     def _now_ms(self) -> int:
-        return self._shared.venue.requests.log_ns() // NS_PER_MS
+        return self._shared.venue.requests.clock_ns() // NS_PER_MS
 
     async def answer(self, request_id: object, method: str, params: object) -> None:
         """Carry out a request, and send its response."""

@@ -25,6 +25,7 @@ from oms.datadir.folder import STAGED_SUFFIX, write_whole
 from oms.datadir.processes import TIMETABLE
 from oms.errors import CommandRejected
 from oms.local.venue import LocalVenue
+from oms.messages.link import log_time_ns
 from oms.timetable.timetable import Change, Timetable
 from oms.timetable.timetable_file import END, READ, read_timetable, suspension
 
@@ -80,7 +81,7 @@ def show(
         is_suspended = suspension(venue.timetable).exists()
         pid = venue.pids()[TIMETABLE]
         statuses = [status for status in venue.statuses().values() if status is not None]
-    now_ns = max((one.timestamp_ns for one in statuses if one.accepting), default=time.time_ns())
+    now_ns = max((log_time_ns(one) for one in statuses if one.accepting), default=time.time_ns())
     if date is None:
         changes = list(islice(timetable.coming(now_ns), _SHOWN))
     else:

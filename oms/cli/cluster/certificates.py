@@ -20,8 +20,13 @@ from oms.local.health import ServedCertificate, certificate_complaint
 ANSWER_S: Final = 1.0
 
 
-def certificate_complaints(folder: DataFolder, *, besides: Collection[str] = ()) -> dict[str, str]:
-    """What is wrong with certificates, by gateway. `besides`: gateways that are not running."""
+def certificate_complaints(
+    folder: DataFolder, *, besides: Collection[str] = (), now_s: float | None = None
+) -> dict[str, str]:
+    """What is wrong with certificates, by gateway. `besides`: gateways that are not running.
+
+    The default of `now_s` is this host's clock.
+    """
     gateways = [
         gateway
         for gateway in folder.venue.gateways
@@ -32,7 +37,7 @@ def certificate_complaints(folder: DataFolder, *, besides: Collection[str] = ())
     with ThreadPoolExecutor(len(gateways)) as threads:
         served = list(threads.map(_served_by, gateways))
     complaints = {
-        gateway.name: certificate_complaint(certificate, now_s=time.time())
+        gateway.name: certificate_complaint(certificate, now_s=now_s or time.time())
         for gateway, certificate in zip(gateways, served, strict=True)
         if certificate is not None
     }

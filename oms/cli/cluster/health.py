@@ -3,6 +3,7 @@
 import shutil
 import sys
 import time
+from functools import partial
 from typing import Annotated, Final
 
 import msgspec
@@ -12,6 +13,7 @@ from rich.table import Table
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.cluster.market import Market, look_at_market
+from oms.cli.cluster.probes import ANSWER_S, probe_disks, probe_redundancy
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
 from oms.cli.texts import say
@@ -27,15 +29,16 @@ from oms.local.health import (
     Verdict,
     advice,
     advice_from_afar,
-    clocks_apart,
+    comparable,
     index_to_compare,
     judge,
+    leader_of,
 )
+from oms.local.health_clocks import own_clock_remarks
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.messages.event_records import unpack_events
 
-ANSWER_S: Final = 1.0
 POLL_S: Final = 0.2
 FREE_MIN: Final = 0.05  # of a disk; the alert DiskFillsUp comes earlier
 
@@ -51,13 +54,15 @@ class Criteria(msgspec.Struct, frozen=True):
 
     lag_max: int
     is_majority_enough: bool = False
+    ignores_clocks: bool = False
 
 
 _COLUMNS: Final = """Columns:
 
 \b
-role             The node's Raft role. A joining node cannot vote yet, and
-                 * marks the node that accepts commands.
+role             The node's Raft role. A joining node cannot vote yet, a
+                 fenced node must be replaced, and * marks the node that
+                 accepts commands.
 term, leader     The node's Raft term, and the leader that it follows. They
                  differ between nodes that cannot reach each other.
 commit, applied  The last log indexes that the node has committed and applied.
@@ -101,6 +106,13 @@ def health(
             "--majority", help="Report healthy as long as a majority of the nodes is healthy."
         ),
     ] = False,
+    ignore_clocks: Annotated[
+        bool,
+        typer.Option(
+            "--ignore-clocks",
+            help="Print findings about clocks, but do not count them. Use this between restarts.",
+        ),
+    ] = False,
     exit_when_healthy: Annotated[
         bool,
         typer.Option(
@@ -116,10 +128,10 @@ def health(
 ) -> None:
     """Check the health of the cluster, and suggest a remedy.
 
-    The exit code is 0 if the cluster is healthy, 1 if the nodes' digests differ or a node is
-    fenced, 3 if no node accepts orders, and 4 if the cluster is degraded but accepts orders.
+    The exit code is 0 if the cluster is healthy, 1 if the nodes' states differ, 3 if no node
+    accepts orders, and 4 if the cluster is degraded but accepts orders.
     """
-    wanted = Criteria(lag_max=lag_max, is_majority_enough=majority)
+    wanted = Criteria(lag_max=lag_max, is_majority_enough=majority, ignores_clocks=ignore_clocks)
     wait_s = timeout if exit_when_healthy else 0.0
     venue = LocalVenue.open(data)
     deadline = time.monotonic() + wait_s
@@ -168,24 +180,11 @@ def look(venue: LocalVenue, requests: NodeRequests, wanted: Criteria) -> Health:
     answered_ns = time.time_ns()
     statuses = {node.node_id: answers.get(node.node_id) for node in venue.nodes}
     compared_at = index_to_compare(statuses)
-    digests: dict[str, str] = {}
-    if compared_at:
-        # A status that was read at that very index has it, too: the index may be one that a
-        # restarted node has from its snapshot, and passes before the question comes.
-        digests = {
-            node_id: item.digest
-            for node_id, item in statuses.items()
-            if item is not None and item.applied_index == compared_at
-        }
-        others = [
-            node_id
-            for node_id, item in statuses.items()
-            if item is not None and node_id not in digests
-        ]
-        asked = requests.ask_all(link.GetDigest(compared_at), link.DigestAt, ANSWER_S, others)
-        digests |= {node_id: item.digest for node_id, item in asked.items() if item is not None}
-    ended = _not_running(venue)
-    found = judge(
+    digests = _digests(requests, comparable(statuses), compared_at) if compared_at else {}
+    ended, leader = _not_running(venue), leader_of(statuses.values())
+    now_s = (asked_ns if leader is None else leader.timestamp_ns) / 1e9
+    judged = partial(
+        judge,
         statuses,
         digests,
         compared_at=compared_at,
@@ -193,22 +192,46 @@ def look(venue: LocalVenue, requests: NodeRequests, wanted: Criteria) -> Health:
         is_majority_enough=wanted.is_majority_enough,
         ended=ended,
         endings=endings(venue),
-        certificates=certificate_complaints(venue.folder, besides=ended),
+        certificates=certificate_complaints(venue.folder, besides=ended, now_s=now_s),
     )
     remarks = [] if is_afar else _disks_filling_up(venue)
-    leader = statuses.get(found.leader_id or "")
-    if leader is not None:
-        log_ns = _log_time_ns(requests, leader)
-        remarks += clocks_apart(leader.timestamp_ns, asked_ns, answered_ns, log_ns)
-        market = _look_at_market_if_led(venue, requests, leader.timestamp_ns)
-        reasons = [f"{MARKET}: {market.late}"] if market.late else []
-        verdict = found.verdict
-        if reasons and not wanted.is_majority_enough:
-            verdict = verdict or Verdict.DEGRADED
-        found = msgspec.structs.replace(
-            found, verdict=verdict, reasons=found.reasons + reasons, market=market.line
-        )
-    return msgspec.structs.replace(found, remarks=remarks)
+    if leader is None:
+        found = judged(ignores_clocks=wanted.ignores_clocks)
+        return msgspec.structs.replace(found, remarks=found.remarks + remarks)
+    # A node that already has a complaint is not probed, because that could take seconds.
+    nodes = judged(ignores_clocks=True).nodes
+    sound = {node.node_id: node.status for node in nodes if node.status and not node.complaint}
+    gateways = [one.name for one in venue.folder.venue.gateways if one.name not in ended]
+    disks = probe_disks(requests, sound, leader.node_id, len(nodes))
+    found = judged(
+        probed=[*disks.findings, *probe_redundancy(requests, sound, leader, gateways)],
+        log_ahead_ns=_log_ahead_ns(requests, leader),
+        ignores_clocks=wanted.ignores_clocks,
+    )
+    remarks += disks.remarks + own_clock_remarks(leader.timestamp_ns, asked_ns, answered_ns)
+    market = _look_at_market_if_led(venue, requests, link.log_time_ns(leader))
+    reasons = [f"{MARKET}: {market.late}"] if market.late else []
+    verdict = found.verdict
+    if reasons and not wanted.is_majority_enough:
+        verdict = verdict or Verdict.DEGRADED
+    return msgspec.structs.replace(
+        found,
+        verdict=verdict,
+        reasons=found.reasons + reasons,
+        remarks=found.remarks + remarks,
+        market=market.line,
+    )
+
+
+def _digests(
+    requests: NodeRequests, statuses: dict[str, link.Status], log_index: int
+) -> dict[str, str]:
+    # A status that was read at that very index has it, too: the index may be one that a
+    # restarted node has from its snapshot, and passes before the question comes.
+    digests = {name: one.digest for name, one in statuses.items() if one.applied_index == log_index}
+    others = [name for name in statuses if name not in digests]
+    asked = requests.ask_all(link.GetDigest(log_index), link.DigestAt, ANSWER_S, others)
+    return digests | {name: one.digest for name, one in asked.items() if one is not None}
 
 
 def _look_at_market_if_led(venue: LocalVenue, requests: NodeRequests, now_ns: int) -> Market:
@@ -237,14 +260,16 @@ def _disks_filling_up(venue: LocalVenue) -> list[str]:
     return remarks
 
 
-def _log_time_ns(requests: NodeRequests, leader: link.Status) -> int:
-    """When the last event happened; 0 where the leader cannot tell."""
+def _log_ahead_ns(requests: NodeRequests, leader: link.Status) -> int:
+    """A leader of release 0.35.0 does not report this, but its last event shows it."""
+    if leader.log_ahead_ns is not None:
+        return leader.log_ahead_ns
     try:
         last = link.ReplayEvents(leader.event_seq)
         events = unpack_events(requests.ask(leader.node_id, last, link.Records, ANSWER_S).data)
     except (NoAnswer, RequestRefused):
         return 0
-    return events[0].timestamp_ns if events else 0
+    return events[0].timestamp_ns - leader.timestamp_ns if events else 0
 
 
 def _not_running(venue: LocalVenue) -> dict[str, str]:
@@ -293,7 +318,7 @@ def _nodes_table(venue: LocalVenue, found: Health) -> Table:
         if item is None:
             made.add_row(node.node_id, venue.silence(node.node_id))
             continue
-        role = "joining" if item.is_joining else item.role
+        role = "joining" if item.is_joining and not item.has_lost_entries else item.role
         made.add_row(
             node.node_id,
             f"{role}{' *' if item.accepting else ''}",

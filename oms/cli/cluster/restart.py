@@ -16,6 +16,7 @@ from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import is_of_several, is_operators
 from oms.errors import InvalidArgument
 from oms.local import pinning, releases
+from oms.local.health import Health
 from oms.local.venue import LocalVenue
 from oms.service.units import unit_of
 
@@ -47,9 +48,10 @@ def restart(
 ) -> None:
     """Restart every process, one at a time, while the venue trades.
 
-    Use this command after installing a new release or changing settings. The venue must be healthy.
-    The leader hands over leadership before it is stopped. If a process does not come back, the
-    command exits with code 1 and leaves the remaining processes running.
+    Use this command after installing a new release or changing settings. The venue must be healthy,
+    apart from findings about clocks. The leader hands over leadership before it is stopped. If a
+    process does not come back, the command exits with code 1 and leaves the remaining processes
+    running.
 
     Example: oms cluster restart
     """
@@ -72,9 +74,9 @@ def restart(
                 raise _rejected(f"the venue has no process {name!r}", there_are(venue.names, name))
         hosts = _remote_hosts(venue)
         if steps:
-            leader = rolling.require_healthy(venue, "no steps were printed", wanted).leader_id
-            ordered = rolling.in_order(venue, wanted, leader)
-            print(*_steps(venue, ordered, leader, timeout), sep="\n")
+            found = rolling.require_healthy(venue, "no steps were printed", wanted)
+            ordered = rolling.in_order(venue, wanted, found.leader_id)
+            print(*_steps(venue, ordered, found, timeout), sep="\n")
         elif remote := [name for name in wanted if name in hosts]:
             raise _rejected(
                 f"this command cannot reach the processes on other hosts: {', '.join(remote)}",
@@ -110,7 +112,7 @@ def _remote_hosts(venue: LocalVenue) -> dict[str, str]:
 
 
 def _steps(
-    venue: LocalVenue, names: Sequence[str], leader: str | None, timeout_s: float
+    venue: LocalVenue, names: Sequence[str], found: Health, timeout_s: float
 ) -> Iterator[str]:
     """Yield the shell commands that restart the processes in the given order."""
     hosts, node_ids = _remote_hosts(venue), [node.node_id for node in venue.nodes]
@@ -119,12 +121,13 @@ def _steps(
         if name not in hosts:
             yield f"oms cluster restart {name} --timeout {timeout_s:g} {data}"
             continue
-        if name == leader and len(node_ids) > 1:
-            successor = next(other for other in node_ids if other != leader)
-            yield f"oms cluster transfer {successor} {data}"
+        if name == found.leader_id:
+            for successor in rolling.successors((node.status for node in found.nodes), name)[:1]:
+                yield f"oms cluster transfer {successor} {data}"
         unit = unit_of(name, "node" if name in node_ids else "gateway")
         yield f"ssh -n {shlex.quote(f'root@{hosts[name]}')} systemctl restart {unit}"
-        yield f"oms cluster health --exit-when-healthy --timeout {timeout_s:g} {data}"
+        wait = f"--exit-when-healthy --ignore-clocks --timeout {timeout_s:g}"
+        yield f"oms cluster health {wait} {data}"
 
 
 def _rejected(why: str, do: str) -> SettingsError:

@@ -1,12 +1,13 @@
 """Restarts the processes of this host one at a time, while the venue trades.
 
 Called by `oms cluster restart` and `oms cluster keys`. A process is stopped only while the venue is
-healthy, and a node only after it has handed over leadership. Every wait prints its reason.
+healthy apart from its clocks, and a node only after it has handed over leadership. Every wait
+prints its reason.
 """
 
 import contextlib
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final
 
 from oms.cli import pin, up_metrics, up_service
@@ -15,10 +16,14 @@ from oms.cli.cluster.transfer import transfer_leadership
 from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.datadir import listening
+from oms.datadir.folder import write_whole
 from oms.datadir.processes import COMPANIONS, HISTORY
 from oms.errors import CommandRejected, InvalidConfiguration, VenueUnavailable
 from oms.local.health import LAG_MAX, Health, Verdict
+from oms.local.health_clocks import clock_differs
 from oms.local.venue import LocalVenue
+from oms.messages.link import Status
+from oms.node import kept_time
 from oms.runtime.system import is_listening
 
 TIMEOUT_S: Final = 120.0  # for each step
@@ -68,6 +73,12 @@ def in_order(venue: LocalVenue, names: Sequence[str], leader: str | None) -> lis
     return sorted(known, key=lambda name: (name != HISTORY, name == leader))
 
 
+def successors(statuses: Iterable[Status | None], leader: str) -> list[str]:
+    """Return the other nodes, without those that cannot lead because their clocks are wrong."""
+    others = [one for one in statuses if one is not None and one.node_id != leader]
+    return [one.node_id for one in others if one.may_lead or not clock_differs(one)]
+
+
 def restart_each(
     venue: LocalVenue, names: Sequence[str], timeout_s: float = TIMEOUT_S
 ) -> Iterator[str]:
@@ -107,7 +118,7 @@ class _Step:
         leader = venue.leader(0)
         if leader != self._name:
             return "" if leader else "no leader accepts orders"
-        others = [node.node_id for node in venue.nodes if node.node_id != self._name]
+        others = successors(venue.statuses().values(), self._name)
         successor = next((name for name in others if name not in self._remaining), None)
         try:
             done = transfer_leadership(venue.requests(), successor, time.monotonic() + TRANSFER_S)
@@ -120,12 +131,21 @@ class _Step:
 
     def restart(self) -> None:
         venue, name = self._venue, self._name
-        applied = [one.applied_index for one in venue.statuses().values() if one is not None]
+        statuses = venue.statuses()
+        applied = [one.applied_index for one in statuses.values() if one is not None]
+        if len(statuses) == 1 and (status := statuses.get(name)) and status.refused_step_ns:
+            self._keep_time(status)
         up_service.stop(venue, [name])
         up_service.start(venue, [name])
         started_s = time.monotonic()
         self.wait(lambda: self._why_not_started(max(applied, default=0), started_s))
         self.wait(self._why_not_healthy)
+
+    def _keep_time(self, status: Status) -> None:
+        """The only node cannot learn the venue's time from another node after its restart."""
+        folder, content = self._venue.folder, kept_time.encode(status.timestamp_ns)
+        with up_service.services_files(folder.path):
+            write_whole(folder.node_settings(self._name).with_name(kept_time.FILE_NAME), content)
 
     def wait(self, condition: Callable[[], str]) -> None:
         """Wait until the condition is met. Raises: SettingsError."""
@@ -175,4 +195,4 @@ class _Step:
 
 def _health(venue: LocalVenue) -> Health:
     with contextlib.closing(venue):  # New connections reach a restarted node without a delay.
-        return look(venue, venue.requests(), Criteria(lag_max=LAG_MAX))
+        return look(venue, venue.requests(), Criteria(lag_max=LAG_MAX, ignores_clocks=True))

@@ -1,5 +1,7 @@
 """A gateway announces its release to every node, once per period."""
 
+from types import SimpleNamespace
+
 import msgspec
 
 from oms.link.announcer import PERIOD_NS, Announcer
@@ -27,10 +29,25 @@ class Wires:
 
 def test_a_node_that_connects_later_receives_the_announcement_at_once() -> None:
     wires = Wires()
-    announcer = Announcer(wires, ANNOUNCEMENT)
+    announcer = Announcer(wires, ANNOUNCEMENT, lambda _node_id: True)
     announcer.tick(["n1", "n2"], 0)
     wires.connected.add("n2")
     announcer.tick(["n1", "n2"], 1)
     assert wires.sent == ["n1", "n2"]
     announcer.tick(["n1", "n2"], PERIOD_NS)
     assert wires.sent == ["n1", "n2", "n1"]
+
+
+def test_a_node_learns_at_once_that_the_other_connections_are_complete() -> None:
+    sent, connected = [], set()
+
+    def ask(_node_id, _request_id, body):
+        sent.append(msgspec.msgpack.decode(body, type=link.Request).is_connected)
+        return True
+
+    announcer = Announcer(SimpleNamespace(ask=ask), ANNOUNCEMENT, connected.__contains__)
+    for now_ns in range(4):
+        announcer.tick(["n1"], now_ns)
+        if now_ns == 1:
+            connected.add("n1")
+    assert sent == [False, True]

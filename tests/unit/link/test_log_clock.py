@@ -30,3 +30,10 @@ def test_the_time_is_right_when_it_is_first_read_long_after_the_last_status():
     venue.start()
     venue.clock.now_ns += 8 * S_NS
     assert venue.link.events.log_ns() == venue.clock.wall_ns()
+
+
+def test_a_leader_that_reports_the_logs_lead_is_followed_in_both_directions():
+    clock = LogClock()
+    clock.hear(9_000 * S_NS, 0, is_leader=True, ahead_ns=0)
+    clock.hear(1_000 * S_NS, S_NS, is_leader=True, ahead_ns=500 * S_NS)
+    assert (clock.now_ns(2 * S_NS), clock.ahead_ns) == (1_501 * S_NS, 500 * S_NS)

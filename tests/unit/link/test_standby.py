@@ -17,10 +17,11 @@ from oms.messages.commands import Login
 from oms.node.clock import Clock
 from oms.node.egress import Egress
 from oms.node.standby_gateways import StandbyGateways
+from oms.node.venue_clock import VenueClock
 from oms.plane.node import FeedBase
 from oms.transport import topics
 from tests.support.link_venue import NODES, LinkVenue, Recorder
-from tests.support.node_parts import FakeSocket, order
+from tests.support.node_parts import FakeSocket, order, silent_log
 from tests.support.seeds import seed_of_this_run
 
 TRADER, CLIENT = 2, 3  # The sessions at another gateway and at this one.
@@ -47,7 +48,7 @@ class BusyVenue(LinkVenue):
         self.egress = Egress(self.pub, FeedBase())
         self.egress.is_leading = True
         leases = SimpleNamespace(is_silent=lambda *_: self.is_lease_silent)
-        self.holds = StandbyGateways(self.egress, leases, Clock())
+        self.holds = StandbyGateways(self.egress, leases, VenueClock(Clock(), None, silent_log()))
 
     def unsubscribe(self, node_id):
         self.unsubscribed.add(node_id)

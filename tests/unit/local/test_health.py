@@ -14,7 +14,6 @@ from oms.local.health import (
     advice,
     advice_from_afar,
     certificate_complaint,
-    clocks_apart,
     index_to_compare,
     judge,
 )
@@ -179,24 +178,6 @@ def test_clocks_that_all_differ_are_a_degradation() -> None:
     found = look(cluster(*apart))
     assert found.verdict is Verdict.DEGRADED
     assert found.reasons[0] == "n2: its clock is 1,000 ms ahead of the others'"
-
-
-@pytest.mark.parametrize(
-    ("leader_s", "log_s", "remarks"),
-    [
-        (100.5, 100.5, []),
-        (99.5, 99.5, []),  # the answer took from 100 to 101
-        (104, 0, ["this host's clock is 3.0 s behind the venue's"]),
-        (40, 0, ["this host's clock is 60.0 s ahead of the venue's"]),
-        (100, 3_700, ["the log's time is 1:00:00 ahead of the leader's clock"]),
-    ],
-)
-def test_clocks_that_are_apart_are_remarked(
-    leader_s: float, log_s: float, remarks: list[str]
-) -> None:
-    """By no less than they surely are: an answer may take its time."""
-    said = clocks_apart(round(leader_s * 1e9), 100 * 10**9, 101 * 10**9, round(log_s * 1e9))
-    assert [text.partition(";")[0] for text in said] == remarks
 
 
 def test_a_node_that_has_just_started_is_well() -> None:

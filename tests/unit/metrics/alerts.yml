@@ -111,7 +111,7 @@ tests:
           - exp_labels: {severity: warning, cluster: c, process: n2}
             exp_annotations:
               summary: The disk of n2 takes 95ms to sync.
-              do: check whether another program writes to that disk
+              do: docs/trouble.md, A disk is slow
       - eval_time: 5m
         alertname: LeaderChanges
         exp_alerts:
@@ -211,3 +211,48 @@ tests:
             exp_annotations:
               summary: An account has reached its daily loss limit and is close-only.
               do: oms admin show risk
+
+  - interval: 5s
+    name: a reverted disk, a refused step, a log that is ahead, and a broken link
+    input_series:
+      - {series: 'quorate_node_role{cluster="c", process="n3", role="fenced"}', values: "1+0x30"}
+      - {series: 'quorate_node_entries_lost{cluster="c", process="n3"}', values: "1+0x30"}
+      - {series: 'quorate_node_entries_lost{cluster="c", process="n1"}', values: "0+0x30"}
+      - {series: 'quorate_node_clock_step_refused_seconds{cluster="c", process="n1"}', values: "0+0x30"}
+      - {series: 'quorate_node_clock_step_refused_seconds{cluster="c", process="n2"}', values: "120+0x30"}
+      - {series: 'quorate_node_log_ahead_seconds{cluster="c", process="n1"}', values: "30+0x30"}
+      - {series: 'quorate_node_log_ahead_seconds{cluster="c", process="n2"}', values: "30+0x30"}
+      - {series: 'quorate_node_accepting{cluster="c", process="n1"}', values: "1+0x30"}
+      - {series: 'quorate_node_accepting{cluster="c", process="n2"}', values: "0+0x30"}
+      - {series: 'quorate_node_unreachable_nodes{cluster="c", process="n1"}', values: "1+0x30"}
+      - {series: 'quorate_node_unreachable_nodes{cluster="c", process="n3"}', values: "0+0x30"}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: StateDiffers, exp_alerts: []}
+      - eval_time: 2m
+        alertname: EntriesLost
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: c, process: n3}
+            exp_annotations:
+              summary: n3 has lost log entries that it had acknowledged, and is fenced.
+              do: docs/trouble.md, A node has lost entries
+      - eval_time: 2m
+        alertname: ClockStepRefused
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, process: n2}
+            exp_annotations:
+              summary: The clock on the host of n2 has jumped forward by 2m 0s.
+              do: docs/trouble.md, A clock has jumped forward
+      - eval_time: 2m
+        alertname: LogAhead
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, process: n1}
+            exp_annotations:
+              summary: The log of c is 30s ahead of the leader's clock.
+              do: docs/trouble.md, The log is ahead of the clock
+      - eval_time: 2m
+        alertname: LinkBroken
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, process: n1}
+            exp_annotations:
+              summary: n1 has no working replication link to another node.
+              do: oms cluster health

@@ -45,7 +45,8 @@ def test_an_announcement_expires_unless_it_is_repeated() -> None:
     for gateway_id, now_ns in ((1, 0), (2, 0), (1, 5)):
         gateways.add(announcement(gateway_id), now_ns)
     assert gateways.current(5, is_leader=True).announced == [announcement(2), announcement(1)]
-    assert gateways.current(VALID_NS + 1, is_leader=True).announced == [announcement(1)]
+    [late] = gateways.current(VALID_NS + 1, is_leader=True).announced
+    assert (late.gateway_id, late.is_connected) == (1, False)
 
 
 def test_a_former_leader_ignores_its_stale_leases() -> None:

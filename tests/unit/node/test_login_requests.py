@@ -206,6 +206,8 @@ def test_market_data_is_for_every_login(reader: KeyedReader) -> None:
         link.ReplayLog(1),
         link.AnnounceGateway(1, "g1", "0.31.0", 9),
         link.GetGateways(),
+        link.AcceptClock(),
+        link.MeasureSync(),
         link.HoldEvents(1, link.Interests()),
         link.ReleaseEvents(1),
         link.ListStored("archive"),

@@ -142,6 +142,7 @@ def test_finding_12_the_librarys_votes_pass_and_nothing_else_of_it_does(wire: Wi
 
 def test_closed_connection_is_seen_by_the_other_end_at_once(wire: Wire) -> None:
     one, two = linked(wire)
+    wire.turn()  # A socket that is closed with the first keepalive unread would be reset.
     one.transport.destroy()
     wire.ends.remove(one)
     wire.turn()

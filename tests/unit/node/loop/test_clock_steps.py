@@ -2,9 +2,15 @@
 
 from pathlib import Path
 
+import pytest
+
+from oms.messages import link
 from oms.node.clock_watch import DOUBT_NS
-from tests.support.node_bench import Bench
-from tests.support.node_parts import login, order
+from tests.support.node_bench import Bench, encode
+from tests.support.node_parts import NOW_NS, login, order
+
+SECOND_NS = 1_000_000_000
+DAY_NS = 86_400 * SECOND_NS
 
 
 def test_a_leader_whose_clock_steps_stamps_nothing_more(tmp_path: Path) -> None:
@@ -61,3 +67,46 @@ def test_a_leader_goes_on_when_the_others_made_the_step_too(tmp_path: Path) -> N
     assert len(bench.log.entries) == before + 1
     assert bench.log.status().may_lead is True
     bench.close()
+
+
+def stamp_of_next_entry(bench: Bench, client_seq: int) -> int:
+    bench.push(order(client_seq))
+    bench.turn(2)
+    return bench.one.engine.last_timestamp_ns
+
+
+def test_a_large_step_reaches_neither_an_entry_nor_a_status(leading: Bench) -> None:
+    leading.clock.elapsed_ns += SECOND_NS
+    leading.clock.wrong_ns = DAY_NS
+    status = leading.one.status.status()  # It is read before the loop has looked at the clock.
+    assert (status.timestamp_ns, status.refused_step_ns) == (NOW_NS + SECOND_NS, DAY_NS)
+    assert stamp_of_next_entry(leading, 1) == NOW_NS + SECOND_NS
+
+    leading.one.router.user_id = "admin"
+    leading.one.router.incoming.append([b"who", b"12345678", encode(link.AcceptClock())])
+    leading.turn()
+    assert stamp_of_next_entry(leading, 2) == NOW_NS + SECOND_NS + DAY_NS
+
+
+def test_only_an_administrator_accepts_a_step(leading: Bench) -> None:
+    leading.clock.wrong_ns = DAY_NS
+    leading.one.router.incoming.append([b"who", b"12345678", encode(link.AcceptClock())])
+    leading.turn()
+    assert [reply[2] for reply in leading.one.router.take()] == [link.REFUSAL]
+    assert leading.one.status.status().refused_step_ns == DAY_NS
+
+
+def test_a_suspended_host_continues_at_the_new_time(leading: Bench) -> None:
+    leading.clock.suspended_ns = DAY_NS
+    assert stamp_of_next_entry(leading, 1) == NOW_NS + DAY_NS
+
+
+def test_timestamps_advance_while_the_log_is_ahead_of_the_clock(leading: Bench) -> None:
+    leading.clock.elapsed_ns += SECOND_NS
+    first_ns = stamp_of_next_entry(leading, 1)
+    leading.clock.wrong_ns = -DAY_NS
+    for client_seq in range(2, 103):
+        leading.clock.elapsed_ns += SECOND_NS // 10
+        last_ns = stamp_of_next_entry(leading, client_seq)
+    assert 8.9 * SECOND_NS < last_ns - first_ns < 9.2 * SECOND_NS
+    assert link.log_time_ns(leading.one.status.status()) == pytest.approx(last_ns, abs=2e7, rel=0)

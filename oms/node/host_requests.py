@@ -1,0 +1,32 @@
+"""Answers an administrator's requests that concern the node's host: its clock and its disk."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from oms.messages import link
+from oms.node.replies import Asker, Replies
+from oms.node.status import StatusReader
+from oms.replication.port import ROOM_AMPLE
+
+
+@dataclass(frozen=True, slots=True)
+class HostRequests:
+    """`measure_sync` writes to the journal's disk, and returns the nanoseconds of the sync."""
+
+    status: StatusReader
+    measure_sync: Callable[[], int]
+    election_timeout_ms: int
+
+    def serve(
+        self, replies: Replies, asker: Asker, request: link.AcceptClock | link.MeasureSync
+    ) -> None:
+        state = self.status.loop_state
+        if isinstance(request, link.AcceptClock):
+            self.status.clock.accept()
+            replies.answer(asker, self.status.status())
+        elif state.is_fenced:
+            replies.refuse(asker, "this node is fenced")
+        elif state.log.room != ROOM_AMPLE:
+            replies.refuse(asker, "the disk of this node is full")
+        else:
+            replies.answer(asker, link.SyncTime(self.measure_sync(), self.election_timeout_ms))

@@ -1,0 +1,67 @@
+"""Decides which time a node uses: its host's clock, unless that has made a large forward step.
+
+Called by `venue_clock.py`. Pure. Every time here is an *offset*: a time since 1970 minus the time
+since the host's boot. An offset is constant while a clock runs evenly, also across a suspension,
+and changes only when the clock is set.
+"""
+
+from typing import Final
+
+# A log that is ahead loses one part in this many of the elapsed time, so the clock catches up.
+CATCH_UP_PARTS: Final = 10
+
+
+class StepGuard:
+    """The offsets of the host's clock, of the node's clock, and of the log's time."""
+
+    def __init__(self, host_ns: int, step_limit_ns: int | None) -> None:
+        """With a `step_limit_ns` of None, the node's clock is always the host's."""
+        self._step_limit_ns = step_limit_ns
+        self._host_ns = self._own_ns = host_ns
+        self._highest_ns = host_ns  # A step that only undoes a backward step is not refused.
+        self._log_ns: int | None = None
+        self.has_venue_time = False  # The node has led, or has compared its time with the venue's.
+
+    @property
+    def refused_ns(self) -> int:
+        """How far the host's clock is ahead of the node's."""
+        return self._host_ns - self._own_ns
+
+    @property
+    def log_ahead_ns(self) -> int:
+        """How far the log's time is ahead of the node's clock."""
+        return 0 if self._log_ns is None else max(0, self._log_ns - self._own_ns)
+
+    def observe_host(self, host_ns: int) -> None:
+        self._host_ns = host_ns
+        reached_ns = max(self._highest_ns, self._own_ns + self.log_ahead_ns)
+        if not self._is_large_step(reached_ns):
+            self.accept()
+
+    def observe_log(self, last_entry_ns: int, elapsed_ns: int) -> None:
+        """Advance the log's time. `elapsed_ns` is the time since the previous call."""
+        known_ns = last_entry_ns if self._log_ns is None else max(self._log_ns, last_entry_ns)
+        self._log_ns = known_ns - elapsed_ns // CATCH_UP_PARTS
+        self.observe_host(self._host_ns)
+
+    def observe_venue(self, peer_ns: int) -> None:
+        """Take the clock of a node that has the venue's time.
+
+        A late status makes that clock seem earlier. Only a node that has just started therefore
+        goes back to it, whereas every node goes forward.
+        """
+        if not self.has_venue_time and self._is_large_step(peer_ns):
+            self._own_ns = self._highest_ns = peer_ns
+        self.has_venue_time = True
+        self._highest_ns = max(self._highest_ns, peer_ns)
+        if self.refused_ns:
+            self._own_ns = max(self._own_ns, peer_ns)
+            self.observe_host(self._host_ns)
+
+    def accept(self) -> None:
+        """Follow the host's clock, whatever it shows."""
+        self._own_ns = self._host_ns
+        self._highest_ns = max(self._highest_ns, self._host_ns)
+
+    def _is_large_step(self, from_ns: int) -> bool:
+        return self._step_limit_ns is not None and self._host_ns - from_ns > self._step_limit_ns

@@ -1,0 +1,106 @@
+"""A node's clock and the log's time, as `step_guard.py` derives them from the host's clocks.
+
+Called by the loop and for each status. Every reading checks for a step first, so a refused time
+never appears in an entry or a status.
+"""
+
+from collections.abc import Callable
+from typing import Final
+
+from oms.bounds import CLOCK_STEP_NS
+from oms.messages.link import Status
+from oms.node.clock import Clock
+from oms.node.step_guard import StepGuard
+from oms.runtime.process_log import Log
+
+_READ_WITHIN_NS: Final = 1_000_000  # Two clocks that are read further apart are read again.
+_READ_ATTEMPTS: Final = 3
+_NS_PER_S: Final = 1_000_000_000
+
+
+class VenueClock:
+    """`on_correction` receives the log's time minus the host's clock whenever that changes."""
+
+    def __init__(self, host: Clock, step_limit_ns: int | None, say: Log) -> None:
+        self.monotonic_ns = host.monotonic_ns
+        self.on_correction: Callable[[int], None] = lambda _correction_ns: None
+        self.refused_ns = 0
+        self.log_ahead_ns = 0
+        self._host = host
+        self._say = say
+        self._guard = StepGuard(self._read_host(), step_limit_ns)
+        self._ticked_ns = host.boottime_ns()
+        self._was_refusing = False
+
+    @property
+    def has_venue_time(self) -> bool:
+        return self._guard.has_venue_time
+
+    def now_ns(self) -> int:
+        """The node's clock, in nanoseconds since 1970."""
+        host_ns = self._host.now_ns()
+        if abs(host_ns - self.monotonic_ns() - self._monotonic_offset_ns) > CLOCK_STEP_NS:
+            self._observe_host()
+            host_ns = self._host_ns
+        return host_ns - self.refused_ns
+
+    def log_ns(self) -> int:
+        """The log's time, with which a leader stamps its entries."""
+        return self.now_ns() + self.log_ahead_ns
+
+    def tick(self, last_entry_ns: int, *, is_leading: bool) -> None:
+        """Do the periodic work. `last_entry_ns` is the timestamp of the last applied entry."""
+        self._observe_host()
+        guard, boot_ns = self._guard, self._host.boottime_ns()
+        guard.observe_log(last_entry_ns - boot_ns, boot_ns - self._ticked_ns)
+        guard.has_venue_time |= is_leading
+        self._ticked_ns = boot_ns
+        self._apply()
+        self._log_refusal()
+
+    def hear(self, peer: Status) -> None:
+        """Take another node's status. A leader of release 0.35.0 has the venue's time, too."""
+        is_older_leader = peer.log_ahead_ns is None and peer.accepting and peer.may_lead
+        if peer.has_venue_time or is_older_leader:
+            self.continue_from(peer.timestamp_ns - self._host.boottime_ns())
+
+    def continue_from(self, offset_ns: int) -> None:
+        """Take the venue's time, given as that time minus the time since the host's boot."""
+        self._guard.observe_venue(offset_ns)
+        self._apply()
+
+    def accept(self) -> None:
+        """Follow the host's clock again, at the operator's request."""
+        self._observe_host()
+        if self.refused_ns:
+            self._say.warning("clock_step_accepted", step_s=self.refused_ns / _NS_PER_S)
+            self._was_refusing = False
+        self._guard.accept()
+        self._apply()
+
+    def _observe_host(self) -> None:
+        self._guard.observe_host(self._read_host())
+        self._apply()
+
+    def _read_host(self, attempts: int = _READ_ATTEMPTS) -> int:
+        """Return the host's clock minus the time since its boot."""
+        host, before_ns = self._host, self.monotonic_ns()
+        self._host_ns, boot_ns = host.now_ns(), host.boottime_ns()
+        if attempts > 1 and host.monotonic_ns() - before_ns > _READ_WITHIN_NS:
+            return self._read_host(attempts - 1)
+        self._monotonic_offset_ns = self._host_ns - before_ns
+        return self._host_ns - boot_ns
+
+    def _apply(self) -> None:
+        found = self._guard.refused_ns, self._guard.log_ahead_ns
+        if found != (self.refused_ns, self.log_ahead_ns):
+            self.refused_ns, self.log_ahead_ns = found
+            self.on_correction(self.log_ahead_ns - self.refused_ns)
+
+    def _log_refusal(self) -> None:
+        is_refusing = self.refused_ns > 0
+        if is_refusing and not self._was_refusing:
+            self._say.error("clock_step_refused", step_s=self.refused_ns / _NS_PER_S)
+        elif self._was_refusing and not is_refusing:
+            self._say.info("clock_followed")
+        self._was_refusing = is_refusing

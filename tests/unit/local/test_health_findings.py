@@ -1,0 +1,155 @@
+"""The health check's findings about clocks, lost entries, stalls, links and disks."""
+
+import pytest
+from msgspec.structs import replace
+
+from oms.local.health import Verdict, advice, advice_from_afar, index_to_compare, judge
+from oms.local.health_clocks import nodes_to_accept, own_clock_remarks
+from oms.local.health_disks import judge_disks
+from oms.local.health_redundancy import gateway_findings, link_findings, stall_findings
+from oms.messages.link import AnnounceGateway, Gateways, LostEntries, Status, SyncTime
+
+SECOND_NS = 1_000_000_000
+DAY_NS = 86_400 * SECOND_NS
+NAMES = ("n1", "n2", "n3")
+
+
+def cluster(**changes):
+    """Three nodes that n1 leads. Each keyword has a node's other fields, or None if it is down."""
+    statuses = {}
+    for name in NAMES:
+        role = "leader" if name == "n1" else "follower"
+        status = Status(name, role, 3, "n1", name == "n1", 100, 100, 1, "a", 0, 0, "disk", 0, 1, 1)
+        fields = changes.get(name, {})
+        statuses[name] = None if fields is None else replace(status, **fields)
+    return statuses
+
+
+def look(statuses, **options):
+    return judge(statuses, {}, compared_at=0, **options)
+
+
+def hint(found):
+    return advice(found, running=NAMES, lost=())
+
+
+STEPPED = {"refused_step_ns": DAY_NS}
+CLOCK_TROUBLES = [
+    (cluster(n1=STEPPED, n2=STEPPED, n3=STEPPED), 0, "if it is really 1970-01-02 00:00:00 UTC"),
+    (cluster(n2=STEPPED), 0, "correct the clock on the host of n2"),
+    (cluster(n3={"clock_skew_ns": -DAY_NS, "may_lead": False}), 0, "correct the clock"),
+    (cluster(), DAY_NS, "if the hosts' clocks are behind, correct them"),
+]
+
+
+@pytest.mark.parametrize(("statuses", "log_ahead_ns", "remedy"), CLOCK_TROUBLES)
+def test_a_clock_degrades_the_venue_but_never_blocks_a_restart(statuses, log_ahead_ns, remedy):
+    found = look(statuses, log_ahead_ns=log_ahead_ns)
+    assert found.verdict is Verdict.DEGRADED
+    assert hint(found).startswith(remedy)
+    ignored = look(statuses, log_ahead_ns=log_ahead_ns, ignores_clocks=True)
+    assert (ignored.verdict, ignored.remarks) == (Verdict.HEALTHY, found.reasons)
+
+
+@pytest.mark.parametrize(
+    ("changes", "accepting"),
+    [
+        ({"n1": STEPPED, "n2": STEPPED}, ["n1", "n2"]),
+        ({"n1": STEPPED}, []),
+        ({"n1": STEPPED, "n2": {"refused_step_ns": 2 * DAY_NS}}, []),
+        ({"n1": STEPPED, "n2": {"timestamp_ns": DAY_NS}}, ["n1"]),  # n2 has accepted it already.
+    ],
+)
+def test_only_the_time_of_a_majority_can_be_accepted(changes, accepting):
+    statuses = list(cluster(**changes).values())
+    assert [status.node_id for status in nodes_to_accept(statuses, 3)] == accepting
+
+
+@pytest.mark.parametrize(
+    ("leader_s", "remarks"),
+    [
+        (100.5, []),
+        (99.5, []),  # The response took from 100 to 101.
+        (104, ["this host's clock is 3.0 s behind the venue's"]),
+        (40, ["this host's clock is 60.0 s ahead of the venue's"]),
+    ],
+)
+def test_the_operators_own_clock_is_a_remark(leader_s, remarks):
+    assert own_clock_remarks(round(leader_s * 1e9), 100 * SECOND_NS, 101 * SECOND_NS) == remarks
+
+
+REPORTING = {"lost_entries": (LostEntries("n2", 100, 3),)}
+FENCED = {"role": "fenced", "has_lost_entries": True, "is_joining": True, "applied_index": 7}
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [{"n1": REPORTING}, {"n2": FENCED}, {"n1": REPORTING, "n2": None}],
+    ids=["older release", "after a change of leader", "stopped"],
+)
+def test_a_node_that_has_lost_entries_is_to_be_replaced(changes):
+    found = look(cluster(**changes))
+    assert (found.verdict, found.to_replace) == (Verdict.DEGRADED, ["n2"])
+    assert "oms cluster replace n2 NEW" in hint(found)
+    assert advice_from_afar(found) == hint(found)
+    assert index_to_compare(cluster(**changes)) == 100
+
+
+@pytest.mark.parametrize(("later_index", "stalled"), [(98, ["n2"]), (99, [])])
+def test_a_follower_must_make_progress_however_small_its_lag(later_index, stalled):
+    before, after = cluster(n2={"applied_index": 98}), cluster(n2={"applied_index": later_index})
+    findings = list(stall_findings(before["n1"], before.values(), after))
+    assert [finding.subject for finding in findings] == stalled
+    assert (look(before, probed=findings).verdict is Verdict.DEGRADED) == bool(stalled)
+
+
+@pytest.mark.parametrize(
+    ("changes", "reason"),
+    [
+        ({"n1": {"unreachable": ("n2",)}}, "n2: has no working replication link to n1"),
+        ({"n2": {"unreachable": ("n3",)}}, "n3: has no working replication link to n2"),
+    ],
+)
+def test_a_broken_link_is_held_against_one_follower(changes, reason):
+    assert list(map(str, link_findings(cluster(**changes), "n1"))) == [reason]
+
+
+def test_a_gateway_must_be_connected_to_every_node():
+    whole = AnnounceGateway(1, "g1", "", 10)
+    partial = replace(whole, gateway_id=2, is_connected=False)
+    lists = {"n1": Gateways([whole], 0), "n2": Gateways([whole, partial], 0), "n3": Gateways([], 0)}
+    assert list(map(str, gateway_findings(["g1", "g2"], lists, "n1"))) == [
+        "g1: is not connected to n2, n3",
+        "g2: is not connected to n1, n2, n3",
+    ]
+    lists = dict.fromkeys(NAMES, Gateways([], 1))
+    assert list(gateway_findings(["g1"], lists, "n1")) == []
+
+
+def rounds(*times_ms):
+    return [
+        {
+            name: None if time_ms is None else SyncTime(time_ms * 1_000_000, 300)
+            for name, time_ms in zip(NAMES, one, strict=False)
+        }
+        for one in times_ms
+    ]
+
+
+@pytest.mark.parametrize(
+    ("times_ms", "degrading", "remarked"),
+    [
+        ([(1, 1, 2)], [], []),
+        ([(40, 1, 1)] * 3, ["n1"], []),
+        ([(1, 40, 1)] * 3, [], ["n2"]),
+        ([(1, 150, 1)] * 3, ["n2"], []),
+        ([(1, None, 1)] * 3, ["n2"], []),
+        ([(60, 60, 60)] * 3, [], ["n1", "n2", "n3"]),
+        ([(900, 1, 1), (None, 1, 1), (2, 1, 1)], [], []),
+        ([(400,)] * 3, [], ["n1"]),  # A single node holds no elections.
+    ],
+)
+def test_a_disk_is_named_if_it_is_slow_in_every_round(times_ms, degrading, remarked):
+    report = judge_disks(rounds(*times_ms), "n1", len(times_ms[0]))
+    assert [finding.subject for finding in report.findings] == degrading
+    assert [remark.partition(":")[0] for remark in report.remarks] == remarked
