@@ -18,7 +18,7 @@ import pytest
 from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
 from oms.history import binary_copy
-from oms.history.postgres import connection, source, target
+from oms.history.postgres import connection, corrections, source, target
 from oms.history.postgres.connection import Connection
 from oms.history.postgres.copying import copy_batch
 from oms.history.postgres.errors import Unavailable
@@ -37,6 +37,12 @@ from tests.unit.history.days_by_hand import BUY, MEMBERS, SELL, DaysByHand
 
 pytestmark = pytest.mark.integration
 ACCOUNTS = (*MEMBERS, "FEE")
+REVERSALS = "SELECT account, time, amount, balance FROM quorate.cash_rows WHERE line < 0 ORDER BY 1"
+REVERSED = """
+SELECT account, max(time), -sum(amount), 0 FROM quorate.cash_movements
+WHERE log_index < (SELECT log_index FROM quorate.gaps)
+GROUP BY 1 HAVING sum(amount) <> 0 ORDER BY 1
+"""
 
 
 @pytest.fixture(scope="module")
@@ -45,6 +51,11 @@ def server():
         pytest.skip(postgres.MISSING)
     with postgres.running_server() as running:
         yield running
+
+
+@pytest.fixture(autouse=True)
+def small_pages(monkeypatch):
+    monkeypatch.setattr(corrections, "PAGE_ROWS", 1)
 
 
 @pytest.fixture
@@ -272,6 +283,7 @@ def test_missing_days(dsn, log, start):
         closing_rows = [{"sum(amount)": r["balance"]} for r in statement if r["what"] == "CLOSING"]
         movements = f"cash_movements WHERE account = '{account}'"
         assert stored(dsn, ["sum(amount)"], movements) == closing_rows
+    assert query(dsn, REVERSALS) == (query(dsn, REVERSED) if start == "within the gap" else [])
 
 
 def test_a_gap_between_two_days_gets_the_date_of_the_next(dsn, log):
@@ -316,7 +328,7 @@ def test_a_hanging_server_does_not_hold_the_reporting_database(dsn, log, monkeyp
         target.read_position(connected)
         with monkeypatch.context() as patch:
             patch.setattr(target, "_set_position", hang)
-            patch.setattr(connection, "TRANSACTION_S", 2)
+            patch.setattr(connection, "STATEMENT_S", 2)
             try:
                 while not stopped:  # A busy host can reach the limit earlier.
                     with pytest.raises(Unavailable, match="did not respond"):
@@ -355,7 +367,9 @@ def test_unsuitable_databases(server, dsn, log):
         ("host=127.0.0.1;port=PORT;password=SECRET", "not valid"),
         ("host=127.0.0.1 port=PORT user=postgres,password=SECRET", "not valid"),
         ("host=127.0.0.1 port=PORT|password=SECRET", "in quotes"),
-        ("", "not valid"),
+        ("host=127.0.0.1 port=PORT user= password=SECRET", "not valid"),
+        ("host=127.0.0.1 port=PORT dbname=postgresql://postgres:SECRET@127.0.0.1", "not valid"),
+        ("postgresql://127.0.0.1:PORT/SECRET@127.0.0.1:PORT/postgres", "not valid"),
     ],
 )
 def test_no_error_shows_a_password(server, log, words, message):

@@ -36,7 +36,7 @@ def programs() -> Path | None:
 
 
 class Server:
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, *, is_standby: bool = False) -> None:
         self._folder, self._programs = folder, programs()
         self._numbers = itertools.count()
         self._options = {"cwd": folder, "env": {"PATH": os.defpath}}
@@ -54,6 +54,8 @@ class Server:
         options = "-D data -U postgres -A scram-sha-256 --pwfile password -E UTF8 --no-sync"
         command = [self._programs / "initdb", *options.split()]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL, **self._options)
+        if is_standby:  # It has no primary, so its databases stay as they are.
+            (folder / "data" / "standby.signal").touch()
         (self.port,) = free_ports(1)
 
     def start(self) -> None:
@@ -66,7 +68,7 @@ class Server:
         until_s = time.monotonic() + 90
         while time.monotonic() < until_s:
             with contextlib.suppress(psycopg.OperationalError):
-                query(self.dsn("postgres"), "SELECT 1")
+                query(self.dsn("postgres") + "?target_session_attrs=any", "SELECT 1")
                 return
             time.sleep(0.1)
         raise TimeoutError((self._folder / "log").read_text())
@@ -92,11 +94,11 @@ class Server:
 
 
 @contextlib.contextmanager
-def running_server() -> Iterator[Server]:
+def running_server(*, is_standby: bool = False) -> Iterator[Server]:
     # A private TMPDIR would be closed to `nobody`.
     parent = "/tmp" if os.geteuid() == 0 else None
     with tempfile.TemporaryDirectory(prefix="quorate-postgres-", dir=parent) as folder:
-        server = Server(Path(folder))
+        server = Server(Path(folder), is_standby=is_standby)
         try:
             server.start()
             yield server

@@ -17,9 +17,9 @@ from oms.cli.report.source import VenueLog
 from oms.config import METRICS_ANYWHERE
 from oms.datadir import reserved_cores
 from oms.errors import QuorateError
-from oms.history.postgres.connection import SCAN_S, Connection
+from oms.history.postgres.connection import Connection
 from oms.history.postgres.copying import Step, copy_batch
-from oms.history.postgres.errors import Unavailable
+from oms.history.postgres.errors import NotPermitted, SchemaMissing, Unavailable
 from oms.metrics import counted_log
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
@@ -30,6 +30,7 @@ RETRY_S: Final = 1.0
 SAMPLE_S: Final = 0.5  # The pause between two requests for the venue's last event.
 SAMPLES_MAX: Final = 1_000
 READY_LAG_S: Final = 5.0
+STUCK_S: Final = 3_600.0  # One step may read a whole table, in many statements.
 
 
 def keep_copying(
@@ -54,14 +55,20 @@ def keep_copying(
             stack.callback(watcher.join)
             stack.callback(stop.set)
         stack.callback(MetricsServer(status, metrics or METRICS_ANYWHERE, log).close)
+        awaits_schema = False
         while True:
             began_s = time.monotonic()
             try:
                 step = copy_batch(path, connection, accepts_restore=accepts_restore)
-            except Unavailable as error:
-                status.record_failure(error.why)
+            except (Unavailable, NotPermitted) as error:
+                # pg_restore grants the privileges only after it has completed the tables.
+                if isinstance(error, NotPermitted) and not awaits_schema:
+                    raise
+                awaits_schema |= isinstance(error, SchemaMissing)
+                status.record_failure(error)
                 time.sleep(RETRY_S)
                 continue
+            awaits_schema = False
             if data is None:
                 status.record_venue(began_s, step.source_seq)
             status.record_step(step)
@@ -89,9 +96,9 @@ class Status:
         if len(self._samples) < SAMPLES_MAX:
             self._samples.append((now_s, event_seq))
 
-    def record_failure(self, reason: str) -> None:
+    def record_failure(self, error: QuorateError) -> None:
         self._attempted_s = time.monotonic()
-        self._log_change(reason)
+        self._log_change(error.why, hint=error.do)
 
     def record_step(self, step: Step) -> None:
         self._attempted_s, self._log_index = time.monotonic(), step.log_index
@@ -114,12 +121,12 @@ class Status:
         elif self._has_caught_up:
             self._log_change("")
 
-    def _log_change(self, problem: str) -> None:
+    def _log_change(self, problem: str, **details: str) -> None:
         if problem == self._logged:
             return
         self._logged = problem
         if problem:
-            self._log.warning("not_following", reason=problem)
+            self._log.warning("not_following", reason=problem, **details)
         else:
             self._log.info("following", log_index=self._log_index)
 
@@ -144,7 +151,7 @@ class Status:
 
     def why_not_alive(self) -> str:
         idle_s = time.monotonic() - self._attempted_s
-        return f"the process has made no progress for {idle_s:.0f} s" if idle_s > SCAN_S else ""
+        return f"the process has made no progress for {idle_s:.0f} s" if idle_s > STUCK_S else ""
 
     def why_not_ready(self) -> str:
         if not self._has_caught_up:

@@ -1,4 +1,4 @@
-"""The connection to PostgreSQL, with a time limit for every transaction.
+"""The connection to PostgreSQL, with a time limit for every statement.
 
 Called by `target.py`. The driver's errors become Quorate's, and a failed connection is opened again
 at its next use. No error contains the connection string, because it may include a password.
@@ -6,42 +6,72 @@ at its next use. No error contains the connection string, because it may include
 
 import contextlib
 import os
-import re
 import socket
 import threading
-from collections.abc import Iterator
-from typing import Final
+import time
+from collections.abc import Iterator, Sequence
+from typing import Any, Final, Self
 
 import psycopg
 from psycopg.conninfo import conninfo_to_dict, make_conninfo
 from psycopg.rows import TupleRow
 
 from oms.errors import InvalidArgument, QuorateError, StorageError
-from oms.history.postgres.errors import START_OVER, Unavailable, cannot_export
+from oms.history.postgres.errors import START_OVER, NotPermitted, Unavailable, cannot_export
+from oms.history.postgres.mistyped import SECRETS, URL_SCHEMES, is_mistyped
 
-CONNECT_S: Final = 10
-TRANSACTION_S: Final = 30.0
-SCAN_S: Final = 3_600.0  # The limit for a transaction that reads a whole table.
+__all__ = ["LOCK_S", "SECRETS", "Connection", "Cursor", "parse_dsn"]
+
+CONNECT_S: Final = 10  # For each host.
+STATEMENT_S: Final = 30.0
+LOCK_S: Final = 25
 # With these settings, the server releases the lock of an exporter whose host has failed. They are
 # local to the transaction, because a connection pool may share the session.
-_BEGIN: Final = """
+_BEGIN: Final = f"""
 BEGIN ISOLATION LEVEL READ COMMITTED;
-SET LOCAL lock_timeout = '25s';
+SET LOCAL lock_timeout = '{LOCK_S}s';
 SET LOCAL idle_in_transaction_session_timeout = '20s';
 SET LOCAL tcp_keepalives_idle = 10;
 SET LOCAL tcp_keepalives_interval = 5;
 SET LOCAL tcp_keepalives_count = 2
 """
-_TEMPORARY: Final = (
-    psycopg.OperationalError,
-    psycopg.errors.IdleInTransactionSessionTimeout,
-    psycopg.errors.ReadOnlySqlTransaction,
+_TEMPORARY: Final = (psycopg.OperationalError, psycopg.errors.IdleInTransactionSessionTimeout)
+_NOT_LOCKED: Final = (
+    psycopg.errors.LockNotAvailable,
+    psycopg.errors.UndefinedTable,
+    psycopg.errors.InvalidSchemaName,
 )
-SECRETS: Final = frozenset(("password", "sslpassword", "oauth_client_secret"))
-_FREE_TEXTS: Final = SECRETS | {"options", "application_name"}
+# The driver itself uses these parameters, but it does not read service files.
+_USED_BY_DRIVER: Final = frozenset(
+    ("host", "hostaddr", "port", "connect_timeout", "target_session_attrs", "load_balance_hosts")
+)
+# libpq has no error codes for a server that does not match `target_session_attrs`.
+_IS_READ_ONLY: Final = ("session is read-only", "server is in hot standby mode")
+_IS_WRITABLE: Final = ("session is not read-only", "server is not in hot standby mode")
 _CHECK_SERVER: Final = "check the server, the connection string and the password file"
 
-Cursor = psycopg.Cursor[TupleRow]
+
+class Cursor(psycopg.Cursor[TupleRow]):
+    """The cursor of one transaction. A COPY shares the time limit of the statement before it."""
+
+    deadline_s: float
+
+    def restart_time_limit(self) -> None:
+        self.deadline_s = time.monotonic() + STATEMENT_S
+
+    def execute(self, *arguments: Any, **options: Any) -> Self:  # type: ignore[explicit-any]
+        self.restart_time_limit()
+        return super().execute(*arguments, **options)
+
+    def try_to_lock(self, tables: Sequence[str]) -> bool:
+        """Lock all the tables against changes of their definitions, or none of them, at once."""
+        lock = f"LOCK {', '.join(tables)} IN ACCESS SHARE MODE NOWAIT"
+        try:
+            self.execute(f"SAVEPOINT locking; {lock}; RELEASE locking")
+        except _NOT_LOCKED:
+            self.execute("ROLLBACK TO locking; RELEASE locking")
+            return False
+        return True
 
 
 class Connection:
@@ -49,22 +79,21 @@ class Connection:
 
     def __init__(self, dsn: str) -> None:
         """Raises: InvalidArgument."""
-        defaults = {"fallback_application_name": "quorate-export"}
-        if "PGCONNECT_TIMEOUT" not in os.environ:
-            defaults["connect_timeout"] = str(CONNECT_S)
-        self._dsn = make_conninfo("", **defaults | parse_dsn(dsn) | {"client_encoding": "UTF8"})
+        self._parameters = parse_dsn(dsn)
         self._open: psycopg.Connection[TupleRow] | None = None
+        self.has_found_tables = False  # It stays set after a reconnection.
+        # Only a default in the environment yields to both the string and a service file.
+        os.environ.setdefault("PGTARGETSESSIONATTRS", "read-write")
 
     @contextlib.contextmanager
-    def transaction(self, *, scans: bool = False) -> Iterator[Cursor]:
+    def transaction(self) -> Iterator[Cursor]:
         """Commit at the end of the block, or disconnect if it fails. Raises: QuorateError."""
         try:
             with contextlib.ExitStack() as on_failure:
                 on_failure.callback(self.close)
                 if self._open is None:
-                    self._open = psycopg.connect(self._dsn, autocommit=True, prepare_threshold=None)
-                limit_s = SCAN_S if scans else TRANSACTION_S
-                with _time_limit(self._open.fileno(), limit_s), self._open.cursor() as cursor:
+                    self._open = _connect(self._parameters)
+                with Cursor(self._open) as cursor, _time_limit(cursor):
                     cursor.execute(_BEGIN)
                     yield cursor
                     cursor.execute("COMMIT")
@@ -80,18 +109,13 @@ class Connection:
 
 def parse_dsn(dsn: str) -> dict[str, str]:
     """Return the parameters of a connection string. Raises: InvalidArgument."""
+    if dsn.lstrip().startswith(URL_SCHEMES):
+        dsn = dsn.strip()
     try:
-        found = {name: str(value) for name, value in conninfo_to_dict(dsn.strip()).items()}
-        for host in found.get("host", "").split(","):
-            if not host.startswith("/"):
-                host.encode("idna")  # The resolver would raise the same error.
+        found = {name: str(value) for name, value in conninfo_to_dict(dsn).items()}
     except (psycopg.Error, UnicodeError):  # The driver's message quotes the string.
-        found = {}
-    # An unescaped @ or / in a URL moves a part of the password to fields that errors do show.
-    is_misread = "://" in dsn and "@" in found.get("host", "") + found.get("dbname", "")
-    # So does a wrong separator, such as a semicolon.
-    is_misread |= any("=" in value for name, value in found.items() if name not in _FREE_TEXTS)
-    if not found or is_misread or not re.fullmatch(r"[\d,]*", found.get("port", "")):
+        found = None
+    if found is None or is_mistyped(dsn, found):
         raise cannot_export(
             "the connection string is not valid (it is not shown, as it may contain a password)",
             "use postgresql://USER@HOST:PORT/DATABASE or 'host=HOST dbname=DATABASE user=USER';"
@@ -101,39 +125,82 @@ def parse_dsn(dsn: str) -> dict[str, str]:
     return found
 
 
-@contextlib.contextmanager
-def _time_limit(descriptor: int, limit_s: float) -> Iterator[None]:
-    """Shut the socket down at the limit. TCP's own timeouts do not detect a stopped server."""
-    expired = threading.Event()
-    copy = os.dup(descriptor)  # The driver closes its own descriptor after an error.
+def _connect(given: dict[str, str]) -> psycopg.Connection[TupleRow]:
+    defaults = {"fallback_application_name": "quorate-export", "connect_timeout": str(CONNECT_S)}
+    try:
+        dsn = make_conninfo("", **defaults | given | _resolved(given) | {"client_encoding": "UTF8"})
+        return psycopg.connect(dsn, autocommit=True, prepare_threshold=None)
+    except UnicodeError:  # The resolver raises it for a name such as `a..b`.
+        do = "check the host in the connection string, the service file and PGHOST"
+        raise cannot_export("the host name is not valid", do, InvalidArgument) from None
 
-    def disconnect() -> None:
+
+def _resolved(given: dict[str, str]) -> dict[str, str]:
+    """Let libpq add the service file and the environment to the parameters that the driver uses.
+
+    libpq does that only when it starts a connection. The invalid `sslmode` ends the attempt before
+    a socket is opened, and the password keeps libpq from reading the password file.
+    """
+    dsn = make_conninfo("", **given | {"sslmode": "invalid", "password": "unused"})
+    attempt = psycopg.pq.PGconn.connect_start(dsn.encode())
+    try:
+        values = {option.keyword.decode(): option.val for option in attempt.info}
+        if values["sslmode"] is None:  # The service could not be read.
+            raise psycopg.OperationalError(attempt.error_message.decode(errors="replace"))
+    finally:
+        attempt.finish()
+    return {name: value.decode() for name in _USED_BY_DRIVER if (value := values.get(name))}
+
+
+@contextlib.contextmanager
+def _time_limit(cursor: Cursor) -> Iterator[None]:
+    """Shut the socket down at the deadline. TCP's own timeouts do not detect a stopped server."""
+    expired, ended = threading.Event(), threading.Event()
+    copy = os.dup(cursor.connection.fileno())  # The driver closes its own after an error.
+
+    def watch() -> None:
+        while (left_s := cursor.deadline_s - time.monotonic()) > 0:
+            if ended.wait(left_s):
+                return
         expired.set()
         with contextlib.suppress(OSError), socket.socket(fileno=os.dup(copy)) as connected:
             connected.shutdown(socket.SHUT_RDWR)
 
-    timer = threading.Timer(limit_s, disconnect)
-    timer.start()
+    cursor.restart_time_limit()
+    watcher = threading.Thread(target=watch)
+    watcher.start()
     try:
         yield
     except psycopg.Error:
         if not expired.is_set():
             raise
-        why = f"the server did not respond within {limit_s:g} s"
-        raise cannot_export(why, "check the server and the network", Unavailable) from None
+        why = f"the server did not respond within {STATEMENT_S:g} s"
+        do = "check the server, its synchronous standbys and the network"
+        raise cannot_export(why, do, Unavailable) from None
     finally:
-        timer.cancel()
-        timer.join()
+        ended.set()
+        watcher.join()
         os.close(copy)
 
 
 def _explained(error: psycopg.Error) -> QuorateError:
     why = " ".join((error.diag.message_primary or str(error)).split())
+    is_read_only = isinstance(error, psycopg.errors.ReadOnlySqlTransaction)
+    if is_read_only or any(text in why for text in _IS_READ_ONLY):
+        do = (
+            "the server is a standby or is read-only; list a running primary among the hosts, and"
+            " leave target_session_attrs unset or set it to read-write"
+        )
+        return cannot_export(why, do, Unavailable)
+    if any(text in why for text in _IS_WRITABLE):
+        do = "the export cannot write to a standby; set target_session_attrs to read-write"
+        return cannot_export(why, do, Unavailable)
     if isinstance(error, _TEMPORARY) or type(error) is psycopg.DatabaseError:
         return cannot_export(why, _CHECK_SERVER, Unavailable)
     if isinstance(error, psycopg.errors.InsufficientPrivilege):
         do = "connect as the owner of the schema quorate, or as a user who may create it"
-    elif error.sqlstate is None:
+        return cannot_export(why, do, NotPermitted)
+    if error.sqlstate is None:
         do = _CHECK_SERVER
     else:
         do = f"if another program has created or changed the tables, {START_OVER}"

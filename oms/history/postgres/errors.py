@@ -12,5 +12,13 @@ class Unavailable(StorageError):
     """One of the two databases cannot be used now. A later attempt may succeed."""
 
 
+class SchemaMissing(Unavailable):
+    """The export's tables have disappeared or are incomplete, as they are during a restore."""
+
+
+class NotPermitted(StorageError):
+    """The PostgreSQL user lacks a privilege."""
+
+
 def cannot_export(why: str, do: str, kind: type[QuorateError] = CommandRejected) -> QuorateError:
     return kind(what="cannot export to PostgreSQL", why=why, do=do, read=READ)

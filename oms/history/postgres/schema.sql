@@ -1,5 +1,5 @@
 -- The tables and views that `oms report export` creates. docs/postgresql.md describes them.
--- A change needs a new SCHEMA_VERSION in target.py, and a migration.
+-- A change needs a new SCHEMA_VERSION in tables.py, and a migration.
 
 -- The single row is updated in the transaction that adds the rows up to its log index.
 CREATE TABLE quorate.progress (
@@ -82,6 +82,7 @@ SELECT trading_date, f.time, account, user_name, symbol, side, quantity, price, 
   quorate.exec_id(match_id, side), order_seq, event_seq, f.log_index, f.time_ns
 FROM quorate.fill_rows AS f LEFT JOIN quorate.busts AS b USING (match_id);
 
+-- corrections.py computes the same amounts.
 CREATE VIEW quorate.cash_movements AS
 SELECT * FROM quorate.cash_rows
 UNION ALL SELECT log_index, line, trading_date, time_ns, time, account, currency, 'TRADE',
