@@ -29,7 +29,7 @@ class Announcer:
             for value in (False, True)
         }
         self._due_ns: dict[str, int] = {}  # by node
-        self._unconnected: set[str] = set()  # These nodes are told as soon as that changes.
+        self._unconnected: set[str] = set()  # These nodes get an announcement once connected.
 
     def tick(self, node_ids: Iterable[str], now_ns: int) -> None:
         for node_id in node_ids:

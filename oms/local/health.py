@@ -260,7 +260,7 @@ def _judge_node(
         agreement = "equal" if digest == right else "different"
     lag = None if leader is None else max(0, leader.commit_index - status.applied_index)
     if status.has_lost_entries:
-        return NodeHealth(node_id, status, lag, agreement)  # Its finding says everything.
+        return NodeHealth(node_id, status, lag, agreement)  # It has a finding of its own.
     complaints = list(_own_complaints(status))
     if status.role == FENCED:
         complaints.insert(0, "fenced itself, because its state differs from the majority's")

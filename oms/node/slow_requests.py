@@ -1,7 +1,7 @@
 """Counts and logs the requests that block the node's loop for more than SLOW_REQUEST_NS.
 
-Each kind of request is logged at most once in LOG_EVERY_NS. The next line says how many were left
-out. The duration is elapsed time, so it includes the time that the process waited for a CPU.
+Each kind of request is logged at most once in LOG_EVERY_NS. The next line counts those that were
+left out. The duration is elapsed time, so it includes the time that the process waited for a CPU.
 """
 
 from collections import Counter

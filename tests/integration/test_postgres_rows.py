@@ -359,6 +359,7 @@ def test_unsuitable_databases(server, dsn, log):
     ("words", "message"),
     [
         ("postgresql://postgres:SECRET@127.0.0.1:PORT/postgres", "authentication failed"),
+        ("", "not valid"),
         ("postgresql://postgres:a@SECRET@127.0.0.1:PORT/postgres", "not valid"),
         ("postgresql://127.0.0.1:SECRET/SECRET@127.0.0.1:PORT/postgres", "not valid"),
         ("postgresql://postgres:%SECRET@127.0.0.1:PORT/postgres", "not valid"),

@@ -115,7 +115,8 @@ def parse_dsn(dsn: str) -> dict[str, str]:
         found = {name: str(value) for name, value in conninfo_to_dict(dsn).items()}
     except (psycopg.Error, UnicodeError):  # The driver's message quotes the string.
         found = None
-    if found is None or is_mistyped(dsn, found):
+    # libpq accepts an empty string, but that is usually a shell variable that was not set.
+    if found is None or not dsn.strip() or is_mistyped(dsn, found):
         raise cannot_export(
             "the connection string is not valid (it is not shown, as it may contain a password)",
             "use postgresql://USER@HOST:PORT/DATABASE or 'host=HOST dbname=DATABASE user=USER';"
