@@ -106,21 +106,29 @@ def judge(
     endings: Mapping[str, Ending] = NOBODY_SAYS,
     certificates: Mapping[str, str] = NOBODY,
     probed: Sequence[Finding] = (),
+    slow_disks: Sequence[Finding] = (),
     log_ahead_ns: int = 0,
-    ignores_clocks: bool = False,
+    is_for_restart: bool = False,
 ) -> Health:
     """`digests`: at log index `compared_at`, of the nodes that had them. `ended`: gateways and
     other processes that do not run, with what this machine sees of each. `endings`: why.
     `certificates`: complaints about TLS certificates, by gateway. `probed`: the findings that a
-    single status cannot show. With `ignores_clocks`, findings about clocks are only remarks.
+    single status cannot show. With `is_for_restart`, clocks and slow disks are only remarks.
     """
     answering = {node_id: item for node_id, item in statuses.items() if item is not None}
     leader = leader_of(answering.values())
     right = _right_digest(digests, None if leader is None else leader.node_id)
     responses = list(answering.values())
     losses = [one for one in loss_findings(responses) if one.subject in statuses]
-    of_clocks = [*clock_findings(responses, len(statuses)), *log_findings(log_ahead_ns)]
-    findings = [*losses, *probed, *([] if ignores_clocks else of_clocks)]
+    tolerable = [
+        *clock_findings(responses, len(statuses)),
+        *log_findings(log_ahead_ns),
+        *slow_disks,
+    ]
+    findings = [*losses, *probed, *([] if is_for_restart else tolerable)]
+    # A refused step comes first, because the remedy for a loss can stop all nodes.
+    stepped = {status.node_id for status in responses if status.refused_step_ns}
+    urgent = [one for one in findings if one in tolerable and one.subject in stepped]
     nodes = [
         _with_findings(
             _judge_node(node_id, statuses[node_id], leader, digests.get(node_id), right, lag_max),
@@ -157,9 +165,9 @@ def judge(
         compared_at,
         nodes,
         list(ended),
-        remarks=[str(finding) for finding in of_clocks] if ignores_clocks else [],
+        remarks=[str(finding) for finding in tolerable] if is_for_restart else [],
         bad_certificates=list(certificates),
-        remedies=[finding.remedy for finding in findings],
+        remedies=list(dict.fromkeys(finding.remedy for finding in [*urgent, *findings])),
         to_replace=[finding.subject for finding in losses],
     )
 

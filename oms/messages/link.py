@@ -76,7 +76,7 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
         scrub_digest: The hash of a slice of the state at that scrub, as 16 hexadecimal digits.
         skip_orders: The number of log entries that an operator has instructed the node to skip.
         clock_skew_ns: This node's clock minus the nearest other node's clock in nanoseconds, or 0
-            if unknown.
+            if unknown. If a majority agrees on another time, only its clocks count.
         may_lead: False if the node cannot lead because its clock differs from the majority's.
         is_joining: Whether the node is still fetching older entries, and cannot vote yet.
         room: The free space on the log's disk. It is "ample", "low" (the node has left the quorum)

@@ -85,7 +85,7 @@ class Requests:
         self._replies = Replies(socket, queries, slow)
         self._host = host
         self.slow = slow
-        self.refusal = ""  # While it is set, the node answers only requests for its status.
+        self.refusal = ""  # While it is set, the node answers no request about its state.
         self._sequencer = sequencer
         self._leases = leases
         self.standby = standby
@@ -132,7 +132,7 @@ class Requests:
         except (ValueError, RecursionError) as error:
             self._replies.refuse(asker, f"invalid request: {error}")
             return INVALID
-        if self.refusal and not isinstance(request, link.GetStatus):
+        if self.refusal and not isinstance(request, link.GetStatus | link.AcceptClock):
             self._replies.refuse(asker, self.refusal)
         elif asker.role is Role.LOGIN:
             self.logins.take(asker, key_of(body), request, now_ns)

@@ -58,6 +58,14 @@ class StepGuard:
             self._own_ns = max(self._own_ns, peer_ns)
             self.observe_host(self._host_ns)
 
+    def is_credible(self, peer_ns: int) -> bool:
+        """Whether to compare clocks with a node that does not claim to have the venue's time.
+
+        If that node is far ahead, it has just started and is about to take this node's time.
+        """
+        limit_ns = self._step_limit_ns
+        return limit_ns is None or not self.has_venue_time or peer_ns - self._own_ns <= limit_ns
+
     def accept(self) -> None:
         """Follow the host's clock, whatever it shows."""
         self._own_ns = self._host_ns

@@ -58,11 +58,13 @@ class VenueClock:
         self._apply()
         self._log_refusal()
 
-    def hear(self, peer: Status) -> None:
-        """Take another node's status. A leader of release 0.35.0 has the venue's time, too."""
-        is_older_leader = peer.log_ahead_ns is None and peer.accepting and peer.may_lead
-        if peer.has_venue_time or is_older_leader:
-            self.continue_from(peer.timestamp_ns - self._host.boottime_ns())
+    def hear(self, peer: Status) -> bool:
+        """Take another node's status, and return whether its clock counts towards a majority."""
+        offset_ns = peer.timestamp_ns - self._host.boottime_ns()
+        is_older_release = peer.log_ahead_ns is None
+        if peer.has_venue_time or (is_older_release and peer.accepting and peer.may_lead):
+            self.continue_from(offset_ns)
+        return is_older_release or peer.has_venue_time or self._guard.is_credible(offset_ns)
 
     def continue_from(self, offset_ns: int) -> None:
         """Take the venue's time, given as that time minus the time since the host's boot."""

@@ -45,8 +45,7 @@ cdef class EventOrderBase:
 
 cdef class EventsBase:
     cdef public int64_t log_time_ns, whole_seq, _needed_seq, _directory_seq
-    # While the log does not follow the leader's host clock: its time minus the monotonic time.
-    cdef public int64_t log_offset_ns
+    cdef public int64_t log_offset_ns  # The log's time minus the monotonic time, or 0 if unknown.
     cdef public EventOrderBase _order
     cdef public object leader, _inbox, _reader, on_delivered
 

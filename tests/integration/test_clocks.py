@@ -107,7 +107,8 @@ def test_a_single_node_keeps_its_time_in_a_restart_but_not_in_a_new_start(tmp_pa
         troubled.set_clocks(DAY_NS)
         assert troubled.oms("cluster", "restart", "n1").returncode == 0
         assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
-        troubled.venue.restart("n1")
+        assert "the next start adopts it permanently" in troubled.oms("down").stdout
+        troubled.venue.start(PATIENCE_S)
         assert abs(venue_ahead_ns(troubled) - DAY_NS) < MINUTE_NS
 
 

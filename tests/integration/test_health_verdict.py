@@ -50,10 +50,11 @@ class State:
         must_report = False
         for kind, name in zip(kinds, names, strict=True):
             self.story += [kind, name]
+            if kind == "clocks" and kinds[0].startswith("clock"):
+                must_report = False  # This trouble sets every clock anew.
             must_report |= getattr(self, kind)(name)
         time.sleep(self.notice_s)
-        # Two wrong clocks can agree with each other, or leave no majority to differ from.
-        return must_report and sum(kind.startswith("clock") for kind in kinds) < 2
+        return must_report
 
     def _draw_kinds(self):
         """A replacement comes first, because it restarts the venue."""

@@ -54,7 +54,7 @@ class Criteria(msgspec.Struct, frozen=True):
 
     lag_max: int
     is_majority_enough: bool = False
-    ignores_clocks: bool = False
+    is_for_restart: bool = False
 
 
 _COLUMNS: Final = """Columns:
@@ -106,11 +106,12 @@ def health(
             "--majority", help="Report healthy as long as a majority of the nodes is healthy."
         ),
     ] = False,
-    ignore_clocks: Annotated[
+    for_restart: Annotated[
         bool,
         typer.Option(
-            "--ignore-clocks",
-            help="Print findings about clocks, but do not count them. Use this between restarts.",
+            "--for-restart",
+            help="Print findings about clocks and slow disks, but do not count them, because they"
+            " do not prevent a restart.",
         ),
     ] = False,
     exit_when_healthy: Annotated[
@@ -131,7 +132,7 @@ def health(
     The exit code is 0 if the cluster is healthy, 1 if the nodes' states differ, 3 if no node
     accepts orders, and 4 if the cluster is degraded but accepts orders.
     """
-    wanted = Criteria(lag_max=lag_max, is_majority_enough=majority, ignores_clocks=ignore_clocks)
+    wanted = Criteria(lag_max=lag_max, is_majority_enough=majority, is_for_restart=for_restart)
     wait_s = timeout if exit_when_healthy else 0.0
     venue = LocalVenue.open(data)
     deadline = time.monotonic() + wait_s
@@ -196,17 +197,18 @@ def look(venue: LocalVenue, requests: NodeRequests, wanted: Criteria) -> Health:
     )
     remarks = [] if is_afar else _disks_filling_up(venue)
     if leader is None:
-        found = judged(ignores_clocks=wanted.ignores_clocks)
+        found = judged(is_for_restart=wanted.is_for_restart)
         return msgspec.structs.replace(found, remarks=found.remarks + remarks)
     # A node that already has a complaint is not probed, because that could take seconds.
-    nodes = judged(ignores_clocks=True).nodes
+    nodes = judged(is_for_restart=True).nodes
     sound = {node.node_id: node.status for node in nodes if node.status and not node.complaint}
     gateways = [one.name for one in venue.folder.venue.gateways if one.name not in ended]
     disks = probe_disks(requests, sound, leader.node_id, len(nodes))
     found = judged(
-        probed=[*disks.findings, *probe_redundancy(requests, sound, leader, gateways)],
+        probed=probe_redundancy(requests, sound, leader, gateways),
+        slow_disks=disks.findings,
         log_ahead_ns=_log_ahead_ns(requests, leader),
-        ignores_clocks=wanted.ignores_clocks,
+        is_for_restart=wanted.is_for_restart,
     )
     remarks += disks.remarks + own_clock_remarks(leader.timestamp_ns, asked_ns, answered_ns)
     market = _look_at_market_if_led(venue, requests, link.log_time_ns(leader))

@@ -49,9 +49,9 @@ def restart(
     """Restart every process, one at a time, while the venue trades.
 
     Use this command after installing a new release or changing settings. The venue must be healthy,
-    apart from findings about clocks. The leader hands over leadership before it is stopped. If a
-    process does not come back, the command exits with code 1 and leaves the remaining processes
-    running.
+    apart from findings about clocks and slow disks. The leader hands over leadership before it is
+    stopped. If a process does not come back, the command exits with code 1 and leaves the remaining
+    processes running.
 
     Example: oms cluster restart
     """
@@ -126,7 +126,7 @@ def _steps(
                 yield f"oms cluster transfer {successor} {data}"
         unit = unit_of(name, "node" if name in node_ids else "gateway")
         yield f"ssh -n {shlex.quote(f'root@{hosts[name]}')} systemctl restart {unit}"
-        wait = f"--exit-when-healthy --ignore-clocks --timeout {timeout_s:g}"
+        wait = f"--exit-when-healthy --for-restart --timeout {timeout_s:g}"
         yield f"oms cluster health {wait} {data}"
 
 

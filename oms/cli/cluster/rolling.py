@@ -1,8 +1,8 @@
 """Restarts the processes of this host one at a time, while the venue trades.
 
 Called by `oms cluster restart` and `oms cluster keys`. A process is stopped only while the venue is
-healthy apart from its clocks, and a node only after it has handed over leadership. Every wait
-prints its reason.
+healthy apart from its clocks and slow disks, and a node only after it has handed over leadership.
+Every wait prints its reason.
 """
 
 import contextlib
@@ -195,4 +195,4 @@ class _Step:
 
 def _health(venue: LocalVenue) -> Health:
     with contextlib.closing(venue):  # New connections reach a restarted node without a delay.
-        return look(venue, venue.requests(), Criteria(lag_max=LAG_MAX, ignores_clocks=True))
+        return look(venue, venue.requests(), Criteria(lag_max=LAG_MAX, is_for_restart=True))

@@ -1,7 +1,10 @@
 """A gateway's time follows the leader's, and goes on while there is no leader."""
 
+import pytest
+
+from oms.bounds import COMMAND_TTL_NS
 from oms.link.log_clock import LogClock
-from tests.support.link_venue import LinkVenue
+from tests.support.link_venue import FakeClock, LinkVenue
 
 S_NS = 1_000_000_000
 
@@ -37,3 +40,13 @@ def test_a_leader_that_reports_the_logs_lead_is_followed_in_both_directions():
     clock.hear(9_000 * S_NS, 0, is_leader=True, ahead_ns=0)
     clock.hear(1_000 * S_NS, S_NS, is_leader=True, ahead_ns=500 * S_NS)
     assert (clock.now_ns(2 * S_NS), clock.ahead_ns) == (1_501 * S_NS, 500 * S_NS)
+
+
+@pytest.mark.parametrize("error_s", [-86_400, 86_400])
+def test_a_step_of_the_gateways_own_clock_does_not_move_a_commands_deadline(error_s, monkeypatch):
+    true_ns, error_ns = FakeClock.wall_ns, [0]
+    monkeypatch.setattr(FakeClock, "wall_ns", lambda clock: true_ns(clock) + error_ns[0])
+    venue = LinkVenue()
+    venue.start()
+    error_ns[0] = error_s * S_NS
+    assert venue.link.not_after_ns() == true_ns(venue.clock) + COMMAND_TTL_NS

@@ -47,7 +47,7 @@ def test_a_clock_degrades_the_venue_but_never_blocks_a_restart(statuses, log_ahe
     found = look(statuses, log_ahead_ns=log_ahead_ns)
     assert found.verdict is Verdict.DEGRADED
     assert hint(found).startswith(remedy)
-    ignored = look(statuses, log_ahead_ns=log_ahead_ns, ignores_clocks=True)
+    ignored = look(statuses, log_ahead_ns=log_ahead_ns, is_for_restart=True)
     assert (ignored.verdict, ignored.remarks) == (Verdict.HEALTHY, found.reasons)
 
 
@@ -153,3 +153,14 @@ def test_a_disk_is_named_if_it_is_slow_in_every_round(times_ms, degrading, remar
     report = judge_disks(rounds(*times_ms), "n1", len(times_ms[0]))
     assert [finding.subject for finding in report.findings] == degrading
     assert [remark.partition(":")[0] for remark in report.remarks] == remarked
+
+
+def test_a_refused_step_is_resolved_before_a_replacement_stops_all_nodes():
+    found = look(cluster(n1=STEPPED, n2=FENCED | STEPPED, n3=STEPPED))
+    assert "oms cluster accept-time" in hint(found)
+
+
+def test_a_slow_disk_does_not_block_the_restart_that_raises_the_election_timeout():
+    findings = judge_disks(rounds((200, 200, 200)), "n1", 3).findings
+    assert look(cluster(), slow_disks=findings).verdict is Verdict.DEGRADED
+    assert look(cluster(), slow_disks=findings, is_for_restart=True).verdict is Verdict.HEALTHY

@@ -171,3 +171,12 @@ def test_of_five_the_three_that_agree_are_right() -> None:
     assert Room(n2=0).watch.may_lead is False
     two = Room(n2=500)
     assert two.period(count=20)
+
+
+def test_two_of_five_clocks_that_share_an_error_report_it() -> None:
+    watch, hour_ns = ClockWatch(5), 3_600_000_000_000
+    for monotonic_ns in (0, 100_000_000, 200_000_000):
+        for peer, error_ns in {"n2": -hour_ns, "n3": 0, "n4": 0, "n5": 0}.items():
+            watch.heard(peer, monotonic_ns + error_ns, monotonic_ns)
+    watch.look(200_000_000 - hour_ns, 200_000_000)
+    assert (watch.may_lead, watch.skew_ns) == (False, -hour_ns)

@@ -4,6 +4,7 @@ from contextlib import closing
 
 import pytest
 
+from oms import bounds
 from oms.messages.link import LostEntries
 from oms.replication import vote_file
 from oms.replication.raft_messages import AppendReply
@@ -44,6 +45,7 @@ def test_the_leader_reports_a_reverted_follower_and_does_not_update_it(cluster, 
         cluster.put(*[bytes(1_000)] * 30)
     if meanwhile == "archive":
         assert cluster.archive(acknowledged.node_id) > acknowledged.last_index
+        bounds.SNAPSHOT_CHUNK_BYTES = 256 << 10  # One message holds it. The cluster restores this.
     follower = cluster.start(name)
     run_for(cluster, 1)
     cluster.put(b"later")

@@ -110,3 +110,16 @@ def test_timestamps_advance_while_the_log_is_ahead_of_the_clock(leading: Bench) 
         last_ns = stamp_of_next_entry(leading, client_seq)
     assert 8.9 * SECOND_NS < last_ns - first_ns < 9.2 * SECOND_NS
     assert link.log_time_ns(leading.one.status.status()) == pytest.approx(last_ns, abs=2e7, rel=0)
+
+
+def test_two_nodes_that_start_with_a_stepped_clock_do_not_outvote_the_third(tmp_path: Path) -> None:
+    bench = Bench(tmp_path, node_count=3)
+    for peers_wrong_ns in (0, 0, 0, DAY_NS, DAY_NS, DAY_NS):
+        bench.clock.elapsed_ns += SECOND_NS // 10
+        bench.peers_wrong_ns = peers_wrong_ns
+        for peer in ("n2", "n3"):
+            bench.peer_says(peer, 0, 0)
+        bench.turn(2)
+    status = bench.one.status.status()
+    assert (status.has_venue_time, status.may_lead) == (True, True)
+    bench.close()
