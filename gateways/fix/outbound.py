@@ -9,7 +9,7 @@ events wait behind what is sent again, and behind one whose message needs more t
 from collections import deque
 from typing import Final
 
-from oms.bounds import EVENT_BYTES
+from oms.bounds import EVENT_BYTES, SENT_AHEAD_MAX_NS
 from oms.gateways.fix.copies import Originals, read_copies
 from oms.gateways.fix.executions import NO_SECURITY_IDS, SecurityIds
 from oms.gateways.fix.logon import UnnamedOrders
@@ -83,9 +83,10 @@ class Outbound:
         self._reporter.use_names(names)
         self._plain.use_names(names)
 
-    def answer(self, msg_type: bytes, body: list[Field]) -> bytes:
+    def answer(self, msg_type: bytes, body: list[Field], now_ns: int) -> bytes:
         """The answer to the Logon. It has the log's time, by which records find its login."""
-        return self._encode((msg_type, body), self.logon_number, self._last_ns)
+        sent_ns = first_sent_ns(self._last_ns, now_ns)
+        return self._encode((msg_type, body), self.logon_number, sent_ns)
 
     def end_day(self, now_ns: int) -> bytes:
         """The Logout at the end of a trading day, which clients cannot request again."""
@@ -136,10 +137,11 @@ class Outbound:
         message = self._reporter.report(data, offset) or _gap_fill(number + 1)
         if message[0] == b"5":
             self.has_logged_out = True
+        sent_ns = max(now_ns, first_sent_ns(time_ns, now_ns))
         if self.pending.is_active:
             ready = self.pending.apply(message, data, offset)
-            return b"".join(self._encode(*one, max(now_ns, time_ns)) for one in ready)
-        return self._encode(message, number, max(now_ns, time_ns))
+            return b"".join(self._encode(*one, sent_ns) for one in ready)
+        return self._encode(message, number, sent_ns)
 
     def send_again(self, first: int, last: int) -> bool:
         """Repeat these numbers; `last` 0: up to the newest. False: too many requests wait."""
@@ -206,7 +208,8 @@ class Outbound:
         message = self._reporter.report(data, offset)
         if message is None or message[0] in _NEVER_AGAIN:
             return None
-        return self._encode(message, number, max(now_ns, time_ns), first_ns=time_ns)
+        first_ns = first_sent_ns(time_ns, now_ns)
+        return self._encode(message, number, max(now_ns, first_ns), first_ns=first_ns)
 
     def _fill_gap(self, following: int, now_ns: int, out: list[bytes]) -> None:
         if self._gap_from:
@@ -223,6 +226,11 @@ class Outbound:
         if first_ns:
             head += [(b"43", b"Y"), (b"122", self._reporter.time(first_ns))]
         return encode(self._begin_string, head + body)
+
+
+def first_sent_ns(event_ns: int, now_ns: int) -> int:
+    """The event's time, unless the log is far ahead of the clock, which a client would reject."""
+    return now_ns if event_ns - now_ns > SENT_AHEAD_MAX_NS else event_ns
 
 
 def _gap_fill(following: int) -> Message:

@@ -236,7 +236,7 @@ class Session(tcp.Session):
         msg_type, body = proposal.answer(
             texts, expected=expected, next_number=outbound.logon_number
         )
-        actions.append(outbound.answer(msg_type, body))
+        actions.append(outbound.answer(msg_type, body, self._now.log_ns))
         if msg_type == b"5":
             self._close(actions, f"Logon rejected: {dict(body)[b'58'].decode()}")
             return actions

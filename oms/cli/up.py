@@ -31,6 +31,7 @@ from oms.datadir.processes import HISTORY, ROBOTS
 from oms.history.sqlite_library import unmet_requirement
 from oms.local import administering, pinning, releases
 from oms.local.health_clocks import duration
+from oms.local.health_redundancy import loss_findings
 from oms.local.venue import LocalVenue
 
 if TYPE_CHECKING:
@@ -403,6 +404,8 @@ def _show(venue: LocalVenue) -> None:
     if plain:
         print(f"warning: connections to {', '.join(plain)} are not encrypted, including passwords")
         print("use a trusted network, or enable TLS; see docs/security.md")
+    for lost in loss_findings([status for status in statuses.values() if status is not None]):
+        print(f"warning: {lost}; {lost.remedy}")
     for name, complaint in certificate_complaints(venue.folder).items():
         print(f"warning: {name}: {complaint}")
     print(f"stop it with: oms down --data {shlex.quote(str(venue.folder.path))}")

@@ -85,7 +85,7 @@ class NodeSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     has_journal: bool = False
     metrics: MetricsAddress = METRICS_ANYWHERE
     election_timeout_ms: ElectionTimeout | None = None  # Older releases reject the key.
-    clock_step_limit_s: Annotated[int, Meta(ge=1)] | None = None  # They reject this one too.
+    clock_step_limit_s: Annotated[int, Meta(ge=1, le=1_000_000_000)] | None = None
 
     def __post_init__(self) -> None:
         _make_plain(self, "data", "keys", "genesis")

@@ -21,7 +21,7 @@ def clock_findings(statuses: Sequence[Status], node_count: int) -> Iterator[Find
             if status.node_id in acceptable:
                 remedy = (
                     f"if it is really {utc(host_time_ns(status))}, run `oms cluster accept-time`;"
-                    f" otherwise {remedy}"
+                    " otherwise correct the hosts' clocks"
                 )
             text = (
                 f"its host's clock is {duration(status.refused_step_ns)} ahead of the venue's time,"
@@ -54,6 +54,12 @@ def nodes_to_accept(statuses: Sequence[Status], node_count: int) -> list[Status]
         return sum(abs(host_time_ns(other) - time_ns) <= APART_NS for other in statuses)
 
     return [one for one in statuses if one.refused_step_ns and 2 * agreeing(one) > node_count]
+
+
+def is_clock_apart(status: Status) -> bool:
+    """Whether a node's clock disagrees with its host's, with the others' or with the log's time."""
+    gaps_ns = (status.refused_step_ns, abs(status.clock_skew_ns), status.log_ahead_ns or 0)
+    return max(gaps_ns) > APART_NS
 
 
 def host_time_ns(status: Status) -> int:

@@ -102,7 +102,7 @@ class VenueClock:
     def _log_refusal(self) -> None:
         is_refusing = self.refused_ns > 0
         if is_refusing and not self._was_refusing:
-            self._say.error("clock_step_refused", step_s=self.refused_ns / _NS_PER_S)
+            self._say.warning("clock_step_refused", step_s=self.refused_ns / _NS_PER_S)
         elif self._was_refusing and not is_refusing:
             self._say.info("clock_followed")
         self._was_refusing = is_refusing

@@ -17,6 +17,7 @@ from oms.admin.session import AdminSession
 from oms.admin.trading_day import date_of
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
 from oms.local.health import Verdict
+from oms.wire.fix_values import read_time
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch, url_of
 from tests.support.node_parts import CONFIG
@@ -77,7 +78,7 @@ def test_a_refused_step_survives_a_failover_and_a_rolling_restart(tmp_path):
         venue.start_node(leader)
         troubled.wait_for_health(lambda found: len(refusing(found)) == len(found.reasons) == 3)
         restarted = troubled.oms("cluster", "restart")
-        assert restarted.returncode == 0, restarted.stdout
+        assert (restarted.returncode, "apart from its clocks" in restarted.stdout) == (0, True)
         assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
 
         terminal = Terminal(tmp_path, venue.folder.path, node_module=MODULE)
@@ -129,7 +130,19 @@ def test_a_venue_whose_log_is_ahead_still_serves_its_clients(tmp_path):
         assert re.match(r"the log: its time is (29 days, 23:5|30 days, 0:00)", found.reasons[0])
 
         with closing(FixClient(venue.addresses_of("fix")[0], "U1", "P1")) as fix:
-            assert fix.log_on()[b"35"] == b"A"
+            messages = [fix.log_on()]
+            for name in (b"general", b"compiled"):
+                fix.send(
+                    b"D", (b"11", name), (b"55", b"OAK"), (b"54", b"1"), (b"38", b"1"),
+                    (b"40", b"2"), (b"44", b"99"), (b"60", b"20261221-04:08:03"),
+                )  # fmt: skip
+                messages.append(fix.next())
+            fix.send(b"2", (b"7", b"2"), (b"16", b"3"))
+            messages += [fix.next(), fix.next()]
+        assert [message[b"35"] for message in messages] == [b"A", b"8", b"8", b"8", b"8"]
+        for message in messages:
+            assert abs(read_time(message[b"52"]) - time.time_ns()) < MINUTE_NS
+            assert message.get(b"122", b"") <= message[b"52"]
         query = f"symbol=OAK&side=BUY&type=LIMIT_MAKER&quantity=1&price=99&timestamp={now_ms()}"
         signature = hmac.new(key.secret.encode(), query.encode(), "sha256").hexdigest()
         url = url_of(

@@ -32,7 +32,7 @@ def test_a_reverted_node_stays_fenced_until_it_is_replaced(tmp_path):
         applied_index = venue.statuses(PATIENCE_S)[name].applied_index
 
         venue.stop()  # No leader has the proof afterwards.
-        venue.start(PATIENCE_S)
+        assert f"warning: {name}: has lost log entries" in terminal.run("oms up").stdout
         troubled.trade()
         terminal.follow("A node has lost entries", {"n2": name})
         assert venue.statuses(PATIENCE_S)[name].applied_index <= applied_index

@@ -17,6 +17,7 @@ from oms.datadir.folder import is_of_several, is_operators
 from oms.errors import InvalidArgument
 from oms.local import pinning, releases
 from oms.local.health import Health
+from oms.local.health_clocks import is_clock_apart
 from oms.local.venue import LocalVenue
 from oms.service.units import unit_of
 
@@ -99,7 +100,9 @@ def _restart(
             release = releases.of_this_host(venue, statuses).by_name[name] or releases.UNKNOWN
             print(f"restarted {name}, release {release.version}", flush=True)
     which = "every process" if set(names) == set(venue.names) else "every named process"
-    print(f"{which} was restarted, and the venue is healthy")
+    is_apart = any(map(is_clock_apart, filter(None, venue.statuses().values())))
+    but = ", apart from its clocks; see `oms cluster health`" if is_apart else ""
+    print(f"{which} was restarted, and the venue is healthy{but}")
 
 
 def _remote_hosts(venue: LocalVenue) -> dict[str, str]:
