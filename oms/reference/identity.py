@@ -5,7 +5,7 @@ Called by the administration. Promises: ids are dense; a refused command changes
 
 from msgspec.structs import replace
 
-from oms.messages import records
+from oms.messages import records, rule_versions
 from oms.messages.admin_commands import RULES_OF_BACKUP_KEYS
 from oms.messages.enums import CommandKind, CredentialKind, Entitlement, LaterKind, Protocol
 from oms.messages.reasons import RejectReason
@@ -47,7 +47,7 @@ _SETTLED = records.pick(
 _CAPACITY = records.pick(LaterKind.SET_CAPACITY, "client_order_ids_max")
 _GRANT = records.pick(CommandKind.GRANT, "user_id", "account_id", "entitlements")
 _PROTOCOLS = frozenset(int(protocol) for protocol in Protocol)
-_RULES_KNOW_API_KEYS = 8
+_RULES_KNOW_API_KEYS = rule_versions.RULES_KNOW_API_KEYS
 PLACES = 8  # credentials of each user
 _LOGIN_EPOCHS = 1 << 16
 _ENTITLEMENTS_MAX = 63  # every bit of Entitlement

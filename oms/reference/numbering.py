@@ -7,9 +7,10 @@ no two live orders of a session have the same number.
 
 from typing import Final
 
+from oms.messages import rule_versions
 from oms.reference.state import Session, Venue
 
-BY_DAY: Final = 5  # rule version from which on numbers restart each day
+BY_DAY: Final = rule_versions.RULES_NUMBER_BY_DAY
 _U32: Final = 0xFFFF_FFFF
 
 

@@ -8,6 +8,7 @@ oms/messages/refusals.py.
 from typing import Final, NamedTuple
 
 from oms.bounds import PRICE_MAX
+from oms.messages import rule_versions
 from oms.messages.event_records import Figures
 from oms.messages.reasons import RejectReason, earlier
 from oms.reference import ticks
@@ -15,7 +16,7 @@ from oms.reference.instrument import Instrument
 from oms.reference.records import OrderRecord
 from oms.reference.state import Venue
 
-_RULES_WITH_FIGURES: Final = 6
+_RULES_WITH_FIGURES: Final = rule_versions.RULES_MEASURE
 
 
 class Refusal(NamedTuple):

@@ -20,29 +20,6 @@ cdef struct BatchHeader:
     uint64_t reserved[2]
 
 cdef enum:
-    RULES_NUMBER_BY_DAY = 5  # rule version from which on user_ref_nums restart each day
-    RULES_MEASURE = 6  # refusals have the figures that the check measured
-    RULES_FORGET = 6  # SET_LAST_PRICE and FORGET_NAMES exist
-    RULES_SAY_TERMS = 7  # each event of an order has its terms
-    RULES_CHECK_NAMES = 7  # some names are refused for instruments and accounts
-    RULES_KNOW_API_KEYS = 8  # users can have API keys
-    RULES_NAME_FIELDS = 7  # the refusal of an administrator's command has the wrong field
-    RULES_SPLIT = 8  # SPLIT_SHARES exists
-    RULES_RESTORE = 9  # The state includes the history that RESTORE has begun.
-    RULES_BACKUP_KEYS = 9  # Users can have backup keys.
-    RULES_PROTECT_STOPS = 9  # The rest of a triggered stop order stays in the book.
-    RULES_IF_TOUCHED = 9  # A stop order can have the trigger IF_TOUCHED.
-    RULES_TRAIL_RATIOS = 9  # The trail of a trailing stop can be a ratio.
-    RULES_LAST_PRICE = 9  # A bust restores the last price, and orders do not prevent setting it.
-    RULES_STRICT_SPLIT = 9  # A split cancels orders that have traded, and keeps stops meaningful.
-    RULES_ODD_LOTS = 9  # Reductions obey the lot size, and odd positions can be closed.
-    RULES_PLAIN_REFUSALS = 9  # Missing shares come before limits, and collars are valid prices.
-    RULES_TEST_CONTROLS = 9  # A gateway can refuse a cancel, and a reset restarts FIX numbers.
-    RULES_ACTS = 9  # ACT, the role RISK and ADMIN_CANCEL_ORDER exist.
-    RULES_LINKS = 9  # Orders can be linked and can wait for their call. Accounts have daily limits.
-    RULES_GUARANTEES = 10  # The guarantees hold (docs/trading.md, Guarantees).
-
-cdef enum:
     GRANT_DISABLED = 0x80  # bit of a grant: the user has stopped its own new orders
     SYSTEM_DAY_STARTED = 0x53  # 'S'
     SYSTEM_DAY_ENDED = 0x45  # 'E'

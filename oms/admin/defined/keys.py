@@ -24,10 +24,10 @@ from oms.admin.passwords import (
 )
 from oms.errors import CommandRejected
 from oms.messages import admin_commands as ac
-from oms.messages import views
+from oms.messages import rule_versions, views
 from oms.messages.enums import CredentialKind, Protocol
 
-_API_KEY_RULES: Final = 8  # This is the first rule version with API keys.
+_API_KEY_RULES: Final = rule_versions.RULES_KNOW_API_KEYS
 _API_KEY_PREFIX: Final = "PK"  # Some programs treat keys with another prefix as live-trading keys.
 _API_KEY_BYTES: Final = 10
 

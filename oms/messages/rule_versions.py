@@ -1,0 +1,39 @@
+"""Lists the rule version in which each behavior of the engine begins.
+
+The reference engine, the gateways and the tools import these numbers, and `c_side.py` declares
+each of them for the compiled engine under the same name. A behavior applies if the venue's rule
+version is at least its number. A released number must never change, because old logs depend on it.
+"""
+
+from typing import Final
+
+RULES_OLDEST: Final = 4  # This is the lowest rule version that this program applies.
+RULES_KNOWN: Final = 10  # This is the highest one, and the version of a new venue.
+
+RULES_NUMBER_BY_DAY: Final = 5  # A session's UserRefNums restart each day.
+
+RULES_MEASURE: Final = 6  # Rejections have the figures that the check measured.
+RULES_FORGET: Final = 6  # SET_LAST_PRICE and FORGET_NAMES exist.
+
+RULES_SAY_TERMS: Final = 7  # Each event of an order has its terms.
+RULES_CHECK_NAMES: Final = 7  # An instrument or account cannot be named `.` or `..`.
+RULES_NAME_FIELDS: Final = 7  # The rejection of an administrative command names the invalid field.
+
+RULES_KNOW_API_KEYS: Final = 8  # Users can have API keys.
+RULES_SPLIT: Final = 8  # SPLIT_SHARES exists.
+
+RULES_RESTORE: Final = 9  # The state includes the history that RESTORE has begun.
+RULES_BACKUP_KEYS: Final = 9  # Users can have backup keys.
+RULES_PROTECT_STOPS: Final = 9  # The rest of a triggered stop order stays in the book.
+RULES_IF_TOUCHED: Final = 9  # A stop order can have the trigger IF_TOUCHED.
+RULES_TRAIL_RATIOS: Final = 9  # The trail of a trailing stop can be a ratio.
+RULES_LAST_PRICE: Final = 9  # A bust restores the last price, and orders do not prevent setting it.
+RULES_STRICT_SPLIT: Final = 9  # A split cancels orders that have traded, and keeps stops valid.
+RULES_ODD_LOTS: Final = 9  # Reductions obey the lot size, and odd positions can be closed.
+RULES_PLAIN_REFUSALS: Final = 9  # Missing shares come before limits, and collars are valid prices.
+RULES_TEST_CONTROLS: Final = 9  # A gateway can refuse a cancel, and a reset restarts FIX numbers.
+RULES_ACTS: Final = 9  # ACT, the role RISK and ADMIN_CANCEL_ORDER exist.
+RULES_LINKS: Final = 9  # Orders can be linked or wait for their call. Accounts have daily limits.
+RULES_STATED_TYPES: Final = 9  # The order type that a replace states is checked.
+
+RULES_GUARANTEES: Final = 10  # The guarantees hold (docs/trading.md, Guarantees).
