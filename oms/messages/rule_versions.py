@@ -8,7 +8,7 @@ version is at least its number. A released number must never change, because old
 from typing import Final
 
 RULES_OLDEST: Final = 4  # This is the lowest rule version that this program applies.
-RULES_KNOWN: Final = 10  # This is the highest one, and the version of a new venue.
+RULES_KNOWN: Final = 11  # This is the highest one, and the version of a new venue.
 
 RULES_NUMBER_BY_DAY: Final = 5  # A session's UserRefNums restart each day.
 
@@ -37,3 +37,8 @@ RULES_LINKS: Final = 9  # Orders can be linked or wait for their call. Accounts 
 RULES_STATED_TYPES: Final = 9  # The order type that a replace states is checked.
 
 RULES_GUARANTEES: Final = 10  # The guarantees hold (docs/trading.md, Guarantees).
+
+RULES_AUCTION_PRICES: Final = 11  # An auction's price ignores market orders' protection prices.
+RULES_BUST_REPLAY: Final = 11  # A bust replays later movements and daily usage.
+RULES_UNCHANGED_FIELDS: Final = 11  # A replace can leave fields unchanged.
+RULES_DUPLICATE_STATE: Final = 11  # A duplicate ClOrdID's rejection has the first order's state.

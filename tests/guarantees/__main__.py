@@ -10,16 +10,18 @@ import sys
 import time
 from collections import Counter
 
-from tests.guarantees.sequences import GUARANTEED_RULES, LENGTH, Job, explain, kinds_in
+from oms.messages.rule_versions import RULES_GUARANTEES, RULES_KNOWN
+from tests.guarantees.sequences import LENGTH, Job, explain, kinds_in
 from tests.support.seeds import seed_of_this_run
 
 
 def main():
     asked = _arguments()
+    rules = RULES_GUARANTEES if asked.upgrade else asked.rules
     count = -(-asked.commands // LENGTH)
-    print(f"seed {asked.seed}, rule version {asked.rules}, {count:,} sequences", flush=True)
+    print(f"seed {asked.seed}, rule version {rules}, {count:,} sequences", flush=True)
     jobs = [
-        Job(f"{asked.seed}.{number}", asked.rules, not asked.compiled_only, asked.upgrade)
+        Job(f"{asked.seed}.{number}", rules, not asked.compiled_only, asked.upgrade)
         for number in range(count)
     ]
     found, started = Counter(), time.perf_counter()
@@ -47,9 +49,9 @@ def _arguments():
     add(
         "--rules",
         type=int,
-        choices=(9, 10),
-        default=GUARANTEED_RULES,
-        help="Rule version (default: 10).",
+        choices=range(9, RULES_KNOWN + 1),
+        default=RULES_KNOWN,
+        help=f"Rule version (default: {RULES_KNOWN}).",
     )
     add("--upgrade", action="store_true", help="Move from rule version 9 to 10 in each sequence.")
     return parser.parse_args()

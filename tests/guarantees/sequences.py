@@ -7,18 +7,18 @@ from itertools import islice
 from typing import NamedTuple
 
 from oms.lab.search.shorter import without_chunks
+from oms.messages.rule_versions import RULES_KNOWN
 from tests.guarantees.dice import Dice
 from tests.guarantees.generator import draw_lines, draw_setup
 from tests.guarantees.venue import Venue
 
 LENGTH = 100
 STATE_EVERY = 34
-GUARANTEED_RULES = 10
 
 
 class Job(NamedTuple):
     seed: str
-    rules: int = GUARANTEED_RULES
+    rules: int = RULES_KNOWN
     compares: bool = False  # The reference engine runs too.
     upgrades: bool = False  # The first half runs under the previous rule version.
 

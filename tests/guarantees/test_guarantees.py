@@ -1,4 +1,4 @@
-"""The checker finds the known faults of rule version 9, and no violation under version 10.
+"""The checker finds the known faults of rule version 9, and no violation under later ones.
 
 A search runs until it has met everything that it looks for, so the tests pass with any seed.
 """
@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from oms.messages.rule_versions import RULES_GUARANTEES, RULES_KNOWN
 from oms.reference.engine import Engine
 from tests.guarantees.meetings import POSSIBLE_PAIRS, Meetings
 from tests.guarantees.sequences import LENGTH, Job, explain, kinds_in
@@ -84,9 +85,9 @@ def test_version_10_keeps_the_guarantees_while_every_possible_pair_meets():
     assert set(meetings.pairs) == POSSIBLE_PAIRS
 
 
-@pytest.mark.parametrize("upgrades", [False, True])
-def test_the_engines_agree(upgrades):
-    for job in jobs("engines", 30, compares=True, upgrades=upgrades):
+@pytest.mark.parametrize(("rules", "upgrades"), [(RULES_KNOWN, False), (RULES_GUARANTEES, True)])
+def test_the_engines_agree(rules, upgrades):
+    for job in jobs("engines", 30, rules=rules, compares=True, upgrades=upgrades):
         assert_no_violation(job)
 
 

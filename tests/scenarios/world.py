@@ -13,6 +13,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import Entitlement, Phase, Protocol, SessionOption
 from oms.messages.packing import pack_batch
+from oms.messages.rule_versions import RULES_KNOWN
 
 START_NS = 1_767_605_400_000_000_000
 MIDNIGHT_NS = 1_767_571_200_000_000_000
@@ -69,7 +70,7 @@ class SessionSetup(msgspec.Struct):
 class VenueSetup(msgspec.Struct):
     """The genesis fields that a file may change (`venue orders_max=2`)."""
 
-    rule_version: int = 10
+    rule_version: int = RULES_KNOWN
     orders_max: int = 4096
     instruments_max: int = 8
     participants_max: int = 8
