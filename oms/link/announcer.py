@@ -17,7 +17,7 @@ REQUEST_ID: Final = bytes(8)  # Requests that expect a response are numbered fro
 
 
 class Announcer:
-    """Repeats one announcement every PERIOD_NS, and sends it to a node as soon as it connects."""
+    """Repeats one announcement every PERIOD_NS, and sends it as soon as a connection changes."""
 
     def __init__(
         self, wires: Wires, announcement: AnnounceGateway, is_connected: Callable[[str], bool]
@@ -29,20 +29,13 @@ class Announcer:
             for value in (False, True)
         }
         self._due_ns: dict[str, int] = {}  # by node
-        self._unconnected: set[str] = set()  # These nodes get an announcement once connected.
+        self._was_connected: dict[str, bool] = {}  # As the last announcement had it, by node.
 
     def tick(self, node_ids: Iterable[str], now_ns: int) -> None:
         for node_id in node_ids:
-            is_due = now_ns >= self._due_ns.get(node_id, now_ns)
-            if is_due or (node_id in self._unconnected and self._is_connected(node_id)):
-                self._announce(node_id, now_ns)
-
-    def _announce(self, node_id: str, now_ns: int) -> None:
-        is_connected = self._is_connected(node_id)
-        if not self._wires.ask(node_id, REQUEST_ID, self._bodies[is_connected]):
-            return
-        self._due_ns[node_id] = now_ns + PERIOD_NS
-        if is_connected:
-            self._unconnected.discard(node_id)
-        else:
-            self._unconnected.add(node_id)
+            is_connected = self._is_connected(node_id)
+            has_changed = is_connected != self._was_connected.get(node_id)
+            is_due = has_changed or now_ns >= self._due_ns[node_id]
+            if is_due and self._wires.ask(node_id, REQUEST_ID, self._bodies[is_connected]):
+                self._due_ns[node_id] = now_ns + PERIOD_NS
+                self._was_connected[node_id] = is_connected

@@ -38,7 +38,7 @@ def test_a_node_that_connects_later_receives_the_announcement_at_once() -> None:
     assert wires.sent == ["n1", "n2", "n1"]
 
 
-def test_a_node_learns_at_once_that_the_other_connections_are_complete() -> None:
+def test_a_node_learns_at_once_whether_the_other_connections_work() -> None:
     sent, connected = [], set()
 
     def ask(_node_id, _request_id, body):
@@ -46,8 +46,8 @@ def test_a_node_learns_at_once_that_the_other_connections_are_complete() -> None
         return True
 
     announcer = Announcer(SimpleNamespace(ask=ask), ANNOUNCEMENT, connected.__contains__)
-    for now_ns in range(4):
+    for now_ns in range(6):
         announcer.tick(["n1"], now_ns)
-        if now_ns == 1:
-            connected.add("n1")
-    assert sent == [False, True]
+        if now_ns % 2:
+            connected ^= {"n1"}
+    assert sent == [False, True, False]
