@@ -5,8 +5,9 @@ Called by the auction. Promises: reads only; every open share counts, reserves i
 Of the prices between best ask and best bid that are valid, or an order's: those at which most
 shares trade; of these those with the smallest surplus; of these the highest if all have a surplus
 of buys, the lowest if all have one of sells; else the one nearest to the reference, of two the
-higher. If only market orders overlap, at one price on either side, the price nearest to the
-reference.
+higher. From RULES_AUCTION_PRICES on, the highest or lowest price is taken only if it is the limit
+of a limit order on the side of the surplus. Earlier versions have one such exception: only market
+orders overlap, at one price on either side.
 """
 
 from bisect import bisect_left, bisect_right
@@ -14,6 +15,7 @@ from collections.abc import Iterator
 from itertools import accumulate
 from typing import NamedTuple
 
+from oms.messages import rule_versions
 from oms.messages.enums import OrdType, Side
 from oms.reference import ticks
 from oms.reference.instrument import Instrument
@@ -29,7 +31,7 @@ class CallPrice(NamedTuple):
     imbalance: int = 0
 
 
-def find(book: Book, instrument: Instrument) -> CallPrice:
+def find(book: Book, instrument: Instrument, rule_version: int) -> CallPrice:
     """Choose by volume, then smallest surplus, then its side, then distance from the reference."""
     all_bids, all_asks = book.everyone(Side.BUY), book.everyone(Side.SELL)
     if not all_bids or not all_asks:
@@ -48,16 +50,17 @@ def find(book: Book, instrument: Instrument) -> CallPrice:
     near |= {ticks.price_up(instrument, price) for price, _ in (*bids, *asks)}
     near |= {ticks.price_floor(instrument, reference), ticks.price_ceil(instrument, reference)}
     outcomes = _outcomes(bids, asks, [price for price in near if low <= price <= high])
-    if is_market_alone:
+    needs_limit = rule_version >= rule_versions.RULES_AUCTION_PRICES
+    if is_market_alone and not needs_limit:
         return _nearest(outcomes, reference)
     most = max(outcome.volume for outcome in outcomes)
     outcomes = [outcome for outcome in outcomes if outcome.volume == most]
     least = min(abs(outcome.imbalance) for outcome in outcomes)
     outcomes = [outcome for outcome in outcomes if abs(outcome.imbalance) == least]
-    if all(outcome.imbalance < 0 for outcome in outcomes):
-        return min(outcomes)
-    if all(outcome.imbalance > 0 for outcome in outcomes):
-        return max(outcomes)
+    for sign, extreme, orders in ((-1, min(outcomes), sells), (1, max(outcomes), buys)):
+        may_decide = not needs_limit or (extreme.price, OrdType.LIMIT) in orders
+        if may_decide and all(sign * outcome.imbalance > 0 for outcome in outcomes):
+            return extreme
     return _nearest(outcomes, reference)
 
 

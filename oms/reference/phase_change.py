@@ -155,7 +155,8 @@ def end_due_calls(venue: Venue, events: Events, budget: Budget) -> None:
     due.sort(key=lambda i: (i.call.ends_ns, i.instrument_id))
     for instrument in due[: budget.fills]:
         budget.fills -= 1
-        price = find(venue.book(instrument.instrument_id), instrument).price
+        book = venue.book(instrument.instrument_id)
+        price = find(book, instrument, venue.numbers.rule_version).price
         if bands.clamp(instrument, price) and not instrument.call.is_extended:
             extend(venue, events, instrument)
         else:

@@ -38,6 +38,14 @@ CHECKS: Final = [
         "call_price.pxd", "named_count", "0", "for i in range(named_count):",
     ),
     Change(
+        "collar sets a call's price", "a surplus of market purchases trades at their collar",
+        "call_price.pxd", "bids.limit_qty == 0", "False", "needs_limit and bids.limit_qty == 0",
+    ),
+    Change(
+        "limit ignored in a call", "a surplus of limit sales trades at the last price",
+        "call_price.pxd", "asks.limit_qty == 0", "True", "needs_limit and asks.limit_qty == 0",
+    ),
+    Change(
         "collar off by one", "a buy at the collar is refused", "risk.pxd",
         "price > reference + distance", "price >= reference + distance",
         "(is_buy & (price > reference + distance))",

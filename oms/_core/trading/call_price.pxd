@@ -32,7 +32,7 @@ cdef struct CallSide:
     uint64_t part_open  # open shares of that part
     uint64_t part_left  # of these, not traded yet
     uint64_t left  # open shares at `price`, not traded yet
-    uint64_t market  # of these, of market orders
+    uint64_t limit_qty  # The shares of limit orders at `price`, including those that have traded.
     int64_t price  # beyond the last level, a price that no order has
 
 
@@ -52,9 +52,10 @@ cdef inline void side_start(
 cdef inline void side_take(State* state, CallSide* side) noexcept nogil:
     """Go to the next price and add up all that is open there."""
     cdef uint32_t best = better_level(state, side.book_side, side.levels[0], side.levels[1])
+    cdef uint64_t market = 0
     cdef uint32_t i
     side.left = 0
-    side.market = 0
+    side.limit_qty = 0
     side.price = state.levels.levels[best].price
     if best == 0:
         side.price = 2 * <int64_t>PRICE_MAX if side.book_side == BOOK_ASKS else 0
@@ -62,8 +63,9 @@ cdef inline void side_take(State* state, CallSide* side) noexcept nogil:
     for i in range(2):
         if side.levels[i] and state.levels.levels[side.levels[i]].price == side.price:
             side.left += open_of_level(state, side.levels[i])
-            side.market += state.levels.market[side.levels[i]]
+            market += state.levels.market[side.levels[i]]
             side.levels[i] = level_next(&side.walks[i])
+    side.limit_qty = side.left - market
 
 
 cdef inline void part_start(
@@ -220,6 +222,7 @@ cdef inline int64_t nearer(
 
 cdef inline CallPrice find_call_price(State* state, uint32_t instrument_id) noexcept nogil:
     cdef const Instrument* instrument = &state.instruments[instrument_id]
+    cdef bint needs_limit = state.numbers.rule_version >= RULES_AUCTION_PRICES
     cdef CallPrice found
     cdef CallSide bids, asks
     cdef int64_t named[2]
@@ -245,7 +248,7 @@ cdef inline CallPrice find_call_price(State* state, uint32_t instrument_id) noex
             side_take(state, &asks)
     if found.volume == 0:
         return found
-    if settle_market_orders(state, instrument_id, &found):
+    if not needs_limit and settle_market_orders(state, instrument_id, &found):
         return found
     # From `low` to `high` the volume is the same. Strictly between the remaining bids and asks
     # there is no surplus.
@@ -259,25 +262,50 @@ cdef inline CallPrice find_call_price(State* state, uint32_t instrument_id) noex
     if asks.price > high or (bids.price >= low and bids.left < asks.left):
         found.price = bids.price
         found.imbalance = <int64_t>bids.left
+        if needs_limit and bids.limit_qty == 0:
+            found.price = settle_market_surplus(state, instrument, &bids, low)
     elif bids.price < low or asks.left < bids.left:
         found.price = asks.price
         found.imbalance = -<int64_t>asks.left
+        if needs_limit and asks.limit_qty == 0:
+            found.price = settle_market_surplus(state, instrument, &asks, high)
     else:
         settle_tie(state, instrument, &bids, &asks, low, high, &found)
     return found
 
 
+cdef inline int64_t settle_market_surplus(
+    State* state, const Instrument* instrument, CallSide* side, int64_t opposite
+) noexcept nogil:
+    """Choose the price if the surplus is at a level that has only market orders.
+
+    The volume and the surplus are the same from that level to `opposite`, which is the last price
+    of the other side that trades, or to just before this side's next level.
+    """
+    cdef int64_t protection = side.price
+    cdef int64_t named[2]
+    named[0] = protection
+    named[1] = opposite
+    side_take(state, side)
+    if side.book_side == BOOK_BIDS:
+        return nearest(state, instrument, max(opposite, side.price + 1), protection, named, 2)
+    return nearest(state, instrument, protection, min(opposite, side.price - 1), named, 2)
+
+
 cdef inline bint settle_market_orders(
     State* state, uint32_t instrument_id, CallPrice* found
 ) noexcept nogil:
-    """Choose the price if only market orders would trade; False: some have a limit."""
+    """Choose the price if only market orders would trade; False: some have a limit.
+
+    From RULES_AUCTION_PRICES on, the general rule covers this case.
+    """
     cdef const Instrument* instrument = &state.instruments[instrument_id]
     cdef CallSide bids, asks
     cdef int64_t named[2]
     cdef int64_t bid, ask
     side_start(state, &bids, instrument_id, BOOK_BIDS)
     side_start(state, &asks, instrument_id, BOOK_ASKS)
-    if bids.market != bids.left or asks.market != asks.left:
+    if bids.limit_qty or asks.limit_qty:
         return False
     bid = bids.price
     ask = asks.price

@@ -23,9 +23,9 @@ MIDDLE = 5_000
 class CallVenue(Venue):
     """A venue in its opening call, on both engines."""
 
-    def __init__(self) -> None:
+    def __init__(self, **options) -> None:
         self.oracle = Oracle()
-        super().__init__(phase=Phase.OPENING_AUCTION)
+        super().__init__(phase=Phase.OPENING_AUCTION, **options)
 
     def apply(self, *commands: c.Command) -> list[Event]:
         """Apply one entry to both engines."""
