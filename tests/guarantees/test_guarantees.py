@@ -41,6 +41,10 @@ FAULTS_OF_VERSION_9 = (
     "entry price: a valid leg is rejected with STOP_REACHED",
     "entry price: a leg beyond the collar is released",
 )
+FAULTS_OF_VERSION_10 = {
+    "auction price: no limit explains an indicative price",
+    "auction price: no limit explains a trade's price",
+}
 
 
 def jobs(name, count, **options):
@@ -66,6 +70,15 @@ def found_under_9():
 @pytest.mark.parametrize("fault", FAULTS_OF_VERSION_9)
 def test_random_input_shows_a_fault_of_version_9(found_under_9, fault):
     assert fault in found_under_9, f"seed {SEED}"
+
+
+def test_random_input_shows_that_protection_prices_set_auction_prices_in_version_10():
+    found = set()
+    for job in jobs("auctions", SEQUENCES_MAX, rules=10):
+        found.update(kinds_in(job))
+        if found >= FAULTS_OF_VERSION_10:
+            break
+    assert found >= FAULTS_OF_VERSION_10
 
 
 def test_a_violation_is_shown_as_a_shorter_scenario(found_under_9):

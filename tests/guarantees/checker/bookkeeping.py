@@ -69,6 +69,8 @@ def _take_terms(record, order, request, event):
         )
     is_market = order.ord_type == OrdType.MARKET
     order.price = record.market.market_collar(order.sign) if is_market else event.price
+    if is_market:
+        order.protection_price = record.market.band_edge(order.sign) or order.price
     order.stop_price = record.stop_price_in(event)
     order.is_dormant = bool(event.flags & DORMANT)
     order.is_reached = False
@@ -144,6 +146,7 @@ def _restated(record, order, event):
     if event.reason in (RestatedReason.DISPLAY, RestatedReason.PRICE):
         return
     order.price, order.leaves = event.price, event.leaves_qty
+    order.protection_price = event.price
     order.stop_price = record.stop_price_in(event)
     if event.reason == RestatedReason.RELEASED:
         order.is_dormant = False

@@ -9,6 +9,7 @@ from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_events
 from tests.guarantees.checker import (
     administration,
+    auction_prices,
     auctions,
     bookkeeping,
     close_only,
@@ -40,9 +41,11 @@ CHECKS = {
         prices.executed,
         risk_limits.executed,
         auctions.executed,
+        auction_prices.executed,
     ),
     EventKind.ORDER_RESTATED: (risk_limits.restated, entry_prices.restated),
     EventKind.TRADE: (prices.traded,),
+    EventKind.AUCTION_STATE: (auction_prices.indicated,),
     EventKind.AUCTION_TRADE: (prices.traded,),
     EventKind.ACCOUNT_TRIPPED: (tightening.tripped,),
 }

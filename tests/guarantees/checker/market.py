@@ -43,6 +43,12 @@ class Market:
         edge = self.last * (BPS + sign * self.market_collar_bps)
         return sign * (sign * edge // (BPS * self.tick)) * self.tick
 
+    def band_edge(self, sign):
+        """The worst price on a tick within both bands, or 0 if there is no band."""
+        bands = ((self.static_center, self.static_bps), (self.last_trade, self.dynamic_bps))
+        edges = [sign * center * (BPS + sign * bps) for center, bps in bands if center and bps]
+        return sign * (min(edges, default=0) // (BPS * self.tick)) * self.tick
+
     def expected_price(self, entry, stop_price):
         """The expected price of a link's entry (docs/trading.md, Valid links)."""
         if entry.ord_type in STOPS:

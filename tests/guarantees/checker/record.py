@@ -38,6 +38,7 @@ class Record:
         self.sessions_that_cancel = set()
         self.day_ended_ns = self.rules_set_ns = 0
         self.awaits_upgrade = False
+        self.upgraded_to = 0  # The rule version that an operator has set. It limits the checks.
         self.orders = {}  # The open orders, by order ID.
         self.links = {}
         self.fills = {}  # The orders, by match ID and side.
