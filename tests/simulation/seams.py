@@ -395,7 +395,8 @@ class Seams:
         yield oms.local.process_folders, "DiskJournal", SimpleNamespace(format=small)
         yield oms.gateways.process, "SystemClock", lambda: GatewayClock(self.world)
         yield oms.gateways.process, "MetricsServer", mock.Mock()  # nobody looks at it
-        yield oms.link.sockets, "zmq", SimpleNamespace(Context=NoContext, Again=zmq.Again)
+        flags = {"EVENTS": zmq.EVENTS, "POLLOUT": zmq.POLLOUT}
+        yield oms.link.sockets, "zmq", SimpleNamespace(Context=NoContext, Again=zmq.Again, **flags)
         yield (
             oms.replication.segment_maker,
             "threading",
