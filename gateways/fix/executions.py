@@ -8,17 +8,18 @@ from types import MappingProxyType
 from typing import Final
 
 from oms.gateways.fix import reasons
-from oms.gateways.fix.order_terms import TermsWriter, terms_at
+from oms.gateways.fix.order_terms import TermsWriter, terms_at, terms_of
 from oms.gateways.fix.parties import as_sent, list_id_in, read_security_id, reported_parties
-from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of, without_sums
+from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of, without_sums, without_trade
 from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.wording import Wording
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventFlag, EventKind, FixVersion, Liquidity, OrdStatus
 from oms.messages.event_records import OrderName, echo_of, pick
+from oms.messages.first_orders import FirstOrder
 from oms.messages.history import report_number
 from oms.messages.links import membership_at
-from oms.messages.reasons import CancelReason, RestatedReason
+from oms.messages.reasons import CancelReason, NameReject, RestatedReason
 from oms.wire.fix import Field
 from oms.wire.fix_values import write_decimal, write_time
 
@@ -131,12 +132,7 @@ class ExecutionWriter:
         if is_trade:
             fields.append((b"32", write_decimal(qty, quantity_scale)))
             fields.append((b"31", write_decimal(price, price_scale)))
-        open_qty = 0 if own.ord_status in OVER else leaves
-        fields += [
-            (b"151", write_decimal(open_qty, quantity_scale)),
-            (b"14", write_decimal(own.traded, quantity_scale)),
-            (b"6", _average(own, price_scale)),
-        ]
+        fields += _sums(own, leaves, (price_scale, quantity_scale))
         if kind == _K.ORDER_EXECUTED and not self._is_42 and reason in LIQUIDITY:
             fields.append((b"851", LIQUIDITY[reason]))
         fields.append((b"60", self.time(timestamp_ns)))
@@ -144,6 +140,46 @@ class ExecutionWriter:
             text = reasons.text_of_rejection(wording, data, offset, reason, scales)
             return [*as_sent(fields, data, offset), (b"58", text)]
         return fields + self._explanation(wording, data, offset, own, scales)
+
+    def write_duplicate(self, data: bytes, offset: int, first: FirstOrder) -> list[Field] | None:
+        """The body that rejects a duplicate ClOrdID, with the state of the order that has the ID.
+
+        The order state change matrices F.1.a and F.1.b specify this report (D22 in FIX 4.2). Only
+        ClOrdID, ListID and Parties come from the request.
+        """
+        subject = subject_of(data, offset)
+        if subject is None:
+            return None
+        _, _, event_seq, timestamp_ns = _HEAD.unpack_from(data, offset)
+        order, echo, views = without_trade(first.state), echo_of(data, offset), self.names.views
+        price_scale, quantity_scale = self.names.scales_at(first.instrument_id, timestamp_ns) or (
+            4,
+            0,
+        )
+        reason = NameReject.CLIENT_ORDER_ID_USED  # The other orders of a list have LINK_REFUSED.
+        fields = [(b"37", b"%d" % first.order_id), (b"11", subject.order.client_order_id)]
+        fields += _list_id(data, offset)
+        fields.append((b"17", b"%d" % report_number(event_seq, timestamp_ns, views)))
+        if self._is_42:
+            fields.append((b"20", b"0"))
+        fields += [(b"150", EXEC_TYPES[_K.ORDER_REJECTED]), (b"39", bytes((order.ord_status,)))]
+        fields.append((b"103", b"%d" % reasons.ord_rej_reason(reason, is_42=self._is_42)))
+        if not self._is_42:
+            fields += reported_parties(echo, self._version)
+        is_same_instrument = ORDER.unpack_from(data, offset)[1] == first.instrument_id
+        fields += self._whose(
+            first.account_id, first.instrument_id, first.side, echo if is_same_instrument else b""
+        )
+        fields.append((b"38", write_decimal(order.order_qty, quantity_scale)))
+        fields += self._terms.fields(
+            order, first.side, terms_of(first), price_scale=price_scale,
+            quantity_scale=quantity_scale, has_ratios=True, has_triggers=True,
+        )  # fmt: skip
+        fields += _sums(order, order.order_qty - order.traded, (price_scale, quantity_scale))
+        fields.append((b"60", self.time(timestamp_ns)))
+        if first.is_dormant and not self._is_42:
+            fields.append((b"636", b"N"))
+        return [*fields, (b"58", reasons.text_of(wording_at(timestamp_ns, views), reason))]
 
     def _explanation(
         self, wording: Wording, data: bytes, offset: int, own: OrderName,
@@ -239,6 +275,17 @@ def _exec_ids(kind: int, number: int, fill: bytes) -> list[Field]:
 def fill_id(match_id: int, side: int) -> bytes:
     """FIX 17 of an execution: the match and the side."""
     return b"%d-%d" % (match_id, side)
+
+
+def _sums(own: OrderName, leaves: int, scales: tuple[int, int]) -> list[Field]:
+    """LeavesQty (151), CumQty (14) and AvgPx (6)."""
+    price_scale, quantity_scale = scales
+    open_qty = 0 if own.ord_status in OVER else leaves
+    return [
+        (b"151", write_decimal(open_qty, quantity_scale)),
+        (b"14", write_decimal(own.traded, quantity_scale)),
+        (b"6", _average(own, price_scale)),
+    ]
 
 
 def _average(own: OrderName, price_scale: int) -> bytes:

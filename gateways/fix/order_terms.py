@@ -13,6 +13,7 @@ from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.triggers import trigger_fields
 from oms.messages.enums import EventFlag, EventKind, FixVersion, OrdType, Side, TimeInForce
 from oms.messages.event_records import ASKED, OrderName, pick, place_of, unpack_terms
+from oms.messages.first_orders import FirstOrder
 from oms.messages.kept_terms import KeptTerms
 from oms.messages.terms import NO_TERMS, TERMS, Unit
 from oms.messages.trails import ratio_of
@@ -72,6 +73,12 @@ def terms_at(data: bytes, offset: int) -> KeptTerms:
     if time_in_force == TimeInForce.GTT:
         terms = terms._replace(expire_ns=terms.expire_ns + timestamp_ns)
     return KeptTerms(terms, display == _HIDES)
+
+
+def terms_of(first: FirstOrder) -> KeptTerms:
+    """The terms of the order that already has a rejected order's ClOrdID."""
+    record = (bytes(_ASKED_AT) + first.terms).ljust(EVENT_BYTES, b"\0")
+    return KeptTerms(unpack_terms(record), bool(record[_HIDES_AT]))
 
 
 def copy_terms(data: bytes, offset: int) -> bytes:

@@ -37,6 +37,7 @@ from oms.messages.event_records import (
     pick,
     place_of,
 )
+from oms.messages.first_orders import first_order_at
 from oms.messages.history import report_number
 from oms.messages.reasons import RejectReason
 from oms.wire.fix import Field
@@ -101,7 +102,7 @@ class Reporter:
             return None
         if kind == EventKind.ORDER_STATUS and (again := self._refused_again(data, offset)):
             return again
-        fields = self._executions.write(data, offset)
+        fields = self._execution_report(data, offset, is_copy=is_copy)
         if fields is None:
             return None
         if self._unnamed is not None and is_unnamed(data, offset):
@@ -111,6 +112,13 @@ class Reporter:
             fields = [*([(b"115", owner)] if owner else []), *fields]
             fields += [] if self._is_42 else [(b"797", b"Y")]
         return b"8", fields
+
+    def _execution_report(self, data: bytes, offset: int, *, is_copy: bool) -> list[Field] | None:
+        first = first_order_at(data, offset)
+        # The reader of a copy may only have a right for the account of the rejected order.
+        if first is None or (is_copy and first.account_id != ORDER.unpack_from(data, offset)[0]):
+            return self._executions.write(data, offset)
+        return self._executions.write_duplicate(data, offset, first)
 
     def _comp_id_of(self, session_id: int) -> bytes:
         if not self._comp_ids:

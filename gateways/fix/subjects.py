@@ -57,7 +57,7 @@ def subject_of(data: bytes, offset: int) -> Subject | None:
     if kind == EventKind.ORDER_REJECTED:
         own = _as_asked(data, offset, own)
     elif kind == EventKind.TRADE_BUSTED:
-        own = _without_trade(own)
+        own = without_trade(own)
     if other is None or other.client_order_id == own.client_order_id:
         return Subject(kind, own)
     return Subject(kind, own, other.client_order_id)
@@ -95,7 +95,7 @@ def _as_asked(data: bytes, offset: int, own: OrderName) -> OrderName:
     )
 
 
-def _without_trade(own: OrderName) -> OrderName:
+def without_trade(own: OrderName) -> OrderName:
     """A filled order is canceled when a trade of it is busted: it does not trade again."""
     if own.ord_status == OrdStatus.FILLED and own.traded < own.order_qty:
         return own._replace(ord_status=int(OrdStatus.CANCELED))
@@ -105,7 +105,7 @@ def _without_trade(own: OrderName) -> OrderName:
 def _answer(own: OrderName, other: OrderName | None, *, is_repeat: bool) -> Subject:
     """An ORDER_STATUS: of a query, a repeated request, or another session's cancel or replace."""
     status, name = int(EventKind.ORDER_STATUS), own.client_order_id
-    own = _without_trade(own)
+    own = without_trade(own)
     if name.startswith(ASKED_MARK):
         asked, _, request_id = name.removeprefix(ASKED_MARK).partition(SOH)
         in_force = other.client_order_id if other else asked

@@ -15,8 +15,9 @@ from oms.check.fix_evidence import Fields, FixEvidence, FixStories, Line, Receiv
 from oms.check.link_rules import contradiction
 from oms.check.real_time import RealTime
 from oms.check.verdict import Kind, Verdict
-from oms.messages.enums import EventKind, Protocol
+from oms.messages.enums import EventKind, OrdStatus, Protocol
 from oms.messages.event_records import OrderName, echo_of, names_at, pick, place_of
+from oms.messages.first_orders import FirstOrder, first_order_at
 from oms.messages.views import Directory
 from oms.wire.fix_values import write_decimal, write_time
 
@@ -157,6 +158,8 @@ class FixWitness:
         is_mass_cancel = kind == _K.ORDER_REJECTED and not events[offset + _ORD_TYPE_AT]
         if kind not in _EXEC_TYPES or is_mass_cancel:
             return _ANY
+        if first := first_order_at(events, offset):
+            return self._facts_of_duplicate(own.client_order_id, first)
         price_scale, quantity_scale = self._scales.get(instrument_id, (4, 0))
         is_fill = kind == _K.ORDER_EXECUTED
         return (
@@ -164,6 +167,16 @@ class FixWitness:
             own.client_order_id, standing, order, write_decimal(own.traded, quantity_scale),
             write_decimal(qty, quantity_scale) if is_fill else b"",
             write_decimal(price, price_scale) if is_fill else b"",
+        )  # fmt: skip
+
+    def _facts_of_duplicate(self, name: bytes, first: FirstOrder) -> Facts:
+        """The rejection of a duplicate ClOrdID has the state of the order that has the ID."""
+        state, (_, quantity_scale) = first.state, self._scales.get(first.instrument_id, (4, 0))
+        is_busted = state.ord_status == OrdStatus.FILLED and state.traded < state.order_qty
+        status = OrdStatus.CANCELED if is_busted else state.ord_status
+        return (
+            b"8", _EXEC_TYPES[_K.ORDER_REJECTED], b"", name, bytes((status,)),
+            b"%d" % first.order_id, write_decimal(state.traded, quantity_scale), b"", b"",
         )  # fmt: skip
 
     def _compare(self, evidence: FixEvidence, line: Line, stream: _Stream) -> None:

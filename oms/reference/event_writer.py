@@ -20,6 +20,7 @@ from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
 from oms.reference.client_order_ids import Name
 from oms.reference.codes import HAS_NAME, HAS_TERMS, IS_DORMANT
 from oms.reference.draft import Draft, link_bits_of
+from oms.reference.first_orders import FirstOrderRecord
 from oms.reference.order import Order, OrderSummary
 from oms.reference.state import Session, Venue
 
@@ -54,6 +55,7 @@ class Asked(NamedTuple):
     asked: bytes
     called: bytes
     order: Order | None  # The order whose terms `asked` are, if it is live or has just ended.
+    first: FirstOrderRecord | None  # The order that already has the ID of a rejected order.
 
 
 class EventWriter:
@@ -69,11 +71,11 @@ class EventWriter:
     def ask(
         self, ids: Iterable[bytes], summary: OrderSummary, *, echo: bytes, asked: bytes = b"",
         called: bytes = b"", plain_kind: int = CommandKind.ACCOUNT_QUERY,
-        order: Order | None = None,
+        order: Order | None = None, first: FirstOrderRecord | None = None,
     ) -> None:  # fmt: skip
         """Set the ids for the next event, an answer: each non-empty one once, or one empty id."""
         names = tuple(dict.fromkeys(name for name in ids if name)) or (b"",)
-        self._asked = Asked(names, summary, plain_kind, echo, asked, called, order)
+        self._asked = Asked(names, summary, plain_kind, echo, asked, called, order, first)
 
     def emit(
         self, event: Draft, *, on_topic: bool = True, led_by: int = 0, terms: Draft | None = None,
@@ -94,6 +96,9 @@ class EventWriter:
             )
             if answered.called:
                 self._write_name(event.session_id, NameRole.ASKED, answered.called, _NOTHING)
+                led_by += 1
+            if answered.first is not None:
+                self._write_name(event.session_id, NameRole.FIRST_ORDER, *answered.first)
                 led_by += 1
         if terms is not None:
             self.emit(terms)

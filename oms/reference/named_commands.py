@@ -39,6 +39,7 @@ from oms.reference import changes, hashing, mass_cancel, matcher, numbering
 from oms.reference.client_order_ids import NO_NAME, Key, Name, NewName
 from oms.reference.codes import ASKS_FOR_OTHERS
 from oms.reference.draft import asked_by
+from oms.reference.first_orders import FirstOrderRecord, first_order
 from oms.reference.order import Order, OrderSummary
 from oms.reference.order_events import Events
 from oms.reference.records import NOTHING_MEANT, OrderName, OrderRecord, read_name
@@ -198,8 +199,9 @@ class Request:
     # ---- answers
 
     def _ask(
-        self, order: Order | None = None, last: Name | None = None, *, is_refused: bool = False
-    ) -> None:
+        self, order: Order | None = None, last: Name | None = None, *, is_refused: bool = False,
+        first: FirstOrderRecord | None = None,
+    ) -> None:  # fmt: skip
         """Set the ids for the answer, which is the next event: the request's own, and the order's.
         `order`, `last`: whose text and terms an answer has that is no event of the order.
         """
@@ -211,13 +213,13 @@ class Request:
         is_called_else = is_refused and not self._is_in_force and self._venue.repeats_terms
         self._events.ask(
             ids, self._known, echo=echo, asked=asked, plain_kind=plain_kind,
-            called=self._meant_id if is_called_else else b"", order=order,
+            called=self._meant_id if is_called_else else b"", order=order, first=first,
         )  # fmt: skip
 
-    def refuse(self, reason: int) -> Outcome:
+    def refuse(self, reason: int, first: FirstOrderRecord | None = None) -> Outcome:
         if self._kind == CommandKind.ORDER_STATUS_QUERY:
             return self._report_state(OrderSummary(reason=reason))
-        self._ask(is_refused=True)
+        self._ask(is_refused=True, first=first)
         record, events = self._record, self._events
         if self._kind in (CommandKind.NAMED_NEW_ORDER, CommandKind.NAMED_MASS_CANCEL):
             events.order_rejected(record, reason)
@@ -284,7 +286,10 @@ class Request:
         may_know = not summary.account_id or self._may(summary.account_id, _ANY)
         is_same = name.fingerprint == self._fingerprint and may_know
         if not is_same or not self._own.options & NameOption.ANSWERS_REPEAT:
-            return self.refuse(NameReject.CLIENT_ORDER_ID_USED)
+            first = None
+            if self._kind == CommandKind.NAMED_NEW_ORDER:
+                first = first_order(self._venue, user_id=self._asker.user_id, slot=slot)
+            return self.refuse(NameReject.CLIENT_ORDER_ID_USED, first)
         order = self._ids.order_of(slot)
         if order is not None:
             self._other_id = order.client_order_id

@@ -13,7 +13,7 @@ from oms.bounds import LINK_ORDERS_MAX
 from oms.messages.enums import CommandKind, NameOption, NameRole, OrdStatus, StatusFlag
 from oms.messages.links import HAS_ENTRY, PROTECTS, REDUCES
 from oms.messages.reasons import NameReject, RejectReason
-from oms.reference import link_entry, named_commands, numbering
+from oms.reference import first_orders, link_entry, named_commands, numbering
 from oms.reference.client_order_ids import NewName
 from oms.reference.draft import asked_by, with_link_bits
 from oms.reference.link_checks import LinkRefusal
@@ -101,6 +101,7 @@ class _Request:
             )
             for member in members
         ]  # fmt: skip
+        self._used = [0] * len(members)  # The slots of a rejected link's IDs that were known.
         words: list[int] = []
         for member, text in zip(members, self._texts, strict=True):
             words += (named_commands.fingerprint_of(member.data, b""), *key_of(text))
@@ -114,7 +115,7 @@ class _Request:
             if text in self._texts[:place]:
                 return self.refuse(place, NameReject.CLIENT_ORDER_ID_USED)
         now, count = self._venue.now(), len(self._texts)
-        slots = [self._ids.find(self._owner, key_of(text), now) for text in self._texts]
+        slots = self._find_slots()
         if any(slots):
             return self._repeated(slots)
         if 0 < self._own.enter_before_ns < now.timestamp_ns:
@@ -129,14 +130,23 @@ class _Request:
             return self.refuse(0, RejectReason.CAPACITY)
         return self._enter(number)
 
+    def _find_slots(self) -> list[int]:
+        now = self._venue.now()
+        return [self._ids.find(self._owner, key_of(text), now) for text in self._texts]
+
     def refuse(self, place: int, reason: int) -> Outcome:
+        """Reject the link before any of its IDs is stored."""
+        if first_orders.are_reported(self._venue):
+            self._used = self._find_slots()
         refused = LinkRefusal(place, Refusal(reason))
         link_entry.reject(self._events, self._records, refused, self._ask)
         return Outcome(reason, 0)
 
     def _ask(self, place: int) -> None:
         """Set the id for the next event, which answers the order at that place."""
-        self._events.ask((self._texts[place],), OrderSummary(), echo=self._names[place].echo)
+        user_id, echo = self._asker.user_id, self._names[place].echo
+        first = first_orders.first_order(self._venue, user_id=user_id, slot=self._used[place])
+        self._events.ask((self._texts[place],), OrderSummary(), echo=echo, first=first)
 
     def _enter(self, first_number: int) -> Outcome:
         venue, names = self._venue, []

@@ -9,6 +9,7 @@ from libc.string cimport memset
 from oms._core.books.link_table cimport Link, link_bits_at
 from oms._core.checks.link_checks cimport NewLink, is_link_refused, refuses
 from oms._core.checks.numbering cimport next_number, use_number
+from oms._core.events.first_orders cimport lead_by_first_order
 from oms._core.events.known_names cimport (
     are_same_ids, find_name, fingerprint_of, has_id, is_id_visible, key_of, make_room_for, new_name,
     standing_of,
@@ -34,6 +35,7 @@ cdef struct LinkRequest:
     const OrderRecord* sent[LINK_ORDERS_MAX]  # The records in the log entry.
     const OrderNameRecord* names[LINK_ORDERS_MAX]  # All or none are NULL.
     uint32_t places[LINK_ORDERS_MAX]  # The places of the client order ids.
+    uint32_t used[LINK_ORDERS_MAX]  # The places of a rejected link's IDs that were already known.
 
 
 cdef inline void perform_link(
@@ -147,11 +149,19 @@ cdef inline void reject_link(State* state, LinkRequest* asked) noexcept nogil:
         if asked.names[place] != NULL:
             ask_at(state, asked, place)
             lead_answer(state, state.buffer.count - 1, &nothing, asked_echo(state))
+        if asked.used[place]:
+            lead_by_first_order(state, asked.request.asker.user_id, asked.used[place])
 
 
 cdef inline void refuse_at(
     State* state, LinkRequest* asked, uint32_t place, uint8_t reason
 ) noexcept nogil:
+    """Reject a link before any of its IDs is stored."""
+    cdef uint32_t owner = owner_of(state, &asked.request)
+    cdef uint32_t member
+    if state.numbers.rule_version >= RULES_DUPLICATE_STATE:
+        for member in range(asked.link.count):
+            asked.used[member] = find_name(state, owner, asked.names[member].client_order_id)
     asked.link.refused = place
     refuses(&asked.link.refusal, reason, 0, 0, 0)
     reject_link(state, asked)

@@ -9,6 +9,7 @@ from libc.string cimport memcpy, memset
 
 from oms._core.books.order_pool cimport ORDER_NAMED, Order
 from oms._core.checks.numbering cimport next_number
+from oms._core.events.first_orders cimport lead_by_first_order
 from oms._core.events.known_names cimport (
     find_key, fingerprint_of, has_id, is_id_visible, key_of, make_room_for, new_name, standing_of,
 )
@@ -158,6 +159,11 @@ cdef inline void answer_again(State* state, Request* request, uint32_t place) no
         or (standing.account_id and not may(state, request, standing.account_id, ENTITLED_ALL))
     ):
         refuse(state, request, NAME_REJECT_CLIENT_ORDER_ID_USED)
+        if (
+            request.record.kind == COMMAND_NAMED_NEW_ORDER
+            and state.numbers.rule_version >= RULES_DUPLICATE_STATE
+        ):
+            lead_by_first_order(state, request.asker.user_id, place)
         return
     if slot:
         memcpy(request.other_id, state.order_names.in_force[slot].text, sizeof(request.other_id))

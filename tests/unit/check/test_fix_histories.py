@@ -45,6 +45,8 @@ async def day(served: ServedVenue, folder: Path) -> None:
     await served.until(lambda: len(first.messages) == 5)
     first.send(b"D", (b"97", b"Y"), *order(b"a", b"1", 100))
     assert (await first.answer())[b"150"] == b"I"
+    first.send(b"D", *order(b"a", b"1", 200))
+    assert (await first.answer())[b"103"] == b"6"
     first.send(b"F", (b"11", b"d"), (b"41", b"a"), (b"55", b"OAK"), (b"54", b"1"), (b"60", TIME))
     assert (await first.answer())[b"39"] == b"4"
     first.send(b"2", (b"7", b"2"), (b"16", b"0"))  # all once more

@@ -91,7 +91,7 @@ def test_each_of_its_names_means_the_order_as_it_was_in_the_end() -> None:
         ask(line, b"G", "11=order-2 41=order-1 38=10 40=3 99=102")
         await answer(served, line)
         ask(line, b"D", "11=order-2 38=10 40=3 99=103")
-        check(await answer(served, line), "150=8 99=103")
+        check(await answer(served, line), "150=8 103=6 39=0 99=102")
         line.cancel(2)
         check(await answer(served, line), "150=4 99=102")
         had = len(line.messages)

@@ -218,7 +218,7 @@ def test_a_repeated_list_is_entered_once():
         me.send(order_list(ENTRY, PROFIT, STOP, header="97=Y|"))
         await me.expect("11=a1 150=I 39=0 66=L", *["150=I 66=L 636=N"] * 2)
         me.send(BRACKET)
-        await me.expect("11=a1 150=8 103=6 66=L", *["150=8 58=BAD_ORDER_TYPE"] * 2)
+        await me.expect(*(f"11=a{n} 150=8 39=0 103=6 66=L" for n in (1, 2, 3)))
         me.send(CANCEL)
         await me.expect(*["150=4 66=L"] * 3)
 

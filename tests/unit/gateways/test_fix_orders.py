@@ -131,7 +131,7 @@ def test_a_used_client_order_id_is_refused_or_answered() -> None:
         line.enter(1)
         new = await answer(served, line)
         line.enter(1)
-        check(await answer(served, line), "35=8 150=8 39=8 103=6 58=CLIENT_ORDER_ID_USED")
+        check(await answer(served, line), "35=8 150=8 39=0 103=6 58=CLIENT_ORDER_ID_USED")
         line.enter(1, is_repeat=True)
         status = await answer(served, line)
         check(status, "35=8 150=I 39=0 11=order-1 151=10")

@@ -1,0 +1,43 @@
+"""Defines the record that describes the first order before the rejection of a duplicate ID.
+
+From rule version 11, an ORDER_NAME with the role FIRST_ORDER precedes the ORDER_REJECTED of a new
+order whose client order ID already names an order. The reference engine writes the record, and the
+FIX gateway and its witness read it. The rejection and its other leading records still describe the
+request, so readers that skip this record see no change of the first order.
+"""
+
+import struct
+from typing import Final, NamedTuple
+
+from oms.bounds import EVENT_BYTES
+from oms.messages.enums import EventKind, NameRole
+from oms.messages.event_records import OrderName, lead_of, place_of, unpack_order_name
+
+# The record has these fields instead of a client order ID: account_id, instrument_id, order_id,
+# side, whether the order is dormant, and the 40 bytes of its terms as ORDER_TERMS has them.
+DESCRIPTION: Final = struct.Struct("<IIQB?6x40s")
+_DESCRIPTION_AT: Final = place_of("client_order_id")
+_ROLE_AT: Final = place_of("role")
+
+
+class FirstOrder(NamedTuple):
+    """An order as it was when a second order with its client order ID was rejected."""
+
+    account_id: int
+    instrument_id: int
+    order_id: int
+    side: int
+    is_dormant: bool
+    terms: bytes
+    state: OrderName  # It has the status and the sums, and no client order ID.
+
+
+def first_order_at(data: bytes, offset: int) -> FirstOrder | None:
+    """The order that already has the ID of the order rejected at `offset`, if the log has it."""
+    if data[offset] != EventKind.ORDER_REJECTED:
+        return None
+    for at in range(offset - lead_of(data, offset) * EVENT_BYTES, offset, EVENT_BYTES):
+        if data[at] == EventKind.ORDER_NAME and data[at + _ROLE_AT] == NameRole.FIRST_ORDER:
+            state = unpack_order_name(data, at)._replace(client_order_id=b"")
+            return FirstOrder._make((*DESCRIPTION.unpack_from(data, at + _DESCRIPTION_AT), state))
+    return None
