@@ -23,6 +23,7 @@ from msgspec.structs import replace
 
 from oms.bounds import PRICE_MAX
 from oms.messages.enums import (
+    UNCHANGED_FIELDS,
     CommandKind,
     Entitlement,
     EventKind,
@@ -48,6 +49,7 @@ from oms.reference.state import Session, Venue
 _HAVE_NO_GATEWAY = frozenset((Protocol.OUCH, Protocol.ADMIN))
 _VISIBLE = range(0x21, 0x7F)
 _POLICIES = int(Policy.KEEPS_PRIORITY_ON_REDUCE | Policy.WHOLE_ACCOUNT)  # the others are OUCH's
+_REPLACE_POLICIES = _POLICIES | int(UNCHANGED_FIELDS)
 _ANY = int(~Entitlement(0))
 _KEYS_KEPT = 4_096  # hashes of recently used ids
 _ONLY_ECHO = (CommandKind.ORDER_STATUS_QUERY, CommandKind.NAMED_MASS_CANCEL)  # name no order anew
@@ -144,9 +146,10 @@ class Request:
         self._asker, self._is_for_another = asker, asker is not session
         self._owner = venue.users[asker.user_id - 1].names_of or asker.user_id
         self._own, self._echo, self._kind = names.own, names.echo, record.kind
+        is_replace = record.kind == CommandKind.NAMED_REPLACE_ORDER
         self._record = replace(
             record,
-            policy=record.policy & _POLICIES,
+            policy=record.policy & (_REPLACE_POLICIES if is_replace else _POLICIES),
             session_id=asker.session_id,
             conn_epoch=0 if self._is_for_another else record.conn_epoch,
             client_seq=0 if self._is_for_another else record.client_seq,

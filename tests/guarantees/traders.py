@@ -5,13 +5,15 @@ Each public function yields the lines of one move. A line is applied before the 
 
 from dataclasses import dataclass, replace
 
-from oms.messages.enums import OrdType, TimeInForce, Trigger
+from oms.messages.enums import UNCHANGED_FIELDS, OrdType, TimeInForce, Trigger
+from oms.messages.rule_versions import RULES_UNCHANGED_FIELDS
 from tests.guarantees.checker.orders import TRAILING
 from tests.guarantees.dice import NAMES, decimal
 from tests.scenarios import world
 
 SELF_TRADE_MODES = ("newest", "oldest", "both", "decrement")
 AUCTION_TIMES = ("at_the_open", "at_the_close")
+UNCHANGED = [bit.name.removeprefix("SAME_").lower() for bit in UNCHANGED_FIELDS]
 TRAILS = ("0.05", "0.10", "0.30", "1%", "2.5%")
 
 
@@ -124,6 +126,8 @@ def change(dice, order=None):
     elif request == "replace":
         line += "" if order.name else f" by #{dice.number()}"
         line += f" {qty} @ {_new_terms(dice, order)}"
+        if dice.record.rule_version >= RULES_UNCHANGED_FIELDS and dice.chance(0.4):
+            line += " same=" + ",".join(dice.sample(UNCHANGED, dice.pick(1, 3, 6, 7)))
     yield f"{line} named n{dice.number()} policy=fix any=1" if order.name else line
 
 

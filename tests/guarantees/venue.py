@@ -41,6 +41,7 @@ class Venue:
         self._engine = self._both.oracle if self._both else Engine()
         self._checker = Checker(world._admin_commands(setup), observe, upgrades=upgrades)
         self.record = self._checker.record
+        self.record.rule_version = setup.venue.rule_version
         self._numbering = Numbering()
         self._now_ns = world.START_NS
         self._acts = 0

@@ -3,12 +3,15 @@
 Called by the generator. Promises: deterministic in the given dice.
 """
 
+from random import Random
+
 import msgspec
 
 from oms.bounds import PRICE_MAX, TIMESTAMP_MAX
 from oms.messages import commands as c
 from oms.messages.enums import (
     OUCH_POLICY,
+    UNCHANGED_FIELDS,
     Entitlement,
     OrdType,
     Phase,
@@ -19,6 +22,7 @@ from oms.messages.enums import (
     TimeInForce,
 )
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_UNCHANGED_FIELDS
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.state import Venue
@@ -189,7 +193,16 @@ def replace(dice: Dice, venue: Venue) -> c.Command:
             made, account_id=account_id, policy=made.policy | Policy.UNPEGGED
         )
     made = waiting.as_replace(rng, venue, order, made)
-    return pegging.as_replace(rng, venue, order, made)
+    return _leaving_unchanged(rng, venue, pegging.as_replace(rng, venue, order, made))
+
+
+def _leaving_unchanged(rng: Random, venue: Venue, made: c.ReplaceOrder) -> c.ReplaceOrder:
+    """Mark some fields as unchanged. They keep their random values, which must have no effect."""
+    if venue.numbers.rule_version < RULES_UNCHANGED_FIELDS or rng.random() < 0.6:
+        return made
+    share = rng.choice((0.3, 0.8))
+    bits = sum(bit for bit in UNCHANGED_FIELDS if rng.random() < share)
+    return msgspec.structs.replace(made, policy=made.policy | bits)
 
 
 def _stated_type(venue: Venue, order: Order | None, number: int) -> int:

@@ -48,6 +48,7 @@ from oms._core.trading.removal cimport (
 from oms._core.trading.reserve cimport peak_of
 from oms._core.trading.sliced_orders cimport wait_for_slice, waits_for_slice
 from oms._core.trading.stops cimport replace_stop
+from oms._core.trading.unchanged cimport complete_replace, unchanged_fields
 
 
 # The full paths, called through pointers so that the fast one (plain.pxd) stays small.
@@ -201,6 +202,12 @@ cdef inline void replace_found(
     if UNLIKELY(state.work.count != 0) and is_doomed(state, order) or waits_for_slice(state, slot):
         superfluous(state, record)
         return
+    if UNLIKELY(record.policy & unchanged_fields()) and (
+        state.numbers.rule_version >= RULES_UNCHANGED_FIELDS
+    ):
+        amended = record[0]
+        complete_replace(state, slot, &amended)
+        record = &amended
     if UNLIKELY(order.time_in_force >= TIF_AT_THE_OPEN) and keeps_auction(state, record):
         amended = record[0]
         amended.time_in_force = order.time_in_force

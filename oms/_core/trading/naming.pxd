@@ -32,6 +32,7 @@ from oms._core.trading.named_request cimport (
 )
 from oms._core.trading.orders cimport enter_order
 from oms._core.trading.phase_change cimport pause_trading
+from oms._core.trading.unchanged cimport unchanged_fields
 
 
 # ---- deciding
@@ -60,6 +61,8 @@ cdef inline void perform_named(
     request.is_in_force = True
     request.plain = record[0]
     request.plain.policy &= POLICY_KEEPS_PRIORITY_ON_REDUCE | POLICY_WHOLE_ACCOUNT  # not OUCH's
+    if request.record.kind == COMMAND_NAMED_REPLACE_ORDER:
+        request.plain.policy |= request.record.policy & unchanged_fields()
     request.plain.user_ref_num = 0
     request.plain.orig_user_ref_num = 0
     if request.is_for_another:

@@ -24,6 +24,7 @@ from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, grant_of, has_account, has_instrument
 from oms._core.trading.placing cimport take_slot
 from oms._core.trading.removal cimport give_slot
+from oms._core.trading.unchanged cimport unchanged_fields
 
 
 cdef inline uint64_t special_terms(const OrderRecord* record) noexcept nogil:
@@ -40,14 +41,14 @@ cdef inline bint is_plain_entry(const OrderRecord* record) noexcept nogil:
 
 
 cdef inline bint is_plain_change(const OrderRecord* record) noexcept nogil:
-    """Whether a replace is DAY or GTC, gives up priority, and names at most the type LIMIT."""
+    """Whether a replace is complete, DAY or GTC, gives up priority, and names at most LIMIT."""
     cdef uint64_t other_types = <uint64_t>(0xFF ^ TYPE_LIMIT) << 16  # `ord_type` is byte 2.
-    cdef uint64_t keeps_priority = <uint64_t>POLICY_KEEPS_PRIORITY_ON_REDUCE << 32
+    cdef uint64_t policies = <uint64_t>(POLICY_KEEPS_PRIORITY_ON_REDUCE | unchanged_fields()) << 32
     cdef uint64_t other_times = <uint64_t>0xFE << 24  # `time_in_force` is byte 3.
     cdef uint64_t word = (<const uint64_t*>record)[0] - (TIF_DAY << 24)
     return (
         special_terms(record) | record.account_id
-        | (word & (other_types | other_times | keeps_priority))
+        | (word & (other_types | other_times | policies))
     ) == 0
 
 

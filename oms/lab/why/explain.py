@@ -25,7 +25,7 @@ from oms.lab.why import auctions as why_auctions
 from oms.lab.why import links as why_links
 from oms.lab.why.log import LIFE_BYTES_MAX, Entries, Log, Mask, Replay, StreamedLog
 from oms.messages import trails, words
-from oms.messages.enums import CommandKind, EventKind, OrdType, Phase, Side, Trigger
+from oms.messages.enums import CommandKind, EventKind, OrdType, Phase, Policy, Side, Trigger
 from oms.messages.event_records import Event, pick, unpack_event
 from oms.messages.layouts import compiled
 from oms.messages.order import (
@@ -61,6 +61,8 @@ _COMMAND: Final = LAYOUTS[CommandKind.NEW_ORDER]
 _NUMBERS: Final = compiled(_COMMAND, ("session_id", "user_ref_num"))
 _PRICE_AT: Final = _COMMAND["price"][0]
 _PRICE: Final = compiled(_COMMAND, ("price",), start=_PRICE_AT)
+_POLICY_AT: Final = _COMMAND["policy"][0]
+_POLICY: Final = compiled(_COMMAND, ("policy",), start=_POLICY_AT)
 _NAME_AT: Final = LAYOUTS[CommandKind.ORDER_NAME]["client_order_id"][0] - COMMAND_BYTES
 _ENTER: Final = (CommandKind.NEW_ORDER, CommandKind.REPLACE_ORDER, CommandKind.LINK_MEMBER)
 _ENTER_NAMED: Final = (
@@ -446,6 +448,8 @@ class Why:
                 is_own = log[at] in _ENTER and _NUMBERS.unpack_from(log, at) == self._own
             if is_own:
                 _PRICE.pack_into(changed, at + _PRICE_AT, price)
+                (policy,) = _POLICY.unpack_from(log, at + _POLICY_AT)
+                _POLICY.pack_into(changed, at + _POLICY_AT, policy & ~Policy.SAME_PRICE.value)
         return bytes(changed)
 
     def _price_moved_by(self, ticks: int) -> int:

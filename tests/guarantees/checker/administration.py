@@ -35,7 +35,7 @@ def _apply_to_venue(record, command):
         case ac.SplitShares():
             _split(record, Fraction(command.new_shares, command.old_shares))
         case ac.SetRules():
-            record.upgraded_to = command.rule_version
+            record.rule_version = record.upgraded_to = command.rule_version
             _upgrade(record)
         case ac.EndDay():
             record.day_ended_ns = record.now_ns

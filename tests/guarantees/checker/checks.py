@@ -22,6 +22,7 @@ from tests.guarantees.checker import (
     risk_limits,
     stop_losses,
     tightening,
+    unchanged,
 )
 from tests.guarantees.checker.market import INSTRUMENT_ID
 from tests.guarantees.checker.record import Record
@@ -33,6 +34,7 @@ CHECKS = {
         entry_prices.accepted,
         duplicates.accepted,
     ),
+    EventKind.ORDER_REPLACED: (unchanged.replaced,),
     EventKind.ORDER_REJECTED: (tightening.rejected, entry_prices.rejected, duplicates.rejected),
     EventKind.ORDER_CANCELED: (stop_losses.canceled, prices.canceled, reductions.canceled),
     EventKind.ORDER_EXECUTED: (
@@ -52,7 +54,7 @@ CHECKS = {
 AFTER_ENTRY = (tightening.entry_ended, fill_or_kill.entry_ended)
 WHEN_IDLE = (stop_losses.idle, fill_or_kill.idle)
 OF_OPEN_ORDERS = (EventKind.ORDER_CANCELED, EventKind.ORDER_EXECUTED, EventKind.ORDER_RESTATED)
-KINDS = frozenset((*CHECKS, *bookkeeping.UPDATES, EventKind.ORDER_REPLACED))
+KINDS = frozenset((*CHECKS, *bookkeeping.UPDATES))
 
 
 class Checker:

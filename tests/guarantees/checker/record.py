@@ -4,14 +4,18 @@
 event that is checked. Each log entry has at most one command.
 """
 
+from copy import copy
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES
 from oms.messages import commands as c
-from oms.messages.enums import EventFlag, KillScope, Restriction, Side, Trigger
+from oms.messages.enums import EventFlag, KillScope, Policy, Restriction, Side, TimeInForce, Trigger
 from oms.messages.event_records import unpack_terms
 from tests.guarantees.checker.accounts import NO_LIMITS
 from tests.guarantees.checker.market import INSTRUMENT_ID
+from tests.guarantees.checker.orders import PEGS
 
 CLOSE_ONLY = int(Restriction.CLOSE_ONLY)
 HAS_TERMS = int(EventFlag.HAS_TERMS)
@@ -37,6 +41,7 @@ class Record:
         self.disabled_sessions = set()
         self.sessions_that_cancel = set()
         self.day_ended_ns = self.rules_set_ns = 0
+        self.rule_version = 0
         self.awaits_upgrade = False
         self.upgraded_to = 0  # The rule version that an operator has set. It limits the checks.
         self.orders = {}  # The open orders, by order ID.
@@ -49,6 +54,9 @@ class Record:
         self.command = command
         self.request = command.request if isinstance(command, c.Named) else command
         self.target = self._target()  # The order that the request cancels or replaces.
+        if self.target and isinstance(self.request, c.ReplaceOrder):
+            self.target_before = copy(self.target)
+            self.request = self._completed(self.request, self.target)
         self.data = data
         self.events = events
         self.offset = 0  # Where the current event is in `data`.
@@ -68,6 +76,24 @@ class Record:
         is_cancel = isinstance(request, c.CancelOrder)
         number = request.user_ref_num if is_cancel else request.orig_user_ref_num
         return next((o for o in own if o.number == number), None)
+
+    def _completed(self, request, order):
+        """The replace with the order's values in the fields that it leaves unchanged."""
+        is_duration = order.time_in_force == TimeInForce.GTT
+        present = {
+            Policy.SAME_QUANTITY: {"order_qty": order.filled + order.leaves},
+            Policy.SAME_PRICE: {"price": order.limit if order.ord_type in PEGS else order.price},
+            Policy.SAME_LIFETIME: {
+                "time_in_force": order.time_in_force,
+                "expire_ns": order.expires_ns - (self.now_ns if is_duration else 0),
+            },
+            Policy.SAME_POST_ONLY: {"post_only": order.request.post_only},
+            Policy.SAME_SELF_TRADE: {"self_trade": order.request.self_trade},
+        }
+        for bit, values in present.items():
+            if request.policy & bit:
+                request = replace(request, **values)
+        return request
 
     def stop_price_in(self, event):
         """The stop price that the current event reports, or 0."""
