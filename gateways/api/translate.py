@@ -21,6 +21,7 @@ from oms.messages.enums import NameOption, OrdType, Policy, Side, TimeInForce
 from oms.messages.order import OrderState
 from oms.messages.reasons import RejectReason
 from oms.messages.records import RULES_OF_STATED_TYPES, RULES_OF_TRAIL_RATIOS
+from oms.messages.rule_versions import RULES_UNCHANGED_FIELDS
 from oms.messages.signed import ECHO_BYTES_MAX
 from oms.messages.terms import STAYING, TERMS, Unit, asked_by
 from oms.messages.views import InstrumentView
@@ -228,7 +229,12 @@ def replace_order(change: OrderChange, order: OrderState, names: Names) -> Repla
     if order.terms.display_qty > order.order_qty:  # The order was reduced below that quantity.
         terms["display_qty"] = min(order.terms.display_qty, order_qty)
     terms |= units.terms(change) | {"expire_ns": expire_ns}
-    if order.trailed_by and not terms["stop_price"]:
+    is_rebased = (  # The engine reads a new limit against the present stop price.
+        order.ord_type == OrdType.TRAILING_STOP_LIMIT
+        and price != shown
+        and names.directory.rule_version >= RULES_UNCHANGED_FIELDS
+    )
+    if (order.trailed_by or is_rebased) and not terms["stop_price"]:
         # Without a stop price, the engine would read the limit against the entry's stop price.
         if price == shown and not order.has_others_text:
             price = order.price

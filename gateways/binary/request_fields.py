@@ -36,7 +36,7 @@ NEUTRAL: Final[dict[int, frozenset[int | bytes]]] = {
 }
 HONORED: Final[dict[type[m.Message], frozenset[int]]] = {
     m.EnterOrder: _ATTRIBUTES | _LINK | {Tag.FIRM},
-    m.ReplaceRequest: _ATTRIBUTES | _KEEPS | {Tag.FIRM},
+    m.ReplaceRequest: _ATTRIBUTES | _KEEPS | {Tag.FIRM, Tag.UNCHANGED},
     m.CancelRequest: frozenset(),
     m.ModifyRequest: frozenset(),
     m.MassCancelRequest: frozenset((Tag.FIRM, Tag.SIDE)),

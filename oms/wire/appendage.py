@@ -65,6 +65,7 @@ class Tag(IntEnum):
     KEEP_STOP = 217  # private
     STOP_TRAIL_RATIO = 218  # private
     KEEP_ORDER = 219  # private
+    UNCHANGED = 220  # private
 
 
 class Option(NamedTuple):

@@ -98,6 +98,8 @@ def test_an_optional_field_is_honored_rejected_or_harmless(name, tag):
         plain = replace(plain, qty=600, price=HIGH)
         assert [type(one) for one in responses(having(plain, {3: 600}))] == [m.Replaced, m.Canceled]
         return
+    if (name, tag) == ("Replace Order", Tag.UNCHANGED):  # Only another quantity shows its effect.
+        plain = replace(plain, qty=60)
     request = having(plain, {tag: VALUES.get(tag, 1)})
     assert reject_code(plain) is None
     if tag in harmless:
@@ -107,6 +109,11 @@ def test_an_optional_field_is_honored_rejected_or_harmless(name, tag):
     else:
         assert reject_code(request) == 0x0F
         assert len(responses(request)) == 1
+
+
+def test_an_unassigned_bit_of_unchanged_is_rejected():
+    assert reject_code(having(REQUESTS["Replace Order"], {Tag.UNCHANGED: 127})) is None
+    assert reject_code(having(REQUESTS["Replace Order"], {Tag.UNCHANGED: 128})) == 0x0F
 
 
 @pytest.mark.parametrize("tag", [5, 7, 12, 15, 29, 200, 202, 218])

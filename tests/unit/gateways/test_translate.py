@@ -323,7 +323,7 @@ def test_every_tag_is_tested() -> None:
     decided = {tag for tag, _, _ in TAGS} | {Tag.FIRM, Tag.MIN_QTY}
     decided |= {Tag.LINK_PLACE, Tag.LINK_SIZE, Tag.LINK_OPTIONS}  # See test_ouch_links.py.
     decided |= {Tag.KEEP_STOP}  # See test_translate_requests.py.
-    decided |= {Tag.KEEP_ORDER}  # See test_ouch_fields.py.
+    decided |= {Tag.KEEP_ORDER, Tag.UNCHANGED}  # See test_ouch_fields.py.
     decided |= {Tag.STOP_TRAIL_RATIO}  # See test_trail_ratios.py.
     assert set(Tag) <= decided
 
