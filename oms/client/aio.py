@@ -270,6 +270,9 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
     def _now_ns(self) -> int:
         return int(self._loop.time() * NS)
 
+    def _read_arrived(self) -> None:
+        """The event loop has passed on all that arrived before the program last awaited."""
+
     def _flush(self) -> None:
         data = self.session.take(self._now_ns())
         if data and self._wire is not None:

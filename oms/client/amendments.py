@@ -1,7 +1,8 @@
 """Derives the terms of a replace that changes only what the caller of `amend` has named.
 
-Called by `session.py`. Pure. OUCH's replace resets the attributes that it does not repeat. If the
-client cannot know a value that it must repeat, the amendment raises ValueError instead of guessing.
+Called by `drafts.py`. Pure. The replace marks the other fields as unchanged. It also repeats their
+values, because an older gateway or rule version ignores the marks. If the client cannot know a
+value that it must repeat, the amendment raises ValueError instead of guessing.
 """
 
 from collections.abc import Mapping
@@ -10,10 +11,12 @@ from typing import Final, TypedDict
 from msgspec.structs import replace
 
 from oms.client.argument_checks import check_stop
-from oms.client.orders import Order, OrderState
+from oms.client.orders import Order
 from oms.client.prices import Price
 from oms.client.term_fields import with_present_stop, without_stop
 from oms.client.terms import CROSS_OF_TIME, Terms
+from oms.messages.enums import Policy
+from oms.wire.appendage import Tag
 
 _OF_STOPS: Final = ("stop_price", "trail", "trail_percent")
 
@@ -32,11 +35,32 @@ class Changes(TypedDict, total=False):
     self_trade: str
 
 
-def standing_order(order: Order) -> Order:
-    """Return the order, or the one that has stayed open because this amendment was rejected."""
-    while order.is_amendment and order.original and order.state is OrderState.IGNORED:
-        order = order.original
-    return order
+def unchanged_fields(
+    order: Order, qty: int | None, price: Price | None, changes: Mapping[str, object]
+) -> int:
+    """The policy bits of the fields that the venue is to take from the order."""
+    # The venue may have lost a display quantity that is above the order's quantity.
+    restores_display = order.terms.display_qty > order.order_qty
+    is_sent = {
+        Policy.SAME_QUANTITY: qty is not None,
+        Policy.SAME_PRICE: price is not None,
+        Policy.SAME_LIFETIME: "lives_s" in changes,
+        Policy.SAME_DISPLAY: "is_hidden" in changes,
+        Policy.SAME_POST_ONLY: "is_post_only" in changes,
+        Policy.SAME_SELF_TRADE: "self_trade" in changes,
+        Policy.SAME_PEAK_AND_OFFSET: (
+            "display_qty" in changes or "peg_offset" in changes or restores_display
+        ),
+    }
+    return sum(bit for bit, is_given in is_sent.items() if not is_given)
+
+
+def unnamed_stop_tags(changes: Mapping[str, object]) -> list[Tag]:
+    """The optional fields that must be 0, so that a stop order keeps its present value."""
+    tags = [] if "stop_price" in changes else [Tag.STOP_PRICE]
+    if "trail" not in changes and "trail_percent" not in changes:
+        tags += (Tag.STOP_TRAIL, Tag.STOP_TRAIL_RATIO)
+    return tags
 
 
 def check_trailing_limit(order: Order, price: Price | None, changes: Mapping[str, object]) -> None:

@@ -7,6 +7,7 @@ first request and ignores the other. Only fields that the venue returns unchange
 from oms.client import requests
 from oms.client.orders import Order
 from oms.client.terms import SIDE_OF_CODE, Terms
+from oms.messages.enums import Policy
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Tag, parse_appendage
 
@@ -20,7 +21,7 @@ def is_answer(message: m.Accepted | m.Replaced | m.Rejected, order: Order) -> bo
     ):
         return False
     if isinstance(message, m.Replaced):
-        return _answers_replace(message, order)
+        return any(_answers_replace(message, one) for one in (order, *order.fallbacks))
     return (
         order.original is None
         and _as_text(message.symbol) == order.symbol.rstrip()
@@ -43,7 +44,9 @@ def _answers_replace(message: m.Replaced, order: Order) -> bool:
         or _moves_price(original.terms, original.price)
         or bool(original.terms.stop_price)  # It may have no limit, and a new protection price.
     )
-    return is_same_price and message.qty <= order.order_qty
+    is_same_price = is_same_price or bool(order.unchanged & Policy.SAME_PRICE)
+    fits = message.qty <= order.order_qty or bool(order.unchanged & Policy.SAME_QUANTITY)
+    return is_same_price and fits
 
 
 def _moves_price(terms: Terms, price: int) -> bool:

@@ -10,7 +10,7 @@ that calls none for 15 s is logged out by the venue; the next call logs in again
 
 import contextlib
 from collections.abc import Iterator, Sequence
-from typing import Self
+from typing import Final, Self
 
 from oms.client import orders as o
 from oms.client.accounts import Account
@@ -29,6 +29,8 @@ from oms.client.outside import DIAL_S, SYSTEM, Line, Outside, System, Trust
 from oms.client.requesting import CLIENT_SILENT_S, NS, TICK_S, Requesting
 from oms.client.session import SessionState
 from oms.wire.errors import ProtocolError
+
+_READS_MAX: Final = 1_024  # A steady stream of events must not delay a request forever.
 
 
 class BlockingOrder(Order):
@@ -394,6 +396,12 @@ class Client(Requesting[BlockingOrder, BlockingLink]):
         deadline = self.outside.monotonic() + DIAL_S
         while not self.is_live and self.outside.monotonic() < deadline:
             self.pump(deadline)
+
+    def _read_arrived(self) -> None:
+        for _ in range(_READS_MAX):
+            if self._line is None or not self._line.has_news:
+                return
+            self._read_events(self._line)
 
     def _read_events(self, line: Line) -> None:
         try:

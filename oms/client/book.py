@@ -226,9 +226,10 @@ class OrderTable:
         order.terms = terms_of_message(message.display, message.appendage)
         if not (order.terms.stop_price or order.terms.is_trailing):  # It was triggered meanwhile.
             order.has_stop_limit = None
-        if display_qty > order.order_qty:  # It was not sent, but applies if the order grows again.
+        shows_all = order.terms.display_qty in (0, order.order_qty)
+        if shows_all and display_qty > order.order_qty:  # It applies if the order grows again.
             order.terms = replace(order.terms, display_qty=display_qty)
-        order.original = original
+        order.original, order.fallbacks = original, ()
         order.cum_qty, order.cum_value = original.cum_qty, original.cum_value
         order.kept_qty, order.kept_value = original.kept_qty, original.kept_value
         order.unpriced_qty = original.unpriced_qty

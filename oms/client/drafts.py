@@ -1,12 +1,14 @@
 """Turns a program's arguments into checked orders, which `session.py` then submits."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Generic, TypeVar
 
+from oms.client import amendments
 from oms.client.argument_checks import check_new_order, check_strictly
 from oms.client.orders import Order
 from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units, whole_number
 from oms.client.replace_checks import check_type
+from oms.client.requests import replace_packet
 from oms.client.terms import CROSS_OF_TIME, NO_TERMS, SIDE_OF_CODE, Terms, side_code
 from oms.messages.enums import Side
 from oms.wire import ouch_messages as m
@@ -62,6 +64,24 @@ class Drafts(Generic[OrderT]):
         if order.is_open:
             check_type(replacement, order)
         return replacement
+
+    def amendment(
+        self, urn: int, order: Order, qty: int | None, price: Price | None,
+        changes: Mapping[str, object], now_ns: int,
+    ) -> tuple[OrderT, bytes]:  # fmt: skip
+        """The replacement that has only these changes, and its packet."""
+        amendments.check_trailing_limit(order, price, changes)
+        unchanged = amendments.unchanged_fields(order, qty, price, changes)
+        if price is None and order.price != m.PRICE_MARKET:
+            price = order.price
+        terms = amendments.amended_terms(order, changes, now_ns)
+        qty = amendments.amended_qty(order, qty)
+        amendment = self.replacement(urn, order, qty, price, order.cl_ord_id, terms)
+        amendment.is_amendment, amendment.unchanged = True, unchanged
+        if "lives_s" not in changes:
+            amendment.expiry = order.expiry
+        zeroed = amendments.unnamed_stop_tags(changes)
+        return amendment, replace_packet(amendment, order, keeps_order=True, zeroed=zeroed)
 
     def empty(self, urn: int) -> OrderT:
         order = self._make_order(urn)

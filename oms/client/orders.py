@@ -168,6 +168,9 @@ class Order:
     fill_prices: dict[int, int] = field(default_factory=dict, kw_only=True)  # of `fills`
     kept_value: int = field(default=0, kw_only=True)  # `cum_value` without busted trades
     unpriced_qty: int = field(default=0, kw_only=True)  # filled in messages that the client lacks
+    unchanged: int = field(default=0, kw_only=True)  # The `SAME_` policy bits of an amendment.
+    # This amendment as it applies to earlier versions, in case its original is rejected.
+    fallbacks: "tuple[Order, ...]" = field(default=(), kw_only=True)
     request_number: int = 0  # of the request that entered it, until it is answered
     cancel_numbers: list[int] = field(default_factory=list)  # of the cancels without an outcome
     replacements: "list[Order]" = field(default_factory=list)  # replaces of it without an answer

@@ -32,6 +32,10 @@ def read_trust(tls: Trust) -> ssl.SSLContext | None:
 class Line(Protocol):
     """A connection to a gateway. Only `wait` blocks."""
 
+    @property
+    def has_news(self) -> bool:
+        """Whether there are bytes to read, or the end of the connection."""
+
     def wait(self, wait_s: float, *, wants_room: bool) -> tuple[bool, bool]:
         """Wait for received bytes, or room to write if wanted. Returns which of them there is."""
 
@@ -71,6 +75,10 @@ class _Socket:
         self.close = connection.close
         self._hang_up = select.poll()
         self._hang_up.register(connection, getattr(select, "POLLRDHUP", select.POLLHUP))
+
+    @property
+    def has_news(self) -> bool:
+        return self.wait(0, wants_room=False)[0]
 
     def has_ended(self) -> bool:
         return bool(self._hang_up.poll(0))

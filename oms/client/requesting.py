@@ -1,5 +1,6 @@
 """Requests and events, which `Client` and `AsyncClient` share; each carries the bytes its way."""
 
+import logging
 from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable, Sequence
@@ -15,6 +16,7 @@ from oms.client.orders import AnyEvent, Order
 from oms.client.prices import Price
 from oms.client.retrying import Retrying
 from oms.client.session import CLOSED, SHARED, Session, SessionState
+from oms.client.successors import missed_order
 from oms.client.terms import NO_TERMS, Terms
 from oms.messages.enums import Side
 
@@ -23,6 +25,7 @@ CLIENT_SILENT_S: Final = CLIENT_SILENT_NS / NS
 TICK_S: Final = 0.1
 _Order = TypeVar("_Order", bound=Order)
 _Link = TypeVar("_Link", bound=Link[Order])
+_LOG: Final = logging.getLogger("oms.client")
 
 
 class Requesting(ABC, Generic[_Order, _Link]):
@@ -57,6 +60,10 @@ class Requesting(ABC, Generic[_Order, _Link]):
         """Check that requests are possible. Raises: ClientError."""
         if self._failure is not None:
             raise self._failure
+
+    @abstractmethod
+    def _read_arrived(self) -> None:
+        """Process the messages that have already arrived, without waiting."""
 
     def enter(
         self, symbol: str, side: Side | str, qty: int, price: Price | None, *, tif: str = "DAY",
@@ -223,10 +230,12 @@ class Requesting(ABC, Generic[_Order, _Link]):
         """Send a request to change only the named attributes of an order, without waiting.
 
         Unlike `replace`, it keeps the other attributes, the expiry time and `cl_ord_id`. The order
-        loses its time priority, which a reduction with `cancel` keeps.
+        loses its time priority, which a reduction with `cancel` keeps. From rule version 11 on, the
+        venue takes the other values from the order at the moment of the change.
 
         Args:
-            order: The order to change.
+            order: The order to change. If it has been amended, the request applies to its newest
+                version.
             qty: The new total quantity, including what has already been filled.
             price: The new limit price, as for `enter`.
             changes: New values for `stop_price`, `trail`, `trail_percent`, `peg_offset`,
@@ -243,6 +252,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
                 requests.
         """
         self._be_ready()
+        self._read_arrived()
         replacement = self.session.replace_partly(order, qty, price, changes, self._now_ns())
         self._flush()
         return replacement
@@ -251,8 +261,9 @@ class Requesting(ABC, Generic[_Order, _Link]):
         """Send a request to cancel or reduce an order, without waiting for the acknowledgment.
 
         Nothing is sent if the order is already done. If the venue rejects the request, the client
-        receives a `CancelRejected` event. For a rejected amendment, the request applies to the
-        order that has stayed open.
+        receives a `CancelRejected` event. The request follows amendments to the open order, whether
+        they are accepted, rejected or still pending. It does not follow `replace`. If that leaves
+        an order open, the logger "oms.client" gets a warning.
 
         Args:
             order: The order to cancel.
@@ -267,6 +278,12 @@ class Requesting(ABC, Generic[_Order, _Link]):
         self._be_ready()
         self.session.cancel(order, qty)
         self._flush()
+        if missed := missed_order(order):
+            _LOG.warning(
+                "the cancel of order %d does not reach order %d, which can still trade after a"
+                " replace; cancel that order too, or change orders with amend",
+                order.urn, missed.urn,
+            )  # fmt: skip
 
     def cancel_all(self) -> list[_Order]:
         """Send a cancel request for every order in `open_orders()`, without waiting.

@@ -1,5 +1,6 @@
 """Encodes a client's requests as OUCH packets; ValueError for what has no room there. Pure."""
 
+from collections.abc import Collection
 from typing import Final
 
 from msgspec.structs import replace
@@ -10,7 +11,7 @@ from oms.client.prices import price_units, whole_number
 from oms.client.replace_checks import is_waiting_stop, price_to_send, stop_options
 from oms.client.term_fields import display, term_options
 from oms.client.terms import CROSS_OF_TIME, side_code
-from oms.wire import ouch, soupbin
+from oms.wire import ouch, soupbin, unchanged_fields
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage
 from oms.wire.link_fields import LinkFields
@@ -53,12 +54,16 @@ def enter_packet(order: Order, link: LinkFields | None = None) -> bytes:
     return soupbin.unsequenced(ouch.encode(message))
 
 
-def replace_packet(order: Order, original: Order, *, keeps_order: bool = False) -> bytes:
+def replace_packet(
+    order: Order, original: Order, *, keeps_order: bool = False, zeroed: Collection[Tag] = ()
+) -> bytes:
     """Replace Order. An iceberg that has become smaller than its display quantity displays all."""
     terms = order.terms
     if terms.display_qty == original.terms.display_qty > order.order_qty:
         terms = replace(terms, display_qty=0)
     options = term_options(terms) + stop_options(order, original)
+    if zeroed:
+        options = [Option(tag, 0 if tag in zeroed else value) for tag, value in options]
     if order.time_in_force in CROSS_OF_TIME:
         if terms.lives_s:
             raise ValueError(
@@ -75,6 +80,8 @@ def replace_packet(order: Order, original: Order, *, keeps_order: bool = False) 
         options.append(Option(Tag.CROSS_TYPE, cross_type))
     if keeps_order:
         options.append(Option(Tag.KEEP_ORDER, ord("Y")))
+    if order.unchanged:
+        options.append(Option(Tag.UNCHANGED, unchanged_fields.write(order.unchanged)))
     message = m.ReplaceRequest(
         orig_user_ref_num=original.urn,
         user_ref_num=order.urn,

@@ -30,7 +30,6 @@ from oms.bounds import CLIENT_SETTLE_NS, CLIENT_UNACKNOWLEDGED_MAX, FIRM_BYTES, 
 from oms.client import orders as o
 from oms.client import requests
 from oms.client.accounts import AccountRequest
-from oms.client.amendments import amended_qty, amended_terms, check_trailing_limit, standing_order
 from oms.client.answers import is_answer
 from oms.client.argument_checks import check_strictly, check_terms
 from oms.client.book import OrderTable
@@ -44,6 +43,7 @@ from oms.client.midnight import Midnight
 from oms.client.orders import AnyEvent, Order, OrderState
 from oms.client.prices import Price
 from oms.client.queries import LOGIN, Queries
+from oms.client.successors import candidates
 from oms.client.term_fields import with_present_stop, without_stop
 from oms.client.terms import CROSS_OF_TIME, NO_TERMS, Terms
 from oms.client.unacknowledged import NUMBER_USED, Request, Unacknowledged
@@ -57,6 +57,7 @@ CLOSED: Final = "the client was closed"
 DAY_OVER: Final = "the trading day has ended"
 MAKING_SURE: Final = "logging in again to find the end of the replayed messages"
 SHARED: Final = "another client took over the session"
+FALLBACKS_MAX: Final = 3  # An amendment survives the rejection of this many before it in a row.
 
 
 @unique
@@ -211,37 +212,36 @@ class Session(Generic[OrderT]):
             if self.drafts.strict_prices:
                 check_strictly(terms)
             terms = (without_stop if order.is_triggered else with_present_stop)(terms, order.terms)
-        return self._replace(order, qty, price, cl_ord_id, terms, keeps_order=False)
+        replacement = self.drafts.replacement(self._next_urn, order, qty, price, cl_ord_id, terms)
+        return self._submit_replace(replacement, order, requests.replace_packet(replacement, order))
 
     def replace_partly(
         self, order: Order, qty: int | None, price: Price | None, changes: Mapping[str, object],
         now_ns: int,
     ) -> OrderT:  # fmt: skip
-        """Replace an order, and keep whatever is None or is not among the changes."""
+        """Replace an order, and keep whatever is None or is not among the changes.
+
+        An earlier amendment without a response may still be rejected. The request is therefore also
+        sent for the versions before it, with the same UserRefNum. The venue ignores all but one.
+        """
         self._check_ready()
         _require_order(order)
-        order = standing_order(order)
         changes = {name: value for name, value in changes.items() if value is not None}
         if qty is None and price is None and not changes:
             raise ValueError("amend requires qty, price or another attribute to change")
-        check_trailing_limit(order, price, changes)
-        if price is None and order.price != m.PRICE_MARKET:
-            price = order.price
-        terms = amended_terms(order, changes, now_ns)
-        replacement = self._replace(
-            order, amended_qty(order, qty), price, order.cl_ord_id, terms, keeps_order=True
-        )
-        if "lives_s" not in changes:
-            replacement.expiry = order.expiry
-        return replacement
+        *earlier, newest = candidates(order)
+        urn = self._next_urn
+        amendment, packets = self.drafts.amendment(urn, newest, qty, price, changes, now_ns)
+        for version in reversed(earlier[-FALLBACKS_MAX:]):
+            try:
+                fallback, packet = self.drafts.amendment(urn, version, qty, price, changes, now_ns)
+            except ValueError:  # The request is valid only after the pending amendment.
+                break
+            amendment.fallbacks += (fallback,)
+            packets += packet
+        return self._submit_replace(amendment, newest, packets)
 
-    def _replace(
-        self, order: Order, qty: int, price: Price | None, cl_ord_id: str, terms: Terms, *,
-        keeps_order: bool,
-    ) -> OrderT:  # fmt: skip
-        replacement = self.drafts.replacement(self._next_urn, order, qty, price, cl_ord_id, terms)
-        replacement.is_amendment = keeps_order
-        packet = requests.replace_packet(replacement, order, keeps_order=keeps_order)
+    def _submit_replace(self, replacement: OrderT, order: Order, packet: bytes) -> OrderT:
         if not order.is_open:
             replacement.state = OrderState.IGNORED
             replacement.leaves_qty = 0
@@ -254,23 +254,23 @@ class Session(Generic[OrderT]):
 
     def cancel(self, order: Order, qty: int = 0) -> None:
         """Cancel the order, or reduce it to the total `qty`. A done order stays as it is."""
-        self._check_ready()
         _require_order(order)
-        order = standing_order(order)
-        if order.is_amendment and order.original and order.state is OrderState.PENDING:
-            self.cancel(order.original, qty)  # It stays open if the amendment is rejected.
-        if order.is_open:
-            packet = requests.cancel_packet(order.urn, qty)
-            order.is_leaving = qty == 0 and not order.cancel_numbers
-            self._submit(self.unacknowledged.add(packet, target=order))
+        self._cancel_each(candidates(order), qty)
+
+    def _cancel_each(self, orders: Sequence[Order], qty: int) -> None:
+        for order in orders:
+            self._check_ready()
+            if order.is_open:
+                packet = requests.cancel_packet(order.urn, qty)
+                order.is_leaving = qty == 0 and not order.cancel_numbers
+                self._submit(self.unacknowledged.add(packet, target=order))
 
     def open_orders(self) -> list[OrderT]:
         return cast("list[OrderT]", self.orders.open_orders())
 
     def cancel_all(self) -> list[OrderT]:
         wanted = self.open_orders()
-        for order in wanted:
-            self.cancel(order)
+        self._cancel_each(wanted, 0)
         return wanted
 
     def query(self) -> int:

@@ -13,6 +13,7 @@ from typing import Final
 from oms.client import orders as o
 from oms.client.book import OrderTable
 from oms.client.orders import AnyEvent, Order, OrderState
+from oms.client.successors import pass_on_amendments
 
 PASSED_OVER: Final = "the venue ignored the replace because the original order was not open"
 NUMBER_USED: Final = "another client of the same user has already used this order's UserRefNum"
@@ -122,6 +123,7 @@ class Unacknowledged:
             order.original.replacements.remove(order)
         order.answer = o.Ignored(seq=0, timestamp_ns=0, order=order)
         events.append(order.answer)
+        pass_on_amendments(order)
         self.forget(order, events)
 
     def give_up(self, order: Order, events: list[AnyEvent], why: str) -> None:

@@ -18,9 +18,9 @@ CONFIG = {
 }
 
 
-def quoted_market():
+def quoted_market(latency_ms=0):
     """AA has traded at 10.00, and user B quotes 9.90 to 10.10 for 500 shares."""
-    market = Market(CONFIG)
+    market = Market(CONFIG, latency_ms=latency_ms)
     trade(market, "10.00")
     with market.client("B") as client:
         client.enter("AA", "BUY", 500, "9.90")

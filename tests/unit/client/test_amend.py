@@ -130,7 +130,7 @@ def test_a_rejected_amendment_leaves_a_limit_order_and_a_rejected_replace_cancel
 
 
 def test_it_does_not_guess():
-    market = quoted_market()
+    market = quoted_market(latency_ms=1)
     client = market.client("A")
     client.enter("AA", "BUY", 100, "9.50", terms=Terms(lives_s=WEEK_S)).outcome(1)
     next_day(market)

@@ -35,6 +35,8 @@ INTERNAL = {
         "has_stop_limit",
         "outlives_day",
         "is_rejected_for_other",
+        "unchanged",
+        "fallbacks",
         "quantity_scales",
         "replacements",
         "request_number",
