@@ -1,4 +1,4 @@
-"""Takes a busted trade out of a position, as if it had never happened.
+"""Takes a busted trade out of a position, under rule versions 9 and 10.
 
 Each side of a trade records the position that it started from. The account's later trades in the
 instrument are booked again, once as they were and once without the busted trade. The difference
@@ -7,14 +7,14 @@ position in between, such as a deposit, keeps its own effect on the quantity and
 """
 
 from oms.bounds import BUST_REPLAY_MAX
-from oms.reference import ledger
+from oms.reference import ledger, movements
 from oms.reference.money import Position, Trade, TradeSide
 from oms.reference.state import Venue
 
 
 def is_possible(venue: Venue, trade: Trade) -> bool:
-    """Whether the trade has its starting positions, and few enough trades have followed it."""
-    later = venue.numbers.next_match_id - 1 - trade.match_id
+    """Whether the trade has its starting positions, and few enough steps have followed it."""
+    later = venue.numbers.next_match_id - 1 - trade.match_id + len(movements.after(venue, trade))
     return trade.price_before is not None and later <= BUST_REPLAY_MAX
 
 
@@ -30,27 +30,27 @@ def take_out(
             continue
         if trade.is_busted and trade is not busted:
             continue
-        for side, shares in _in_booking_order(trade):
+        for side, shares in in_booking_order(trade):
             if side.account_id != account_id:
                 continue
-            _catch_up(was, now, getattr(side, qty), getattr(side, cost))
+            catch_up(was, now, getattr(side, qty), getattr(side, cost))
             ledger.move(was, shares, shares * trade.price)
             if trade is not busted:
                 setattr(side, qty, now.qty)
                 setattr(side, cost, now.cost)
                 ledger.move(now, shares, shares * trade.price)
-    _catch_up(was, now, position.qty, position.cost)
+    catch_up(was, now, position.qty, position.cost)
     position.qty, position.cost = now.qty, now.cost
     position.realised = ledger.within_money(position.realised + now.realised - was.realised)
 
 
-def _in_booking_order(trade: Trade) -> list[tuple[TradeSide, int]]:
+def in_booking_order(trade: Trade) -> list[tuple[TradeSide, int]]:
     """The sides with their signed quantities. The order matters if both have the same account."""
     sides = [(trade.buy, trade.qty), (trade.sell, -trade.qty)]
     return sides[::-1] if trade.is_sale_first else sides
 
 
-def _catch_up(was: Position, now: Position, qty: int, cost: int) -> None:
+def catch_up(was: Position, now: Position, qty: int, cost: int) -> None:
     """Bring `was` to a recorded position, and change `now` by as much."""
     now.qty += qty - was.qty
     now.cost = ledger.within_money(now.cost + cost - was.cost)

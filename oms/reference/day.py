@@ -46,6 +46,7 @@ def forget_trades(venue: Venue) -> None:
     """Forget all trades: none can be busted any more."""
     venue.numbers.day_match_id = venue.numbers.next_match_id - 1
     venue.trades.clear()
+    venue.movements.clear()
 
 
 def end(venue: Venue, events: Events, budget: Budget, _record: bytes) -> Answer:

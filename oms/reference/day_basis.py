@@ -8,7 +8,7 @@ that moment: at the start of a day, at a deposit or transfer, and when the measu
 ledger.py and bust.py book the trades.
 """
 
-from oms.reference import ledger
+from oms.reference import ledger, movements
 from oms.reference.money import Position
 from oms.reference.state import Venue
 
@@ -21,6 +21,8 @@ def update(venue: Venue, account_id: int) -> None:
         return
     limits.basis.is_active = is_active
     limits.basis.switched_at = venue.numbers.next_match_id - 1
+    if is_active:
+        movements.note_measurement(venue, account_id)
     for key in venue.positions.irange((account_id, 0), (account_id + 1, 0)):
         venue.positions[key].day_cost = 0
         follow_quantity(venue, *key, qty_before=0)
@@ -41,6 +43,5 @@ def follow_quantity(venue: Venue, account_id: int, instrument_id: int, *, qty_be
     position = venue.positions[account_id, instrument_id]
     price = venue.instruments[instrument_id - 1].reference()
     day = Position(qty=qty_before, cost=position.day_cost)
-    shares = position.qty - qty_before
-    ledger.move(day, shares, shares * price)
-    position.day_cost = day.cost if price else position.cost
+    ledger.follow(day, position, price)
+    position.day_cost = day.cost

@@ -16,7 +16,7 @@ from oms.reference.client_order_ids import ClientOrderIds
 from oms.reference.hashing import finish, mix, words_of
 from oms.reference.instrument import Instrument, Pegs, Stops
 from oms.reference.limit_state import Limits
-from oms.reference.money import KeyedPosting, Position
+from oms.reference.money import KeyedPosting, Movement, Position
 from oms.reference.order import Order
 from oms.reference.state import Account, Session, Venue
 from oms.reference.stop_terms import waits_for_rise
@@ -54,6 +54,7 @@ def _state_words(venue: Venue) -> Iterator[int]:
     yield venue.numbers.day_match_id
     first, last = trade_range(venue)
     yield from trade_words(venue, range(first, last + 1))
+    yield from movement_words(venue, venue.movements)
     if venue.capacities is not None:
         yield from venue.default_limits
         for limits in (*venue.account_limits, *venue.session_limits):
@@ -152,18 +153,26 @@ def trade_words(venue: Venue, match_ids: range) -> Iterator[int]:
         for s in (t.buy, t.sell):
             yield from (
                 s.order_id, s.fee, s.fee_account_id, s.account_id, s.user_ref_num, s.session_id,
-                s.side,
+                s.side | s.is_measured << 16,
             )  # fmt: skip
             if t.price_before is not None:
                 yield from (s.qty_before, s.cost_before)
-            basis = venue.account_limits[s.account_id].basis
-            if basis.is_active and match_id > basis.switched_at:
+            if s.is_measured or venue.account_limits[s.account_id].basis.has_measured(match_id):
                 yield from (s.day_qty_before, s.day_cost_before)
             if s.entry_of in venue.instruments[t.instrument_id - 1].dormant.links:
                 yield s.entry_of
             if s.name_root:
                 yield s.name_root
                 yield from _ended_words(venue.client_order_ids, s.name_root, match_id)
+
+
+def movement_words(venue: Venue, movements: list[Movement]) -> Iterator[int]:
+    if venue.numbers.recorded_from:
+        yield venue.numbers.recorded_from
+    for one in movements:
+        yield from (one.match_id, one.instrument_id, one.shares, one.amount)
+        yield from msgspec.structs.astuple(one.sender)
+        yield from msgspec.structs.astuple(one.recipient)
 
 
 def _ended_words(ids: ClientOrderIds, root: int, match_id: int) -> Iterator[int]:

@@ -11,6 +11,7 @@ from oms.bounds import PRICE_MAX
 from oms.messages import records
 from oms.messages.enums import LaterKind
 from oms.messages.reasons import RejectReason
+from oms.reference import movements
 from oms.reference.instrument import Instrument
 from oms.reference.money import Trade
 from oms.reference.order_events import Events
@@ -29,6 +30,7 @@ def set_last_price(venue: Venue, events: Events, record: bytes) -> Answer:
     if venue.refuses(last_price=not 0 <= price <= PRICE_MAX or is_in_use):
         return RejectReason.BAD_VALUE, instrument_id
     instrument.last_price, instrument.call.band_reference = price, 0
+    movements.note_price(venue, instrument_id, price)
     if venue.has_rules_9:
         venue.stops_of(instrument_id).forget_prints()
         _publish_call(events, instrument)

@@ -46,6 +46,10 @@ class DayBasis(msgspec.Struct):
     switched_at: int = 0  # The last match ID before `is_active` changed.
     counted_from: int = 0  # Trades up to this match ID were made without any daily limit.
 
+    def has_measured(self, match_id: int) -> bool:
+        """Return whether a trade belongs to a measurement that is still going on."""
+        return self.is_active and match_id > self.switched_at
+
 
 class Limits(msgspec.Struct):
     """Limits of an account or session that SET_RISK sets; 0: none.

@@ -8,7 +8,7 @@ from oms.bounds import MONEY_MAX, POSTING_KEYS_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind
 from oms.messages.reasons import RejectReason
-from oms.reference import day_basis, ledger
+from oms.reference import day_basis, ledger, movements
 from oms.reference.money import Balance, KeyedPosting, Position
 from oms.reference.state import Answer, Venue
 
@@ -86,6 +86,11 @@ def _deposit_shares(venue: Venue, posting: KeyedPosting) -> int:
     if not _is_room_for(venue, posting.account_id, posting.instrument_id):
         return RejectReason.CAPACITY
     position = venue.positions.setdefault((posting.account_id, posting.instrument_id), Position())
+    sender, recipient = (0, posting.account_id) if amount > 0 else (posting.account_id, 0)
+    movements.note_shares(
+        venue, posting.instrument_id, sender=sender, recipient=recipient, shares=abs(amount),
+        cost=cost,
+    )  # fmt: skip
     if amount > 0:
         ledger.move(position, amount, cost)
     else:
@@ -134,6 +139,10 @@ def _transfer_shares(venue: Venue, posting: KeyedPosting) -> int:
     if not _is_room_for(venue, posting.to_account_id, instrument_id):
         return RejectReason.CAPACITY
     target = venue.positions.setdefault((posting.to_account_id, instrument_id), Position())
+    movements.note_shares(
+        venue, instrument_id, sender=posting.account_id, recipient=posting.to_account_id,
+        shares=amount, cost=0,
+    )  # fmt: skip
     ledger.move(target, amount, ledger.carry_out(source, amount))
     day_basis.follow_quantity(
         venue, posting.account_id, instrument_id, qty_before=source.qty + amount

@@ -65,6 +65,7 @@ def _words_of_step(venue: Venue, step: int) -> Iterator[int]:
     first, last = digest.trade_range(venue)
     window = window_at(step, last + 1 - first, ENTITIES)
     yield from digest.trade_words(venue, range(first + window.start - 1, first + window.stop - 1))
+    yield from digest.movement_words(venue, _in_slice(venue.movements, step, ENTITIES))
     if venue.capacities is None:
         return
     yield from venue.default_limits

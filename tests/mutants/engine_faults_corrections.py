@@ -7,12 +7,12 @@ from tests.mutants.planting import Change
 # fmt: off
 CORRECTIONS: Final = [
     Change(
-        "bust as a trade", "a bust is booked as an opposite trade", "cost_replay.pxd",
-        "is_replayable(state, trade)", "0", "if not is_replayable(state, trade):",
+        "bust as a trade", "a bust is booked as an opposite trade", "bust.pxd",
+        "is_replayable(state, trade)", "0", "is_replayed = is_replayable(state, trade)",
     ),
     Change(
         "second bust forgets the first", "later trades keep the positions from before a bust",
-        "cost_replay.pxd", "before[which] = PositionBefore(now.qty, now.cost)", "pass",
+        "bust_replay.pxd", "before[0] = PositionBefore(account.now.qty, account.now.cost)", "pass",
     ),
     Change(
         "type ignored", "a replace with another order type is confirmed", "replace_type.pxd",

@@ -25,7 +25,7 @@ MONEY: Final = [
         "if record.amount > source.qty - held_qty(source):",
     ),
     Change(
-        "cost left behind", "transferred shares leave their cost", "postings.pxd",
+        "cost left behind", "transferred shares leave their cost", "ledger.pxd",
         "position.cost -= removed", "pass",
     ),
     Change(

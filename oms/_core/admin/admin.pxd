@@ -25,6 +25,7 @@ from oms._core.state.state cimport (
 from oms._core.trading.day_limits cimport clear_day_usage
 from oms._core.trading.last_price cimport correct_last_price
 from oms._core.trading.logins cimport restart_fix_numbers
+from oms._core.trading.movement_notes cimport note_price
 
 
 cdef inline bint is_within(uint32_t value, uint32_t bound) noexcept nogil:
@@ -125,6 +126,8 @@ cdef inline uint8_t apply_set_rules(State* state, const RulesRecord* record) noe
     if record.rule_version == RULES_GUARANTEES:
         derive_link_bases(state)
         adopt_officer_limits(state)
+    if record.rule_version == RULES_BUST_REPLAY:
+        state.movements.recorded_from = state.numbers.match_id
     begin_rules(state, record.rule_version)
     review_close_only(state)
     for i in range(1, state.numbers.instrument_count + 1):
@@ -149,6 +152,7 @@ cdef inline uint8_t apply_set_last_price(
         correct_last_price(state, record.instrument_id, <uint32_t>record.last_price, False)
     state.instruments[record.instrument_id].last_price = record.last_price
     state.calls.calls[record.instrument_id].band_reference = 0
+    note_price(state, record.instrument_id, record.last_price)
     return REJECT_NONE
 
 
@@ -157,6 +161,7 @@ cdef inline uint8_t apply_forget_names(State* state, const ForgetRecord* record)
     state.numbers.names_forgotten += 1
     state.numbers.name_date = ABOVE_DATES + state.numbers.names_forgotten
     state.day_match_id = state.numbers.match_id
+    state.movements.count = 0
     clear_day_usage(state)
     if record.restarts_numbers and state.numbers.rule_version >= RULES_TEST_CONTROLS:
         restart_fix_numbers(state)

@@ -28,6 +28,7 @@ cdef inline void apply_restore(State* state, const RestoreRecord* record) noexce
     state.numbers.order_id = max(state.numbers.order_id, record.last_id)
     state.numbers.match_id = max(state.numbers.match_id, record.last_id)
     state.day_match_id = state.numbers.match_id
+    state.movements.count = 0
     state.history.number = record.history
     state.history.restored_ns = state.numbers.last_timestamp
     if state.history.first_restored_ns == 0:

@@ -9,9 +9,9 @@ from oms._core.layout.types cimport *
 from oms._core.state.day_basis_table cimport DayBasis
 from oms._core.state.ledger cimport Position
 from oms._core.state.state cimport State
-from oms._core.state.state_parts cimport PositionBefore
+from oms._core.state.state_parts cimport PositionBefore, TradeRecord
 from oms._core.state.trades cimport first_trade, side_place, trade_find
-from oms._core.trading.day_basis cimport day_cost_of, is_measured, store_day
+from oms._core.trading.day_basis cimport day_cost_of, has_measured, is_measured, store_day
 
 
 cdef inline void write_day_basis(Writer* writer, const State* state) noexcept nogil:
@@ -73,10 +73,7 @@ cdef inline PositionBefore* day_before(
     const State* state, uint64_t match_id, uint32_t which
 ) noexcept nogil:
     """Return the position in which a side of a trade was measured, or NULL if it was not."""
-    cdef const DayBasis* basis
-    if trade_find(state, match_id) == NULL:
-        return NULL
-    basis = &state.day_basis.accounts[trade_find(state, match_id).sides[which].account_id]
-    if not basis.is_active or match_id <= basis.switched_at:
+    cdef const TradeRecord* trade = trade_find(state, match_id)
+    if trade == NULL or not has_measured(state, trade, which):
         return NULL
     return &state.days_before[side_place(state, match_id, which)]

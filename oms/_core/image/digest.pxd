@@ -25,6 +25,7 @@ from oms._core.image.digest_names cimport (
 from oms._core.image.digest_parties cimport (
     hash_default_limits, hash_limits, hash_parties, hash_positions, hash_sessions, hash_users,
 )
+from oms._core.image.movements_image cimport hash_movements
 from oms._core.image.scales_image cimport hash_earlier_scales
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
@@ -58,6 +59,7 @@ cdef inline uint64_t state_digest(const State* state) noexcept nogil:
     take(&hash_, state.trades_max)
     take(&hash_, state.day_match_id)
     hash_trades(&hash_, state, first_trade(state), state.numbers.match_id)
+    hash_movements(&hash_, state, 1, state.movements.count)
     if state.numbers.has_genesis:
         hash_default_limits(&hash_, state)
         for i in range(state.numbers.account_count + 1):

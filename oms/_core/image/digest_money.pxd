@@ -68,7 +68,7 @@ cdef inline void hash_trades(
             side = &trade.sides[i]
             each(
                 take, hash_, side.order_id, side.fee, side.fee_account_id, side.account_id,
-                side.user_ref_num, side.session_id, side.side,
+                side.user_ref_num, side.session_id, side.side | <uint32_t>side.is_measured << 16,
             )
             if trade.has_price_before:
                 before = &state.positions_before[side_place(state, match_id, i)]

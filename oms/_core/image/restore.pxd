@@ -12,6 +12,7 @@ from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_TRIP
 from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport set_gates
 from oms._core.image.day_basis_image cimport read_day_basis
+from oms._core.image.movements_image cimport read_movements
 from oms._core.image.officer_image cimport read_officers
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_money, get_up_to
 from oms._core.image.restore_calls cimport read_calls, read_moving
@@ -142,6 +143,8 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
         read_officers(state, &reader)
         read_day_basis(state, &reader)
         state.rules_10_since_ns = <int64_t>get_up_to(&reader, state.numbers.last_timestamp)
+    if reader.is_sound and state.numbers.rule_version >= RULES_BUST_REPLAY:
+        read_movements(state, &reader)
     if not reader.is_sound or reader.at != reader.count:
         return False
     set_gates(state)

@@ -111,6 +111,7 @@ cdef inline void read_trades(State* state, Reader* reader) noexcept nogil:
         for i in range(2):
             side = &image.sides[i]
             expect(reader, has_account(state, side.account_id))
+            expect(reader, side.is_measured <= (state.numbers.rule_version >= RULES_BUST_REPLAY))
             expect(reader, side.fee_account_id <= state.numbers.account_count)
             expect(reader, session_of(state, side.session_id) != NULL)
             expect(reader, side.name <= state.order_names.names_max)

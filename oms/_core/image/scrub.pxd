@@ -16,6 +16,7 @@ from oms._core.image.digest_parties cimport (
     hash_account, hash_default_limits, hash_grants, hash_limits, hash_participant, hash_position,
     hash_session, hash_user,
 )
+from oms._core.image.movements_image cimport hash_movements
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
 from oms._core.state.ledger cimport Position
@@ -78,6 +79,8 @@ cdef inline uint64_t scrub_digest(const State* state, uint64_t step) noexcept no
     first = first_trade(state)
     window = window_at(step, state.numbers.match_id + 1 - first, SCRUB_ENTITIES)
     hash_trades(&hash_, state, first + window.first - 1, first + window.last - 1)
+    window = window_at(step, state.movements.count, SCRUB_ENTITIES)
+    hash_movements(&hash_, state, window.first, window.last)
     if state.numbers.has_genesis:
         hash_limits_of(&hash_, state, step)
     if state.order_names.highest:

@@ -19,6 +19,7 @@ from oms._core.books.timers cimport timer_due
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.order_walk cimport PARTS, OrderWalk, first_order, next_order
 from oms._core.image.day_basis_image cimport write_day_basis
+from oms._core.image.movements_image cimport write_movements
 from oms._core.image.officer_image cimport write_officers
 from oms._core.image.scales_image cimport write_earlier_scales
 from oms._core.image.snapshot_busts cimport write_positions_before
@@ -116,6 +117,8 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
             write_officers(writer, state)
             write_day_basis(writer, state)
             put(writer, <uint64_t>state.rules_10_since_ns)
+        if state.numbers.rule_version >= RULES_BUST_REPLAY:
+            write_movements(writer, state)
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)
 

@@ -209,6 +209,29 @@ cdef inline void position_move(Position* position, int64_t shares, int64_t price
     position.realised = within_money(position.realised - closing - removed)
 
 
+cdef inline void carry_in(Position* position, int64_t shares, int64_t value) noexcept nogil:
+    """Add shares that cost `value` in total to a position."""
+    cdef int64_t short = -position.qty if position.qty < 0 else 0
+    cdef int64_t closed = shares if shares < short else short
+    cdef int64_t removed = share_of(position.cost, closed, short) if closed else 0
+    cdef int64_t closed_for = share_of(value, closed, shares)
+    position.qty += shares
+    position.cost = within_money(position.cost - removed + value - closed_for)
+    position.realised = within_money(position.realised - closed_for - removed)
+
+
+cdef inline int64_t carry_out(Position* position, int64_t shares) noexcept nogil:
+    """Take shares from a position without a sale. Returns their part of the cost.
+
+    After a bust, the position may not have had them all. The missing shares have no cost.
+    """
+    cdef int64_t present = shares if shares < position.qty else position.qty
+    cdef int64_t removed = share_of(position.cost, present, position.qty) if present > 0 else 0
+    position.qty -= shares
+    position.cost -= removed
+    return removed
+
+
 cdef inline void ledger_fill(
     Account* balance, Position* position, uint8_t side, int64_t price, int64_t qty
 ) noexcept nogil:

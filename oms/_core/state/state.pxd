@@ -28,6 +28,7 @@ from oms._core.state.identities cimport Identities, identities_close, identities
 from oms._core.state.ledger cimport Account, PositionPool, positions_close, positions_open
 from oms._core.state.earlier_scales cimport EarlierScales
 from oms._core.state.limits cimport Limits, Recent
+from oms._core.state.movements cimport Movements, movements_close, movements_open
 from oms._core.state.names cimport Names, names_close, names_open
 from oms._core.state.officer_values cimport OfficerValues
 from oms._core.state.order_names cimport OrderNames, order_names_close, order_names_open
@@ -150,6 +151,8 @@ cdef struct State:
     uint64_t acts_taken
     uint64_t directory_changes  # from rule version 9 on
     NamesAhead names_ahead
+    Movements movements
+    uint8_t uncorrected  # The UNCORRECTED bits of the last bust, for its answer. It is not state.
 
 
 cdef inline size_t grants_size(const State* state) noexcept nogil:
@@ -259,6 +262,7 @@ cdef inline void balances_open(State* state, uint32_t currency_id) noexcept nogi
 cdef inline void trades_open(State* state, uint32_t trades_max) noexcept nogil:
     state.trades_max = trades_max
     if trades_max:
+        movements_open(&state.movements)
         state.trades = <TradeRecord*>take_pages(trades_max * sizeof(TradeRecord))
         state.traded_instruments = <uint32_t*>take_pages(trades_max * sizeof(uint32_t))
         state.ended_names = <EndedName*>take_pages(2 * <size_t>trades_max * sizeof(EndedName))
@@ -342,6 +346,7 @@ cdef inline void state_close(State* state) noexcept nogil:
         release_pages(state.keyed, POSTING_KEYS_MAX * sizeof(KeyedPosting))
         release_pages(state.acts, ACT_KEYS_MAX * sizeof(ActOutcome))
         release_pages(state.trades, state.trades_max * sizeof(TradeRecord))
+        movements_close(&state.movements)
         release_pages(state.traded_instruments, state.trades_max * sizeof(uint32_t))
         release_pages(state.ended_names, 2 * <size_t>state.trades_max * sizeof(EndedName))
         release_pages(state.entry_fills, 2 * <size_t>state.trades_max * sizeof(EntryFill))

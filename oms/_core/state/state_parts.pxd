@@ -132,7 +132,8 @@ cdef struct TradeSide:
     uint32_t account_id
     uint32_t user_ref_num
     uint32_t session_id
-    uint32_t side
+    uint16_t side
+    uint16_t is_measured  # It was booked against the day's cost. This is set from rules 11 on.
     uint32_t name  # the place of its order's first client order id; 0: none
 
 # The position in which one side of a trade was booked.

@@ -18,7 +18,8 @@ from oms._core.state.order_names cimport NAME_HAD_ECHO, NAME_SAYS_TERMS, OrderNa
 from oms._core.state.state cimport State, add_event
 from oms._core.state.state_parts cimport TradeRecord, TradeSide
 from oms._core.state.trades cimport link_of_fill, side_place, trade_find
-from oms._core.trading.cost_replay cimport take_side_out
+from oms._core.trading.bust_replay cimport UNCORRECTED_TOO_OLD, replay_without
+from oms._core.trading.cost_replay cimport is_replayable, take_side_out
 from oms._core.trading.day_basis cimport book_day_bust
 from oms._core.trading.last_price cimport take_price_back
 
@@ -31,6 +32,7 @@ cdef inline void note_side(const State* state, TradeSide* side, const Order* ord
     side.session_id = order.session_id
     side.user_ref_num = order.user_ref_num
     side.side = order.side
+    side.is_measured = 0
     side.fee = 0
     side.fee_account_id = 0
     side.name = 0
@@ -72,7 +74,9 @@ cdef inline void note_trade(
     note_side(state, &trade.sides[1], other if is_buy else one)
 
 
-cdef inline void return_side(State* state, const TradeRecord* trade, uint32_t which) noexcept nogil:
+cdef inline void return_side(
+    State* state, const TradeRecord* trade, uint32_t which, bint is_replayed
+) noexcept nogil:
     """Reverse one side of a trade, with its fee, and write TRADE_BUSTED."""
     cdef const TradeSide* side = &trade.sides[which]
     cdef uint32_t slot = position_find(&state.positions, side.account_id, trade.instrument_id)
@@ -83,8 +87,9 @@ cdef inline void return_side(State* state, const TradeRecord* trade, uint32_t wh
     if link != NULL and link.closes:
         change_of(&state.links, link).busted += trade.qty
     ledger_pay(&balances[side.account_id], which == 1, trade.price * trade.qty)
-    take_side_out(state, trade, which, &state.positions.positions[slot], state.positions_before)
-    book_day_bust(state, &state.positions.positions[slot], trade, which)
+    if not is_replayed:
+        take_side_out(state, trade, which, &state.positions.positions[slot], state.positions_before)
+        book_day_bust(state, &state.positions.positions[slot], trade, which)
     state.accounts[side.account_id].may_owe = 1
     if side.fee_account_id:
         balances[side.account_id].cash += side.fee
@@ -133,6 +138,7 @@ cdef inline void lead_by_last_name(
 
 cdef inline uint8_t apply_bust_trade(State* state, const CommandRecord* command) noexcept nogil:
     cdef TradeRecord* trade = trade_find(state, (<const BustRecord*>command).match_id)
+    cdef bint is_replayed = False
     cdef EventRecord* event
     rare()
     if trade == NULL or trade.match_id <= state.instruments[trade.instrument_id].scaled_match_id:
@@ -140,8 +146,11 @@ cdef inline uint8_t apply_bust_trade(State* state, const CommandRecord* command)
     if trade.is_busted:
         return REJECT_ALREADY_BUSTED
     trade.is_busted = 1
-    return_side(state, trade, 0)
-    return_side(state, trade, 1)
+    if state.numbers.rule_version >= RULES_BUST_REPLAY:
+        is_replayed = is_replayable(state, trade)
+        state.uncorrected = replay_without(state, trade) if is_replayed else UNCORRECTED_TOO_OLD
+    return_side(state, trade, 0, is_replayed)
+    return_side(state, trade, 1, is_replayed)
     state.instruments[trade.instrument_id].topic_seq += 1
     event = add_event(state, EVENT_TRADE_BUST)
     event.topic_seq = state.instruments[trade.instrument_id].topic_seq

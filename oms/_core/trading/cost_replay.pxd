@@ -1,4 +1,4 @@
-"""Takes a busted trade out of a position, as if it had never happened.
+"""Takes a busted trade out of a position, under rule versions 9 and 10.
 
 oms/reference/cost_replay.py has the rule.
 """
@@ -7,6 +7,7 @@ from libc.string cimport memset
 
 from oms._core.layout.types cimport *
 from oms._core.state.ledger cimport Position, position_move
+from oms._core.state.movements cimport movements_before
 from oms._core.state.state cimport State
 from oms._core.state.state_parts cimport PositionBefore, TradeRecord
 from oms._core.state.trades cimport side_place
@@ -22,7 +23,9 @@ cdef inline void note_position(
 
 
 cdef inline bint is_replayable(const State* state, const TradeRecord* trade) noexcept nogil:
-    return trade.has_price_before and state.numbers.match_id - trade.match_id <= BUST_REPLAY_MAX
+    cdef uint64_t later = state.numbers.match_id - trade.match_id
+    later += state.movements.count - movements_before(&state.movements, trade.match_id)
+    return trade.has_price_before and later <= BUST_REPLAY_MAX
 
 
 cdef inline void take_side_out(

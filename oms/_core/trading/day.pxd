@@ -47,6 +47,7 @@ cdef inline uint8_t apply_start_day(State* state, const DayRecord* record) noexc
     state.numbers.name_date = 0
     state.numbers.midnight_ns = record.midnight_ns
     state.day_match_id = state.numbers.match_id
+    state.movements.count = 0
     clear_day_usage(state)
     for i in range(1, state.numbers.session_count + 1):
         begin_stream(&state.sessions[i], state.numbers.last_timestamp)

@@ -13,8 +13,9 @@ from oms._core.state.directory cimport reference_of
 from oms._core.state.ledger cimport Position, position_move
 from oms._core.state.state cimport State
 from oms._core.state.state_parts cimport PositionBefore, TradeRecord
-from oms._core.state.trades cimport side_place
+from oms._core.state.trades cimport side_place, trade_find
 from oms._core.trading.cost_replay cimport cut_to_money, take_side_out
+from oms._core.trading.movement_notes cimport note_measurement
 
 
 cdef inline void update_basis(State* state, uint32_t account_id) noexcept nogil:
@@ -25,6 +26,8 @@ cdef inline void update_basis(State* state, uint32_t account_id) noexcept nogil:
         basis.is_active = not basis.is_active
         basis.switched_at = state.numbers.match_id
         basis.change = state.day_basis.changes
+        if basis.is_active:
+            note_measurement(state, account_id)
 
 
 cdef inline void begin_position(State* state, const Position* position) noexcept nogil:
@@ -50,7 +53,9 @@ cdef inline int64_t book_day_fill(
     """Book a fill of a measured position, and return its loss."""
     cdef Position day = day_position(state, position)
     cdef bint is_sale = fill.side != SIDE_BUY
-    if state.trades_max:
+    cdef TradeRecord* trade = trade_find(state, fill.cl_ord_id[0])
+    if trade != NULL:
+        trade.sides[<uint32_t>is_sale].is_measured = state.numbers.rule_version >= RULES_BUST_REPLAY
         state.days_before[side_place(state, fill.cl_ord_id[0], is_sale)] = PositionBefore(
             day.qty, day.cost
         )
@@ -81,21 +86,26 @@ cdef inline void book_day_bust(
 
 cdef inline void follow_quantity(State* state, const Position* position) noexcept nogil:
     """Follow a change of a position that was not a trade. It realizes nothing."""
-    cdef int64_t price = reference_of(&state.instruments[position.instrument_id])
-    cdef int64_t held, cost, whole, closed
-    cdef wide shares
-    if not is_measured(state, position):
-        return
-    held = stored_day(state, position).qty
-    cost = day_cost_of(state, position)
-    shares = <wide>position.qty - held
+    cdef Position day
+    if is_measured(state, position):
+        day = day_position(state, position)
+        follow(&day, position, reference_of(&state.instruments[position.instrument_id]))
+        store_day(state, position, day.qty, day.cost)
+
+
+cdef inline void follow(Position* day, const Position* position, int64_t price) noexcept nogil:
+    """Bring a measured position to the real quantity at the market price, or else at cost."""
+    cdef int64_t held = day.qty
+    cdef int64_t cost = day.cost
+    cdef wide shares = <wide>position.qty - held
+    cdef int64_t whole, closed
     if held != 0 and (held < 0) != (shares < 0):
         whole = max(held, -held)
         closed = <int64_t>min(max(shares, -shares), <wide>whole)
         cost -= share_of(cost, closed, whole)
         shares += closed if held > 0 else -closed
-    cost = cut_to_money(cost + shares * price) if price else position.cost
-    store_day(state, position, position.qty, cost)
+    day.qty = position.qty
+    day.cost = cut_to_money(cost + shares * price) if price else position.cost
 
 
 cdef inline void follow_units(
@@ -109,6 +119,16 @@ cdef inline void follow_units(
 
 cdef inline bint is_measured(const State* state, const Position* position) noexcept nogil:
     return state.day_basis.accounts[position.account_id].is_active
+
+
+cdef inline bint has_measured(
+    const State* state, const TradeRecord* trade, uint32_t which
+) noexcept nogil:
+    """Return whether `days_before` has the position in which one side of a trade was measured."""
+    cdef const DayBasis* basis = &state.day_basis.accounts[trade.sides[which].account_id]
+    if trade.sides[which].is_measured:
+        return True
+    return basis.is_active and trade.match_id > basis.switched_at
 
 
 cdef inline int64_t day_cost_of(const State* state, const Position* position) noexcept nogil:
