@@ -13,9 +13,10 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.reader import EventReader
+from oms.gateways.api.reader import EventReader, Handle
 from oms.gateways.api.requests import OUTCOME_GRACE_S, Requests
 from oms.link.asking import Answer
+from oms.messages.busts import uncorrected_notes
 from oms.messages.commands import Act
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
@@ -33,15 +34,19 @@ class ActAnswer(NamedTuple):
     event_seq: int  # The act's first event. It is 0 if the commands were not looked at.
     is_repeat: bool
     bad_field: str  # The rejected command's invalid field, if the events name one.
+    notes: tuple[str, ...] = ()  # What a bust has left uncorrected, if the events name it.
 
 
 class Acts:
-    """See the module's header. Only the one instance that has the `reader` reports `bad_field`."""
+    """See the module's header. Only the instance with the `reader` reports what events name."""
 
     def __init__(self, requests: Requests, reader: EventReader | None = None) -> None:
         self._requests = requests
         self._rejected = 0, ""  # The event_seq and the field of the last rejected command.
+        self._noted: tuple[int, tuple[str, ...]] = 0, ()  # Likewise for the last notes.
         if reader is not None:
+            applied = int(EventKind.ADMIN_APPLIED)
+            reader.handlers[applied] = partial(self._on_applied, reader, reader.handlers[applied])
             reader.handlers[int(EventKind.ADMIN_REJECTED)] = partial(self._on_rejected, reader)
 
     def deadline_ns(self) -> int:
@@ -64,9 +69,11 @@ class Acts:
         def take(answer: Answer) -> None:
             event_seq, field = self._rejected
             is_own = not answer.is_repeat and event_seq >= answer.event_seq > 0
+            noted_seq, notes = self._noted
+            has_notes = not answer.is_repeat and noted_seq >= answer.event_seq > 0
             found = ActAnswer(
                 answer.reason, answer.order_id, answer.event_seq, answer.is_repeat,
-                field if is_own else "",
+                field if is_own else "", notes if has_notes else (),
             )  # fmt: skip
             on_answer(found)
             if not answered.done():
@@ -77,6 +84,12 @@ class Acts:
             return await asyncio.wait_for(answered, WITHIN_MS / 1000 + OUTCOME_GRACE_S)
         except TimeoutError:
             return None
+
+    def _on_applied(self, reader: EventReader, earlier: Handle, data: bytes, offset: int) -> None:
+        """A kind of event has one handler, so this one also calls the handler that it replaced."""
+        earlier(data, offset)
+        if notes := uncorrected_notes(unpack_event(data, offset)):
+            self._noted = reader.event_seq, notes
 
     def _on_rejected(self, reader: EventReader, data: bytes, offset: int) -> None:
         event = unpack_event(data, offset)

@@ -117,8 +117,12 @@ class Plan(Generic[_R_co]):
     def sentence(self) -> str:
         return "; ".join(step.sentence for step in self.steps)
 
-    def result(self, event_seq: int) -> _R_co:
-        return msgspec.structs.replace(self.details, message=self.sentence, event_seq=event_seq)
+    def result(self, event_seq: int, notes: Sequence[str] = ()) -> _R_co:
+        """Return the result. `notes` are those that only the engine's answers could give."""
+        all_notes = (*notes, *self.details.notes)
+        return msgspec.structs.replace(
+            self.details, message=self.sentence, notes=all_notes, event_seq=event_seq
+        )
 
 
 def one_step(sentence: str, *commands: AdminCommand, notes: Sequence[str] = ()) -> Plan[Result]:

@@ -87,7 +87,7 @@ class Performer:
         self._host = host
         self._acts = Acts(venue.requests, venue.reader)
         self._turn = asyncio.Lock()
-        self._plans: dict[int, tuple[Plan[Result], str]] = {}  # With the bad field, by event_seq.
+        self._plans: dict[int, tuple[Plan[Result], ActAnswer]] = {}  # By event_seq.
 
     async def perform(self, call: Call, operation: Operation[Result], key: str) -> Performed:
         """Apply the operation unless the user's key is known. Raises: Refusal."""
@@ -206,7 +206,7 @@ class Performer:
 
     def _remember(self, plan: Plan[Result], answer: ActAnswer) -> None:
         if answer.event_seq and not answer.is_repeat:
-            self._plans[answer.event_seq] = plan, answer.bad_field
+            self._plans[answer.event_seq] = plan, answer
             if len(self._plans) > ACT_KEYS_MAX:
                 del self._plans[next(iter(self._plans))]
 
@@ -219,9 +219,9 @@ class Performer:
                 text = "the operation did not reach the log in time; nothing was changed"
                 raise Refusal("UNAVAILABLE", text, retry_after_s=1)
             raise refusals.not_admitted(answer.reason, self._venue.gateway)
-        plan, bad_field = self._plans.get(answer.event_seq, (None, ""))
+        plan, first = self._plans.get(answer.event_seq, (None, answer))
         if answer.reason:
-            answer = answer._replace(bad_field=bad_field)
+            answer = answer._replace(bad_field=first.bad_field)
             account = await self._account_concerned(plan, answer)
             known = None if answer.is_repeat else directory
             is_officer = Role.ADMINISTRATOR not in roles_of(request.call.asker)
@@ -229,7 +229,7 @@ class Performer:
                 request.operation, answer, plan, known, account, is_officer=is_officer
             )
         if plan is not None:
-            return Performed(plan.result(answer.event_seq), answer)
+            return Performed(plan.result(answer.event_seq, first.notes), answer)
         return Performed(await self._recall(request, answer, directory), answer)
 
     async def _account_concerned(
