@@ -120,6 +120,7 @@ class Desk(Both):
         return next(one.price for one in self.events if one.kind == EventKind.ADMIN_APPLIED)
 
     def check(self):
+        self.engines[0].verify()
         ledger = NaiveLedger(REFERENCE_PRICES)
         for _, method, arguments in self.record:
             getattr(ledger, method)(*arguments)

@@ -37,7 +37,7 @@ cdef inline void read_movements(State* state, Reader* reader) noexcept nogil:
     cdef uint32_t i
     state.movements.recorded_from = get_up_to(reader, state.numbers.match_id)
     count = get_up_to(reader, movements_max() if state.trades_max else 0)
-    for i in range(count):
+    while state.movements.count < count:
         earliest = read_movement(state, reader, earliest)
     for match_id in range(first_trade(state), state.numbers.match_id + 1):
         for i in range(2):
