@@ -12,6 +12,7 @@ from oms._core.events.name_events cimport in_force_of, lead, name_event
 from oms._core.events.order_events cimport number_in_account, number_in_session
 from oms._core.events.order_terms cimport lead_by_terms, lead_by_terms_of
 from oms._core.layout.types cimport *
+from oms._core.state.day_usage cimport skip_realised
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, ledger_pay, position_find
 from oms._core.state.order_names cimport NAME_HAD_ECHO, NAME_SAYS_TERMS, OrderName, Standing
@@ -90,6 +91,10 @@ cdef inline void return_side(
     if not is_replayed:
         take_side_out(state, trade, which, &state.positions.positions[slot], state.positions_before)
         book_day_bust(state, &state.positions.positions[slot], trade, which)
+        if state.numbers.rule_version >= RULES_BUST_REPLAY and (
+            trade.match_id <= state.day_basis.accounts[side.account_id].counted_from
+        ):
+            skip_realised(&state.day_usage, &state.positions, &state.positions.positions[slot])
     state.accounts[side.account_id].may_owe = 1
     if side.fee_account_id:
         balances[side.account_id].cash += side.fee

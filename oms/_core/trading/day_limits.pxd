@@ -190,7 +190,9 @@ cdef inline void count_fill(State* state, const EventRecord* event, int64_t sign
     cdef int64_t realised = state.positions.positions[slot].realised
     cdef int64_t fee = <int64_t>event.cl_ord_id[1]  # A bust has the refund as a negative fee.
     if sign < 0 and event.cl_ord_id[0] <= state.day_basis.accounts[event.account_id].counted_from:
-        usage.counted[slot] = realised
+        # Earlier versions thereby also skip the profit of a fill that the bust has triggered.
+        if state.numbers.rule_version < RULES_BUST_REPLAY:
+            usage.counted[slot] = realised
         return
     if LIKELY(not state.day_basis.accounts[event.account_id].is_active):
         balance.day_loss += <wide>usage.counted[slot] - realised + fee
