@@ -38,6 +38,10 @@ from oms._core.trading.restate cimport restate_step
 from oms._core.trading.stops cimport follow
 
 
+cdef extern from "plain_path.h":
+    pass
+
+
 cdef inline void apply_entry(
     State* state, uint64_t log_index, const uint8_t* data, uint64_t size
 ) noexcept nogil:

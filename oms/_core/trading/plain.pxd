@@ -26,20 +26,6 @@ from oms._core.trading.placing cimport take_slot
 from oms._core.trading.removal cimport give_slot
 from oms._core.trading.unchanged cimport unchanged_fields
 
-# The function is too large for gcc to inline reliably, and a call costs each order 3%. Cython has
-# no syntax for attributes, so this declaration uses the names that it generates.
-cdef extern from *:
-    """
-    struct __pyx_t_3oms_5_core_5state_5state_State;
-    struct __pyx_t_3oms_5_core_5state_8sessions_Session;
-    struct __pyx_t_3oms_5_core_6layout_10vocabulary_OrderRecord;
-    __attribute__((always_inline, unused)) static inline int
-    __pyx_f_3oms_5_core_7trading_5plain_enter_plainly(
-        struct __pyx_t_3oms_5_core_5state_5state_State *,
-        struct __pyx_t_3oms_5_core_5state_8sessions_Session *,
-        const struct __pyx_t_3oms_5_core_6layout_10vocabulary_OrderRecord *);
-    """
-
 
 cdef inline uint64_t special_terms(const OrderRecord* record) noexcept nogil:
     """Return 0 if a new order or replace is displayed and has no further terms."""
