@@ -25,6 +25,8 @@ def test_the_code_of_the_tutorial_runs(venue, new_user, venue_client, capsys):
             assert printed.split()[1] == "ALDER"
         elif "event.seq" in block:  # A user that was added during the day has other numbers.
             assert printed.split()[1::2] == output.split()[1::2]
+        elif "position:" in block:  # The new user starts with 1,000,000 shares, not with 1,000.
+            assert printed == output.replace("1100", "1000100")
         else:
             assert printed == output.replace("GST", firm)
     (bought,) = names["frame"].to_dict("records")
