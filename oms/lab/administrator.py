@@ -15,7 +15,8 @@ from oms.node.queries import CannotAnswer
 from oms.node.requests import find_outcome
 from oms.transport.keys import Role
 
-NO_FOLDER: Final = "/an in-process market has no data directory"  # for verbs that need one
+# Every command requires --data. This value keeps it from using the venue in OMS_DATA.
+NO_FOLDER: Final = "/an in-process market has no data directory"
 # Fields that administrators fill at random. The log of a market is reproducible: they are zero.
 _DRAWN: Final = {"salt": SALT_BYTES, "key_hash": KEY_BYTES, "verifier": KEY_BYTES}
 _T = TypeVar("_T", bound=msgspec.Struct)
@@ -86,7 +87,24 @@ class MarketHost:
 
     def run(self, *words: object) -> str:
         """Run a verb of `oms admin`; returns what it prints. Raises: SettingsError."""
-        from oms.cli.admin.administrator import speaking_to, typed  # noqa: PLC0415 - it takes long
+        from oms.cli.admin import administrator as cli  # noqa: PLC0415 - it takes long
 
-        with speaking_to(self):
-            return typed(NO_FOLDER, *words)
+        line = [str(word) for word in words]
+        if line and not cli.asks_for_help(line):
+            self._check_command(line[0])
+        with cli.speaking_to(self):
+            return cli.typed(NO_FOLDER, *line)
+
+    def _check_command(self, name: str) -> None:
+        """Reject a command that needs a venue's files or processes."""
+        from oms.admin.operations import COMMANDS_OF_THE_HOST  # noqa: PLC0415 - it takes long
+
+        if name == "reset":
+            self.reset()
+        if name in COMMANDS_OF_THE_HOST:
+            raise CommandRejected(
+                what=f"`oms admin {name}` is not available in an in-process market",
+                why=f"The command requires a data directory. {COMMANDS_OF_THE_HOST[name]}",
+                do="run it on a venue that `oms up` or the pytest fixture `venue` has started",
+                read="docs/lab.md",
+            )

@@ -2,7 +2,7 @@
 
 import contextlib
 import io
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextvars import ContextVar
 from pathlib import Path
 from typing import TypeVar
@@ -40,7 +40,8 @@ def typed(data: Path | str, *words: object) -> str:
 
     line = ["admin", *map(str, words)]
     end = line.index("--") if "--" in line else len(line)
-    line[end:end] = ["--data", str(data)]
+    if not asks_for_help(line):  # A group of commands has no option --data.
+        line[end:end] = ["--data", str(data)]
     said, complaint = io.StringIO(), io.StringIO()
     with contextlib.redirect_stdout(said), contextlib.redirect_stderr(complaint):
         try:
@@ -54,6 +55,11 @@ def typed(data: Path | str, *words: object) -> str:
         do="pass each word as a separate argument; `oms admin --help` lists the commands",
         read=READ,
     )
+
+
+def asks_for_help(words: Sequence[str]) -> bool:
+    """Return whether `--help` is the first option, so that it cannot be another option's value."""
+    return next((word for word in words if word.startswith("-")), None) == "--help"
 
 
 @contextlib.contextmanager

@@ -125,10 +125,26 @@ def test_the_administrator_has_the_words_of_the_command_line():
 def test_verbs_that_want_a_folder_never_find_another_venue(monkeypatch, tmp_path):
     """The shell that a test runs in may name a real one."""
     monkeypatch.setenv("OMS_DATA", str(tmp_path))
-    with pytest.raises(SettingsError, match=r"an in-process market has no data directory"):
+    with pytest.raises(SettingsError, match=r"an in-process market cannot be reset"):
         Market().admin("reset")
-    with pytest.raises(SettingsError, match=r"an in-process market has no data directory"):
+    with pytest.raises(SettingsError, match=r"an in-process market cannot be reset"):
         Market().admin("reset", "--")
+
+
+@pytest.mark.parametrize(
+    "line", ["rules", "timetable show", "feed-key GUEST --out keys", "backup-key --out keys"]
+)
+def test_a_command_that_needs_a_data_directory_names_the_cause(line):
+    words = line.split()
+    with pytest.raises(SettingsError, match=f"`oms admin {words[0]}` is not available") as error:
+        Market().admin(*words)
+    assert "requires a data directory" in str(error.value)
+    assert "no venue in" not in str(error.value)
+
+
+@pytest.mark.parametrize("line", ["", "fees", "fees set", "user api-key", "timetable", "reset"])
+def test_every_level_of_commands_returns_its_help(line):
+    assert Market().admin(*line.split(), "--help").startswith(f"Usage: oms admin {line}")
 
 
 def test_a_day_changes_and_the_client_goes_on():
