@@ -124,7 +124,10 @@ def _self_trade_code(strategy: str) -> int:
     code = SELF_TRADE_CODE.get(strategy.lower(), strategy.upper())
     if code not in (*SELF_TRADE_CODE.values(), "*"):
         known = ", ".join(SELF_TRADE_CODE)
-        raise ValueError(f"self_trade must be one of {known}, not {strategy!r}")
+        msg = f"self_trade must be one of {known}, not {strategy!r}"
+        if strategy.lower() == "both":
+            msg += "; OUCH has that mode only as an account's setting (`oms admin self-trade`)"
+        raise ValueError(msg)
     return ord(code)
 
 

@@ -98,7 +98,7 @@ def test_another_quantity_is_refused_in_words(rig, qty):
         ({"terms": Terms(display_qty="many")}, "display_qty must be .*not 'many'"),
         ({"terms": Terms(stop_price="-1")}, "'-1' is not a valid price"),
         ({"terms": Terms(peg="mid")}, "one of primary.*not 'mid'"),
-        ({"terms": Terms(self_trade="both")}, "one of newest.*not 'both'"),
+        ({"terms": Terms(self_trade="both")}, "one of newest.*not 'both'.*account's setting"),
     ],
 )
 def test_what_does_not_fit_is_named(rig, asked, words):
