@@ -14,7 +14,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api.calls import Answer, Call, NoParameters, since_ns
 from oms.gateways.api.fields import Time, TradingDate
 from oms.gateways.api.minutes import MINUTE_NS, Bar, TradeRange, join
-from oms.gateways.api.split_bars import adjusted_bars
+from oms.gateways.api.split_bars import adjusted_day
 from oms.gateways.api.text import write_decimal, write_time
 
 _DAY: Final = 1_440  # minutes: one bar for the whole trading day, even if that passes midnight
@@ -49,12 +49,12 @@ async def bars(call: Call) -> Answer:
         rows, seq = [*newest][::-1], tape.seq
         if wanted.adjusted and rows:
             day = TradeRange(from_id=rows[0].first_id, to_id=rows[-1].last_id)
-            rows = await adjusted_bars(history, symbol, rows, day)
+            rows = await adjusted_day(history, symbol, rows, day)
         return Answer(_write(rows, from_ns, length, seq))
     rows = await venue.past_days.minutes(int(date), instrument_id)
     if wanted.adjusted and rows:
         day = await venue.past_days.trading_period(int(date), instrument_id)
-        rows = await adjusted_bars(history, symbol, rows, day)
+        rows = await adjusted_day(history, symbol, rows, day)
     return Answer(_write(rows, from_ns, length, 0))
 
 

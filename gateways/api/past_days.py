@@ -6,18 +6,17 @@ complete. Reads off the loop, in short transactions, so that SQLite can shorten 
 
 import asyncio
 import sqlite3
-from collections.abc import Callable
-from contextlib import closing
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Final, NamedTuple, TypeVar
 
 from msgspec import json
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import describe
+from oms.gateways.api import describe, stored_trades
 from oms.gateways.api.minutes import MINUTE_NS, MINUTES_MAX, Bar, TradeRange
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stored_trades import last_event_seq
 from oms.gateways.api.text import write_decimal, write_time
 from oms.history.gaps import missing_days
 from oms.history.sqlite_library import unmet_requirement
@@ -77,19 +76,7 @@ SELECT {COLUMNS} FROM order_rows AS o JOIN kinds AS k USING (kind) WHERE first_s
     WHERE what IN ('ACCEPTED', 'REPLACED')
 ) AND k.status <> 'UNKNOWN'
 """  # noqa: S608 - no value is in it
-# The same rows as the view `bars`. The `+` makes SQLite use the index of days, not read all days.
-_MINUTES: Final = f"""
-SELECT m.start_ns, first.price_e4, m.high, m.low, last.price_e4, m.quantity FROM (
-  SELECT time_ns - time_ns % {MINUTE_NS} AS start_ns, min(event_seq) AS first_seq,
-    max(event_seq) AS last_seq, max(price_e4) AS high, min(price_e4) AS low,
-    sum(quantity_e4) AS quantity
-  FROM trades
-  WHERE trading_date = :date AND +instrument_id = :instrument_id AND busted_seq IS NULL
-  GROUP BY start_ns
-) AS m JOIN trades AS first ON first.instrument_id = :instrument_id AND first.event_seq = first_seq
-  JOIN trades AS last ON last.instrument_id = :instrument_id AND last.event_seq = last_seq
-ORDER BY m.start_ns DESC LIMIT :limit
-"""  # noqa: S608 - no value is in it
+# The `+` makes SQLite use the index of days, not read all days.
 _TRADING_PERIOD: Final = """
 SELECT coalesce(min(time_ns), 0), coalesce(max(time_ns), 0) FROM trades
 WHERE trading_date = :date AND +instrument_id = :instrument_id
@@ -137,8 +124,8 @@ class PastDays:
         """
         bars = self._minutes.pop((date, instrument_id), None)
         if bars is None:
-            rows, _ = await self.page(_MINUTES, DayQuery(date, 0, instrument_id, 0, MINUTES_MAX))
-            bars = [Bar(*row) for row in reversed(rows)]
+            period = await self.trading_period(date, instrument_id)
+            bars = await asyncio.to_thread(self._read_minutes, instrument_id, period)
         self._minutes[date, instrument_id] = bars
         if len(self._minutes) > DAYS_KEPT_MAX:
             del self._minutes[next(iter(self._minutes))]  # the longest not asked for
@@ -159,7 +146,7 @@ class PastDays:
 
         def read(db: sqlite3.Connection) -> tuple[int, list[StoredOrder]]:
             rows = db.execute(_BY_NUMBER, (json.encode(order_ids).decode(),)).fetchall()
-            return last_event_seq(db), [standing_of(*row) for row in rows]
+            return stored_trades.last_event_seq(db), [standing_of(*row) for row in rows]
 
         found = await self.try_to_read(read) if order_ids and self.exists else None
         return found or (0, [])
@@ -263,22 +250,40 @@ class PastDays:
             return 0
         return 0 if found is None else int(found[0])
 
+    def _read_minutes(self, instrument_id: int, period: TradeRange) -> list[Bar]:
+        """Read the latest MINUTES_MAX bars of a period."""
+        with self._reading() as db:
+            bars = stored_trades.bars(
+                db,
+                instrument_id,
+                since_ns=period.since_ns,
+                before_ns=period.until_ns + 1,
+                step_ns=MINUTE_NS,
+            )
+        return bars[-MINUTES_MAX:]
+
     def _read(self, query: str, wanted: DayQuery) -> list[sqlite3.Row]:
         """Read one row more than the limit, if there is one."""
         if not self._tables.exists():
             text = "past days require the reporting database, which this gateway does not have"
             raise Refusal("NOT_OFFERED", text)
         values: dict[str, int | None] = wanted._replace(limit=wanted.limit + 1)._asdict()
+        with self._reading() as db:
+            found = db.execute(_IS_WHOLE, values).fetchone()
+            if found is None or not found[0]:
+                text = f"day {wanted.date} has not ended, or its reporting data is incomplete"
+                raise Refusal("NOT_YET", text)
+            if wanted.account_id and (gaps := missing_days(db, wanted.date, wanted.date)):
+                text = f"{gaps[0].sentence()}; /v1/reports has the rows that exist"
+                raise Refusal("NOT_OFFERED", text)
+            return db.execute(query, values).fetchall()
+
+    @contextmanager
+    def _reading(self) -> Iterator[sqlite3.Connection]:
+        """Open the tables, and turn an error of SQLite into a Refusal."""
         try:
             with closing(self.connect()) as db:
-                found = db.execute(_IS_WHOLE, values).fetchone()
-                if found is None or not found[0]:
-                    text = f"day {wanted.date} has not ended, or its reporting data is incomplete"
-                    raise Refusal("NOT_YET", text)
-                if wanted.account_id and (gaps := missing_days(db, wanted.date, wanted.date)):
-                    text = f"{gaps[0].sentence()}; /v1/reports has the rows that exist"
-                    raise Refusal("NOT_OFFERED", text)
-                return db.execute(query, values).fetchall()
+                yield db
         except sqlite3.Error as error:
             raise Refusal("UNAVAILABLE", f"cannot read the reporting database: {error}") from error
 

@@ -1,8 +1,8 @@
 """Reads public trades, their bars and stock splits from the reporting database.
 
-Called by `trade_history.py`, in a thread, because every function blocks. Amounts are in units of
-0.0001. The database has each fill of an auction, which market data publishes as one trade. The
-fills are added up here, so that a trade has the same ID before and after the nodes drop it.
+Called by `trade_history.py` and `past_days.py`, in a thread, because every function blocks. Amounts
+are in units of 0.0001. The database has each fill of an auction, which market data publishes as one
+trade. The fills are added up here, so that a trade keeps its ID after the nodes drop it.
 """
 
 import sqlite3

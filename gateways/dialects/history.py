@@ -6,17 +6,15 @@ is not available. A request for the newest rows that has no start returns the ro
 """
 
 import math
-from collections.abc import AsyncIterator
 from datetime import UTC, datetime, timedelta, tzinfo
 from decimal import Decimal
 from typing import Final, NamedTuple
 
 from oms.gateways.api import minutes
-from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, TradeRange, bar_of, join
+from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, TradeRange, join
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.split_bars import adjust, all_trades, ratio_since
-from oms.gateways.api.stored_trades import Split
-from oms.gateways.api.trade_history import DIGITS, BarQuery, TradeHistory
+from oms.gateways.api.split_bars import adjusted_bars, ratio_since
+from oms.gateways.api.trade_history import DIGITS, BarQuery
 from oms.gateways.dialects.table import DialectRequest
 
 FOREVER: Final = minutes.FOREVER
@@ -188,7 +186,8 @@ async def candles(
         return len(found) < limit or start_ns <= time_ns < end_ns
 
     query = BarQuery(wanted, interval.step_ns, is_needed)
-    async for bar in _adjusted_bars(venue.history, symbol, query, splits):
+    bars = venue.history.bars(symbol, query)
+    async for bar in adjusted_bars(venue.history, symbol, bars, query, splits):
         if start_ns <= bar.start_ns < end_ns:
             found[-1] = join(found[-1], bar)
         elif len(found) < limit:
@@ -209,26 +208,6 @@ async def summary(
     wanted = TradeRange(max(0, since_ns), until_ns)
     bars = [bar async for bar in request.call.venue.history.bars(symbol, BarQuery(wanted))]
     return _candle(minutes.join_all(bars, bars[0].start_ns)) if bars else None
-
-
-async def _adjusted_bars(
-    history: TradeHistory, symbol: str, query: BarQuery, splits: list[Split]
-) -> AsyncIterator[Bar]:
-    """The bars in today's shares. A step that contains a split is taken apart."""
-    taken_apart_ns, step_ns = None, query.step_ns
-    async for bar in history.bars(symbol, query):
-        start_ns = bar.start_ns - bar.start_ns % step_ns
-        if not any(start_ns <= split.time_ns < start_ns + step_ns for split in splits):
-            yield adjust(bar, splits, start_ns)
-        elif start_ns != taken_apart_ns:
-            taken_apart_ns = start_ns
-            step = query.period._replace(since_ns=start_ns, until_ns=start_ns + step_ns - 1)
-            if step_ns > MINUTE_NS:
-                async for part in _adjusted_bars(history, symbol, BarQuery(step), splits):
-                    yield part
-            else:
-                async for trade in all_trades(history, symbol, step):
-                    yield adjust(bar_of(trade, start_ns), splits, trade.time_ns)
 
 
 def _candle(bar: Bar) -> Candle:
