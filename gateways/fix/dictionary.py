@@ -184,10 +184,6 @@ class Dictionary:
     def is_known(self, msg_type: bytes) -> bool:
         return msg_type in self._messages or msg_type in self._others
 
-    def is_of_body(self, tag: bytes) -> bool:
-        """Whether the tag is a standard field outside the header and the trailer."""
-        return tag in self._names and tag not in self._everywhere
-
     def label(self, tag: bytes) -> str:
         """The name and tag of a standard field, such as "Symbol (55)"."""
         return f"{self._names[tag]} ({tag.decode()})"

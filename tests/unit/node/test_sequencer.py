@@ -202,7 +202,7 @@ def test_an_applied_entry_names_its_submits() -> None:
     sequencer.offer_submit(login(), token=6)
     run_out(sequencer, log, NOW_NS)
     assert [sequencer.on_applied(entry) for entry in log.entries] == [[5], [], [6]]
-    assert not sequencer.has_submits_in_flight
+    assert [sequencer.on_applied(entry) for entry in log.entries] == [[], [], []]
 
 
 def test_clear_forgets_everything_and_numbers_go_on() -> None:
