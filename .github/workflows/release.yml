@@ -1,0 +1,73 @@
+name: Release
+
+on:
+  push:
+    tags: ["v[0-9]+.[0-9]+.[0-9]+", "[0-9]+.[0-9]+.[0-9]+"]
+
+permissions:
+  contents: read
+
+jobs:
+  wheel:
+    name: Wheel for Python ${{ matrix.python }}
+    # A wheel can require the glibc of the system that builds it, so this is an older system.
+    runs-on: ubuntu-22.04
+    timeout-minutes: 45
+    strategy:
+      matrix:
+        python: ["3.11", "3.12", "3.13", "3.14"]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with:
+          python-version: ${{ matrix.python }}
+      - name: Check that the tag names the version
+        run: |
+          version=$(python -c 'import tomllib; print(tomllib.load(open("pyproject.toml", "rb"))["project"]["version"])')
+          if [ "${GITHUB_REF_NAME#v}" != "$version" ]; then
+            echo "The tag is $GITHUB_REF_NAME, but pyproject.toml has the version $version." >&2
+            exit 1
+          fi
+      - run: scripts/setup --test --install-system-packages
+      - run: scripts/release "$(command -v python)"
+      - name: Test the wheel outside the clone
+        working-directory: ${{ runner.temp }}
+        run: |
+          python -m venv venv
+          venv/bin/pip install pytest "$GITHUB_WORKSPACE"/dist/*.whl
+          cp -r "$GITHUB_WORKSPACE/examples/bot" "$GITHUB_WORKSPACE/tests/portability/exercise.py" .
+          venv/bin/oms version
+          venv/bin/python exercise.py
+          venv/bin/pytest bot
+      - uses: actions/upload-artifact@v4
+        with:
+          name: wheel-${{ matrix.python }}
+          path: dist/*.whl
+          if-no-files-found: error
+      - uses: actions/upload-artifact@v4
+        if: matrix.python == '3.11'
+        with:
+          name: source
+          path: dist/*.tar.gz
+          if-no-files-found: error
+
+  attach:
+    name: Attach the files to the release
+    needs: wheel
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          path: dist
+          merge-multiple: true
+      - name: Create the release unless it exists
+        run: |
+          gh release view "$GITHUB_REF_NAME" ||
+            gh release create "$GITHUB_REF_NAME" --verify-tag --notes "CHANGELOG.md lists the changes and the upgrade steps."
+      - run: gh release upload "$GITHUB_REF_NAME" dist/* --clobber
