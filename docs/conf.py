@@ -22,9 +22,8 @@ root_doc = "docs/index"
 include_patterns = [
     "*.md", "docs/**.md", "gateways/**.md", "oms/**.md", "perf/**.md", "tests/**.md",
 ]  # fmt: skip
-extensions = ["myst_parser", "sphinxcontrib.mermaid"]
+extensions = ["myst_parser"]
 myst_heading_anchors = 4
-myst_fence_as_directive = ["mermaid"]
 html_theme = "furo"
 html_title = f"Quorate {release} manual"
 html_show_copyright = False

@@ -2,7 +2,7 @@
 
 Called by everything that reads events and by the oracle. All little endian.
 `oms/_core/layout/event_records.pxd` has the same layouts as C structs, and a test compares every
-offset. Event logs and feeds hold these bytes: a change needs a `Wire` line in CHANGELOG.
+offset. Event logs and feeds hold these bytes: see CONTRIBUTING.md, Compatibility of formats.
 """
 
 import struct
