@@ -86,14 +86,14 @@ def test_minutes_of_a_past_day_are_those_of_the_reports(tmp_path: Path) -> None:
     days, minute_ns = make(tmp_path / "tables", range(0)), 60_000_000_000
     trades = (
         (1, 0, 100, None), (1, 1, 104, None), (1, 2, 500, 9), (1, 3, 99, None), (1, 4, 101, None),
-        (1, minute_ns, 102, None), (2, 5, 7, None),
+        (2, 5, 7, None), (1, minute_ns, 102, None),
     )  # fmt: skip
     with closing(sqlite3.connect(tmp_path / "tables")) as tables, tables:
         insert(tables, "instruments", instrument_id=2, symbol="ELM")
-        for day, first in ((1, -1_000), (2, 1_000)):
+        for day, first in ((1, 500), (2, 1_000), (3, 1_500)):
             for at, (instrument_id, time_ns, price, busted_seq) in enumerate(trades):
                 seq = first + 2 * at
-                insert(tables, "entries", event_seq=seq, time_ns=time_ns)
+                insert(tables, "entries", event_seq=seq, time_ns=day * 1_440 * minute_ns + time_ns)
                 for place in (0, 1):
                     insert(
                         tables, "fill_rows", match_id=seq, event_seq=seq + place, place=place,
