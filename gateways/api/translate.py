@@ -231,12 +231,12 @@ def replace_order(change: OrderChange, order: OrderState, names: Names) -> Repla
     terms |= units.terms(change) | {"expire_ns": expire_ns}
     is_rebased = (  # The engine reads a new limit against the present stop price.
         order.ord_type == OrdType.TRAILING_STOP_LIMIT
-        and price != shown
+        and change.price is not None
         and names.directory.rule_version >= RULES_UNCHANGED_FIELDS
     )
     if (order.trailed_by or is_rebased) and not terms["stop_price"]:
         # Without a stop price, the engine would read the limit against the entry's stop price.
-        if price == shown and not order.has_others_text:
+        if price == shown and not (order.has_others_text or is_rebased):
             price = order.price
         else:
             terms["stop_price"] = order.terms.stop_price

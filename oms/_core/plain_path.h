@@ -7,24 +7,34 @@
 #ifndef QUORATE_PLAIN_PATH_H
 #define QUORATE_PLAIN_PATH_H
 
-struct __pyx_t_3oms_5_core_5state_5state_State;
-struct __pyx_t_3oms_5_core_5state_8sessions_Session;
-struct __pyx_t_3oms_5_core_6layout_10vocabulary_OrderRecord;
+#include <stdint.h>
+
+typedef struct __pyx_t_3oms_5_core_5state_5state_State QuorateState;
+typedef struct __pyx_t_3oms_5_core_5state_8sessions_Session QuorateSession;
+typedef struct __pyx_t_3oms_5_core_6layout_10vocabulary_CommandRecord QuorateCommand;
+typedef struct __pyx_t_3oms_5_core_6layout_10vocabulary_OrderRecord QuorateOrder;
 
 #define QUORATE_INLINED __attribute__((always_inline, unused)) static inline
 
+QUORATE_INLINED int __pyx_f_3oms_5_core_8dispatch_apply_command(
+    QuorateState *, const QuorateCommand *);
+
 QUORATE_INLINED int __pyx_f_3oms_5_core_8dispatch_apply_order_command(
-    struct __pyx_t_3oms_5_core_5state_5state_State *,
-    const struct __pyx_t_3oms_5_core_6layout_10vocabulary_OrderRecord *);
+    QuorateState *, const QuorateOrder *);
 
 QUORATE_INLINED int __pyx_f_3oms_5_core_7trading_6orders_new_order(
-    struct __pyx_t_3oms_5_core_5state_5state_State *,
-    struct __pyx_t_3oms_5_core_5state_8sessions_Session *,
-    const struct __pyx_t_3oms_5_core_6layout_10vocabulary_OrderRecord *);
+    QuorateState *, QuorateSession *, const QuorateOrder *);
 
 QUORATE_INLINED int __pyx_f_3oms_5_core_7trading_5plain_enter_plainly(
-    struct __pyx_t_3oms_5_core_5state_5state_State *,
-    struct __pyx_t_3oms_5_core_5state_8sessions_Session *,
-    const struct __pyx_t_3oms_5_core_6layout_10vocabulary_OrderRecord *);
+    QuorateState *, QuorateSession *, const QuorateOrder *);
+
+QUORATE_INLINED int __pyx_f_3oms_5_core_7trading_7changes_replace_order(
+    QuorateState *, QuorateSession *, const QuorateOrder *);
+
+QUORATE_INLINED int __pyx_f_3oms_5_core_7trading_7changes_cancel_order(
+    QuorateState *, QuorateSession *, const QuorateOrder *);
+
+QUORATE_INLINED int __pyx_f_3oms_5_core_7trading_5plain_cancel_plainly(
+    QuorateState *, QuorateSession *, uint32_t *, const QuorateOrder *);
 
 #endif

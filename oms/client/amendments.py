@@ -39,8 +39,6 @@ def unchanged_fields(
     order: Order, qty: int | None, price: Price | None, changes: Mapping[str, object]
 ) -> int:
     """The policy bits of the fields that the venue is to take from the order."""
-    # The venue may have lost a display quantity that is above the order's quantity.
-    restores_display = order.terms.display_qty > order.order_qty
     is_sent = {
         Policy.SAME_QUANTITY: qty is not None,
         Policy.SAME_PRICE: price is not None,
@@ -49,7 +47,7 @@ def unchanged_fields(
         Policy.SAME_POST_ONLY: "is_post_only" in changes,
         Policy.SAME_SELF_TRADE: "self_trade" in changes,
         Policy.SAME_PEAK_AND_OFFSET: (
-            "display_qty" in changes or "peg_offset" in changes or restores_display
+            "display_qty" in changes or "peg_offset" in changes or order.has_lost_display
         ),
     }
     return sum(bit for bit, is_given in is_sent.items() if not is_given)

@@ -59,6 +59,7 @@ class Drafts(Generic[OrderT]):
         replacement.time_in_force = order.time_in_force if is_for_auction else "DAY"
         replacement.cl_ord_id = cl_ord_id
         replacement.terms = terms
+        replacement.has_lost_display = terms.display_qty > replacement.order_qty
         replacement.original = order
         replacement.has_stop_limit = None if order.is_triggered else order.has_stop_limit
         if order.is_open:

@@ -169,6 +169,8 @@ class Order:
     kept_value: int = field(default=0, kw_only=True)  # `cum_value` without busted trades
     unpriced_qty: int = field(default=0, kw_only=True)  # filled in messages that the client lacks
     unchanged: int = field(default=0, kw_only=True)  # The `SAME_` policy bits of an amendment.
+    # A replace to less than the display quantity has removed that quantity from the venue's order.
+    has_lost_display: bool = field(default=False, kw_only=True)
     # This amendment as it applies to earlier versions, in case its original is rejected.
     fallbacks: "tuple[Order, ...]" = field(default=(), kw_only=True)
     request_number: int = 0  # of the request that entered it, until it is answered

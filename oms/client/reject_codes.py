@@ -87,7 +87,8 @@ class RejectCode(IntEnum):
 _WHERE: Final = {
     RejectCode.BAD_ORDER_TYPE: (
         "the order's attributes cannot be combined, or are not allowed in this trading phase; "
-        "during an auction, a market order must be AT_THE_OPEN or AT_THE_CLOSE"
+        "during an auction, a market order must be AT_THE_OPEN or AT_THE_CLOSE, and a volatility "
+        "auction takes no new market orders"
     ),
     RejectCode.BAD_PRICE: (
         "a price must be a multiple of the tick size, which `oms admin show directory` shows; "

@@ -15,7 +15,9 @@ from oms.client.book import OrderTable
 from oms.client.orders import AnyEvent, Order, OrderState
 from oms.client.successors import pass_on_amendments
 
-PASSED_OVER: Final = "the venue ignored the replace because the original order was not open"
+PASSED_OVER: Final = (
+    "the venue ignored the replace because the version that it replaces was not open"
+)
 NUMBER_USED: Final = "another client of the same user has already used this order's UserRefNum"
 
 

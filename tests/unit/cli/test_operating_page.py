@@ -12,9 +12,9 @@ _NAMED = re.compile(r"docs/(\w+)\.md, ([A-Z][\w .,']+?)\"")
 
 def test_every_procedure_is_executed_by_a_test() -> None:
     """Operators rely on each step, at night too, so none is left untried."""
-    text = "".join(
-        path.read_text(encoding="utf-8") for path in sorted(TESTS.glob("test_procedures_*.py"))
-    )
+    paths = [*TESTS.glob("test_procedures_*.py"), *TESTS.glob("test_clocks.py")]
+    paths += TESTS.glob("test_disk_troubles.py")
+    text = "".join(path.read_text(encoding="utf-8") for path in sorted(paths))
     followed = set(_FOLLOWED.findall(text))
     followed |= {
         title for titles in _TITLES.findall(text) for title in re.findall(r'"(.+?)"', titles)

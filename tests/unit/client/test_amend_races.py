@@ -49,6 +49,16 @@ def test_an_amendment_keeps_what_a_split_has_converted(market, price, terms, cha
     assert amended.leaves_qty == change.get("qty", 200)
 
 
+def test_a_reduced_iceberg_keeps_the_display_quantity_that_a_split_has_converted(market):
+    client = market.client("A")
+    order = client.enter("AA", "BUY", 100, "9", terms=Terms(display_qty=50))
+    order.outcome(1)
+    client.cancel(order, 30)
+    client.settle(1)
+    split_in_two(market)
+    assert view_of(market, client.amend(order, qty=400)).display_qty == 100
+
+
 def test_a_stop_leg_moves_after_the_take_profit_has_reduced_it(market):
     client = market.client("A")
     stop = OrderRequest("AA", "SELL", 100, None, terms=Terms(stop_price="9.00"))

@@ -37,6 +37,7 @@ INTERNAL = {
         "is_rejected_for_other",
         "unchanged",
         "fallbacks",
+        "has_lost_display",
         "quantity_scales",
         "replacements",
         "request_number",

@@ -39,6 +39,7 @@ def overtake_with_split(served):
             {"order_qty": "20"},
         ),
         (TRAILING, {"price": "57"}, {"order_qty": "20", "stop_price": "55", "trail": "5"}),
+        (TRAILING, {"price": "111", "order_qty": "30"}, {"stop_price": "55"}),
         (TRAILING, {"stop_price": "54"}, {"order_qty": "20", "price": "55.5"}),
         (TRAILING, {"order_qty": "30"}, {"price": "55.5", "stop_price": "55"}),
     ],
@@ -66,5 +67,49 @@ def test_alpacas_patch_keeps_the_quantity_after_a_split():
         overtake_with_split(served)
         said = await test_alpaca.ask(served, "PATCH", path, limit_price="44")
         assert (said.body["qty"], said.body["limit_price"]) == ("20", "44")
+
+    play(scenario)
+
+
+def overtake_with_change(served, path):
+    """Another request changes the order's price just before the next one reaches the log."""
+    requests = served.server._service.venue.requests
+    submit = requests.submit
+
+    async def overtaken(asker, request, **options):
+        requests.submit = submit
+        assert (await served.call("PATCH", path, {"price": "89"})).status == 200
+        return await submit(asker, request, **options)
+
+    requests.submit = overtaken
+
+
+@pytest.mark.parametrize(
+    ("method", "body", "expected"),
+    [
+        ("PATCH", {"order_qty": "5"}, {"order_qty": "5", "price": "89"}),
+        ("DELETE", None, {"ord_status": "CANCELED", "price": "89"}),
+    ],
+)
+def test_a_request_that_another_change_overtakes_still_applies(method, body, expected):
+    async def scenario(served):
+        await served.log_in()
+        path = f"/v1/orders/{(await enter(served, 'first', price='90'))['order_id']}"
+        overtake_with_change(served, path)
+        said = await served.call(method, path, body)
+        assert said.status == 200, said.body
+        assert {name: said.body[name] for name in expected} == expected
+
+    play(scenario)
+
+
+def test_an_overtaken_change_with_an_id_reports_that_the_order_is_still_open():
+    async def scenario(served):
+        await served.log_in()
+        path = f"/v1/orders/{(await enter(served, 'first', price='90'))['order_id']}"
+        overtake_with_change(served, path)
+        said = await served.call("PATCH", path, {"order_qty": "5", "client_order_id": "second"})
+        assert (said.status, said.body["order"]["ord_status"]) == (409, "NEW")
+        assert "still open" in said.body["detail"]
 
     play(scenario)
