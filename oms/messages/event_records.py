@@ -75,6 +75,10 @@ PLACES: Final[Places] = {
     # COPIES: price is that of the entry's first event, qty how many numbers end with out_seq.
     # ACCOUNT_TRIPPED: reason is the DayLimit that was reached.
     "day_limit": (64, "q"), "day_used": (72, "q"),
+    # CORPORATE_ACTION, PAYMENT: reason is the command's kind (corporate_actions.py).
+    "per_share": (64, "q"), "payment_key": (96, "Q"),
+    "price_before": (72, "q"), "price_fall": (104, "q"),  # CORPORATE_ACTION
+    "payment": (72, "q"), "position": (104, "q"),  # PAYMENT
     # DAY_STARTED
     "trading_date": (64, "Q"), "midnight_ns": (72, "q"),
     # SESSION_MESSAGE
@@ -83,6 +87,7 @@ PLACES: Final[Places] = {
     # SESSION_LOGGED_IN of a session that numbers logins
     "login_out_seq": (96, "Q"), "began_ns": (104, "q"),
 }  # fmt: skip
+KEY_REPEATED: Final = 1  # The reason of an ADMIN_APPLIED whose key had been applied before.
 LAST_PRICE_RESTORED: Final = 1  # The reason of a TRADE_BUST that has changed the last price.
 
 

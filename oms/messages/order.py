@@ -69,6 +69,7 @@ _ELECTED: Final = int(RestatedReason.ELECTED)
 _RELEASED: Final = int(RestatedReason.RELEASED)
 _PROTECTED: Final = int(RestatedReason.PROTECTED)
 SPLIT: Final = int(RestatedReason.SPLIT)
+DIVIDEND: Final = int(RestatedReason.DIVIDEND)
 _BY_VENUE: Final = CancelReason.SUPERVISORY.name
 _LIMIT: Final = int(OrdType.LIMIT)
 _MARKET_TO_LIMIT: Final = int(OrdType.MARKET_TO_LIMIT)
@@ -396,7 +397,7 @@ def change(
     else:  # restated
         order.leaves = event.leaves_qty
         order.order_qty = max(order.order_qty, order.traded + event.leaves_qty)
-        has_new_price = event.reason in (_ELECTED, _RELEASED)
+        has_new_price = event.reason in (_ELECTED, _RELEASED, DIVIDEND)
         order.price = event.price if has_new_price else order.price or event.price
     if name is not None:
         _set_as_named(order, name)
@@ -425,7 +426,7 @@ def _sets_stop_price(order: OrderState, event: Event, data: bytes, offset: int) 
     still belongs to an older one. Only the text that the API sends along shows the difference.
     """
     if event.kind == RESTATED:
-        return event.reason == SPLIT
+        return event.reason in (SPLIT, DIVIDEND)
     if event.kind != REPLACED:
         return event.kind in ENTERS
     kept = kept_terms.read(echo_of(data, offset), order.client_order_id)
@@ -505,7 +506,8 @@ def _recall_terms(order: OrderState, event: Event, data: bytes, offset: int) -> 
     if event.flags & _HAS_TERMS and event.kind in _SAYS_AGAIN:
         before = offset - EVENT_BYTES
         kept = KeptTerms(unpack_terms(data, before), bool(data[before + _HIDES_AT]))
-        if order.ord_type in _TRAILING and kept.terms.stop_price:  # the present one
+        is_lowered = event.kind == RESTATED and event.reason == DIVIDEND
+        if (is_lowered or order.ord_type in _TRAILING) and kept.terms.stop_price:  # the present one
             order.terms = order.terms._replace(stop_price=kept.terms.stop_price)
     if kept is None:
         return

@@ -42,3 +42,5 @@ RULES_AUCTION_PRICES: Final = 11  # An auction's price ignores market orders' pr
 RULES_BUST_REPLAY: Final = 11  # A bust replays later movements and daily usage.
 RULES_UNCHANGED_FIELDS: Final = 11  # A replace can leave fields unchanged.
 RULES_DUPLICATE_STATE: Final = 11  # A duplicate ClOrdID's rejection has the first order's state.
+RULES_CORPORATE_ACTIONS: Final = 11  # PAY_DIVIDEND, DELIST and RELIST exist.
+RULES_REPEATED_KEYS: Final = 11  # The answer marks a repeated key, and a reset forgets the keys.

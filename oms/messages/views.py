@@ -122,6 +122,7 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     old_shares: int = 1
     # The latest changes under rule version 10, the oldest first: the time and the former scale.
     earlier_scales: tuple[tuple[int, int], ...] = ()
+    is_delisted: bool = False
 
     def __eq__(self, other: object) -> bool:
         """Compare only the present state, so that an instrument equals itself after a reset."""

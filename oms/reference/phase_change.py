@@ -46,6 +46,8 @@ def set_phase(venue: Venue, events: Events, budget: Budget, record: bytes) -> An
     if instrument_id > len(venue.instruments):
         return RejectReason.UNKNOWN_ID, instrument_id
     meant = [i for i in venue.instruments if instrument_id in (0, i.instrument_id)]
+    if instrument_id and meant[0].is_delisted:
+        return RejectReason.DELISTED, instrument_id
     is_time_good = 0 <= call_ns <= TIMESTAMP_MAX - venue.numbers.last_timestamp
     if venue.refuses(
         phase=phase not in phases.PHASES,
@@ -102,15 +104,21 @@ def take_turns(venue: Venue, events: Events, budget: Budget) -> None:
             return
         budget.turns -= 1
         instrument = venue.instruments[numbers.moving_next - 1]
-        if numbers.moving == CommandKind.SET_PHASE:
-            _set_one(venue, events, instrument, numbers.moving_to, numbers.moving_ends_ns)
-        elif numbers.moving == CommandKind.END_DAY:
-            move(venue, events, instrument, numbers.moving_to)
-        elif instrument.phase == Phase.CLOSED:
-            change(venue, events, instrument, numbers.moving_to)
+        if not instrument.is_delisted:
+            _take_turn(venue, events, instrument)
         numbers.moving_next += 1
     numbers.moving = numbers.moving_to = numbers.moving_ends_ns = 0
     numbers.moving_next = numbers.moving_last = 0
+
+
+def _take_turn(venue: Venue, events: Events, instrument: Instrument) -> None:
+    numbers = venue.numbers
+    if numbers.moving == CommandKind.SET_PHASE:
+        _set_one(venue, events, instrument, numbers.moving_to, numbers.moving_ends_ns)
+    elif numbers.moving == CommandKind.END_DAY:
+        move(venue, events, instrument, numbers.moving_to)
+    elif instrument.phase == Phase.CLOSED:
+        change(venue, events, instrument, numbers.moving_to)
 
 
 def move(venue: Venue, events: Events, instrument: Instrument, phase: int) -> None:

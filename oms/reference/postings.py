@@ -4,12 +4,15 @@ Called by the administration. Promises: a refused posting changes nothing; a rep
 same content) is accepted and changes nothing.
 """
 
-from oms.bounds import MONEY_MAX, POSTING_KEYS_MAX
+from collections.abc import Callable
+
+from oms.bounds import MONEY_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind
 from oms.messages.reasons import RejectReason
-from oms.reference import day_basis, ledger, movements
+from oms.reference import day_basis, ledger, movements, payment_keys
 from oms.reference.money import Balance, KeyedPosting, Position
+from oms.reference.order_events import Events
 from oms.reference.state import Answer, Venue
 
 _FIELDS = records.pick(
@@ -18,7 +21,7 @@ _FIELDS = records.pick(
 )  # fmt: skip
 
 
-def post(venue: Venue, kind: int, record: bytes) -> Answer:
+def post(venue: Venue, events: Events, kind: int, record: bytes) -> Answer:
     """Apply a deposit, withdrawal or transfer, once for each key."""
     (account_id, instrument_id, amount, key, to_account_id, currency_id,
      cost) = _FIELDS.unpack(record)  # fmt: skip
@@ -30,24 +33,12 @@ def post(venue: Venue, kind: int, record: bytes) -> Answer:
     posting = KeyedPosting(
         key, kind, account_id, instrument_id, amount, to_account_id, cost, currency_id
     )
-    used = next((known for known in venue.keyed if known.key == key), None) if key else None
-    if used is not None:
-        return RejectReason.NONE if used == posting else RejectReason.WRONG_KEY, account_id
+    apply: Callable[[Venue, KeyedPosting], int] = _deposit_shares
     if kind == CommandKind.TRANSFER:
-        reason = _transfer(venue, posting)
+        apply = _transfer
     elif kind == CommandKind.DEPOSIT_CASH:
-        reason = _deposit_cash(venue, posting)
-    else:
-        reason = _deposit_shares(venue, posting)
-    if key and not reason:
-        _store_key(venue, posting)
-    return reason, account_id
-
-
-def _store_key(venue: Venue, posting: KeyedPosting) -> None:
-    place = venue.numbers.keys_taken % POSTING_KEYS_MAX
-    venue.numbers.keys_taken += 1
-    venue.keyed[place : place + 1] = [posting]  # a new place, or the oldest one's
+        apply = _deposit_cash
+    return payment_keys.once(venue, events, posting, lambda: apply(venue, posting)), account_id
 
 
 def _deposit_cash(venue: Venue, posting: KeyedPosting) -> int:
@@ -71,6 +62,8 @@ def _deposit_shares(venue: Venue, posting: KeyedPosting) -> int:
     instrument = venue.instrument(posting.instrument_id)
     if venue.account(posting.account_id) is None or instrument is None:
         return RejectReason.UNKNOWN_ID
+    if instrument.is_delisted:
+        return RejectReason.DELISTED
     position = venue.position(posting.account_id, posting.instrument_id)
     amount, cost = posting.amount, posting.cost
     is_too_much = max(position.qty, instrument.shares_issued) + amount > MONEY_MAX
@@ -130,6 +123,8 @@ def _transfer_cash(venue: Venue, source: Balance, target: Balance, amount: int) 
 
 def _transfer_shares(venue: Venue, posting: KeyedPosting) -> int:
     instrument_id, amount = posting.instrument_id, posting.amount
+    if venue.instruments[instrument_id - 1].is_delisted:
+        return RejectReason.DELISTED
     source = venue.position(posting.account_id, instrument_id)
     target_qty = venue.position(posting.to_account_id, instrument_id).qty
     if venue.refuses(currency_id=posting.currency_id, amount=target_qty + amount > MONEY_MAX):

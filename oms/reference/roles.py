@@ -67,10 +67,10 @@ def _is_reserved(venue: Venue, user_id: int, record: bytes) -> bool:
 
     That covers rules, capacities, roles, gateway sessions, backup keys, and the credentials and
     sessions of other users who have a role. A stolen password therefore cannot gain more rights.
-    It also covers the status of every user who has a role, including the sender.
+    It also covers the status of every user who has a role, including the sender, and RELIST.
     """
     match record[0]:
-        case _K.SET_RULES | LaterKind.SET_CAPACITY:
+        case _K.SET_RULES | LaterKind.SET_CAPACITY | LaterKind.RELIST:
             return True
         case _K.GRANT:
             return _fields(record, "account_id") == (0,)

@@ -79,6 +79,7 @@ class Generator:
             (0 if must_be_deep else 1, operations.set_ticks),
             (0 if is_deep else 2, operations.set_scales),
             (0 if is_deep else 2, operations.split_shares),
+            (0 if is_deep else 2, operations.corporate_action),
             (1 if self._dice.is_lasting else 0, operations.turn_day),
             (4 if rng.random() < CALLING_SHARE else 0, operations.call_phase),
             (1, operations.identity),

@@ -8,6 +8,7 @@ import msgspec
 from oms.bounds import PRICE_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
+from oms.messages.corporate_actions import price_unit
 from oms.messages.enums import Phase, SelfTrade
 from oms.reference import scale_admin
 from oms.reference.state import Venue
@@ -164,6 +165,41 @@ def split_shares(dice: Dice, venue: Venue) -> c.Command:
         return ac.SetPhase(*dice.sign(venue, 1), number, Phase.CONTINUOUS)
     ratio = rng.choice(SPLITS)
     return ac.SplitShares(*dice.admin_sign(venue), number, *ratio)
+
+
+def corporate_action(dice: Dice, venue: Venue) -> c.Command:
+    """A dividend or a delisting. The instrument is halted for it, and trades again later."""
+    rng = dice.rng
+    delisted = [one.instrument_id for one in venue.instruments if one.is_delisted]
+    if delisted and rng.random() < 0.8:
+        return ac.Relist(*dice.sign(venue, 1), rng.choice(delisted))
+    numbers = [order.instrument_id for order in venue.live.values()]
+    shut = [n for n in numbers if scale_admin.is_shut(venue, venue.instruments[n - 1])]
+    if not numbers or rng.random() < 0.1:
+        number = rng.randint(0, len(venue.instruments) + 1)
+    elif not shut:
+        return ac.SetPhase(*dice.sign(venue, 1), rng.choice(numbers), Phase.HALTED)
+    else:
+        number = rng.choice(shut)
+        if rng.random() < 0.3:
+            return ac.SetPhase(*dice.sign(venue, 1), number, Phase.CONTINUOUS)
+    return payment_per_share(rng, venue, dice.admin_sign(venue), number)
+
+
+def payment_per_share(rng, venue: Venue, sign: tuple, number: int) -> c.Command:
+    """A dividend, or sometimes a delisting, with an amount of any size and sometimes an old key."""
+    command = ac.Delist if rng.random() < 0.15 else ac.PayDividend
+    earlier = [known for known in venue.keyed if known.kind == command.__struct_config__.tag]
+    if earlier and rng.random() < 0.1:
+        first = rng.choice(earlier)
+        return command(*sign, first.instrument_id, first.amount + (rng.random() < 0.3), first.key)
+    instrument = venue.instrument(number)
+    price = instrument.reference() * price_unit(instrument.price_scale) if instrument else 0
+    usual = rng.randint(1, max(price // 50, 1))
+    amounts = (usual, usual // 10_000 * 10_000, rng.randint(1, 9_999), rng.randint(0, price))
+    edges = (0, -1, 9_999, 10_000, price - 1, price, 100 * price, I64_MAX)
+    amount = rng.choice(edges if rng.random() < 0.1 else (usual, usual, *amounts))
+    return command(*sign, number, amount, rng.getrandbits(64) if rng.random() < 0.97 else 0)
 
 
 def phase(dice: Dice, venue: Venue) -> c.Command:

@@ -3,8 +3,11 @@
 Called by the language for every line that is not about an order.
 """
 
+from decimal import Decimal
+
 import msgspec
 
+from oms.bounds import PER_SHARE_SCALE
 from oms.messages import admin_commands as ac
 from oms.messages.enums import (
     CredentialKind,
@@ -211,6 +214,15 @@ def _of_venue(words: list[str], sign: Signature, options: dict[str, str]) -> ac.
         case ["splits", symbol, ratio]:
             new, _, old = ratio.partition(":")
             return ac.SplitShares(*sign, world.instrument_id(symbol), int(new), int(old))
+        case ["pays" | "delists" as verb, symbol, amount]:
+            command = ac.PayDividend if verb == "pays" else ac.Delist
+            per_share = int(Decimal(amount).scaleb(PER_SHARE_SCALE))
+            key = int(options.pop("key", "0"))
+            return command(*sign, world.instrument_id(symbol), per_share, key)
+        case ["relists", symbol]:
+            return ac.Relist(*sign, world.instrument_id(symbol))
+        case ["forgets", "names", "and", "keys"]:
+            return ac.ForgetNames(*sign, forgets_keys=1)
         case ["forgets", "names"]:
             return ac.ForgetNames(*sign)
         case ["forgets", "names", "and", "numbers"]:

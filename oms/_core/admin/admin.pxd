@@ -163,6 +163,8 @@ cdef inline uint8_t apply_forget_names(State* state, const ForgetRecord* record)
     state.day_match_id = state.numbers.match_id
     state.movements.count = 0
     clear_day_usage(state)
+    if record.forgets_keys and state.numbers.rule_version >= RULES_REPEATED_KEYS:
+        state.keys_taken = 0
     if record.restarts_numbers and state.numbers.rule_version >= RULES_TEST_CONTROLS:
         restart_fix_numbers(state)
     return REJECT_NONE

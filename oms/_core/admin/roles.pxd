@@ -74,7 +74,7 @@ cdef inline bint is_reserved(
             (record.options | session.options) & OPTION_ASKS_FOR_OTHERS != 0
             or is_other_role_holder(state, user_id, session.user_id)
         )
-    return command.kind == COMMAND_SET_RULES or command.kind == LATER_SET_CAPACITY
+    return command.kind in (COMMAND_SET_RULES, LATER_SET_CAPACITY, LATER_RELIST)
 
 
 cdef inline bint is_other_role_holder(

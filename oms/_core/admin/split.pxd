@@ -5,9 +5,10 @@ no order delivers more than before or holds more cash than its account has. Orde
 converted are canceled first. All happens in one entry, so the number of live orders is limited.
 """
 
-from libc.stdlib cimport calloc, free, qsort
+from libc.stdlib cimport calloc, free
 
 from oms._core.admin.link_basis cimport convert_link_basis
+from oms._core.admin.order_list cimport Listed, list_orders, put_back, restate, take_out
 from oms._core.admin.scale_admin cimport is_shut, position_of
 from oms._core.admin.split_ratio cimport (
     Split, is_in_range, price_in, price_up_in, shares_in, shown_in, valid_in,
@@ -15,32 +16,26 @@ from oms._core.admin.split_ratio cimport (
 from oms._core.admin.split_stops cimport StopPrices, added_hold, leaves_after, stop_prices_in
 from oms._core.books.calls cimport Call
 from oms._core.books.link_table cimport link_of
-from oms._core.books.order_book cimport book_link, book_unlink
 from oms._core.books.order_pool cimport (
-    ORDER_DORMANT, ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_LINKED, ORDER_NAMED, ORDER_PEG, ORDER_STOP,
-    Order,
+    ORDER_HAS_TERMS, ORDER_LINKED, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order,
 )
-from oms._core.books.triggers cimport Stop, Watch, park, trailing_add, unpark
-from oms._core.checks.fees cimport hold_fees
-from oms._core.checks.hidden cimport book_of, hidden_left, hidden_link
+from oms._core.books.triggers cimport Stop, Watch
 from oms._core.checks.link_holds cimport correct_holds
-from oms._core.checks.order_walk cimport PARTS, WAITING, OrderWalk, first_order, next_order
 from oms._core.checks.stop_terms cimport is_stop, ratio_of
 from oms._core.checks.ticks cimport tick_at
-from oms._core.events.order_events cimport Top, order_restated, top_changed, top_of
+from oms._core.events.order_events cimport Top, top_changed, top_of
 from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport skip_realised
-from oms._core.state.directory cimport Instrument, price_key, reference_of
-from oms._core.state.ledger cimport Account, Position, ledger_hold, within_money
+from oms._core.state.directory cimport Instrument, reference_of
+from oms._core.state.ledger cimport Account, Position, within_money
 from oms._core.state.state cimport State, bad, balance_of, has_instrument
 from oms._core.trading.day_basis cimport follow_units
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.open_sums cimport sums_forget
 from oms._core.trading.phase_change cimport has_left
-from oms._core.trading.reserve cimport peak_of, shown_of, start_reserve, stop_reserve
+from oms._core.trading.reserve cimport peak_of
 
 cdef struct SplitOrder:
-    uint64_t turn  # the order in which they are put back
     uint32_t slot
     uint32_t leaves  # in new shares; 0: it is canceled
     uint32_t peak  # shown at a time, in new shares; 0: all
@@ -76,11 +71,14 @@ cdef inline bint is_left(const State* state, const Split* its, uint32_t slot) no
 
 cdef inline uint8_t apply_split_shares(State* state, const SplitRecord* record) noexcept nogil:
     cdef SplitOrder* found
+    cdef Listed* listed
     cdef Split its
-    cdef uint32_t count
+    cdef uint32_t count, i
     cdef uint8_t reason
     if not has_instrument(state, record.instrument_id):
         return REJECT_UNKNOWN_ID
+    if state.instruments[record.instrument_id].is_delisted:
+        return REJECT_DELISTED
     if record.new_shares == 0 or record.new_shares > SPLIT_SHARES_MAX:
         return bad(state, &record.new_shares)
     if (
@@ -97,7 +95,10 @@ cdef inline uint8_t apply_split_shares(State* state, const SplitRecord* record) 
     combine_splits(&its)
     found = <SplitOrder*>calloc(MATCHES_MAX + 1, sizeof(SplitOrder))
     INVARIANT(found != NULL)
-    count = find_orders(state, its.instrument_id, found)
+    listed = list_orders(state, its.instrument_id, True, &count)
+    for i in range(count):
+        found[i].slot = listed[i].slot
+    free(listed)
     reason = REJECT_CAPACITY if count > MATCHES_MAX else why_not(state, &its, record)
     if reason == REJECT_NONE:
         split_all(state, &its, found, count)
@@ -119,38 +120,6 @@ cdef inline void combine_splits(Split* its) noexcept nogil:
         rest = other
     its.all_new //= divisor
     its.all_old //= divisor
-
-
-cdef inline int compare_turns(const void* left, const void* right) noexcept nogil:
-    cdef uint64_t a = (<const SplitOrder*>left).turn
-    cdef uint64_t b = (<const SplitOrder*>right).turn
-    return -1 if a < b else a > b
-
-
-cdef inline uint32_t find_orders(
-    const State* state, uint32_t instrument_id, SplitOrder* found
-) noexcept nogil:
-    """Find the instrument's live orders, one more than allowed at most, sorted as they will be put
-    back. Returns their number. Hidden and waiting stop orders are sorted by order_id: they keep it,
-    and at one price that is their order.
-    """
-    cdef OrderWalk walk
-    cdef uint32_t count = 0
-    cdef uint32_t slot
-    cdef uint64_t part
-    for part in range(<uint64_t>PARTS):
-        slot = first_order(&walk, state, instrument_id, <uint32_t>part)
-        while slot and count <= MATCHES_MAX:
-            found[count].slot = slot
-            found[count].turn = part << 62 | count
-            if state.pool.orders[slot].flags & ORDER_HIDDEN:
-                found[count].turn = state.pool.orders[slot].order_id | <uint64_t>1 << 60
-            elif part == WAITING and not state.triggers.stops[slot].is_elected:
-                found[count].turn = state.pool.orders[slot].order_id | <uint64_t>1 << 61
-            count += 1
-            slot = next_order(&walk, slot)
-    qsort(found, count, sizeof(SplitOrder), compare_turns)
-    return count
 
 
 cdef inline uint8_t why_not(
@@ -187,6 +156,7 @@ cdef inline void split_all(
     cdef bint is_strict = state.numbers.rule_version >= RULES_STRICT_SPLIT
     cdef const Order* order
     cdef SplitOrder* one
+    cdef EventRecord* event
     cdef Top before
     cdef uint32_t i
     cancel_unfit(state, its, found, count)
@@ -203,7 +173,9 @@ cdef inline void split_all(
     for i in range(count):
         if found[i].leaves:
             change_order(state, its, &found[i])
-            put_back(state, its, found[i].slot, found[i].peak)
+            put_back(state, found[i].slot, found[i].peak)
+            event = restate(state, found[i].slot, RESTATED_SPLIT)
+            event.cl_ord_id[1] = state.pool.orders[found[i].slot].cum
     for i in range(count):
         order = &state.pool.orders[found[i].slot]
         if found[i].leaves and order.flags & ORDER_LINKED:
@@ -287,26 +259,6 @@ cdef inline void price_stops(
     for i in range(count):
         if found[i].added_hold:
             balance_of(state, &state.pool.orders[found[i].slot]).hold -= found[i].added_hold
-
-
-cdef inline void take_out(State* state, uint32_t slot) noexcept nogil:
-    """Release an order's holds and remove it from its level; other lists keep it."""
-    cdef Order* order = &state.pool.orders[slot]
-    ledger_hold(
-        balance_of(state, order), &state.positions.positions[order.position], order,
-        -<int64_t>order.leaves,
-    )
-    hold_fees(state, order, 0)
-    if order.flags & ORDER_DORMANT:
-        return
-    if order.flags & ORDER_STOP:
-        if not state.triggers.stops[slot].is_elected:
-            unpark(&state.triggers, state.pool.orders, slot)
-    elif not order.flags & ORDER_PEG:
-        stop_reserve(state, slot)
-        book_unlink(&state.levels, book_of(state, order), state.pool.orders, slot)
-        if order.flags & ORDER_HIDDEN:
-            hidden_left(state, order)
 
 
 cdef inline void change_positions(State* state, const Split* its) noexcept nogil:
@@ -416,39 +368,3 @@ cdef inline uint32_t trail_in(const Split* its, uint32_t trail) noexcept nogil:
     if ratio_of(trail):
         return trail
     return <uint32_t>min(price_up_in(its, trail), <int64_t>PRICE_MAX)
-
-
-cdef inline void put_back(
-    State* state, const Split* its, uint32_t slot, uint32_t peak
-) noexcept nogil:
-    """Hold for an order again, put it at its new price, and write ORDER_RESTATED."""
-    cdef Order* order = &state.pool.orders[slot]
-    cdef const Stop* stop = &state.triggers.stops[slot]
-    cdef EventRecord* event
-    cdef uint64_t public_id = 0
-    cdef uint32_t shown = 0
-    ledger_hold(
-        balance_of(state, order), &state.positions.positions[order.position], order, order.leaves
-    )
-    hold_fees(state, order, order.leaves)
-    if order.flags & ORDER_DORMANT:
-        pass  # It has stayed in its list.
-    elif order.flags & ORDER_STOP:
-        if stop.trail and not stop.is_elected:
-            trailing_add(&state.triggers, state.pool.orders, slot)
-        elif not stop.is_elected:
-            park(&state.triggers, state.pool.orders, slot, price_key(its.instrument, stop.price))
-    elif order.flags & ORDER_HIDDEN:
-        hidden_link(state, slot, price_key(its.instrument, order.price))
-    elif not order.flags & ORDER_PEG:
-        book_link(
-            &state.levels, &its.instrument.book, state.pool.orders, slot,
-            price_key(its.instrument, order.price),
-        )
-        if peak:
-            start_reserve(state, slot, peak)
-        state.numbers.order_id += 1
-        public_id = state.numbers.order_id
-        shown = shown_of(state, slot)
-    event = order_restated(state, slot, shown, public_id, RESTATED_SPLIT)
-    event.cl_ord_id[1] = order.cum

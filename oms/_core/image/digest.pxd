@@ -147,6 +147,8 @@ cdef inline void hash_instrument(Hash* hash_, const State* state, uint32_t i) no
     hash_earlier_scales(hash_, &state.earlier_scales[i])
     if instrument.is_split:
         take(hash_, <uint64_t>instrument.new_shares << 32 | instrument.old_shares)
+    if instrument.is_delisted:
+        take(hash_, LATER_DELIST)
     if state.dormant[i].released:
         take(hash_, state.dormant[i].released)
         take(hash_, state.links.links[state.dormant[i].first_released].link_id)

@@ -220,6 +220,17 @@ cdef inline uint8_t get_scale(Reader* reader, uint32_t* shares) noexcept nogil:
     return <uint8_t>word
 
 
+cdef inline void read_status(
+    const State* state, Reader* reader, Instrument* instrument
+) noexcept nogil:
+    """Read the word that says whether an instrument is stopped by a kill switch, or delisted."""
+    cdef bint can_be_delisted = state.numbers.rule_version >= RULES_CORPORATE_ACTIONS
+    cdef uint64_t word = get_up_to(reader, 3 if can_be_delisted else 1)
+    instrument.is_killed = word & 1
+    instrument.is_delisted = word >> 1 & 1
+    expect(reader, instrument.phase == PHASE_CLOSED or not instrument.is_delisted)
+
+
 cdef inline void read_instruments(State* state, Reader* reader) noexcept nogil:
     cdef Instrument* instrument
     cdef uint64_t tick
@@ -246,7 +257,7 @@ cdef inline void read_instruments(State* state, Reader* reader) noexcept nogil:
         expect(reader, instrument.currency_id != 0)
         instrument.balances = state.balances[instrument.currency_id]
         instrument.shares_issued = <int64_t>get(reader)
-        instrument.is_killed = <uint8_t>get_up_to(reader, 1)
+        read_status(state, reader, instrument)
         instrument.restriction = <uint8_t>get_up_to(reader, RESTRICTION_ALL)
         instrument.tick_table = <uint8_t>get_up_to(reader, state.tick_table_count)
         instrument.quantity_scale = get_scale(reader, &instrument.old_shares)

@@ -24,6 +24,7 @@ cdef enum:
     SYSTEM_DAY_STARTED = 0x53  # 'S'
     SYSTEM_DAY_ENDED = 0x45  # 'E'
     HIDES = 0x4E  # 'N' in `display`: a hidden order
+    KEY_REPEATED = 1  # The reason of an ADMIN_APPLIED whose key had been applied before.
     LAST_PRICE_RESTORED = 1  # The reason of a TRADE_BUST that has changed the last price.
     BPS = 10000
     COLLAR_IN_TICKS = 1 << 30  # bit of a collar that is a number of ticks, not of basis points

@@ -153,6 +153,7 @@ cdef struct State:
     NamesAhead names_ahead
     Movements movements
     uint8_t uncorrected  # The UNCORRECTED bits of the last bust, for its answer. It is not state.
+    uint8_t is_repeat  # The present administrative command has repeated a key. It is not state.
 
 
 cdef inline size_t grants_size(const State* state) noexcept nogil:

@@ -109,6 +109,8 @@ cdef inline uint8_t apply_set_phase(State* state, const PhaseRecord* record) noe
     cdef int64_t ends_ns = 0
     if id and not has_instrument(state, id):
         return REJECT_UNKNOWN_ID
+    if id and state.instruments[id].is_delisted:
+        return REJECT_DELISTED
     if not is_phase(record.phase):
         return bad(state, &record.phase)
     if (
@@ -172,6 +174,8 @@ cdef inline void move_step(State* state) noexcept nogil:
 cdef inline void take_turn(State* state, uint32_t instrument_id) noexcept nogil:
     """Change one instrument: START_DAY only closed ones, SET_PHASE none in an uncross."""
     cdef uint8_t phase = <uint8_t>state.moving.phase
+    if state.instruments[instrument_id].is_delisted:
+        return
     if state.moving.command == COMMAND_SET_PHASE:
         set_phase(state, instrument_id, phase, state.moving.ends_ns)
     elif state.moving.command == COMMAND_END_DAY:

@@ -100,6 +100,9 @@ SAMPLES: dict[CommandKind | LaterKind, c.Command] = {
     LaterKind.SET_DAY_LIMITS: ac.SetDayLimits(*SIGN, 0x21222324, 3, 4, 0x31323334, -5, 6),
     LaterKind.ADMIN_CANCEL_ORDER: ac.AdminCancelOrder(*SIGN, 0x2122232425262728),
     LaterKind.SET_USER_STATUS: ac.SetUserStatus(*SIGN, 0x21222324, 1),
+    LaterKind.PAY_DIVIDEND: ac.PayDividend(*SIGN, 0x21222324, 0x31323334, 0x4142434445464748),
+    LaterKind.DELIST: ac.Delist(*SIGN, 0x21222324, 0x31323334, 0x4142434445464748),
+    LaterKind.RELIST: ac.Relist(*SIGN, 0x21222324),
     LaterKind.ACT: c.Act(*SIGN, (), 0x21222324, 0x31323334, 0x41424344, -5, 6),
     CommandKind.SET_SELF_TRADE: ac.SetSelfTrade(*SIGN, 9, 0x21222324, 4),
     CommandKind.ADMIN_MASS_CANCEL: ac.AdminMassCancel(

@@ -1,0 +1,216 @@
+"""Lowers the orders that wait for a lower price by a cash dividend.
+
+It runs while the instrument still has its old prices. oms/reference/dividend_orders.py has the
+rule.
+"""
+
+from libc.stdlib cimport calloc, free
+
+from oms._core.admin.order_list cimport Listed, put_back, restate, take_out
+from oms._core.books.link_table cimport Link, given_stop_of, leg_slots, link_of
+from oms._core.books.order_pool cimport ORDER_HAS_TERMS, ORDER_LINKED, ORDER_STOP, Order
+from oms._core.books.triggers cimport Stop, waits_for_rise
+from oms._core.checks.link_holds cimport correct_holds
+from oms._core.checks.refusals cimport market_at
+from oms._core.checks.stop_terms cimport has_limit, is_stop
+from oms._core.checks.terms cimport collar_price
+from oms._core.checks.ticks cimport price_ceil, price_floor
+from oms._core.checks.trailing cimport moved_along
+from oms._core.events.known_names cimport type_of
+from oms._core.events.order_events cimport Top, top_changed, top_of
+from oms._core.layout.types cimport *
+from oms._core.state.directory cimport Instrument
+from oms._core.state.state cimport State
+from oms._core.trading.mass_cancel cimport take_away
+from oms._core.trading.open_sums cimport sums_forget
+from oms._core.trading.reserve cimport peak_of, shown_of
+
+cdef struct Dividend:
+    Instrument* instrument
+    uint32_t instrument_id
+    int64_t fall  # This is the amount in price units.
+    bint is_small
+
+# The plan for one order. If one of its new prices is 0, the order is canceled.
+cdef struct Lowered:
+    uint32_t slot
+    uint32_t limit  # It may be a protection price.
+    uint32_t stop
+    uint32_t peak  # This and `shown` are 0 if the order has no reserve.
+    uint32_t shown
+    uint8_t is_changed
+    uint8_t has_stop
+    uint8_t is_taken_out
+
+
+cdef inline void lower_orders(
+    State* state, const Dividend* dividend, const Listed* listed, uint32_t count
+) noexcept nogil:
+    cdef Lowered* plans = <Lowered*>calloc(count + 1, sizeof(Lowered))
+    cdef Top before
+    cdef uint32_t i
+    INVARIANT(plans != NULL)
+    for i in range(count):
+        plans[i].slot = listed[i].slot
+        plan_order(state, dividend, &plans[i])
+    for i in range(count):
+        if state.pool.orders[plans[i].slot].leaves and has_no_price(&plans[i]):
+            take_away(state, plans[i].slot, CANCELED_DIVIDEND, 0)
+    top_of(&before, state, dividend.instrument)
+    for i in range(count):
+        lift_order(state, &plans[i])
+    for i in range(count):
+        if plans[i].is_taken_out:
+            place_order(state, dividend, &plans[i])
+    for i in range(count):
+        follow_link(state, dividend, plans[i].slot)
+    free(plans)
+    if dividend.instrument.is_crossable:
+        sums_forget(state, dividend.instrument_id)
+    top_changed(state, dividend.instrument, dividend.instrument_id, &before)
+
+
+cdef inline bint has_no_price(const Lowered* plan) noexcept nogil:
+    return plan.is_changed and (plan.limit == 0 or (plan.has_stop and plan.stop == 0))
+
+
+cdef inline uint32_t lowered(
+    const State* state, const Dividend* dividend, int64_t price
+) noexcept nogil:
+    """Return the valid price that is at least the dividend lower, or 0 if there is none."""
+    return <uint32_t>price_floor(state, dividend.instrument, max(price - dividend.fall, 0))
+
+
+cdef inline int64_t present_limit(
+    const State* state, const Dividend* dividend, uint32_t slot
+) noexcept nogil:
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef const Stop* stop = &state.triggers.stops[slot]
+    return moved_along(state, dividend.instrument, order, stop) if stop.trail else order.price
+
+
+cdef inline void plan_order(
+    const State* state, const Dividend* dividend, Lowered* plan
+) noexcept nogil:
+    cdef const Order* order = &state.pool.orders[plan.slot]
+    cdef const Stop* stop = &state.triggers.stops[plan.slot]
+    cdef uint8_t ord_type = type_of(state, plan.slot)
+    cdef bint is_buy = order.side == SIDE_BUY
+    plan.has_stop = is_stop(ord_type)
+    if plan.has_stop and not waits_for_rise(is_buy, stop.trigger):
+        plan_stop_order(state, dividend, plan)
+    elif dividend.is_small or not is_buy or ord_type == TYPE_MARKET:
+        pass
+    elif not plan.has_stop:
+        plan.is_changed = 1
+        plan.limit = lowered(state, dividend, order.price)
+    elif stop.is_elected and has_limit(ord_type):  # It is a limit order from now on.
+        plan.is_changed = 1
+        plan.limit = lowered(state, dividend, present_limit(state, dividend, plan.slot))
+        plan.stop = stop.price
+
+
+cdef inline void plan_stop_order(
+    const State* state, const Dividend* dividend, Lowered* plan
+) noexcept nogil:
+    """Lower a stop order that waits for a fall. The dividend must not trigger it."""
+    cdef const Instrument* instrument = dividend.instrument
+    cdef const Stop* stop = &state.triggers.stops[plan.slot]
+    cdef bint is_buy = state.pool.orders[plan.slot].side == SIDE_BUY
+    cdef bint is_on_best = stop.trigger == TRIGGER_BEST_PRICE
+    cdef int64_t market = market_at(state, instrument, dividend.instrument_id, is_buy, stop.trigger)
+    cdef int64_t present = stop.price
+    cdef int64_t price = lowered(state, dividend, present)
+    cdef int64_t bid
+    cdef bint is_waiting, is_in_reach
+    if is_on_best:
+        market = state.levels.levels[instrument.book.ladders[0].best].price
+    if stop.is_elected:
+        market = 0
+    is_waiting = market > present
+    is_in_reach = is_waiting and not is_on_best and market - dividend.fall <= present
+    if dividend.is_small and not is_in_reach:
+        return
+    if is_waiting and is_on_best:  # A tick table can round it onto the lowered best bid.
+        bid = lowered(state, dividend, market)
+        price = min(price, price_floor(state, instrument, max(bid - 1, 0)))
+    elif market and not is_waiting and present > dividend.fall:
+        price = min(price_ceil(state, instrument, present - dividend.fall), present)
+    plan.is_changed = 1
+    plan.stop = <uint32_t>price
+    plan.limit = new_limit(state, dividend, plan.slot, price) if price else 0
+
+
+cdef inline uint32_t new_limit(
+    const State* state, const Dividend* dividend, uint32_t slot, int64_t stop_price
+) noexcept nogil:
+    """Return the limit or protection price that belongs to the new stop price."""
+    cdef const Stop* stop = &state.triggers.stops[slot]
+    cdef bint is_buy = state.pool.orders[slot].side == SIDE_BUY
+    cdef int64_t present = present_limit(state, dividend, slot)
+    cdef int64_t limit = lowered(state, dividend, present)
+    if has_limit(stop.ord_type):
+        pass
+    elif stop.is_elected and not is_buy:  # It is measured from the trigger's price.
+        limit = limit if limit else price_ceil(state, dividend.instrument, 1)
+    else:
+        limit = min(collar_price(state, dividend.instrument, is_buy, stop_price), present)
+    return <uint32_t>(limit if is_buy else min(limit, stop_price))
+
+
+cdef inline void lift_order(State* state, Lowered* plan) noexcept nogil:
+    """Take an order out. A stop order always is, so that its level stays sorted by order ID."""
+    cdef const Order* order = &state.pool.orders[plan.slot]
+    if order.leaves == 0 or not (plan.is_changed or order.flags & ORDER_STOP):
+        return
+    plan.is_taken_out = 1
+    plan.peak = peak_of(state, plan.slot)
+    plan.shown = shown_of(state, plan.slot) if plan.peak else 0
+    take_out(state, plan.slot)
+
+
+cdef inline void place_order(
+    State* state, const Dividend* dividend, const Lowered* plan
+) noexcept nogil:
+    cdef Order* order = &state.pool.orders[plan.slot]
+    if plan.is_changed:
+        order.price = plan.limit
+        if plan.has_stop:
+            set_stop_price(state, dividend, plan.slot, plan.stop)
+    put_back(state, plan.slot, plan.shown)
+    if plan.peak:
+        state.pool.reserves[plan.slot].peak = plan.peak
+    if plan.is_changed:
+        restate(state, plan.slot, RESTATED_DIVIDEND)
+
+
+cdef inline void set_stop_price(
+    State* state, const Dividend* dividend, uint32_t slot, uint32_t price
+) noexcept nogil:
+    """Change a stop order that is in no list. A trailing stop starts again from its new price."""
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef Stop* stop = &state.triggers.stops[slot]
+    cdef uint32_t* given
+    stop.price = price
+    stop.first = price if stop.trail else 0
+    if order.flags & ORDER_LINKED and order.side != SIDE_BUY:
+        given = given_stop_of(&state.links, slot)
+        given[0] = lowered(state, dividend, given[0])
+    if order.flags & ORDER_HAS_TERMS:
+        state.pool.terms[slot].stop_price = price
+
+
+cdef inline void follow_link(State* state, const Dividend* dividend, uint32_t slot) noexcept nogil:
+    """Update a link for its first leg, so that it is done once."""
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef uint32_t slots[LINK_ORDERS_MAX]
+    cdef Link* link
+    if order.leaves == 0 or not order.flags & ORDER_LINKED:
+        return
+    link = link_of(&state.links, &state.pool, order)
+    leg_slots(&state.links, &state.pool, link, slots)
+    if slot != slots[0]:
+        return
+    correct_holds(state, link)
+    if link.entry_price:
+        link.entry_price = <uint32_t>max(link.entry_price - dividend.fall, 1)

@@ -1,0 +1,67 @@
+"""Reads the events of a dividend or delisting, and computes its amounts.
+
+A command that takes effect writes CORPORATE_ACTION, then the events of the orders that it changes,
+then one PAYMENT for each holder. Neither kind belongs to a session or a topic, so no client gets
+them. An amount per share is for a whole share, in 10^-6 of the instrument's currency.
+"""
+
+from typing import Final, NamedTuple
+
+from oms.bounds import PER_SHARE_SCALE
+from oms.messages.event_records import pick
+
+_MONEY_SCALE: Final = 4
+
+
+class CorporateAction(NamedTuple):
+    """A CORPORATE_ACTION event. Its prices are in the instrument's price units."""
+
+    command: int  # This is PAY_DIVIDEND or DELIST.
+    timestamp_ns: int
+    instrument_id: int
+    per_share: int
+    price_before: int  # This is the last price, or else the reference price, or else 0.
+    payment_key: int
+    price_fall: int  # It is 0 for a delisting.
+
+
+class Payment(NamedTuple):
+    """A PAYMENT event. A short position and what it pays are negative."""
+
+    command: int
+    timestamp_ns: int
+    account_id: int
+    instrument_id: int
+    per_share: int
+    payment: int
+    payment_key: int
+    position: int  # A delisting has closed it.
+
+
+_ACTION: Final = pick("reason", *CorporateAction._fields[1:])
+_PAYMENT: Final = pick("reason", *Payment._fields[1:])
+
+
+def action_at(data: bytes | memoryview, offset: int) -> CorporateAction:
+    return CorporateAction._make(_ACTION.unpack_from(data, offset))
+
+
+def payment_at(data: bytes | memoryview, offset: int) -> Payment:
+    return Payment._make(_PAYMENT.unpack_from(data, offset))
+
+
+def price_unit(price_scale: int) -> int:
+    """Return the amount per share that equals one price unit."""
+    return int(10 ** (PER_SHARE_SCALE - price_scale))
+
+
+def price_fall(per_share: int, price_scale: int) -> int:
+    """Return a dividend in price units, rounded up."""
+    return -(-per_share // price_unit(price_scale))
+
+
+def payment_for(position: int, per_share: int, quantity_scale: int) -> int:
+    """Return what a position receives, rounded toward zero."""
+    divisor = int(10 ** (quantity_scale + PER_SHARE_SCALE - _MONEY_SCALE))
+    size = abs(position) * per_share // divisor
+    return size if position >= 0 else -size

@@ -1,0 +1,137 @@
+"""Lowers the orders that wait for a lower price by a cash dividend, as in FINRA Rule 5330.
+
+It runs while the instrument still has its old prices. Quantities stay, and no hold of cash grows.
+A displayed order gets a new public number, as in a split.
+"""
+
+from typing import NamedTuple
+
+from oms.bounds import DIVIDEND_FOR_ORDERS_MIN
+from oms.messages.enums import EventFlag, OrdType, Trigger
+from oms.messages.event_records import ASKED
+from oms.messages.reasons import CancelReason, RestatedReason
+from oms.reference import ledger, link_holds, matcher, stop_terms, ticks
+from oms.reference.codes import BUY
+from oms.reference.instrument import Instrument
+from oms.reference.order import LIMITED_STOPS, STOP_TYPES, Order
+from oms.reference.order_events import Events
+from oms.reference.order_list import is_in_book, live_orders, sort_stops
+from oms.reference.state import Venue
+
+
+class _Dividend(NamedTuple):
+    instrument: Instrument
+    fall: int  # This is the amount in price units.
+    is_small: bool
+
+    def lowered(self, price: int) -> int:
+        """Return the valid price that is at least the dividend lower, or 0 if there is none."""
+        return ticks.price_floor(self.instrument, max(price - self.fall, 0))
+
+
+class _Prices(NamedTuple):
+    """An order's new prices. If one of them is 0, the order is canceled."""
+
+    limit: int  # It may be a protection price.
+    stop: int | None = None
+
+
+def lower_all(
+    venue: Venue, events: Events, instrument: Instrument, *, amount: int, fall: int
+) -> None:
+    dividend = _Dividend(instrument, fall, amount < DIVIDEND_FOR_ORDERS_MIN)
+    instrument_id, book = instrument.instrument_id, venue.book(instrument.instrument_id)
+    planned = [
+        (order, _new_prices(venue, dividend, order)) for order in live_orders(venue, instrument_id)
+    ]
+    for order, prices in planned:
+        if order.leaves and prices is not None and 0 in prices:
+            matcher.take_away(venue, events, order, CancelReason.DIVIDEND, EventFlag(0))
+    before = events.top(instrument_id)
+    moved = [(order, prices) for order, prices in planned if order.leaves and prices]
+    for order, _ in moved:
+        if is_in_book(order):
+            book.remove(order)
+    for order, prices in moved:
+        _set_prices(venue, dividend, order, prices)
+        if is_in_book(order):
+            book.add(order)
+        _restate(venue, events, order)
+    sort_stops(venue, instrument_id)
+    for link in instrument.dormant.links.values():
+        link_holds.correct(venue, link)
+        link.entry_price = link.entry_price and max(link.entry_price - fall, 1)
+    events.book_top_if_changed(instrument_id, before)
+
+
+def _new_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices | None:
+    """Return an order's prices after the dividend, or None if it does not change."""
+    is_stop = order.ord_type in STOP_TYPES
+    if is_stop and not stop_terms.waits_for_rise(order.side, order.trigger):
+        return _new_stop_prices(venue, dividend, order)
+    if dividend.is_small or order.side != BUY or order.ord_type == OrdType.MARKET:
+        return None
+    if not is_stop:
+        return _Prices(dividend.lowered(order.price))
+    if order.is_elected and order.ord_type in LIMITED_STOPS:  # It is a limit order from now on.
+        return _Prices(dividend.lowered(_present_limit(dividend, order)), order.stop_price)
+    return None
+
+
+def _new_stop_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices | None:
+    """Lower a stop order that waits for a fall. The dividend must not trigger it."""
+    instrument, is_on_best = dividend.instrument, order.trigger == Trigger.BEST_PRICE
+    market = stop_terms.market_price(venue, instrument, side=order.side, trigger=order.trigger)
+    if is_on_best:
+        market = venue.book(order.instrument_id).top().bid_price
+    if order.is_elected:
+        market = 0
+    is_waiting = market > order.stop_price
+    is_in_reach = is_waiting and not is_on_best and market - dividend.fall <= order.stop_price
+    if dividend.is_small and not is_in_reach:
+        return None
+    stop = dividend.lowered(order.stop_price)
+    if is_waiting and is_on_best:  # A tick table can round it onto the lowered best bid.
+        stop = min(stop, ticks.price_floor(instrument, max(dividend.lowered(market) - 1, 0)))
+    elif market and not is_waiting and order.stop_price > dividend.fall:
+        stop = min(ticks.price_ceil(instrument, order.stop_price - dividend.fall), order.stop_price)
+    return _Prices(stop and _new_limit(dividend, order, stop), stop)
+
+
+def _new_limit(dividend: _Dividend, order: Order, stop: int) -> int:
+    """Return the limit or protection price that belongs to the new stop price."""
+    present = _present_limit(dividend, order)
+    if order.ord_type in LIMITED_STOPS:
+        limit = dividend.lowered(present)
+    elif order.is_elected and order.side != BUY:  # It is measured from the trigger's price.
+        limit = dividend.lowered(present) or ticks.price_ceil(dividend.instrument, 1)
+    else:
+        collar = stop_terms.collar_price(dividend.instrument, side=order.side, reference=stop)
+        limit = min(collar, present)
+    return limit if order.side == BUY else min(limit, stop)
+
+
+def _present_limit(dividend: _Dividend, order: Order) -> int:
+    return stop_terms.moved_along(dividend.instrument, order) if order.trail else order.price
+
+
+def _set_prices(venue: Venue, dividend: _Dividend, order: Order, prices: _Prices) -> None:
+    """Change an order that is in no book. A trailing stop starts again from its new prices."""
+    ledger.release_order(venue, order)
+    order.price = prices.limit
+    ledger.hold_order(venue, order)
+    if prices.stop is None:
+        return
+    order.stop_price = prices.stop
+    order.first_stop = prices.stop if order.trail else 0
+    if order.side != BUY:
+        order.given_stop = dividend.lowered(order.given_stop)
+    if order.asked:
+        order.asked = ASKED.pack(prices.stop, *ASKED.unpack(order.asked)[1:])
+
+
+def _restate(venue: Venue, events: Events, order: Order) -> None:
+    is_displayed = is_in_book(order) and not order.is_hidden
+    if is_displayed:
+        order.public_id = venue.numbers.take_order_id()
+    events.restated(order, RestatedReason.DIVIDEND, shown=None if is_displayed else 0)
