@@ -19,7 +19,7 @@ from oms.link.asking import Answer
 from oms.messages.busts import uncorrected_notes
 from oms.messages.commands import Act
 from oms.messages.enums import EventKind
-from oms.messages.event_records import unpack_event
+from oms.messages.event_records import KEY_REPEATED, unpack_event
 from oms.messages.records import field_at
 from oms.messages.words import NS_PER_MS
 
@@ -35,6 +35,7 @@ class ActAnswer(NamedTuple):
     is_repeat: bool
     bad_field: str  # The rejected command's invalid field, if the events name one.
     notes: tuple[str, ...] = ()  # What a bust has left uncorrected, if the events name it.
+    is_key_repeated: bool = False  # Whether a command's own key had been applied by another act.
 
 
 class Acts:
@@ -44,6 +45,7 @@ class Acts:
         self._requests = requests
         self._rejected = 0, ""  # The event_seq and the field of the last rejected command.
         self._noted: tuple[int, tuple[str, ...]] = 0, ()  # Likewise for the last notes.
+        self._key_repeated_seq = 0  # The event_seq of the last command whose key was a repeat.
         if reader is not None:
             applied = int(EventKind.ADMIN_APPLIED)
             reader.handlers[applied] = partial(self._on_applied, reader, reader.handlers[applied])
@@ -74,6 +76,7 @@ class Acts:
             found = ActAnswer(
                 answer.reason, answer.order_id, answer.event_seq, answer.is_repeat,
                 field if is_own else "", notes if has_notes else (),
+                not answer.is_repeat and self._key_repeated_seq >= answer.event_seq > 0,
             )  # fmt: skip
             on_answer(found)
             if not answered.done():
@@ -88,7 +91,10 @@ class Acts:
     def _on_applied(self, reader: EventReader, earlier: Handle, data: bytes, offset: int) -> None:
         """A kind of event has one handler, so this one also calls the handler that it replaced."""
         earlier(data, offset)
-        if notes := uncorrected_notes(unpack_event(data, offset)):
+        event = unpack_event(data, offset)
+        if event.reason == KEY_REPEATED:
+            self._key_repeated_seq = reader.event_seq
+        if notes := uncorrected_notes(event):
             self._noted = reader.event_seq, notes
 
     def _on_rejected(self, reader: EventReader, data: bytes, offset: int) -> None:

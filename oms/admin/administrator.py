@@ -10,6 +10,7 @@ from decimal import Decimal
 from typing import Literal
 
 from oms.admin.defined.controls import Kill, Restrict, SetSelfTrade, Unkill
+from oms.admin.defined.corporate_actions import Delist, Dividend
 from oms.admin.defined.instruments import (
     AddInstrument,
     AssignTickTable,
@@ -1266,6 +1267,67 @@ class Administrator(Performer):
         """
         values = {"symbol": symbol, "ratio": ratio}
         return self._perform(Split, values)
+
+    def dividend(
+        self,
+        symbol: str,
+        amount: str | int | Decimal,
+        *,
+        key: int,
+        currency: str | None = None,
+    ) -> Posted:
+        """Pay a cash dividend to the holders of an instrument.
+
+        The instrument must be halted or closed. Long positions receive the amount, and short
+        positions pay it. The last price falls by the amount, as do the orders that wait for a lower
+        price.
+
+        The equivalent command is `oms admin dividend`.
+
+        Args:
+            symbol: The instrument's symbol.
+            amount: The amount per whole share, in the instrument's currency, with up to six
+                decimals. It must be below the last price.
+            key: A number above 0 that identifies this payment. Repeating the command with the same
+                key pays nothing again.
+            currency: The expected currency code. The command is rejected if the instrument has
+                another one.
+
+        Returns:
+            The `Posted`.
+        """
+        values = {"symbol": symbol, "amount": amount, "key": key, "currency": currency}
+        return self._perform(Dividend, values)
+
+    def delist(
+        self,
+        symbol: str,
+        *,
+        price: str | int | Decimal,
+        key: int,
+        currency: str | None = None,
+    ) -> Posted:
+        """Delist an instrument, and close its positions for cash.
+
+        The instrument must be halted or closed. Its open orders are canceled. Long positions
+        receive the price, and short positions pay it. The instrument then stays closed permanently.
+
+        The equivalent command is `oms admin delist`.
+
+        Args:
+            symbol: The instrument's symbol.
+            price: The price per whole share, in the instrument's currency, with up to six decimals.
+                It can be 0.
+            key: A number above 0 that identifies this payment. Repeating the command with the same
+                key pays nothing again.
+            currency: The expected currency code. The command is rejected if the instrument has
+                another one.
+
+        Returns:
+            The `Posted`.
+        """
+        values = {"symbol": symbol, "price": price, "key": key, "currency": currency}
+        return self._perform(Delist, values)
 
     def set_capacity(self, *, client_order_ids: int) -> Result:
         """Increase the capacity for client order IDs.

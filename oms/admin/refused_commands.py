@@ -10,7 +10,8 @@ from oms.admin.trading_day import next_trading_day
 from oms.bounds import FEE_SCHEDULES_MAX, MATCHES_MAX, TICK_TABLES_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import views
-from oms.messages.decimals import quantity_text, to_text
+from oms.messages.corporate_actions import price_unit
+from oms.messages.decimals import price_text, quantity_text, to_text
 from oms.messages.reasons import RejectReason
 
 # The table to which a command can add an entry. Its configuration key is the name with `_max`.
@@ -41,8 +42,9 @@ _GENERAL: Final = {
     RejectReason.CAPACITY: (
         "an operation on all instruments or on many orders is in progress; repeat the command"
     ),
-    RejectReason.WRONG_KEY: "the --key was already used for a different deposit or"
-    " transfer; use a new key",
+    RejectReason.WRONG_KEY: "the --key was already used for a different deposit, transfer,"
+    " dividend or delisting; use a new key",
+    RejectReason.DELISTED: "the instrument was delisted, so it stays closed and has no shares",
     RejectReason.ALREADY_BUSTED: "the trade is already busted",
     RejectReason.NOT_IN_PHASE: (
         "halt the instrument first with `oms admin phase SYMBOL HALTED`, or end the day; if it has"
@@ -134,6 +136,10 @@ def explain(
         ]
     elif reason is RejectReason.CAPACITY and (full := _full_table(command, directory)):
         said = [full]
+    elif isinstance(command, ac.PayDividend | ac.Delist) and (
+        complaint := _corporate_complaint(command, reason, directory, field)
+    ):
+        said = [complaint]
     elif field:
         said = [f"{field_of(field)}: {_FIELDS.get(field, 'out of range')}"]
     elif directory is not None and account is not None:
@@ -162,7 +168,7 @@ def _full_table(command: ac.AdminCommand, directory: views.Directory | None) -> 
         return f"a venue can have at most {FEE_SCHEDULES_MAX} fee schedules"
     if isinstance(command, ac.SetTicks) and command.table_id > TICK_TABLES_MAX:
         return f"a venue can have at most {TICK_TABLES_MAX} tick tables"
-    if isinstance(command, ac.SplitShares):
+    if isinstance(command, ac.SplitShares | ac.PayDividend | ac.Delist):
         return f"the instrument has more than {MATCHES_MAX:,} open orders; cancel some first"
     is_of_position = isinstance(command, ac.SetRestriction) and command.account_id
     table = "positions" if is_of_position else TABLES.get(type(command))
@@ -170,6 +176,40 @@ def _full_table(command: ac.AdminCommand, directory: views.Directory | None) -> 
         return ""
     text = f"the table of {table} is full: {fixed_capacity(table, directory)}"
     return f"{text}; or else {_GENERAL[RejectReason.CAPACITY]}" if queues_cancel(command) else text
+
+
+def _corporate_complaint(
+    command: ac.PayDividend | ac.Delist,
+    reason: RejectReason,
+    directory: views.Directory | None,
+    field: str,
+) -> str:
+    """Explain the codes that have a meaning of their own for a dividend or delisting."""
+    if reason is RejectReason.NOT_IN_PHASE:
+        return (
+            "halt the instrument first with `oms admin phase SYMBOL HALTED`, or end the day; if an"
+            " auction or a change of phase is still being completed, repeat the command"
+        )
+    if reason is RejectReason.NO_REFERENCE_PRICE:
+        return (
+            "a dividend requires a last price or a reference price; set one with `oms admin"
+            " instrument set SYMBOL --reference-price PRICE`"
+        )
+    if field != "amount":
+        return ""
+    too_much = "the payments must not exceed what an account or the venue can hold"
+    if isinstance(command, ac.Delist):
+        return f"price: must not be above the maximum price, and {too_much}"
+    if directory is None:
+        return f"amount: must be below the last price, and {too_much}"
+    one = directory.instruments[command.instrument_id - 1]
+    price = one.last_price or one.reference_price
+    if command.amount < price * price_unit(one.price_scale):
+        return f"amount: {too_much}"
+    return (
+        f"amount: must be below the {'last' if one.last_price else 'reference'} price of"
+        f" {one.symbol.strip(_BLANKS)}, which is {price_text(price, one.quantity_scale)}"
+    )
 
 
 def field_of(command_field: str) -> str:
@@ -246,9 +286,15 @@ def _other_complaints(
             f"match {match_id} is not among the current day's recent trades; list them with `oms"
             " log events --fills`"
         )
-        yield "trades from before a stock split or a change of scales cannot be busted"
+        yield (
+            "trades from before a stock split, a dividend, a delisting or a change of scales cannot"
+            " be busted"
+        )
         if directory.restored_ns:
             yield "trades from before a restore cannot be busted"
+    elif reason is RejectReason.DELISTED and (number := getattr(command, "instrument_id", 0)):
+        symbol = directory.instruments[number - 1].symbol.strip(_BLANKS)
+        yield f"{symbol} was delisted, so it stays closed and has no shares"
     elif isinstance(command, ac.AdminCancelOrder) and reason is RejectReason.ORDER_NOT_CANCELABLE:
         yield f"there is no open order {command.order_id}; it may have been filled or canceled"
     elif isinstance(command, ac.SetSession) and reason is RejectReason.DUPLICATE_ID:

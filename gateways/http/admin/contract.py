@@ -109,6 +109,7 @@ class DirectoryInstrument(msgspec.Struct, frozen=True, kw_only=True):
     market_collar_bps: str | None
     market_collar_ticks: str | None
     split_ratio: str
+    is_delisted: bool
 
 
 class FeeSchedule(msgspec.Struct, frozen=True, kw_only=True):

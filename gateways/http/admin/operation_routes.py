@@ -35,7 +35,7 @@ OFFERED: Final = {
 _KEY_HEADER: Final = "Idempotency-Key"
 _KEY_PATTERN: Final = r"^[!-~]{1,255}$(?!\n)"
 _KEY_FORM: Final = "must have 1 to 255 printable ASCII characters without spaces"
-_POSTING_KEY: Final = "key"  # The idempotency key of the request takes the place of this field.
+_POSTING_KEY: Final = "key"  # Where this field is optional, the idempotency key takes its place.
 _KEY_PARAMETER: Final = {
     "name": _KEY_HEADER,
     "in": "header",
@@ -131,7 +131,7 @@ def _request_type(kind: type[Operation[Result]]) -> type[msgspec.Struct]:
     """Return the operation's fields with descriptions that name no command-line options."""
     declared: list[tuple[str, object, object]] = []
     for field in fields.fields_of(kind):
-        if field.name == _POSTING_KEY and field.kind is int:
+        if field.name == _POSTING_KEY and field.kind is int and not field.is_required:
             continue
         text = Interface.REST.text(kind, field.meta.description or "")
         kinds = [*_json_types(field), *([None] if field.is_optional else [])]
@@ -188,5 +188,6 @@ def _response(
     result, answer = performed
     if result is None:
         result = Result(message="the operation was applied earlier", event_seq=answer.event_seq)
-    common = {"is_repeat": answer.is_repeat, "idempotency_key": key, "applied": answer.applied}
+    is_repeat = answer.is_repeat or answer.is_key_repeated
+    common = {"is_repeat": is_repeat, "idempotency_key": key, "applied": answer.applied}
     return answers(**msgspec.structs.asdict(Interface.REST.result(kind, result)) | common)

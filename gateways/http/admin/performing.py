@@ -18,6 +18,7 @@ import msgspec
 from oms.admin import fields, refused_commands
 from oms.admin.capacity import check_capacity
 from oms.admin.defined.keys import AddApiKey
+from oms.admin.defined.money import as_repeat
 from oms.admin.invalid import InvalidField
 from oms.admin.names import Names as AdminNames
 from oms.admin.operation import ApiSecrets, Facts, Operation, Plan, Prepared, Result
@@ -41,6 +42,7 @@ from oms.gateways.http.admin import refusals, role_errors
 from oms.gateways.http.admin.continuing import continue_act
 from oms.gateways.http.admin.earlier import directories_before
 from oms.gateways.http.admin.scope import ROLES_FOR, visible_directory
+from oms.messages.admin_commands import Delist, PayDividend
 from oms.messages.commands import Act
 from oms.messages.link import GetAccount, GetDirectory
 from oms.messages.passwords import SALT_BYTES, hash_password
@@ -229,7 +231,7 @@ class Performer:
                 request.operation, answer, plan, known, account, is_officer=is_officer
             )
         if plan is not None:
-            return Performed(plan.result(answer.event_seq, first.notes), answer)
+            return Performed(_result(plan, first), answer)
         return Performed(await self._recall(request, answer, directory), answer)
 
     async def _account_concerned(
@@ -261,6 +263,13 @@ class Performer:
                         return msgspec.structs.replace(result, password=None)
                     return result
         return None
+
+
+def _result(plan: Plan[Result], answer: ActAnswer) -> Result:
+    result, last = plan.result(answer.event_seq, answer.notes), plan.commands[-1]
+    if answer.is_key_repeated and isinstance(last, PayDividend | Delist):
+        return as_repeat(result, last.key)
+    return result
 
 
 async def _prepare(call: Call, operation: Operation[Result], key: str, reset_mark: int) -> _Request:

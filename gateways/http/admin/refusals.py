@@ -133,7 +133,7 @@ def _done(plan: Plan[Result] | None, answer: ActAnswer) -> str:
 
 # A command's field is named like the operation's field, or else like one of these.
 _OTHER_NAMES: Final = {
-    "amount": ("quantity",),
+    "amount": ("quantity", "price"),
     "to_account_id": ("target",),
     "call_ns": ("seconds",),
     "new_shares": ("ratio",),

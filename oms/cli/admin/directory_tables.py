@@ -43,7 +43,7 @@ def _instruments(found: views.Directory) -> Table:
     for item in found.instruments:
         made.add_row(
             item.symbol.strip(_BLANKS),
-            Phase(item.phase).name,
+            Phase(item.phase).name + (" (delisted)" if item.is_delisted else ""),
             price_text(item.last_price, item.quantity_scale),
             price_text(item.reference_price, item.quantity_scale),
             tables.get(item.tick_table) or price_text(item.tick_size, item.quantity_scale),

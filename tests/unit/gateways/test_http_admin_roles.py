@@ -85,6 +85,8 @@ REQUESTS = {
     "set-tick-size": lambda *_: {"symbol": "OAK", "tick_size": "0.05"},
     "set-bands": lambda *_: {"symbol": "OAK", "static": 500},
     "split": lambda *_: {"symbol": "OAK", "ratio": "2:1"},
+    "dividend": lambda *_: {"symbol": "OAK", "amount": "0.485", "key": 17},
+    "delist": lambda *_: {"symbol": "OAK", "price": "55.00", "key": 18},
     "set-capacity": lambda *_: {"client_order_ids": 1 << 20},
 }
 # The fields of a first result that another gateway cannot derive from the log.
@@ -125,7 +127,7 @@ async def prepare(world, name, target):
             world.own("set-fees", schedule=1, to="A2")
         case "start-day":
             world.own("end-day")
-        case "set-decimals" | "split":
+        case "set-decimals" | "split" | "dividend" | "delist":
             world.own("set-phase", symbol="OAK", phase="HALTED")
         case "assign-tick-table":
             world.own("set-tick-table", name="T", rows=["0:0.01"])
