@@ -104,6 +104,8 @@ QUESTIONS = [
     ("set-risk", A1 | {"max_day_loss": "1"}, "Change the limits of account A1?"),
     ("cancel", OAK | {"side": "SELL"}, "Cancel the open sell orders of all accounts in OAK?"),
     ("split", OAK | {"ratio": "1 : 1,000"}, "Split OAK into 1 new for every 1,000 old?"),
+    ("dividend", OAK | {"amount": "0,485"}, "Pay a dividend of 0.485 per share of OAK?"),
+    ("delist", OAK | {"price": "55.125"}, "Delist OAK at 55.125 per share?"),
 ]
 # Each row has an operation, a field, the typed text and the value that is sent, if any.
 NUMBERS = [
@@ -115,6 +117,7 @@ NUMBERS = [
     ("set-risk", "long_limit", "9,007,199,254,740,993", "9007199254740993"),
     ("set-risk", "long_limit", "1.5", None),
     ("set-risk", "long_limit", "-1", None),
+    ("dividend", "amount", "€0.485", None),
     ("set-fees", "maker", "-0,25", "-0.25"),
     ("set-currency-rate", "rate", "1.085", "1.085"),
     ("add-trader", "shares", "OAK=1,000,ELM = 2.5k", {"OAK": "1000", "ELM": "2500"}),
@@ -226,7 +229,8 @@ def every_numeric_field_is_read_as_in_the_ticket(console):
             sent = rehearse(console, name, dict.fromkeys(numeric, "1 234,0"))["sent"]
             assert {str(sent[field]) for field in numeric} == {"1234"}, name
         for field in numeric:
-            result = rehearse(console, name, {field: "1,000" if field in FRACTIONS else "1.000"})
+            is_fraction = field in FRACTIONS or name in {"dividend", "delist"}
+            result = rehearse(console, name, {field: "1,000" if is_fraction else "1.000"})
             assert (result.get("sent"), result["invalid"]) == (None, field), name
             assert result["outcome"].endswith("is ambiguous. Enter 1 or 1000.")
     for name, field, typed, value in NUMBERS:
@@ -362,6 +366,24 @@ def users_change_their_password_and_stay_logged_in(console):
     console.administer("cancel", account="A1")
     console.expect(lambda: console.rows("#mine"), [])  # Only the stream reports this.
     assert not console.page.run("return login.open")
+
+
+@case
+def a_delisting_first_shows_its_holders_and_total(console):
+    console.administer("add-instrument", symbol="YEW", reference_price="50", phase="HALTED")
+    for account, quantity in (("A1", "100"), ("B1", "3")):
+        console.administer("deposit-shares", account=account, symbol="YEW", quantity=quantity)
+    console.page.open("about:blank")
+    console.page.open(f"{console.url}#token={console.world.token('ADA')}")
+    console.page.wait(lambda: console.rows("#overview"))
+    console.page.run(HELPERS)
+    submit(console, "delist", symbol="YEW", price="1,055.50", key="18")
+    console.expect("#confirmPayout", "YEW has 2 holders, and the total payment is 108,716.50 USD.")
+    console.press("#confirm [value=yes]")
+    console.expect("#outcome", "delisted YEW at 1,055.50 USD per share")
+    show(console, "Instruments")
+    console.set("#adminSearch", "yew")
+    console.expect(lambda: column(console, 2), ["CLOSED (delisted)"])
 
 
 def test_the_safeguards(tmp_path):

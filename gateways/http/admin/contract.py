@@ -216,6 +216,17 @@ class Total(msgspec.Struct, frozen=True, kw_only=True):
     held: str
 
 
+class Payout(msgspec.Struct, frozen=True, kw_only=True):
+    """What a dividend or delisting would pay for the present positions."""
+
+    currency: str
+    long_holders: int
+    short_holders: int
+    to_long: str
+    from_short: str
+    net: str
+
+
 class VenueTotals(msgspec.Struct, frozen=True, kw_only=True):
     """The totals that show that no cash and no shares were lost."""
 

@@ -13,10 +13,13 @@ from typing import Annotated, Final, TypeVar
 from msgspec import Meta
 
 from oms.admin.credentials import public_text
+from oms.admin.invalid import InvalidField
+from oms.admin.names import Names as AdminNames
+from oms.admin.payouts import payout_of, per_share_of
 from oms.gateways.api.calls import Answer, Call, NoParameters, Route
 from oms.gateways.api.fields import Name, SeqText
 from oms.gateways.api.names import Asker, Names
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.roles import (
     Role,
     overseen_accounts,
@@ -61,6 +64,13 @@ class UserWanted(NoParameters, frozen=True, kw_only=True):
     """Which user."""
 
     user: Name
+
+
+class PayoutWanted(NoParameters, frozen=True, kw_only=True):
+    """Which instrument, and which amount per share."""
+
+    symbol: Name
+    per_share: Annotated[str, Meta(max_length=64)]
 
 
 async def _me(call: Call) -> Answer:
@@ -199,6 +209,32 @@ async def _totals(call: Call) -> Answer:
     return Answer(a.VenueTotals(is_balanced=is_balanced, cash=cash, shares=shares, seq=str(seq)))
 
 
+async def _payout(call: Call) -> Answer:
+    """Count an instrument's holders, and add up what a dividend or delisting would pay them."""
+    _admit(call, *_OF_VENUE)
+    wanted, questions = call.expect(PayoutWanted), call.venue.questions
+    directory, _ = await questions.ask(link.GetDirectory(), views.Directory)
+    try:
+        instrument = AdminNames(directory).instrument(wanted.symbol)
+    except InvalidField:
+        raise Refusal("NOT_FOUND", f"instrument {wanted.symbol!r} does not exist") from None
+    currency = directory.currencies[instrument.currency_id - 1]
+    try:
+        per_share = per_share_of(wanted.per_share, currency, "per_share")
+    except InvalidField as error:
+        raise wrong_field("per_share", f"is invalid: {error.why}") from None
+    found = _read_each([one.account_id for one in directory.accounts], questions.account)
+    payout = payout_of([one async for one, _ in found], instrument, per_share)
+    return Answer(
+        a.Payout(
+            currency=currency.code, long_holders=payout.long_holders,
+            short_holders=payout.short_holders, to_long=write_decimal(payout.to_long, MONEY_DIGITS),
+            from_short=write_decimal(payout.from_short, MONEY_DIGITS),
+            net=write_decimal(payout.net, MONEY_DIGITS),
+        )
+    )  # fmt: skip
+
+
 async def _read_each(ids: list[int], read: Callable[[int], Awaitable[_T]]) -> AsyncIterator[_T]:
     """Yield a node's response for each ID, in the order of the IDs."""
     for first in range(0, len(ids), _READS_AT_ONCE):
@@ -284,4 +320,8 @@ READ_ROUTES: Final = (
         )
     ),
     Route("GET", "/v1/admin/totals", _totals, a.VenueTotals, problems=_DENIED, roles=_OF_VENUE),
+    Route(
+        "GET", "/v1/admin/payout", _payout, a.Payout, parameters=PayoutWanted,
+        problems=(*_DENIED, "NOT_FOUND"), roles=_OF_VENUE,
+    ),
 )  # fmt: skip

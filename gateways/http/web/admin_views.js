@@ -139,12 +139,12 @@ export const VIEWS = {
   Instruments: {listed: ({instruments}) => instruments, key: (one) => one.symbol, columns: {
     Symbol: (one) => one.symbol,
     Currency: (one) => one.currency,
-    Phase: (one) => [one.phase, one.phase === "CONTINUOUS" ? "" : "warn"],
+    Phase: (one) => [one.is_delisted ? `${one.phase} (delisted)` : one.phase, one.phase === "CONTINUOUS" ? "" : "warn"],
     Restrictions: (one) => one.restrictions.join(", "),
     "Kill switch": (one) => switchText(one.is_killed),
     Settings: (one) => inList(
       {...one, decimals: one.decimals || null, split_ratio: one.split_ratio === "1:1" ? null : one.split_ratio},
-      "symbol", "currency", "phase", "restrictions", "is_killed",
+      "symbol", "currency", "phase", "restrictions", "is_killed", "is_delisted",
     ),
     " ": actions(({symbol, is_killed: isOn}) => [
       ["Phase", "set-phase", {symbol: symbol === "all" ? "symbol:all" : symbol}],

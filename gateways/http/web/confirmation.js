@@ -1,6 +1,6 @@
 // The dialog that states what an administrative operation will do, and asks whether to send it.
 import {call, ORDERS_PER_REQUEST} from "./api.js";
-import {counted, grouped} from "./numbers.js";
+import {counted, grouped, money} from "./numbers.js";
 import {$, make, put} from "./rows.js";
 import {state} from "./state.js";
 import {describeOrder, labelOf} from "./words.js";
@@ -9,7 +9,7 @@ const dialog = $("confirm");
 let openings = 0;
 
 /** Show a result of `consequenceOf` with the form's values, and return the user's decision. */
-export function isConfirmed({action, effect = "", orders}, shown) {
+export function isConfirmed({action, effect = "", payout, orders}, shown) {
   const number = ++openings;
   put($("confirmWhat"), `${action}?`);
   put($("confirmEffect"), effect);
@@ -18,6 +18,12 @@ export function isConfirmed({action, effect = "", orders}, shown) {
     row.append(make("dt", labelOf(name)), make("dd", text));
     return row;
   }));
+  put($("confirmPayout"), payout ? "Counting the holders…" : "");
+  if (payout) {
+    describePayout(payout)
+      .catch((error) => `The holders could not be counted: ${error.message}`)
+      .then((text) => number === openings && put($("confirmPayout"), text));
+  }
   // An urgent cancel must not wait for the count.
   put($("confirmOrders"), orders ? "Counting the open orders…" : "");
   if (orders) {
@@ -28,6 +34,17 @@ export function isConfirmed({action, effect = "", orders}, shown) {
   dialog.returnValue = "";
   dialog.showModal();
   return new Promise((resolve) => (dialog.onclose = () => resolve(dialog.returnValue === "yes")));
+}
+
+async function describePayout({symbol, perShare}) {
+  const query = new URLSearchParams({symbol, per_share: perShare.replaceAll(",", "")});
+  const found = await call("GET", `/v1/admin/payout?${query}`);
+  const cash = (amount) => `${money(amount)} ${found.currency}`.trim();
+  const holders = found.long_holders + found.short_holders;
+  if (!holders) return "No account has a position, so nothing is paid.";
+  const total = `${symbol} has ${counted(holders, "holder")}, and the total payment is ${cash(found.net)}.`;
+  if (!found.short_holders) return total;
+  return `${total} Long positions receive ${cash(found.to_long)}, and short positions pay ${cash(found.from_short)}.`;
 }
 
 async function describeOrders({account, user, side, ...exact}) {

@@ -24,6 +24,7 @@ const DAILY_FIELDS = ["max_day_loss", "max_day_value", "max_day_fills", "day_los
  * - `action`: what will be done.
  * - `effect`: what follows from it.
  * - `orders`: the fields of the open orders that are at stake, if there are any.
+ * - `payout`: the symbol and the amount per share, if the holders of an instrument are paid.
  */
 export const CONSEQUENCES = {
   "add-trader": (form, currency) => funding(`trader ${form.name}`, form, currency),
@@ -118,6 +119,18 @@ export const CONSEQUENCES = {
   split: ({symbol, ratio}) => ({
     action: `Split ${symbol} into ${ratio.replace(":", " new for every ")} old`,
     effect: "All positions and prices are adjusted, and fractional shares are paid in cash. Orders that are partly filled or cannot be converted are canceled.",
+    orders: {symbol},
+  }),
+  dividend: ({symbol, amount}) => ({
+    action: `Pay a dividend of ${amount} per share of ${symbol}`,
+    effect: "The last price falls by this amount, as do the orders that wait for a lower price. Earlier trades can no longer be busted.",
+    payout: {symbol, perShare: amount},
+    orders: {symbol},
+  }),
+  delist: ({symbol, price}) => ({
+    action: `Delist ${symbol} at ${price} per share`,
+    effect: "All open orders are canceled, and all positions are closed for cash. The instrument stays closed. This cannot be undone.",
+    payout: {symbol, perShare: price},
     orders: {symbol},
   }),
 };

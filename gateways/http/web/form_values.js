@@ -17,6 +17,9 @@ const COUNT = {decimals: 0, isWhole: true, example: "1000"};
 const ID = {...COUNT, example: "17", format: String};
 const CASH = {decimals: 2, isCash: true, example: "1000.00", format: money};
 const FRACTION = {decimals: 3, example: "1.5"};
+// It takes no currency sign, because the amount is in the instrument's currency whatever is typed.
+const PER_SHARE = {decimals: 6, example: "0.485"};
+const PAYING_HOLDERS = ["dividend", "delist"];
 const signed = (unit) => ({...unit, isSigned: true});
 const quantity = ({symbol = ""}) => ({decimals: decimalsOf(instrument(symbol).lot_size), example: "1000"});
 
@@ -44,11 +47,11 @@ const COMPOUND_READERS = {shares: readShares, rows: readTickRows, ratio: readRat
  * Read the fields that have a text. Return their `values` for the request, and the same values as
  * they are `shown` to the user, both by name. It throws InvalidField.
  */
-export function readForm(fields, texts) {
+export function readForm(operation, fields, texts) {
   const [values, shown] = [{}, {}];
   for (const field of fields.filter(({name, isRequired}) => texts[name] || isRequired)) {
     try {
-      [values[field.name], shown[field.name]] = readField(field, texts);
+      [values[field.name], shown[field.name]] = readField(operation, field, texts);
     } catch (error) {
       throw Object.assign(error, {field: field.name});
     }
@@ -56,7 +59,7 @@ export function readForm(fields, texts) {
   return {values, shown};
 }
 
-function readField({name, type, format, numeric}, texts) {
+function readField(operation, {name, type, format, numeric}, texts) {
   const [text, label] = [texts[name], name.replaceAll("_", " ")];
   if (!text) throw new InvalidField(`The ${label} is required.`);
   if (format === "password") return [text, "(hidden)"];
@@ -64,10 +67,13 @@ function readField({name, type, format, numeric}, texts) {
   if (name in COMPOUND_READERS) return COMPOUND_READERS[name](text);
   if (type === "array") return [text.split(",").map((item) => item.trim()).filter(Boolean), text];
   if (!numeric) return [text, text];
-  const unit = numeric === "integer" ? (name.endsWith("_id") ? ID : COUNT) : (UNITS[name]?.(texts) ?? CASH);
+  const unit = numeric === "integer" ? integerUnit(name) : decimalUnit(operation, name, texts);
   const value = readIn(unit, text, label);
   return [type === "number" ? Number(value) : value, (unit.format ?? grouped)(value)];
 }
+
+const integerUnit = (name) => (name.endsWith("_id") || name === "key" ? ID : COUNT);
+const decimalUnit = (operation, name, texts) => (PAYING_HOLDERS.includes(operation) ? PER_SHARE : (UNITS[name]?.(texts) ?? CASH));
 
 function readIn(unit, text, label) {
   const result = readNumber(text, {...unit, isSigned: true});

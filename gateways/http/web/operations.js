@@ -121,7 +121,7 @@ async function submit(name) {
   const {fields, summary} = operations.get(name);
   for (const input of $("fields").querySelectorAll("[aria-invalid]")) input.ariaInvalid = null;
   const texts = Object.fromEntries(fields.map((field) => [field.name, textOf(inputOf(field.name))]));
-  const {values, shown} = readForm(fields, withKnownNames(name, texts));
+  const {values, shown} = readForm(name, fields, withKnownNames(name, texts));
   checkScope(name, values);
   const consequence = consequenceOf(name, summary, shown, state.directory?.currencies[0] ?? "");
   if ($("outcome").className === "sell") $("outcome").replaceChildren();

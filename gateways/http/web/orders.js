@@ -45,6 +45,7 @@ function paintOrders() {
 
 const terms = (order) => `${grouped(order.order_qty)} ${pricing(order).join(", ")}`;
 const traded = ({order, last_qty: qty, last_price: at}) => `${grouped(qty)} at ${price(at, order.symbol)}`;
+const RESTATEMENTS = {RELEASED: "Released", DIVIDEND: "Lowered for a dividend"};
 const EVENTS = {
   ACCEPTED: ({order}) => `Accepted${order.is_dormant ? " as dormant" : ""}: ${terms(order)}`,
   REPLACED: ({order}) => `Changed to ${terms(order)}`,
@@ -53,7 +54,7 @@ const EVENTS = {
   CANCELED: ({order, cause}) =>
     `${isOpen(order) ? `Reduced to ${grouped(order.leaves_qty)}` : "Canceled"}: ${inWords(cause)}`,
   RESTATED: ({order, cause}) =>
-    `${cause === "RELEASED" ? "Released" : "Restated"}: ${grouped(order.leaves_qty)} open ${pricing(order).join(", ")}`,
+    `${RESTATEMENTS[cause] ?? "Restated"}: ${grouped(order.leaves_qty)} open ${pricing(order).join(", ")}`,
   REJECTED: ({cause}) => `Rejected: ${inWords(cause)}`,
   CANCEL_REJECTED: ({cause}) => `Cancel or change rejected: ${inWords(cause)}`,
 };

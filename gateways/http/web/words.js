@@ -8,6 +8,8 @@ const WORDS = {
   IOC_REMAINDER: "not enough liquidity",
   USER: "requested by the user",
   LINKED: "caused by a linked order",
+  DIVIDEND: "a dividend has left the order no positive price",
+  DELISTED: "the instrument was delisted",
 };
 export const TIMES_IN_FORCE = {
   DAY: "Day", IOC: "IOC", FOK: "FOK", GTC: "GTC", GTD: "GTD", GTT: "GTT",

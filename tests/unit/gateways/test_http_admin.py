@@ -384,3 +384,36 @@ def test_role_holders_read_what_their_role_covers():
         }  # fmt: skip
 
     play_administered(scenario)
+
+
+def test_a_dividend_is_previewed_and_paid_once_for_its_key():
+    async def scenario(world):
+        world.own("add-instrument", symbol="YEW", reference_price="50", phase="HALTED")
+        world.own("deposit-shares", account="B1", symbol="YEW", quantity="1000")
+        await world.caught_up()
+        assert (await world.get("AUDI", "payout?symbol=YEW&per_share=0.485")).body == {
+            "currency": "", "long_holders": 1, "short_holders": 0, "to_long": "485",
+            "from_short": "0", "net": "485",
+        }  # fmt: skip
+        for user, query, status in (
+            ("RITA", "symbol=YEW&per_share=1", 403),
+            ("ADA", "symbol=FIR&per_share=1", 404),
+            ("ADA", "symbol=YEW&per_share=0.0000001", 400),
+        ):
+            assert (await world.get(user, f"payout?{query}")).status == status
+        before, dividend = world.cash("B1"), {"symbol": "YEW", "amount": "0.485"}
+        assert (await world.post("ADA", "dividend", **dividend)).status == 400
+        first = await world.post("ADA", "dividend", **dividend, key=17)
+        assert (first.status, first.body["is_repeat"]) == (200, False)
+        for _ in range(2):  # The second request also repeats the Idempotency-Key.
+            repeat = await world.post("ADA", "dividend", "again", **dividend, key=17)
+            assert (repeat.status, repeat.body["is_repeat"]) == (200, True)
+            assert repeat.body["message"].startswith("already applied with key 17")
+        assert world.cash("B1") == before + 485
+        too_high = await world.post("ADA", "delist", symbol="YEW", price="300000", key=18)
+        assert (too_high.status, too_high.body["errors"][0]["pointer"]) == (422, "/price")
+        delisted = await world.post("ADA", "delist", symbol="YEW", price=55, key=18)
+        assert (delisted.status, delisted.body["is_repeat"]) == (200, False)
+        assert (await world.get("ADA", "directory")).body["instruments"][-1]["is_delisted"]
+
+    play_administered(scenario)
