@@ -31,6 +31,7 @@ from oms.messages.enums import (
     RiskScope,
 )
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_REPEATED_KEYS
 from oms.testvenue.reset_sessions import is_configured, reset_sessions
 from oms.testvenue.reset_units import restore_units, with_other_units
 
@@ -151,7 +152,8 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> int:
         session.execute(limits)
     if directory.rule_version >= ac.RULES_OF_LAST_PRICE:
         # This also clears daily usage and trips. It comes last, after the reports of the cancels.
-        session.execute(ac.ForgetNames(*_UNSIGNED, restarts_numbers=1))
+        forgets_keys = int(directory.rule_version >= RULES_REPEATED_KEYS)
+        session.execute(ac.ForgetNames(*_UNSIGNED, restarts_numbers=1, forgets_keys=forgets_keys))
     return session.log_time_ns()
 
 
@@ -176,6 +178,8 @@ def differences(
 ) -> list[ac.AdminCommand]:
     """The commands that reset a venue without live orders. Pure."""
     commands = beginning.commands
+    if delisted := [one for one in directory.instruments if one.is_delisted]:
+        return [ac.Relist(*_UNSIGNED, one.instrument_id) for one in delisted]
     # The other differences can only be computed in the original units.
     return list(_reset_units(commands, directory, accounts)) or [
         *_reset_instruments(commands, directory),

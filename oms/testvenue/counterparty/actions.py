@@ -170,7 +170,10 @@ class Actions:
                     self._session.execute(ac.BustTrade(*UNSIGNED, fill.match_id))
                 except AdminRejected as error:
                     if error.reason is RejectReason.UNKNOWN_ID:
-                        why = f"trade {fill.match_id} is from before a new day, a reset or a split"
+                        why = (
+                            f"trade {fill.match_id} is from before a new day, a reset, a split, a"
+                            " dividend or a delisting"
+                        )
                     elif error.reason is not RejectReason.ALREADY_BUSTED:
                         raise
                 else:

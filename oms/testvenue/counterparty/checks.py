@@ -163,7 +163,9 @@ def _check_lot(scene: Scene, qty: int, what: str) -> None:
 def _check_phase(scene: Scene, what: str, *, is_trade: bool) -> None:
     symbol, phase = scene.instrument.symbol, Phase(scene.instrument.phase)
     why = f"{symbol} is in the phase {phase.name}"
-    if not scene.directory.is_day_open:
+    if scene.instrument.is_delisted:
+        why, do = f"{symbol} was delisted", "use another instrument, or reset the venue"
+    elif not scene.directory.is_day_open:
         why, do = "no trading day is open", "start a trading day"
     elif phase in _CLOSED:
         do = "resume continuous trading first"

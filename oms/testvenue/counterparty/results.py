@@ -31,7 +31,8 @@ class Cause(StrEnum):
         PRICE_BAND: The order's price is outside the instrument's price band.
         CROSSES_BOOK: A bid or offer would trade as soon as it is entered.
         NO_FILL: The order has no such fill with the counterparty.
-        NOT_BUSTABLE: The fill is already busted, or is from before a new day, reset or split.
+        NOT_BUSTABLE: The fill is already busted, or is from before a new day, reset, split,
+            dividend or delisting.
         VENUE_REJECTED: The venue rejected the counterparty's order, for the reason in the message.
         BOOK_BUSY: Other orders changed the instrument's book before every attempt.
     """

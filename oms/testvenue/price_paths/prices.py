@@ -40,6 +40,8 @@ class PriceRules:
         """Raises: PathRejected unless the instrument trades continuously."""
         view, phase = self.view, Phase(self.view.phase)
         in_phase = f"{self.symbol} is in the phase {phase.name}"
+        if view.is_delisted:
+            raise rejected(PathCause.DELISTED, f"{self.symbol} was delisted")
         if not self.directory.is_day_open:
             raise rejected(PathCause.MARKET_CLOSED, "no trading day is open")
         if phase is Phase.CLOSED:

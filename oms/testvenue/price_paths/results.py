@@ -32,6 +32,8 @@ class PathCause(StrEnum):
         PRICE_BAND: The price has reached the edge of a price band.
         TRADER_LIMIT: A risk limit, or the cash or shares of a simulated trader, is in the way.
         SPLIT: The instrument was split.
+        DIVIDEND: A dividend has lowered the instrument's prices.
+        DELISTED: The instrument was delisted.
         NO_RESPONSE: The venue did not respond to the simulated traders for a minute.
         CANCELED: The path was canceled.
         RESET: The venue was reset.
@@ -48,6 +50,8 @@ class PathCause(StrEnum):
     PRICE_BAND = "PRICE_BAND"
     TRADER_LIMIT = "TRADER_LIMIT"
     SPLIT = "SPLIT"
+    DIVIDEND = "DIVIDEND"
+    DELISTED = "DELISTED"
     NO_RESPONSE = "NO_RESPONSE"
     CANCELED = "CANCELED"
     RESET = "RESET"
@@ -74,6 +78,8 @@ _REMEDIES: Final = {
         "raise the limit or deposit more with `oms admin`; the user MAKE1 enters a path's orders"
     ),
     PathCause.SPLIT: f"{_START_AGAIN}, which begins at the price after the split",
+    PathCause.DIVIDEND: f"{_START_AGAIN}, which begins at the price after the dividend",
+    PathCause.DELISTED: "use another instrument, or reset the venue",
     PathCause.NO_RESPONSE: f"check the venue with `oms status`, and {_START_AGAIN}",
     PathCause.CANCELED: _START_AGAIN,
     PathCause.RESET: _START_AGAIN,

@@ -90,10 +90,12 @@ class Follower:
             self._obstacle, self.due_ns = obstacle, 0
 
     def observe(self, directory: Directory) -> None:
-        """End the path if the instrument has stopped trading or was split."""
+        """End the path if the instrument has stopped trading, was split or paid a dividend."""
         self._latest = PriceRules(directory, self._rules.symbol)
         if self._is_split():
             self.stop(rejected(PathCause.SPLIT, f"{self._rules.symbol} was split"))
+        elif self._has_paid_dividend():
+            self.stop(rejected(PathCause.DIVIDEND, f"{self._rules.symbol} has paid a dividend"))
         if directory.trading_date != self._rules.directory.trading_date:
             self.stop(rejected(PathCause.MARKET_CLOSED, _DAY_ENDED))
         try:
@@ -208,7 +210,7 @@ class Follower:
                 return
 
     def _trade_at(self, price: int) -> Waits:
-        while self._orders.is_repriced:  # The next directory shows the split, and ends the path.
+        while self._orders.is_repriced:  # The next directory shows the cause, and ends the path.
             yield RESPONSE
         yield from self._orders.trade_at(price, is_rising=price > self._price)
         self._price, self._waits_since_ns = price, self._now_ns
@@ -225,7 +227,8 @@ class Follower:
                 self._orders.withdraw_all()
                 yield from self._wait_for(self._has_no_orders, deadline_ns)
                 self._price = self._orders.traded_price or self._price
-        self._resume(self._latest.current_price if self._is_split() else self._price)
+        is_adjusted = self._is_split() or (self._obstacle is not None and self._is_lowered())
+        self._resume(self._latest.current_price if is_adjusted else self._price)
         with contextlib.suppress(SessionClosed):
             quotes = [order for _, order in self._crowd.open_orders(self._rules.symbol)]
             yield from self._wait_for(
@@ -241,6 +244,13 @@ class Follower:
     def _has_no_orders(self) -> bool:
         orders = self._crowd.open_orders(self._rules.symbol)
         return not any(self._orders.owns(order) for _, order in orders)
+
+    def _has_paid_dividend(self) -> bool:
+        """An operator can also lower the reference price, but that changes no quote."""
+        return self._is_lowered() and self._orders.is_repriced
+
+    def _is_lowered(self) -> bool:
+        return self._latest.view.reference_price < self._rules.view.reference_price
 
     def _is_split(self) -> bool:
         first, latest = self._rules.view, self._latest.view

@@ -58,7 +58,7 @@ class PathOrders:
 
     @property
     def is_repriced(self) -> bool:
-        """Whether the venue has changed the price of a quote, which only a split does."""
+        """Whether the venue has changed the price of a quote, as a split or a dividend does."""
         quotes = (quote for side in self._quotes.values() for quote in side)
         return any(order.price != price for price, order in quotes)
 

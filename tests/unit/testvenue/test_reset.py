@@ -10,6 +10,7 @@ import pytest
 
 from oms.admin.genesis import genesis_commands, pack_genesis
 from oms.admin.requests import RequestRefused
+from oms.admin.session import AdminSession
 from oms.config import (
     AccountConfig,
     AccountLimitsConfig,
@@ -353,3 +354,23 @@ def test_limits_that_count_begin_anew() -> None:
             pack_batch(time.time_ns(), [order(epoch, number, 2, Side.BUY, 5, 90_000)])
         )
         assert any(event.kind == EventKind.ORDER_ACCEPTED for event in events) == is_first
+
+
+def test_dividends_and_delistings_are_undone_and_their_keys_are_forgotten() -> None:
+    venue = EngineVenue()
+    first = venue.state()
+    for _ in range(2):
+        session = AdminSession(venue)
+        session.execute(ac.SplitShares(*UNSIGNED, 3, 2, 1))
+        for number in (1, 2):
+            session.execute(ac.SetPhase(*UNSIGNED, number, Phase.HALTED))
+        answers = [
+            session.execute(ac.PayDividend(*UNSIGNED, 1, 485_000, 17)),
+            session.execute(ac.Delist(*UNSIGNED, 2, 55_000_000, 18)),
+            session.execute(ac.Delist(*UNSIGNED, 3, 0, 19)),
+        ]
+        assert [answer.reason for answer in answers] == [0, 0, 0]
+        oak, elm, _ = venue.engine.directory().instruments
+        assert (oak.reference_price, elm.is_delisted) == (95_150, True)
+        venue.reset()
+        assert venue.state() == first

@@ -294,6 +294,21 @@ def test_after_a_split_an_order_is_filled_in_the_new_shares(desk):
     assert sizes(order.fill("50%") + order.fill()) == [(100, "24.50"), (100, "24.50")]
 
 
+def test_a_dividend_lowers_the_fill_price_and_a_delisting_ends_the_order(desk):
+    order = desk.enter("BUY", 100, "49.00")
+    order.fill(10)
+    desk.admin.set_phase("ACME", "HALTED")
+    desk.admin.dividend("ACME", "0.485", key=1)
+    desk.admin.set_phase("ACME", "CONTINUOUS")
+    with desk.rejects("NOT_BUSTABLE", "dividend"):
+        order.bust()
+    assert sizes(order.fill(20)) == [(20, "48.51")]
+    desk.admin.set_phase("ACME", "HALTED")
+    desk.admin.delist("ACME", price="55", key=2)
+    with desk.rejects("ORDER_DONE", "DELISTED"):
+        order.fill()
+
+
 @pytest.mark.parametrize("terms", [Terms(), Terms(is_hidden=True)])
 def test_the_queue_of_levels_that_a_split_has_merged_is_known(desk, terms):
     older = desk.enter("BUY", 10, "50.00", terms=terms)

@@ -273,7 +273,13 @@ def split(admin):
     admin.set_phase("OAK", "CONTINUOUS")
 
 
+def delist(admin):
+    admin.set_phase("OAK", "HALTED")
+    admin.delist("OAK", price="55", key=1)
+
+
 OBSTACLES = [
+    (delist, PathCause.DELISTED, "OAK was delisted"),
     (lambda admin: admin.set_phase("OAK", "HALTED"), PathCause.HALTED, "phase HALTED"),
     (lambda admin: admin.set_phase("OAK", "CLOSED"), PathCause.MARKET_CLOSED, "phase CLOSED"),
     (lambda admin: admin.set_phase("OAK", "CLOSING_AUCTION"), PathCause.AUCTION, "CLOSING_AUCTION"),
@@ -400,3 +406,16 @@ def test_paths_in_all_coin_pairs_run_together_and_repeat_exactly():
         return market.digest()
 
     assert crash() == crash()
+
+
+def test_a_dividend_ends_a_path_and_the_traders_continue_at_the_lowered_price():
+    market = new_market()
+    run = market.paths.start("OAK", "hold for 10s")
+    market.sleep(2)
+    market.administrator.set_phase("OAK", "HALTED")
+    market.administrator.dividend("OAK", "10", key=1)
+    market.administrator.set_phase("OAK", "CONTINUOUS")
+    with pytest.raises(PathFailed, match="OAK has paid a dividend") as failure:
+        run.wait()
+    assert failure.value.cause == PathCause.DIVIDEND
+    assert_trades_around(market, 9_000)
