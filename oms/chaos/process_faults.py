@@ -177,6 +177,7 @@ def _step_of_roll(directory: views.Directory, wanted: int) -> AdminCommand | Non
         if directory.is_day_open:
             return EndDay(*_UNSIGNED)
         return StartDay(*_UNSIGNED, wanted, directory.midnight_ns)
-    if any(item.phase != Phase.CONTINUOUS for item in directory.instruments):
+    listed = [item for item in directory.instruments if not item.is_delisted]
+    if any(item.phase != Phase.CONTINUOUS for item in listed):
         return SetPhase(*_UNSIGNED, 0, Phase.CONTINUOUS)
     return None

@@ -160,7 +160,8 @@ def _describe(backup: Verified, options: RestoreOptions, restored: Restored) -> 
 def _describe_halt(restored: Restored, *, has_schedule: bool) -> None:
     symbols = defaultdict(list)
     for instrument in restored.before.instruments:
-        symbols[Phase(instrument.phase)].append(instrument.symbol.strip(" \0"))
+        if not instrument.is_delisted:
+            symbols[Phase(instrument.phase)].append(instrument.symbol.strip(" \0"))
     if symbols.keys() <= {Phase.CLOSED}:
         print("the market is closed, as it was in the backup")
     else:

@@ -91,7 +91,7 @@ def read_venue_day(session: AdminSession, directory: views.Directory) -> VenueDa
         for session_id in (ADMIN_SESSION_ID, *_sessions_of_administrators(directory))
         for one in _read_given(session, session_id, directory)
     ]
-    instrument_ids = [one.instrument_id for one in directory.instruments]
+    instrument_ids = [one.instrument_id for one in directory.instruments if not one.is_delisted]
     return VenueDay(directory.trading_date, directory.is_day_open, instrument_ids, given)
 
 

@@ -75,7 +75,7 @@ def _phases(by_symbol: Mapping[str, Phase]) -> str:
 
 def _is_in_force(change: Change, directory: views.Directory) -> bool:
     """Also where nobody had to do anything for it."""
-    phases = {one.phase for one in directory.instruments}
+    phases = {one.phase for one in directory.instruments if not one.is_delisted}
     return directory.trading_date == change.trading_date and phases == {change.phase}
 
 

@@ -16,6 +16,7 @@ import pytest
 from oms.messages.admin_commands import (
     AddUser,
     AdminCommand,
+    Delist,
     EndDay,
     Grant,
     OpenSession,
@@ -180,6 +181,19 @@ def test_a_late_change_leaves_out_an_instrument_that_an_act_has_halted(
         venue.by_hand(Grant(*NOBODY, len(venue.engine.directory().users), 0, 0))
     venue.settle()
     assert (venue.phase(ONE), venue.phase(TWO)) == ("HALTED", "CLOSING_AUCTION")
+
+
+def test_a_delisted_instrument_is_left_out(venue: Venue) -> None:
+    """After an operator's change of phase, the schedule sets each other instrument by itself."""
+    venue.go(*MONDAY, 16, 30)
+    venue.by_hand(set_phase(ONE, Phase.HALTED))
+    venue.by_hand(Delist(*NOBODY, ONE, 0, 18))
+    venue.now_ns = at(*MONDAY, 17, 31)
+    venue.by_hand(set_phase(TWO, Phase.HALTED))
+    assert f"CLOSING_AUCTION {ONE}" not in venue.settle()
+    assert venue.go(*MONDAY, 17, 35) == ["CLOSED"]
+    assert venue.go(2026, 9, 22, 9, 30) == ["END", "START 20260922", "CONTINUOUS"]
+    assert (venue.phase(ONE), venue.phase(TWO)) == ("CLOSED", "CONTINUOUS")
 
 
 def test_metrics_know_the_day_its_phases_and_the_next_change(venue: Venue) -> None:
