@@ -162,8 +162,8 @@ class Why:
         self._before, self._directory, self._order = engine.snapshot(), engine.directory(), order
         self._texts = AmountTexts.of(_quantity_scale(engine, order.instrument_id), units)
         self._clock = DayClock(self._directory.midnight_ns, time_zone)
-        self._terms = copy(order)  # Its prices follow a split.
-        self._is_split = False
+        self._terms = copy(order)  # Its prices follow a split or a dividend.
+        self._is_adjusted = False
         self._fill_lines: dict[int, int] = {}  # the index of each fill's line, by match ID
         self._busted = 0
         self._own = order.session_id, order.user_ref_num
@@ -272,7 +272,7 @@ class Why:
             self.lines[half:-half] = [("...", f"{more:,} more events")]
         if not self._left:
             self.became = f"filled {took}"
-        elif order.ord_type == OrdType.LIMIT and not self._is_split and not order.link.is_leg:
+        elif order.ord_type == OrdType.LIMIT and not self._is_adjusted and not order.link.is_leg:
             self._try_other_prices(log)
         if self._busted:
             self.became += f"; {self._quantity(self._busted)} of the filled quantity busted"
@@ -368,9 +368,13 @@ class Why:
             has_traded = self._left < self._qty
             self._left = event.leaves_qty
             self._qty = self._left + (event.done if has_traded else 0)
-            self._is_split, self._ahead, self._level = True, -1, set()
+            self._is_adjusted, self._ahead, self._level = True, -1, set()
             change(self._terms, event, name, events, offset)
             self._add_line(event.timestamp_ns, f"adjusted for a stock split to {self.order}")
+        elif event.reason == RestatedReason.DIVIDEND:
+            self._is_adjusted, self._ahead, self._level = True, -1, set()
+            change(self._terms, event, name, events, offset)
+            self._add_line(event.timestamp_ns, f"lowered for a dividend to {self.order}")
         elif event.reason == RestatedReason.RELEASED:
             self._is_dormant = False
             self._collar.note_release(event)

@@ -105,3 +105,16 @@ def test_a_split_has_a_warning():
     assert not has_warning(day.result(), "had a split")
     day.admin("split", s.symbol, "2:1")
     assert has_warning(day.result(), "had a split")
+
+
+def test_a_dividend_and_a_delisting_have_a_warning():
+    day = level_day([*BOOK, END])
+    buy(s := day.strategy())
+    s.step(ms=1)
+    day.admin("phase", s.symbol, "HALTED")
+    day.admin("instrument", "set", s.symbol, "--reference-price", "90")
+    assert not has_warning(day.result(), "had a dividend")
+    day.admin("dividend", s.symbol, "0.485", "--key", 1)
+    assert has_warning(day.result(), "had a dividend")
+    day.admin("delist", s.symbol, "--price", "55", "--key", 2)
+    assert has_warning(day.result(), "had a delisting")
