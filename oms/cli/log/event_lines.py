@@ -10,10 +10,13 @@ from typing import Final, NamedTuple
 
 import msgspec
 
+from oms.bounds import PER_SHARE_SCALE
 from oms.history.safe_text import inert, plain, utc_text
 from oms.messages import views, words
-from oms.messages.decimals import SCALE, price_text, quantity_text, to_text
+from oms.messages.corporate_actions import action_at, payment_at
+from oms.messages.decimals import SCALE, decimal_text, price_text, quantity_text, to_text
 from oms.messages.enums import CommandKind, EventFlag, EventKind, LaterKind, OrdType
+from oms.messages.event_records import KEY_REPEATED
 from oms.messages.links import membership_at
 from oms.messages.order import REFUSALS, happened, read_event
 from oms.messages.records import field_at
@@ -39,9 +42,13 @@ WORDS: Final[dict[int, str]] = ORDERS | {
     _K.DAY_ENDED: "day ended",
     _K.RESTORED: "restored",
     _K.ACCOUNT_TRIPPED: "tripped",
+    _K.CORPORATE_ACTION: "action",
+    _K.PAYMENT: "payment",
 }
 FILLS: Final = frozenset((_K.ORDER_EXECUTED, _K.TRADE_BUSTED))
 _ADMIN: Final = frozenset((_K.ADMIN_APPLIED, _K.ADMIN_REJECTED))
+_CORPORATE: Final = frozenset((_K.CORPORATE_ACTION, _K.PAYMENT))
+_CORPORATE_WORDS: Final = frozenset(WORDS[kind] for kind in _CORPORATE)
 _DAYS: Final = frozenset((_K.DAY_STARTED, _K.DAY_ENDED))
 _REASONS: Final[dict[int, Words]] = {
     _K.ORDER_CANCELED: words.CANCELS,
@@ -116,6 +123,9 @@ def event_line(data: bytes, offset: int, directory: LogNames, scale: int) -> Eve
         return EventLine(
             event.event_seq, time, WORDS[kind], *names, reason="DAY_LIMIT", explanation=trip.text
         )
+    if kind in _CORPORATE:
+        line = EventLine(event.event_seq, time, WORDS[kind], *names, reason=_COMMANDS[event.reason])
+        return _with_amounts(line, data, offset, scale)
     if kind not in ORDERS:
         return EventLine(
             event.event_seq,
@@ -158,16 +168,33 @@ def event_line(data: bytes, offset: int, directory: LogNames, scale: int) -> Eve
     )
 
 
+def _with_amounts(line: EventLine, data: bytes, offset: int, scale: int) -> EventLine:
+    """Add the amount per share as the price, and a payment's position as the quantity."""
+    if data[offset] == _K.CORPORATE_ACTION:
+        action = action_at(data, offset)
+        per_share, quantity, explanation = action.per_share, "", f"key {action.payment_key}"
+    else:
+        paid = payment_at(data, offset)
+        per_share, quantity = paid.per_share, _quantity(paid.position, scale)
+        verb = "paid" if paid.position < 0 else "received"
+        explanation = f"{verb} {decimal_text(abs(paid.payment), SCALE, 2)}"
+    price = decimal_text(per_share, PER_SHARE_SCALE, 2)
+    return msgspec.structs.replace(line, quantity=quantity, price=price, explanation=explanation)
+
+
 def text_line(line: EventLine) -> str:
     """The event as a line of 80 columns, if its numbers are not unusually long."""
     order = ""
-    if line.quantity:
+    is_corporate = line.what in _CORPORATE_WORDS
+    if line.quantity or is_corporate:
         order = f"{line.side:4} {line.quantity:>8} {line.symbol:8} {line.price:>10}"
     elif line.symbol:
         order = f"{'':13} {line.symbol:8}"
     end = f"match {line.match_id}" if line.match_id else line.reason
     if line.what == WORDS[_K.ADMIN_REJECTED]:
         end += f" {line.explanation}"  # the wrong field
+    elif is_corporate:
+        end += f" {line.explanation}"
     elif line.what == WORDS[_K.ACCOUNT_TRIPPED]:
         end += f" {line.explanation.rpartition(': ')[2]}"  # the figures
     elif line.limit:
@@ -196,6 +223,8 @@ def _reason(kind: int, reason: int, command: int = 0, date: int = 0) -> str:
     said = [_COMMANDS[command]] if kind in _ADMIN else []
     if kind in _REASONS:
         said.append(_REASONS[kind][reason])
+    elif kind == _K.ADMIN_APPLIED and reason == KEY_REPEATED:
+        said.append("KEY_REPEATED")
     return " ".join(said)
 
 

@@ -284,3 +284,29 @@ def test_every_command_of_an_administrator_has_its_name(kind: int) -> None:
     """A number would be looked up in the source."""
     event = unpack_event(bytes(EVENT_BYTES))._replace(kind=EventKind.ADMIN_APPLIED, qty=kind)
     assert event_line(EVENT.pack(*event), 0, LogNames({}, {}, {}), 0).reason == kind.name
+
+
+def test_a_dividend_and_a_delisting_show_their_payments(tmp_path, monkeypatch, capsys):
+    day = Day(tmp_path / "n1")
+    day.say(order(1))
+    day.administer(ac.SetPhase, 1, Phase.HALTED)
+    for _ in range(2):
+        day.administer(ac.PayDividend, 1, 485_000, 17)
+    day.administer(ac.Delist, 1, 55_000_000, 18)
+    day.end()
+    use_stopped_nodes(monkeypatch, day.folder)
+    lines = [" ".join(line.split()[1:]) for line in fills(day.folder, capsys, EventFilter())]
+    assert lines[lines.index("action OAK 0.485 PAY_DIVIDEND key 17") :] == [
+        "action OAK 0.485 PAY_DIVIDEND key 17",
+        "U1 A1 restated BUY 100 OAK 99.51 DIVIDEND",
+        "A1 payment 1000000 OAK 0.485 PAY_DIVIDEND received 485000.00",
+        "A2 payment 1000000 OAK 0.485 PAY_DIVIDEND received 485000.00",
+        "ADMIN applied PAY_DIVIDEND",
+        "ADMIN applied PAY_DIVIDEND KEY_REPEATED",
+        "action OAK 55.00 DELIST key 18",
+        "U1 A1 canceled BUY 100 OAK 99.51 DELISTED",
+        "A1 payment 1000000 OAK 55.00 DELIST received 55000000.00",
+        "A2 payment 1000000 OAK 55.00 DELIST received 55000000.00",
+        "phase OAK CLOSED",
+        "ADMIN applied DELIST",
+    ]
