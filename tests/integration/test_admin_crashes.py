@@ -1,19 +1,30 @@
-"""What an administrator does while leaders die happens once: deposits, and a whole day's end.
+"""What an administrator does while leaders die happens once: payments, and a whole day's end.
 
 Real processes, robots trading meanwhile; the evidence is that of test_crashes.py.
 """
 
 import asyncio
+import contextlib
 import datetime as dt
+import threading
+from types import SimpleNamespace
 
 import pytest
 
-from oms.admin.requests import NodeRequests
+from oms.admin import Administrator
+from oms.admin.requests import NoAnswer, NodeRequests
 from oms.admin.samples import GUEST, GUEST_FIRM
 from oms.admin.session import AdminSession
 from oms.client.blocking import Client
 from oms.messages import link, views
-from oms.messages.admin_commands import AdminCommand, DepositCash, EndDay, StartDay
+from oms.messages.admin_commands import (
+    AdminCommand,
+    Delist,
+    DepositCash,
+    EndDay,
+    PayDividend,
+    StartDay,
+)
 from oms.wire import ouch
 from oms.wire import ouch_messages as m
 from tests.support.crash_evidence import ASK_S, directory_of, read_stream, run
@@ -74,6 +85,59 @@ def test_deposits_across_kills_are_made_once(venue, config, seed):
         for node in venue.nodes:
             cash = await load.blocking(lambda: cash_of(venue, node.node_id))  # noqa: B023
             assert cash == before + sum(amounts)
+
+    run(venue, config, seed, script)
+
+
+class DyingLeader:
+    """Kills the leader while the first payment is sent to it, and loses any answer."""
+
+    def __init__(self, venue, asks, delay_s):
+        self._venue, self._asks, self._delay_s = venue, asks, delay_s
+        self.node_ids = asks.node_ids
+        self.killed = None
+
+    def ask(self, node_id, request, answer, timeout_s):
+        is_payment = isinstance(getattr(request, "command", None), PayDividend | Delist)
+        if self.killed or not is_payment:
+            return self._asks.ask(node_id, request, answer, timeout_s)
+        self.killed = node_id
+        killing = threading.Timer(self._delay_s, self._venue.kill, [node_id])
+        killing.start()
+        with contextlib.suppress(NoAnswer):
+            self._asks.ask(node_id, request, answer, timeout_s)
+        killing.join()
+        assert self._venue.wait_gone(node_id, PATIENCE_S)
+        raise NoAnswer("the leader has died")
+
+
+def administrator_of(asks):
+    return Administrator(SimpleNamespace(session=lambda: AdminSession(asks)))
+
+
+def test_a_dividend_and_a_delisting_are_paid_once_across_kills(venue, config, seed):
+    """The session resends the command to the next leader, and the operator then repeats it."""
+    symbol = config.instruments[0].symbol
+
+    def pay_twice(pay, per_share, delay_s):
+        with NodeRequests(venue.nodes, venue.keys) as asks:
+            admin, dying = administrator_of(asks), DyingLeader(venue, asks, delay_s)
+            admin.set_phase(symbol, "HALTED")
+            before = admin.totals()
+            assert pay(administrator_of(dying)).is_repeat is False
+            assert pay(admin).is_repeat is True
+            after = admin.totals()
+        assert after.cash_total == before.cash_total + before.shares_total[1] * per_share
+        assert after.is_balanced
+        return dying.killed
+
+    async def script(load):
+        for pay, per_share in (
+            (lambda admin: admin.dividend(symbol, "0.485", key=17), 4_850),
+            (lambda admin: admin.delist(symbol, price="55.00", key=18), 550_000),
+        ):
+            delay_s = load.draw.random() * 0.004
+            await load.restart(await asyncio.to_thread(pay_twice, pay, per_share, delay_s))
 
     run(venue, config, seed, script)
 

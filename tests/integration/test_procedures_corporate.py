@@ -30,16 +30,26 @@ def test_shares_are_split(venue):
 
 
 def test_a_dividend_is_paid_once(venue):
-    """The same line again changes nothing."""
+    """The procedure repeats its command. Every position is long, and in whole shares."""
     before = venue.facts()
     venue.terminal.follow("Pay a dividend")
-    again = venue.terminal.run("oms admin deposit GST 250.00 --key 2030060101")
-    assert "and not repeated" in again.stdout
-    assert venue.facts().totals[0] == before.totals[0] + 250 * 10_000
+    after = venue.facts()
+    shares = before.shares[before.orders[0].instrument_id]
+    assert after.totals[0] == after.totals[1] == before.totals[0] + shares * 4_850
+    assert [order.price - 4_900 for order in before.orders] == [one.price for one in after.orders]
 
 
-def test_a_symbol_is_changed_and_one_leaves(venue):
+def test_a_symbol_is_changed(venue):
     """Shares and money are conserved: `show totals` ends with exit code 0."""
     venue.terminal.follow("Change a symbol")
-    venue.terminal.follow("Delist an instrument")
     assert venue.terminal.run("oms admin show totals").returncode == 0
+
+
+def test_an_instrument_is_delisted(venue):
+    before = venue.facts()
+    venue.terminal.follow("Delist an instrument")
+    after = venue.facts()
+    (birch,) = (number for number, qty in before.shares.items() if qty != after.shares.get(number))
+    assert not after.shares.get(birch)
+    assert after.totals[0] == after.totals[1] == before.totals[0] + before.shares[birch] * 550_000
+    assert "(delisted)" in venue.terminal.run("oms admin show directory").stdout

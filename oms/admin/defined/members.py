@@ -285,6 +285,8 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
         for symbol, text in self.shares.items():
             with of_item(symbol):
                 one = facts.names.instrument(symbol, "shares")
+                if one.is_delisted:
+                    raise wrong(f"cannot deposit {symbol}", "the instrument was delisted", "shares")
                 quantity = quantity_of(text, one, "shares")
                 if not 0 < quantity <= MONEY_MAX:
                     why = f"the number of {symbol} shares must be above 0 and within range"

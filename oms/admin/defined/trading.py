@@ -77,6 +77,8 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             notes.append(
                 "no trading day is open; the next day will start in this phase instead of PRE_OPEN"
             )
+        if is_all and phase is not Phase.CLOSED and _has_delisted(facts):
+            notes.append("delisted instruments stay CLOSED")
         sentence = f"the phase of {'all instruments' if is_all else self.symbol} is {phase.name}"
         if phase is Phase.CONTINUOUS and _can_stay_paused(facts, one):
             sentence += ", unless orders still cross outside the price band"
@@ -88,6 +90,10 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             ac.SetPhase(*UNSIGNED, one, phase, round(self.seconds * _NS_PER_S)),
             notes=notes,
         )
+
+
+def _has_delisted(facts: Facts) -> bool:
+    return any(one.is_delisted for one in facts.directory.instruments)
 
 
 def _can_stay_paused(facts: Facts, instrument_id: int) -> bool:

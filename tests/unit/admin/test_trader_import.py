@@ -308,3 +308,11 @@ def test_the_command_works_in_an_in_process_market(tmp_path):
     market.admin(*words)
     market.admin(*words)
     assert market.administrator.account("NORA").cash == 5_0000
+
+
+def test_shares_of_a_delisted_instrument_are_rejected_before_the_first_command(tmp_path):
+    venue = ImportVenue()
+    venue.admin.set_phase("ELM", "HALTED")
+    venue.admin.delist("ELM", price="1", key=1)
+    assert "was delisted" in errors(venue, tmp_path, "name,shares\nA,ALDER=1\nB,ELM=1")
+    assert "A" not in [user.name for user in venue.engine.directory().users]
