@@ -18,7 +18,7 @@ from oms.messages.enums import EventKind, Phase
 from oms.messages.event_records import place_of
 from oms.wire import ouch
 from oms.wire import ouch_messages as m
-from oms.wire.appendage import build_appendage
+from oms.wire.appendage import Option, Tag, build_appendage
 from oms.wire.link_fields import LinkFields
 from tests.readers.stage import OPENING, Stage
 from tests.support.recorded_venue import FOREVER_NS, SYMBOL
@@ -141,3 +141,32 @@ def test_a_link_over_rest_and_its_repeat_are_clean(tmp_path):
     verdict = check([tmp_path], tmp_path / "log.raw")
     assert verdict.is_clean, verdict.examples
     assert (verdict.links, verdict.acknowledged, verdict.unanswered) == (2, 3, 0)
+
+
+def test_a_stop_that_a_dividend_has_lowered_and_a_delisting_are_clean(tmp_path):
+    """The stop order trades below the limit with which it was accepted."""
+    venue = opened(tmp_path)
+    buyer, seller = venue.clients
+    numbers, fall = itertools.count(1), PRICE // 10
+
+    def administer(kind, *fields):
+        venue.commit([kind(ADMIN_SESSION_ID, 1, next(numbers), FOREVER_NS, *fields)])
+
+    venue.commit([c.Login(ADMIN_SESSION_ID, 1, 7)])
+    low = PRICE - fall
+    stop = build_appendage([Option(Tag.STOP_PRICE, low)])
+    buyer.send(m.EnterOrder(1, m.SIDE_BUY, 20, SYMBOL, low, m.TIF_DAY))
+    seller.send(m.EnterOrder(1, m.SIDE_SELL, 5, SYMBOL, low, m.TIF_DAY, appendage=stop))
+    venue.step()
+    administer(ac.SetLastPrice, 1, PRICE)
+    administer(ac.SetPhase, 1, Phase.HALTED)
+    administer(ac.PayDividend, 1, fall * 100, 17)
+    administer(ac.SetPhase, 1, Phase.CONTINUOUS)
+    seller.send(m.EnterOrder(2, m.SIDE_SELL, 1, SYMBOL, low - fall, m.TIF_DAY))
+    venue.step()
+    administer(ac.SetPhase, 1, Phase.HALTED)
+    administer(ac.Delist, 1, 0, 18)
+    venue.step()
+    assert bytes(message[0] for message in buyer.stream).endswith(b"AREEC")
+    verdict = verdict_of(venue)
+    assert verdict.is_clean, verdict.examples
