@@ -41,6 +41,8 @@ DISTURBANCES = {
     operators.last_price: 0.3,
     operators.bust: 1.5,
     operators.split: 0.7,
+    operators.dividend: 1.2,
+    operators.delisting: 0.3,
     operators.new_day: 0.6,
     operators.posting: 0.7,
     operators.self_trade: 0.2,
@@ -54,6 +56,7 @@ SETTINGS = (
     operators.self_trade,
     operators.fees,
     operators.duplicate_window,
+    operators.loss_from_close,
 )
 SHUT = (Phase.HALTED, Phase.CANCEL_ONLY, Phase.CLOSED)
 TIGHT_CASH = ("1060.00", "2100.00")

@@ -54,7 +54,7 @@ CONDITIONS = {
 }
 INCIDENTS = (
     "unequal sizes", "fill", "trigger", "reduction", "replace", "split", "bust", "new day", "kill",
-    "interrupted auction", "price jump", "cancel of breaches",
+    "interrupted auction", "price jump", "cancel of breaches", "dividend", "delisting",
 )  # fmt: skip
 FEATURES = (*TRAITS, *CONDITIONS, *INCIDENTS)
 
@@ -63,7 +63,7 @@ _LINKS = ("entry", "leg", "no reduces", "no protects", "unequal sizes")
 _SINGLE_USE = ("fill or kill", "for the open", "for the close")
 _WHILE_RESTING = (
     "halt", "opening", "closing", "volatility", "reduction", "replace", "split", "new day", "kill",
-    "interrupted auction", "cancel of breaches", "iceberg", "post only",
+    "interrupted auction", "cancel of breaches", "iceberg", "post only", "dividend", "delisting",
 )  # fmt: skip
 IMPOSSIBLE = {
     "An order has one role in its link.": [("entry", "leg")],
@@ -111,6 +111,9 @@ class Meetings:
                 self._drop_lost_traits(order)
         elif event.kind in CHANGES:
             self._note_conditions(record)
+        elif event.kind == EventKind.CORPORATE_ACTION:
+            action = "delisting" if record.market.is_delisted else "dividend"
+            self._add(action, record.orders.values())
         elif event.kind == EventKind.TRADE_BUSTED:
             self._add("bust", [record.busted_order, *record.orders_of(event.account_id)])
         elif event.kind == EventKind.TRADE:

@@ -5,6 +5,7 @@ that the limits are reached.
 """
 
 from oms.messages.enums import Phase
+from oms.messages.rule_versions import RULES_CORPORATE_ACTIONS
 from tests.guarantees import traders
 from tests.guarantees.dice import MAKER, NAMES, decimal
 
@@ -153,6 +154,68 @@ def split(dice):
     yield f"admin splits AAPL {dice.choice(ratios)}"
 
 
+def dividend(dice):
+    if dice.record.rule_version < RULES_CORPORATE_ACTIONS:
+        return
+    ends_day = dice.chance(0.15)
+    yield from _stop_trading(dice)
+    if ends_day:
+        yield "admin ends day"
+    last = dice.record.market.last
+    for _ in range(dice.pick(1, 1, 1, 2)):
+        usual, largest = dice.randint(10_000, 10_000 + last * 5), last * 100 - 1
+        amounts = (usual, usual, usual // 10_000 * 10_000, dice.pick(1, 5_001, 9_999, 10_000))
+        extremes = (0, largest, largest + 1, dice.randint(last * 85, largest))
+        yield from _pay(dice, "pays", dice.choice(extremes if dice.chance(0.2) else amounts))
+    if dice.record.market.last < last // 2:  # The other moves need a price of many ticks.
+        yield f"admin last price AAPL {decimal(last)}"
+    if ends_day:
+        yield from new_day(dice)
+
+
+def delisting(dice):
+    """The instrument is delisted, everyone tries to use it, and it is listed again."""
+    if dice.record.rule_version < RULES_CORPORATE_ACTIONS:
+        return
+    yield from _stop_trading(dice)
+    yield from _pay(dice, "delists", dice.pick(0, dice.randint(1, 20_000_000)))
+    for _ in range(dice.pick(1, 2, 3)):
+        yield from dice.pick(resume, _open_all, new_day, split, posting, bust, _pay_again)(dice)
+        yield from traders.single(dice)
+    yield "admin relists AAPL"
+    yield "admin deposit carol AAPL 10000"
+
+
+def _stop_trading(dice):
+    """Often after an auction, whose price may have reached a stop, or in the middle of one."""
+    if dice.chance(0.5):
+        yield f"admin phase AAPL {dice.choice(AUCTIONS)}"
+        yield from dice.pick(traders.trigger, traders.trigger, traders.auction_order)(dice)
+    if dice.chance(0.15):
+        yield from new_day(dice)
+    if dice.chance(0.95):
+        yield f"admin phase AAPL {dice.pick('HALTED', 'CANCEL_ONLY', 'CLOSED', 'CLOSED')}"
+
+
+def _pay(dice, verb, amount):
+    key = dice.pick(0, *dice.record.keys) if dice.chance(0.1) else dice.number()
+    line = f"admin {verb} AAPL {amount / 10**6:.6f} key={key}"
+    yield line
+    if dice.chance(0.2):
+        yield dice.pick("tick", "admin phase AAPL CONTINUOUS", "admin forgets names and keys")
+        yield line
+    if dice.chance(0.15):
+        yield from bust(dice)
+
+
+def _pay_again(dice):
+    yield from _pay(dice, dice.pick("pays", "delists"), 250_000)
+
+
+def _open_all(_dice):
+    yield "admin phase all CONTINUOUS"
+
+
 def new_day(dice):
     dice.date += 1
     yield "admin ends day"
@@ -177,6 +240,11 @@ def self_trade(dice):
 def fees(dice):
     yield f"admin fees 1 to=carol maker={dice.pick(-2000, 10000)} taker={dice.pick(3000, 100000)}"
     yield f"admin fees 1 for {dice.name()}"
+
+
+def loss_from_close(dice):
+    if dice.record.rule_version >= RULES_CORPORATE_ACTIONS:
+        yield f"admin day limits alice from_close=1 loss={dice.pick('10.00', '5000.00')}"
 
 
 def duplicate_window(dice):

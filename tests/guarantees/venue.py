@@ -12,6 +12,7 @@ from oms.messages.packing import pack_batch
 from oms.reference.engine import Engine as ReferenceEngine
 from tests.guarantees.checker.checks import Checker
 from tests.guarantees.checker.record import Violation
+from tests.properties import naive_corporate_actions
 from tests.properties.comparison import Comparison, EngineDisagreement
 from tests.properties.steps import Step
 from tests.scenarios import world
@@ -57,8 +58,12 @@ class Venue:
         self._lines.append(line)
         self._now_ns += world.STEP_NS
         command = None if line == "tick" else parse(line, self._numbering, self._now_ns)
+        before = naive_corporate_actions.read_before(self._engine, command, self._now_ns)
         self._apply(pack_batch(self._now_ns, [command] if command else []))
         self.violations += self._checker.check(self._now_ns, command, self._engine.events())
+        if before:
+            found = naive_corporate_actions.differences(self._engine, command, before)
+            self.violations += [Violation(f"queries: {kind}", detail) for kind, detail in found]
 
     def finish(self):
         """Compare the checker's positions with the engine's, so that a wrong record is noticed."""

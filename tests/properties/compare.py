@@ -42,6 +42,7 @@ def compare_one_venue(
     state_every: int = 0,
     parts: frozenset[str] = CORE_HAS,
     make_generator: type[Generator] = Generator,
+    make_comparison: type[Comparison] = Comparison,
 ) -> Mix:
     """One venue from genesis on. `state_every`: entries; 0: drawn from the seed, often. Raises:
     EngineDisagreement, with a short scenario in it if `is_shortened`.
@@ -49,7 +50,7 @@ def compare_one_venue(
     rng = random.Random(seed)
     generator = make_generator(rng, parts=parts)
     restore_every, often = rng.choice((7, 50, 400)), rng.choice((8, 64))
-    comparison = Comparison(
+    comparison = make_comparison(
         make_engine, restore_every=restore_every, state_every=state_every or often
     )
     taken: list[Step] = []

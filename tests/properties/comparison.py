@@ -65,9 +65,10 @@ class Comparison:
             self._links.check(expected, self.oracle._venue)
         except AssertionError as error:
             raise EngineDisagreement(f"an invariant of links is broken: {error}") from error
-        if index % self._state_every == 0:
+        has_action = EventKind.CORPORATE_ACTION in expected[::EVENT_BYTES]  # It changes so much.
+        if has_action or index % self._state_every == 0:
             self.check_state()
-        if self._restore_every and index % self._restore_every == 0:
+        if self._restore_every and (has_action or index % self._restore_every == 0):
             self.restart_from_snapshot()
 
     def check_state(self) -> None:

@@ -155,7 +155,7 @@ class Naming:
                     ac.SetCredential(*sign, some, place, kind, b"salt", rng.randbytes(32)),
                     ac.SetCapacity(*sign, rng.choice((0, 9, 60, 1_000_000, 16_000_001))),
                     ac.SetSession(*sign, some, rng.randint(0, 6), options, 1, 2, 3, name),
-                    ac.ForgetNames(*sign, some % 2),
+                    ac.ForgetNames(*sign, some % 2, place % 2),
                 )
                 return rng.choice((command, *others))
             case _:

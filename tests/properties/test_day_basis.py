@@ -8,6 +8,7 @@ import pytest
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import DayLimit, DaySetting, EventKind, OrdType, Phase, Side, TimeInForce
+from oms.messages.rule_versions import RULES_CORPORATE_ACTIONS
 from tests.support.seeds import seed_of_this_run
 from tests.unit.core.test_acts import FOREIGN, OWN, TRADER, Both
 from tests.unit.core.venue import START_NS
@@ -19,6 +20,9 @@ def naive_loss(record):
     """Replay the day with exact average prices. Only fills have a match ID, and realize a loss."""
     held, average, loss = 0, Fraction(0), 0
     for match_id, shares, price in record:
+        if shares is None and price:  # This is a dividend.
+            average -= price
+            continue
         if shares is None:  # This is a split of two for one.
             held, average = 2 * held, average / 2
             continue
@@ -35,8 +39,8 @@ def naive_loss(record):
 class Desk:
     """An account that trades on both engines, and its own record of the day."""
 
-    def __init__(self, rng):
-        self.rng, self.both, self.date = rng, Both(10, trades_max=100), 20260105
+    def __init__(self, rng, rules):
+        self.rng, self.both, self.date = rng, Both(rules, trades_max=100), 20260105
         self.record, self.held, self.has_split = [], 0, False
         for account in (OWN, FOREIGN):
             self.both.as_owner(ac.SetLimits, account, WIDE, WIDE, WIDE, WIDE)
@@ -102,6 +106,21 @@ class Desk:
             self.record.append((0, None, 0))
             self.held, self.has_split = 2 * self.held, True
 
+    def pay_dividend(self):
+        fall = self.rng.randint(1, 2000)
+        self.both.as_owner(ac.SetPhase, 1, Phase.HALTED)
+        self.both.as_owner(ac.PayDividend, 1, 100 * fall, self.rng.getrandbits(64))
+        self.both.as_owner(ac.SetPhase, 1, Phase.CONTINUOUS)
+        self.record.append((0, None, fall))
+
+    def delist(self):
+        self.both.as_owner(ac.SetPhase, 1, Phase.HALTED)
+        self.both.as_owner(ac.Delist, 1, self.rng.randint(0, 10**7), self.rng.getrandbits(64))
+        self.both.as_owner(ac.Relist, 1)
+        self.both.as_owner(ac.DepositShares, FOREIGN, 1, 10**6)
+        self.both.as_owner(ac.SetPhase, 1, Phase.CONTINUOUS)
+        self.note(0, -self.held, 0)
+
     def next_day(self):
         self.date += 1
         self.both.as_owner(ac.EndDay)
@@ -111,14 +130,17 @@ class Desk:
 
 
 @pytest.mark.property
-def test_the_loss_is_that_of_the_naive_model():
+@pytest.mark.parametrize("rules", [10, RULES_CORPORATE_ACTIONS])
+def test_the_loss_is_that_of_the_naive_model(rules):
     seed = seed_of_this_run()
     print(f"seed {seed}")
     for number in range(20):
         rng = Random(f"{seed}.{number}")
-        desk = Desk(rng)
+        desk = Desk(rng, rules)
         steps = (desk.trade, desk.bust, desk.post, desk.split, desk.next_day, desk.both.restart)
-        for step in rng.choices(steps, (12, 3, 2, 1, 2, 2), k=50):
+        steps += (desk.pay_dividend, desk.delist)
+        actions = (2, 0.5) if rules >= RULES_CORPORATE_ACTIONS else (0, 0)
+        for step in rng.choices(steps, (12, 3, 2, 1, 2, 2, *actions), k=50):
             step()
             counted = desk.both.engines[0].account(OWN).day_limits.day_loss
             # Each booking rounds the cost by less than 0.0001.

@@ -1,6 +1,7 @@
 """Enters an operator's command into the record, once the venue has confirmed it.
 
-Phases and busts are not here, because they have events of their own.
+Phases and busts are not here, because they have events of their own. A dividend or delisting is
+entered at its first event.
 """
 
 from fractions import Fraction
@@ -9,9 +10,10 @@ from math import ceil, inf
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import KillScope, RiskField, SessionOption
+from tests.guarantees.checker import corporate_actions
 from tests.guarantees.checker.accounts import POSITION_LIMITS, Account, limits_in
-from tests.guarantees.checker.market import INSTRUMENT_ID, Market
-from tests.guarantees.checker.orders import sign_of
+from tests.guarantees.checker.market import INSTRUMENT_ID, Market, fallen
+from tests.guarantees.checker.orders import reaches, sign_of
 from tests.guarantees.checker.record import CLOSE_ONLY, FORBIDDEN_BY
 
 
@@ -34,15 +36,26 @@ def _apply_to_venue(record, command):
             record.market.static_center = record.market.reference
         case ac.SplitShares():
             _split(record, Fraction(command.new_shares, command.old_shares))
+        case ac.Relist():
+            record.market.is_delisted = False
+        case ac.ForgetNames():
+            _clear_daily_usage(record)
+            if command.forgets_keys:
+                record.keys.clear()
         case ac.SetRules():
             record.rule_version = record.upgraded_to = command.rule_version
             _upgrade(record)
         case ac.EndDay():
-            record.day_ended_ns = record.now_ns
+            record.day_ended_ns, record.is_day_open = record.now_ns, False
         case ac.StartDay():
-            for account in record.accounts.values():
-                account.is_tripped = False
-                account.day_fills.clear()
+            record.is_day_open = True
+            _clear_daily_usage(record)
+
+
+def _clear_daily_usage(record):
+    for account in record.accounts.values():
+        account.is_tripped = False
+        account.day_fills.clear()
 
 
 def _apply_to_accounts(record, command):
@@ -149,10 +162,35 @@ def _split(record, ratio):
         link.busted_of_entry = link.unclosed - kept
         link.busted_of_legs = ceil(link.busted_of_legs * ratio)
         link.entry_price //= ratio
+    for order in record.orders.values():
+        order.reached_by = [price // ratio for price in order.reached_by]
+
+
+def begin_corporate_action(record):
+    command = record.command
+    record.action = corporate_actions.begin(record)
+    record.keys[command.key] = (type(command), command.amount)
+    record.final_matches = {match_id for match_id, _ in record.fills}
+    if isinstance(command, ac.Delist):
+        record.market.is_delisted = True
+    else:
+        _lower_prices(record, record.action.fall)
+
+
+def _lower_prices(record, fall):
+    record.market.lower(fall)
+    for link in record.links.values():
+        link.entry_price = fallen(link.entry_price, fall)
+    for order in record.orders.values():
+        order.has_met_dividend = True
+        order.prices_seen = [fallen(price, fall) for price in order.prices_seen]
+        order.reached_by = [fallen(price, fall) for price in order.reached_by]
+        if not corporate_actions.waits_for_lower_price(order):  # Its stop price stays.
+            order.reached_by = [price for price in order.reached_by if reaches(price, order)]
 
 
 def correct_last_price(record, price):
     """A price that is withdrawn before trading resumes triggers no stop order."""
     record.market.set_last(price)
     for order in record.orders.values():
-        order.is_reached = False
+        order.reached_by = []

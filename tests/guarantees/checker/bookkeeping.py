@@ -3,6 +3,8 @@
 These functions copy what has happened. They never decide whether it was allowed.
 """
 
+from msgspec.structs import replace
+
 from oms.messages import commands as c
 from oms.messages.enums import EventFlag, EventKind, Liquidity, OrdType, TimeInForce, Trigger
 from oms.messages.event_records import unpack_book_top
@@ -73,7 +75,7 @@ def _take_terms(record, order, request, event):
         order.protection_price = record.market.band_edge(order.sign) or order.price
     order.stop_price = record.stop_price_in(event)
     order.is_dormant = bool(event.flags & DORMANT)
-    order.is_reached = False
+    order.reached_by = []
     record.orders[order.order_id] = order
     _set_leaves(record, order, event)
 
@@ -160,6 +162,16 @@ def _restated(record, order, event):
         old, new = record.command.old_shares, record.command.new_shares
         order.prices_seen = [price * old // new for price in order.prices_seen]
         order.limit = event.price if order.limit else 0
+    elif event.reason == RestatedReason.DIVIDEND:
+        _lowered(record, order, event)
+
+
+def _lowered(record, order, event):
+    record.action.prices.pop(order, None)
+    order.limit = event.price if order.limit else 0
+    if order.request.stop_price:
+        given = record.market.tick_below(order.request.stop_price - record.action.fall)
+        order.request = replace(order.request, stop_price=max(given, 0))
 
 
 def _traded(record, _order, event):
@@ -171,7 +183,8 @@ def _traded(record, _order, event):
     for order in record.orders.values():
         if order.is_waiting and order.trigger != Trigger.BEST_PRICE:
             order.prices_seen.append(event.price)
-            order.is_reached |= reaches(event.price, order)
+            if reaches(event.price, order):
+                order.reached_by.append(event.price)
 
 
 def _fill_busted(record, _order, event):
@@ -216,6 +229,18 @@ def _tripped(record, _order, event):
 
 def _applied(record, _order, _event):
     administration.apply(record, record.command)
+    record.action = None
+
+
+def _action_started(record, _order, _event):
+    administration.begin_corporate_action(record)
+
+
+def _paid(record, _order, event):
+    record.action.payments.pop(event.account_id, None)
+    if record.market.is_delisted:
+        position = record.accounts[event.account_id].position
+        administration.adjust_position(record, event.account_id, -position)
 
 
 def _mass_cancel_accepted(record, _order, event):
@@ -249,6 +274,8 @@ UPDATES = {
     EventKind.PHASE_CHANGED: _phase_changed,
     EventKind.ACCOUNT_TRIPPED: _tripped,
     EventKind.ADMIN_APPLIED: _applied,
+    EventKind.CORPORATE_ACTION: _action_started,
+    EventKind.PAYMENT: _paid,
     EventKind.MASS_CANCEL_ACCEPTED: _mass_cancel_accepted,
     EventKind.SESSION_LOGGED_OUT: _logged_out,
     EventKind.ENTRY_DISABLED: _entry_switched,

@@ -27,9 +27,13 @@ class Market:
         self.bid = self.ask = 0
         self.auction_matches = set()  # The trades of the last auction that are not busted.
         self.split_ratio = Fraction(1)
+        self.is_delisted = False
 
     def set_last(self, price):
         self.last_trade, self.last = price, price or self.reference
+
+    def tick_below(self, price):
+        return price - price % self.tick
 
     def opposite(self, sign):
         """The best displayed price with which that side can trade, or 0."""
@@ -68,3 +72,13 @@ class Market:
         self.last_trade //= ratio
         self.reference //= ratio
         self.static_center //= ratio
+
+    def lower(self, fall):
+        self.reference = fallen(self.reference, fall)
+        self.static_center = fallen(self.static_center, fall)
+        self.set_last(fallen(self.last_trade, fall))
+
+
+def fallen(price, fall):
+    """A recorded price after a dividend. It stays positive, and 0 still means that there is none."""
+    return price and max(price - fall, 1)

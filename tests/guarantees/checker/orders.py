@@ -46,17 +46,18 @@ class Order:
     protection_price: int = 0  # The worst price of a market order in an auction.
     stop_price: int = 0
     prices_seen: list = field(default_factory=list)  # The prices that a waiting stop has followed.
+    reached_by: list = field(default_factory=list)  # The trades that have reached the stop price.
     leaves: int = 0
     filled: int = 0  # This includes busted fills.
     owed: int = 0  # The fills of the other leg by which this leg has not been reduced yet.
     position_limit: float = 0  # The loosest one since its quantity was accepted.
     sized_ns: int = 0  # When its quantity was accepted.
     is_dormant: bool = False
-    is_reached: bool = False  # The market has reached the stop price.
     is_triggered: bool = False
     is_protection: bool = False  # At its trigger, it was a stop-loss for its whole quantity.
     is_decremented: bool = False  # Self-trade prevention has reduced it.
     is_split: bool = False
+    has_met_dividend: bool = False
     is_cut_short: bool = False  # It has ended with an unfilled quantity.
     is_reduced_away: bool = False  # A reduction or a replace has left nothing open.
     precedes_restriction: bool = False
@@ -67,6 +68,10 @@ class Order:
     @property
     def is_stop(self):
         return self.ord_type in STOPS
+
+    @property
+    def is_reached(self):
+        return bool(self.reached_by)
 
     @property
     def is_waiting(self):

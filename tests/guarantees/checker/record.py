@@ -41,12 +41,15 @@ class Record:
         self.disabled_sessions = set()
         self.sessions_that_cancel = set()
         self.day_ended_ns = self.rules_set_ns = 0
+        self.is_day_open = False
         self.rule_version = 0
         self.awaits_upgrade = False
         self.upgraded_to = 0  # The rule version that an operator has set. It limits the checks.
         self.orders = {}  # The open orders, by order ID.
         self.links = {}
         self.fills = {}  # The orders, by match ID and side.
+        self.final_matches = set()  # The trades from before a dividend or delisting.
+        self.keys = {}  # The type and the amount of each dividend and delisting.
         self.begin_entry(0, None, b"", [])
 
     def begin_entry(self, now_ns, command, data, events):
@@ -61,6 +64,7 @@ class Record:
         self.events = events
         self.offset = 0  # Where the current event is in `data`.
         self.ended = []
+        self.action = None  # What the dividend or delisting in progress has yet to do.
         self.incoming = self.busted_order = None
         self.auction_matches = set()
         self.canceled_by_owner = []
@@ -94,6 +98,10 @@ class Record:
             if request.policy & bit:
                 request = replace(request, **values)
         return request
+
+    def is_repeated(self):
+        """Whether the same dividend or delisting has been applied with the same key."""
+        return self.keys.get(self.command.key) == (type(self.command), self.command.amount)
 
     def stop_price_in(self, event):
         """The stop price that the current event reports, or 0."""

@@ -10,6 +10,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import EventKind, Phase, Policy, TimeInForce
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
+from tests.guarantees.checker import corporate_actions
 from tests.guarantees.checker.accounts import POSITION_LIMITS
 from tests.guarantees.checker.orders import reaches
 from tests.guarantees.checker.record import FORBIDDEN_BY, Violation
@@ -30,7 +31,7 @@ def canceled(record, order, event):
 
 def idle(record):
     """An open stop-loss protects nothing unless it is also released and triggered."""
-    if record.market.phase != Phase.CONTINUOUS:
+    if record.market.phase != Phase.CONTINUOUS or not record.is_day_open:
         return
     for order in record.orders.values():
         if order.is_waiting and order.is_reached:
@@ -163,6 +164,7 @@ EXCEPTIONS = (
     _option_is_off,
     _entry_is_open,
     _split_cancels,
+    corporate_actions.cancels,
 )
 
 

@@ -1,0 +1,196 @@
+"""Compares the answers to queries before and after a dividend or delisting with a naive model.
+
+The model follows docs/trading.md, Dividends and delisting, for any tick table, scale and currency.
+A query does not show whether an auction has reached a stop price, so the model allows both
+roundings. `tests/guarantees/checker` knows that from the events, and checks protection prices too.
+"""
+
+from fractions import Fraction
+from math import ceil
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from oms.messages import admin_commands as ac
+from oms.messages.enums import EventKind, OrdType, Phase, Side, Trigger
+from oms.messages.event_records import unpack_events
+from oms.messages.reasons import CancelReason
+
+CENT = 10_000
+WITHOUT_LIMIT = (OrdType.STOP, OrdType.TRAILING_STOP)
+
+
+class Reading(NamedTuple):
+    directory: object
+    accounts: list
+    orders: dict
+
+
+def read_before(engine, command, now_ns):
+    """Return None unless the entry has one of the two commands, and nothing else to do."""
+    is_busy = engine.is_work_pending or 0 < engine.next_due_ns <= now_ns
+    is_action = isinstance(command, ac.PayDividend | ac.Delist)
+    return _read(engine) if is_action and not is_busy else None
+
+
+def differences(engine, command, before):
+    """Yield the kind and the details of each difference, after the engine has applied the entry."""
+    after, events = _read(engine), unpack_events(engine.events())
+    if not engine.totals().is_balanced:
+        yield "the totals are not balanced", str(engine.totals())
+    if not any(event.kind == EventKind.CORPORATE_ACTION for event in events):
+        for part in ("accounts", "orders"):
+            yield from _same(f"the {part}", getattr(after, part), getattr(before, part))
+        yield from _same("an instrument", after.directory.instruments, before.directory.instruments)
+        return
+    model = _Model(command, before.directory)
+    instrument = after.directory.instruments[command.instrument_id - 1]
+    yield from _same("the instrument", instrument, model.instrument_after())
+    for old, new in zip(before.accounts, after.accounts, strict=True):
+        yield from model.account(old, new)
+    canceled = [event for event in events if event.kind == EventKind.ORDER_CANCELED]
+    yield from model.orders(before.orders, after.orders, canceled)
+
+
+class _Model:
+    def __init__(self, command, directory):
+        self.command = command
+        self.is_delisting = isinstance(command, ac.Delist)
+        self.instrument = instrument = directory.instruments[command.instrument_id - 1]
+        self.amount = Fraction(command.amount, 10**6)
+        self.fall = ceil(self.amount * 10**instrument.price_scale)
+        self.last = instrument.last_price  # The reference price triggers no stop order.
+        tables = {table.table_id: table for table in directory.tick_tables}
+        self.table = tables.get(instrument.tick_table)
+
+    def instrument_after(self):
+        if self.is_delisting:
+            return replace(self.instrument, is_delisted=True, phase=Phase.CLOSED)
+        last, reference = self.instrument.last_price, self.instrument.reference_price
+        return replace(
+            self.instrument, last_price=self._fallen(last), reference_price=self._fallen(reference)
+        )
+
+    def account(self, old, new):
+        yield from _same("the daily usage", new.day_limits, old.day_limits)
+        was, now = (self._position(account) for account in (old, new))
+        shares = Fraction(was.qty if was else 0, 10**self.instrument.quantity_scale)
+        payment = int(shares * self.amount * 10_000)
+        for earlier, later in zip(old.balances, new.balances, strict=True):
+            received = payment if earlier.currency_id == self.instrument.currency_id else 0
+            yield from _same("the cash", later.cash, earlier.cash + received)
+        if not shares:
+            return
+        expected = was.qty, was.cost, was.realised + payment
+        if self.is_delisting:
+            expected = 0, 0, was.realised + payment - was.cost
+        yield from _same("a position", (now.qty, now.cost, now.realised), expected)
+        rounding = abs(shares) * Fraction(10_000, 10**self.instrument.price_scale) + 2
+        if not self.is_delisting and abs(payment + now.unrealised - was.unrealised) > rounding:
+            yield "the equity changes by more than rounding", f"{was} becomes {now}"
+
+    def orders(self, before, after, canceled):
+        reasons = {event.order_id: event.reason for event in canceled}
+        for order_id, old in before.items():
+            new, reason = after.get(order_id), reasons.get(order_id)
+            if old.instrument_id != self.instrument.instrument_id:
+                yield from _same("an order of another instrument", new, old)
+            elif self.is_delisting:
+                yield from _same("a delisted order", (new, reason), (None, CancelReason.DELISTED))
+            elif reason == CancelReason.DIVIDEND:
+                if all(min(prices) > 0 for prices in self._allowed_prices(old)):
+                    yield "an order with positive prices is canceled", str(old)
+            elif not (canceled and old.link_id):  # A cancel can change the rest of its link.
+                yield from self._order(old, new)
+        if not canceled:
+            yield from _same("the priority", self._queue(after), self._queue(before))
+
+    def _order(self, old, new):
+        changing = dict.fromkeys(("price", "stop_price", "first_stop", "public_id"), 0)
+        yield from _same("an order", new and replace(new, **changing), replace(old, **changing))
+        allowed = self._allowed_prices(old)
+        if new and (_prices(new) not in allowed or min(_prices(new)) <= 0):
+            yield "an order gets the wrong prices", f"{old} has {_prices(new)}, not {allowed}"
+        elif new and _follows_trades(old) and _waits_for_lower_price(old):
+            if old.stop_price < self.last and new.stop_price >= self._fallen(self.last):
+                yield "the new last price reaches a stop", f"{old} becomes {new}"
+
+    def _allowed_prices(self, order):
+        prices = _prices(order)
+        if not _waits_for_lower_price(order):
+            return [prices]
+        lowered = [self._tick_below(price - self.fall) for price in prices]
+        allowed = [lowered]
+        if order.stop_price:
+            allowed.append([self._tick_above(order.stop_price - self.fall), *lowered[1:]])
+        if self.command.amount >= CENT:
+            return allowed
+        is_endangered = _follows_trades(order) and 0 < self.last - order.stop_price <= self.fall
+        return [lowered] if is_endangered else [prices]
+
+    def _queue(self, orders):
+        """The displayed limit orders to buy. Their public numbers rise along each price level."""
+        bids = [
+            order
+            for order in orders.values()
+            if (order.instrument_id, order.side) == (self.instrument.instrument_id, Side.BUY)
+            and order.ord_type == OrdType.LIMIT
+            and not (order.is_hidden or order.is_dormant)
+        ]
+        bids.sort(key=lambda order: (-order.price, order.public_id or order.order_id))
+        return [order.order_id for order in bids]
+
+    def _position(self, account):
+        wanted = self.instrument.instrument_id
+        return next((one for one in account.positions if one.instrument_id == wanted), None)
+
+    def _fallen(self, price):
+        return price and max(price - self.fall, 1)
+
+    def _tick_at(self, price):
+        return self.table.tick_at(max(price, 0)) if self.table else self.instrument.tick_size
+
+    def _tick_below(self, price):
+        return price - price % self._tick_at(price)
+
+    def _tick_above(self, price):
+        return price + -price % self._tick_at(price)
+
+
+def _read(engine):
+    directory = engine.directory()
+    accounts = [
+        replace(engine.account(account.account_id), applied_index=0, event_seq=0)
+        for account in directory.accounts
+    ]
+    orders = {
+        order.order_id: order
+        for session in directory.sessions
+        for order in engine.session_orders(session.session_id)
+    }
+    return Reading(directory, accounts, orders)
+
+
+def _prices(order):
+    """The present stop price and limit, or the one of them that the order has."""
+    if not order.stop_price:
+        return [order.price]
+    if order.ord_type in WITHOUT_LIMIT:
+        return [order.stop_price]
+    trailed = order.stop_price - order.first_stop if order.first_stop else 0
+    return [order.stop_price, order.price + trailed]
+
+
+def _waits_for_lower_price(order):
+    if order.stop_price:
+        return (order.side == Side.BUY) == (order.trigger == Trigger.IF_TOUCHED)
+    return order.side == Side.BUY and order.ord_type != OrdType.MARKET
+
+
+def _follows_trades(order):
+    return order.stop_price and order.trigger != Trigger.BEST_PRICE
+
+
+def _same(what, actual, expected):
+    if actual != expected:
+        yield f"the model differs in {what}", f"{actual} instead of {expected}"
