@@ -7,13 +7,13 @@ from tests.mutants.planting import Change
 # fmt: off
 MONEY: Final = [
     Change(
-        "key not remembered", "a deposit with a key happens again", "postings.pxd",
+        "key not remembered", "a deposit with a key happens again", "payment_keys.pxd",
         "state.keys_taken += 1", "pass",
     ),
     Change(
-        "key without content", "another amount under a used key is applied", "postings.pxd",
-        "known.amount == record.amount", "1",
-        "and known.instrument_id == record.instrument_id and known.amount == record.amount",
+        "key without content", "another amount under a used key is applied", "payment_keys.pxd",
+        "memcmp(known, posting, sizeof(KeyedPosting))", "0",
+        "if memcmp(known, posting, sizeof(KeyedPosting)):",
     ),
     Change(
         "transfer from nobody", "what is transferred stays where it was, too", "postings.pxd",
