@@ -31,13 +31,16 @@ def compare(life):
         missing = _missing_days([one.split("/") for one in pages[0]["missing_days"]], life)
         _compare_report(name, [row for page in pages for row in page["rows"]], missing, record)
     _compare_statement(life, life.random.choice(ACCOUNTS), life.random.choice(record.days), missing)
+    if record.payments:
+        payment = life.random.choice(record.payments[-len(ACCOUNTS) :])
+        _compare_statement(life, payment.account, payment.date, missing)
     _compare_operators_report(life, life.random.choice(list(_COLUMNS)))
 
 
 def _compare_account(client, account, record):
     """Return the event as of which the account was read."""
     found = client.get(f"/v1/accounts/{account}")
-    shares = {one["symbol"]: int(one["qty"]) for one in found["positions"]}
+    shares = {one["symbol"]: int(one["qty"]) for one in found["positions"] if int(one["qty"])}
     holdings = Decimal(found["balances"][0]["cash"]), shares
     _assert_equal(f"the holdings of {account}", holdings, record.holdings()[account])
     orders = [one for page in client.pages("/v1/orders", open="true") for one in page["orders"]]
@@ -129,6 +132,11 @@ def _compare_statement(life, account, day, missing):
     shares = {row["symbol"]: Decimal(row["position"]) for row in rows if row["what"] == "POSITION"}
     expected = life.record.closings.get(day, life.record.holdings())[account]
     _assert_equal(f"the statement of {account} on {day}", (cash, shares), expected)
+    paid = [row for row in rows if row["what"] in ("DIVIDEND", "DELISTING")]
+    expected = [_texts(*one[2:]) for one in life.record.payments if one[:2] == (day, account)]
+    _assert_equal(
+        f"the payments of {account} on {day}", _cells(paid, "what symbol amount"), expected
+    )
 
 
 def _cells(rows, columns):

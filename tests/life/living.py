@@ -4,11 +4,14 @@ import contextlib
 from unittest.mock import patch
 
 from tests.life.comparison import compare
+from tests.life.record import PRICES
 from tests.life.steps import SEGMENT_BYTES, Life
 
 # The number of each kind of step in 30 days. A shorter life has each kind at least once.
 _IN_30_DAYS = {
     Life.split: 3,
+    Life.pay_dividend: 4,
+    Life.delist: 1,
     Life.restart: 3,
     Life.replace_node: 3,
     Life.back_up: 3,
@@ -57,6 +60,7 @@ def _steps(life, days):
 def _plan(random, days):
     counts = {step: max(1, count * days // 30) for step, count in _IN_30_DAYS.items()}
     counts[Life.split] = min(counts[Life.split], _SPLITS_MAX)
+    counts[Life.delist] = min(counts[Life.delist], len(PRICES) - 1)
     counts |= {Life.trade: days, Life.end_day: days}
     steps = [step for step, count in counts.items() for _ in range(count)]
     random.shuffle(steps)

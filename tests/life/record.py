@@ -8,10 +8,11 @@ from decimal import ROUND_DOWN, ROUND_UP, Decimal
 from typing import NamedTuple
 
 ACCOUNTS = ("ANNA", "BERT", "CLEO")  # Each has a user of the same name.
-PRICES = {"ALDER": Decimal(900), "BIRCH": Decimal(600)}
+PRICES = {"ALDER": Decimal(900), "BIRCH": Decimal(600), "CEDAR": Decimal(300)}
 CASH = Decimal(50_000_000)
 SHARES = 100_000
 TICK = Decimal("0.01")
+MONEY_UNIT = Decimal("0.0001")
 
 
 @dataclass
@@ -43,13 +44,22 @@ class Trade(NamedTuple):
     sell: Order
 
 
+class Payment(NamedTuple):
+    date: str
+    account: str
+    what: str
+    symbol: str
+    amount: Decimal
+
+
 @dataclass
 class Record:
     days: list
     orders: list = field(default_factory=list)
     book: list = field(default_factory=list)  # Orders of one price are in time priority.
     trades: list = field(default_factory=list)
-    prices: dict = field(default_factory=PRICES.copy)
+    payments: list = field(default_factory=list)
+    prices: dict = field(default_factory=PRICES.copy)  # A delisted instrument has none.
     cash: dict = field(default_factory=lambda: dict.fromkeys(ACCOUNTS, CASH))
     shares: dict = field(
         default_factory=lambda: {account: dict.fromkeys(PRICES, SHARES) for account in ACCOUNTS}
@@ -113,3 +123,25 @@ class Record:
                 rounding = ROUND_DOWN if order.side == "BUY" else ROUND_UP
                 order.price = (order.price / ratio).quantize(TICK, rounding)
                 order.open *= ratio
+
+    def pay_dividend(self, symbol, amount):
+        self._pay("DIVIDEND", symbol, amount)
+        self.prices[symbol] = (self.prices[symbol] - amount).quantize(TICK)
+        for order in self.open_orders():
+            if (order.symbol, order.side) == (symbol, "BUY"):
+                order.price = (order.price - amount).quantize(TICK, ROUND_DOWN)
+
+    def delist(self, symbol, price):
+        self._pay("DELISTING", symbol, price)
+        del self.prices[symbol]
+        for shares in self.shares.values():
+            del shares[symbol]
+        for order in self.open_orders():
+            if order.symbol == symbol:
+                order.cancel()
+
+    def _pay(self, what, symbol, per_share):
+        for account, shares in self.shares.items():
+            amount = (shares[symbol] * per_share).quantize(MONEY_UNIT, ROUND_DOWN)
+            self.cash[account] += amount
+            self.payments.append(Payment(self.days[-1], account, what, symbol, amount))

@@ -12,7 +12,7 @@ from pathlib import Path
 from oms.client.blocking import Client
 from tests.hosts.loopback_site import PATIENCE_S, Site, oms
 from tests.life.clients import ADMINISTRATOR, PASSWORD, RestClient, write_config
-from tests.life.record import ACCOUNTS, PRICES, TICK, Order, Record
+from tests.life.record import ACCOUNTS, TICK, Order, Record
 from tests.support.certificates import make_certificate
 
 SEGMENT_BYTES = 16 << 10
@@ -90,7 +90,7 @@ class Life:
     def _new_order(self, account, times_in_force):
         """Choose an order that cannot trade with its own account."""
         while True:
-            symbol = self.random.choice(list(PRICES))
+            symbol = self.random.choice(list(self.record.prices))
             order = Order(
                 name=f"O{next(self._numbers)}",
                 date=self.record.days[-1],
@@ -124,12 +124,32 @@ class Life:
             self.record.expired.update(self.record.days[: -self._archive_days - 1])
 
     def split(self):
-        symbol = max(PRICES, key=self.record.prices.get)
+        symbol = max(self.record.prices, key=self.record.prices.get)
         ratio = self.random.choice((2, 3))
         self.site.operate("admin", "phase", symbol, "HALTED")
         self.site.operate("admin", "split", symbol, f"{ratio}:1")
         self.site.operate("admin", "phase", symbol, "CONTINUOUS")
         self.record.split(symbol, ratio)
+
+    def pay_dividend(self):
+        symbol = self.random.choice(list(self.record.prices))
+        amount = Decimal(self.random.randint(10_000, 300_000)).scaleb(-6)
+        self._pay_twice("dividend", symbol, amount)
+        self.site.operate("admin", "phase", symbol, "CONTINUOUS")
+        self.record.pay_dividend(symbol, amount)
+
+    def delist(self):
+        symbol = self.random.choice(list(self.record.prices))
+        price = Decimal(self.random.randint(0, 900_000_000)).scaleb(-6)
+        self._pay_twice("delist", symbol, "--price", price)
+        self.record.delist(symbol, price)
+
+    def _pay_twice(self, verb, symbol, *words):
+        """The second command repeats the key, so it must have no effect."""
+        key = next(self._numbers)
+        self.site.operate("admin", "phase", symbol, "HALTED")
+        for _ in range(2):
+            self.site.operate("admin", verb, symbol, *words, "--key", key)
 
     def restart(self):
         names = self.random.sample(list(self.site.hosts), self.random.choice((1, 2, 5)))
