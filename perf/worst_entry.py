@@ -5,6 +5,7 @@
     python perf/worst_entry.py --fill 1000000 [--instruments 5000] [--depth 20] [--rounds 9]
     python perf/worst_entry.py --call 200000 [--depth 50000] [--rounds 9]
     python perf/worst_entry.py --positions 65536 [--rounds 9]
+    python perf/worst_entry.py --holders 5000 [--other-positions 500000] [--rounds 9]
 
 `--links`: one sale fills the entries of so many brackets, which releases their legs. Then one
 purchase fills all limit legs, or one trade triggers all stop legs. Both cancel the other legs.
@@ -21,7 +22,9 @@ no fault of the engine's). Accounts, holds, limits and digest are on, every even
 up to `--depth` prices on either side of each book. `--call`: so many orders are collected in one
 instrument and all overlap, what would trade is sent after each entry; then orders and cancels one
 by one; then the uncross. `--positions` changes the default daily limits of a venue with so many
-positions. The exit code is 1 if an entry takes more than 5 ms.
+positions. `--holders` times a dividend, a split and a delisting of an instrument with so many
+holders and 8,192 open orders, without and with positions in other instruments.
+The exit code is 1 if an entry takes more than 5 ms.
 """
 
 import argparse
@@ -55,6 +58,7 @@ from oms.messages.links import link_policy
 from oms.messages.packing import pack_batch
 from perf.bench_size import replay_steps
 from perf.figures import show_stolen_time
+from perf.held_venue import HeldVenue
 from perf.live_venue import DEPTH, PARTIES, LiveVenue, entries_of
 
 ADMIN, SESSION = 1, 2
@@ -287,6 +291,20 @@ def daily_limits(positions: int, rounds: int) -> float:
     return max(map(min, seconds.values()))
 
 
+def corporate_actions(holders: int, other_positions: int, rounds: int) -> float:
+    """Time each command in both venues in turn, so that both meet the same load of the host."""
+    seconds: dict[tuple[str, int], list[float]] = {}
+    for _ in range(rounds):
+        venues = {others: HeldVenue(holders, others) for others in (0, other_positions)}
+        for action in (HeldVenue.dividend, HeldVenue.split, HeldVenue.delisting):
+            for others, venue in venues.items():
+                seconds.setdefault((action.__name__, others), []).append(action(venue))
+    for (what, others), times in seconds.items():
+        print(f"a {what} with {holders:,} holders and {others:,} other positions: ", end="")
+        print(f"{min(times) * 1e3:.2f} ms")
+    return max(map(min, seconds.values()))
+
+
 def timed(venue: LiveVenue, entry: bytes) -> float:
     """Thread CPU seconds of one entry."""
     started = time.thread_time()
@@ -306,6 +324,8 @@ def main() -> None:
     parser.add_argument("--fill", type=int, metavar="ORDERS")
     parser.add_argument("--call", type=int, metavar="ORDERS")
     parser.add_argument("--positions", type=int)
+    parser.add_argument("--holders", type=int)
+    parser.add_argument("--other-positions", type=int, default=500_000)
     parser.add_argument("--instruments", type=int, default=5_000)
     parser.add_argument("--depth", type=int, default=DEPTH)
     asked = parser.parse_args()
@@ -313,6 +333,8 @@ def main() -> None:
         longest_s = fill(asked.fill, asked.instruments, asked.depth, asked.rounds)
     elif asked.positions:
         longest_s = daily_limits(asked.positions, asked.rounds)
+    elif asked.holders:
+        longest_s = corporate_actions(asked.holders, asked.other_positions, asked.rounds)
     elif asked.call:
         longest_s = call(asked.call, asked.depth, asked.rounds)
     else:
