@@ -111,9 +111,10 @@ class _Model:
         allowed = self._allowed_prices(old)
         if new and (_prices(new) not in allowed or min(_prices(new)) <= 0):
             yield "an order gets the wrong prices", f"{old} has {_prices(new)}, not {allowed}"
-        elif new and _follows_trades(old) and _waits_for_lower_price(old):
-            if old.stop_price < self.last and new.stop_price >= self._fallen(self.last):
-                yield "the new last price reaches a stop", f"{old} becomes {new}"
+        is_waiting = _follows_trades(old) and old.stop_price < self.last
+        is_reached = new and new.stop_price >= self._fallen(self.last)
+        if is_waiting and is_reached and _waits_for_lower_price(old):
+            yield "the new last price reaches a stop", f"{old} becomes {new}"
 
     def _allowed_prices(self, order):
         prices = _prices(order)

@@ -59,9 +59,9 @@ def started(record, _order, _event):
 
 
 def rejected(record, _order, event):
-    if isinstance(record.command, ac.PayDividend | ac.Delist):
-        if not _objection(record) or record.is_repeated():
-            yield Violation("corporate action: a valid one is rejected", f"reason {event.reason}")
+    is_action = isinstance(record.command, ac.PayDividend | ac.Delist)
+    if is_action and (not _objection(record) or record.is_repeated()):
+        yield Violation("corporate action: a valid one is rejected", f"reason {event.reason}")
 
 
 def paid(record, _order, _event):

@@ -80,5 +80,5 @@ class Market:
 
 
 def fallen(price, fall):
-    """A recorded price after a dividend. It stays positive, and 0 still means that there is none."""
+    """A recorded price after a dividend. It stays positive, and 0 still means no price."""
     return price and max(price - fall, 1)
