@@ -161,6 +161,9 @@ def dividend(dice):
     yield from _stop_trading(dice)
     if ends_day:
         yield "admin ends day"
+    if dice.chance(0.1) and (stop := dice.order(lambda order: order.is_waiting)):
+        yield f"admin last price AAPL {decimal(stop.stop_price + dice.record.market.tick)}"
+        yield from _pay(dice, "pays", dice.pick(9_900, 9_999))  # It can just reach the stop.
     last = dice.record.market.last
     for _ in range(dice.pick(1, 1, 1, 2)):
         usual, largest = dice.randint(10_000, 10_000 + last * 5), last * 100 - 1
