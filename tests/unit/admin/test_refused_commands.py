@@ -64,7 +64,9 @@ CASES = [
     (change(RISK, duplicate_window_ns=3_600_001_000_000), "duplicate_window_ms"),
     (change(RISK, max_exposure=-1), "max_exposure"),
     (change(RISK, short_limit=-1), "short_limit"),
-    (ac.SetRules(*U, 99), "can only be raised to 11"),
+    (ac.SetRules(*U, 99), "can only be raised to 12"),
+    (ac.PayDividend(*U, 1, 1 << 62, 17), "amount: must be below the reference price"),
+    (ac.Delist(*U, 1, 1 << 62, 18), "price: must not be above the maximum"),
     (ac.DepositCash(*U, 1, 0), "amount"),
     (ac.DepositCash(*U, 1, MONEY_MAX), "amount"),
     (ac.DepositShares(*U, 1, 1, 0), "amount"),
@@ -102,7 +104,7 @@ def test_every_command_that_can_have_a_bad_value_is_among_the_cases() -> None:
     cannot = {
         ac.AddParticipant, ac.OpenSession, ac.Grant, ac.StartDay, ac.EndDay, ac.AdminMassCancel,
         ac.SetSelfTrade, ac.SetKill, ac.SetRestriction, ac.BustTrade, ac.SetUser, ac.SetSession,
-        ac.ForgetNames, ac.AdminCancelOrder, ac.SetUserStatus,
+        ac.ForgetNames, ac.AdminCancelOrder, ac.SetUserStatus, ac.Relist,
     }  # fmt: skip
     assert told | cannot == set(ac.AdminCommand.__args__)
 
