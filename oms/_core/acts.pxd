@@ -6,6 +6,9 @@ The dispatcher calls it for an admitted ACT. oms/reference/acts.py has the rule.
 from libc.string cimport memset
 
 from oms._core.admin.commands cimport answer_admin, apply_admin, is_admin_kind
+from oms._core.admin.payment_keys cimport (
+    add_paying_act, are_keys_lasting, find_paying_act, lacks_key_room,
+)
 from oms._core.admin.roles cimport account_concerned, check_role
 from oms._core.checks.officer_limits cimport own_mask, remember_officer
 from oms._core.events.order_events cimport command_outcome
@@ -21,7 +24,7 @@ from oms._core.trading.stops cimport follow
 cdef inline void perform_act(State* state, Session* session, const ActRecord* act) noexcept nogil:
     cdef const OrderRecord* record = <const OrderRecord*>act
     cdef const Session* asker = NULL
-    cdef const ActOutcome* known
+    cdef ActOutcome known
     cdef ActOutcome outcome
     cdef EventRecord* event
     cdef uint8_t flags = 0
@@ -34,11 +37,10 @@ cdef inline void perform_act(State* state, Session* session, const ActRecord* ac
     if asker == NULL or asker.protocol != PROTOCOL_HTTP:
         outcome.reason = REJECT_NOT_ENTITLED
     else:
-        known = find_act(state, asker.user_id, act.key)
-        if known == NULL:
+        if not find_act(state, asker.user_id, act.key, &known):
             decide_act(state, act, asker.user_id, &outcome)
         elif known.fingerprint == act.fingerprint:
-            outcome = known[0]
+            outcome = known
             flags = STATUS_REPEATED
         else:
             outcome.reason = REJECT_WRONG_KEY
@@ -72,26 +74,43 @@ cdef inline bint is_act_whole(const State* state, const ActRecord* act) noexcept
     return True
 
 
-cdef inline const ActOutcome* find_act(
-    const State* state, uint32_t user_id, uint64_t key
+cdef inline bint find_act(
+    const State* state, uint32_t user_id, uint64_t key, ActOutcome* outcome
 ) noexcept nogil:
     cdef uint32_t i
     for i in range(acts_count(state)):
         if state.acts[i].key == key and state.acts[i].user_id == user_id:
-            return &state.acts[i]
-    return NULL
+            outcome[0] = state.acts[i]
+            return True
+    return find_paying_act(state, user_id, key, outcome)
+
+
+cdef inline uint32_t lasting_payments(
+    const State* state, const ActRecord* act, uint32_t user_id
+) noexcept nogil:
+    """Return the number of the act's payments, or 0 if its key need not be kept with theirs."""
+    cdef const CommandRecord* commands = <const CommandRecord*>act - act.command_count
+    cdef uint32_t count = 0
+    cdef uint32_t i
+    if act.key and are_keys_lasting(state) and grant_of(state, user_id, 0)[0] & ENTITLED_ADMIN:
+        for i in range(act.command_count):
+            count += is_payment(commands[i].kind)
+    return count
 
 
 cdef inline void decide_act(
     State* state, const ActRecord* act, uint32_t user_id, ActOutcome* outcome
 ) noexcept nogil:
     """Decide an act whose key is new."""
+    cdef uint32_t payments = lasting_payments(state, act, user_id)
     if act.command_count == 0:
         outcome.reason = REJECT_UNKNOWN_ID
     elif act.enter_before_ns < state.numbers.last_timestamp:
         outcome.reason = NAME_REJECT_TOO_LATE
     elif act.directory_version and act.directory_version != state.directory_changes + 1:
         outcome.reason = REJECT_DIRECTORY_CHANGED
+    elif payments and lacks_key_room(state, payments + 1):
+        outcome.reason = REJECT_KEYS_FULL
     if outcome.reason:
         return
     outcome.key = act.key
@@ -99,6 +118,9 @@ cdef inline void decide_act(
     outcome.first_event = state.numbers.event_seq + state.buffer.count + 1
     outcome.user_id = user_id
     carry_out_act(state, act, outcome)
+    if payments and outcome.applied:
+        add_paying_act(state, outcome)
+        return
     # A user without a role must not be able to push the keys of others out.
     if act.key and is_privileged(state, user_id):
         state.acts[state.acts_taken % ACT_KEYS_MAX] = outcome[0]

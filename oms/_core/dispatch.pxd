@@ -10,6 +10,7 @@ from oms._core.admin.commands cimport answer_admin, answer_genesis, apply_admin,
 from oms._core.admin.history cimport apply_restore
 from oms._core.events.copies cimport number_copies
 from oms._core.events.order_events cimport command_outcome
+from oms._core.image.rebuild cimport apply_raised
 from oms._core.image.walk cimport are_counts_right, walk_state
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport mix_entry, mix_header
@@ -106,6 +107,8 @@ cdef inline void apply_entry(
     mix_entry(state, commands, header.count)
     state.numbers.event_seq += state.buffer.count
     INVARIANT(are_counts_right(state))
+    if UNLIKELY(state.is_raised):
+        apply_raised(state)
 
 
 cdef inline bint is_entry(const uint8_t* data, uint64_t size) noexcept nogil:

@@ -9,7 +9,15 @@ from typing import Final, SupportsIndex, final
 import numpy as np
 import numpy.typing as npt
 
-from oms.messages.views import AccountView, BookView, Directory, OrderDetails, OrderView, Totals
+from oms.messages.views import (
+    AccountView,
+    BookView,
+    Directory,
+    OrderDetails,
+    OrderView,
+    TableUsage,
+    Totals,
+)
 
 @final
 class Engine:
@@ -91,6 +99,19 @@ class Engine:
         oracle. Raises: OSError when there is no room for a process.
         """
 
+    def rehearse_beside(self, command: bytes, file: int) -> int:
+        """Start a process that applies a SET_CAPACITY record to its copy of the state.
+
+        Returns its process id. If it gets all the memory, it writes the command's RejectReason into
+        `file` as one byte, and ends with status 0. Otherwise it aborts. Not in the oracle.
+
+        Raises:
+            OSError: There is no room for a process.
+        """
+
+    def usage(self) -> list[TableUsage]:
+        """The usage of each table that the venue's rule version has. Nothing before genesis."""
+
     def join_pages(self) -> None:
         """Join the large pages that the process of `snapshot_beside` has split, once it has ended.
         From any thread; 2 MiB at a time, each no longer than a copy of it. Not in the oracle.
@@ -113,7 +134,10 @@ class Engine:
         """All open orders, for a reader that starts from a snapshot."""
 
     def posting_keys(self) -> list[int]:
-        """The keys of the deposits and transfers that cannot be repeated, oldest first."""
+        """The keys of the deposits and transfers that cannot be repeated, oldest first.
+
+        The list is empty from rule version 11 on, when an answer marks a repeated key.
+        """
 
     def fee_account_of_trade(self, match_id: int, *, is_buy: bool) -> int:
         """The account that received one side's fee, or 0 if the trade is no longer stored."""

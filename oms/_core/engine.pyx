@@ -22,6 +22,7 @@ from oms._core.dispatch cimport apply_entry
 from oms._core.events.known_names cimport find_name
 from oms._core.image.aside cimport BusyPages, busy_pages, join_pages, snapshot_beside
 from oms._core.image.digest cimport state_digest
+from oms._core.image.rebuild cimport rehearse_beside
 from oms._core.image.restore cimport is_version_read, read_snapshot, version_of
 from oms._core.image.scrub cimport scrub_digest
 from oms._core.image.snapshot cimport (
@@ -45,6 +46,7 @@ from oms.messages.views import (
 )
 
 include "views.pxi"
+include "usage.pxi"
 include "backtest/steps.pxi"
 include "backtest/play.pxi"
 include "backtest/sampling.pxi"
@@ -197,6 +199,20 @@ cdef class Engine:
             PyErr_SetFromErrno(OSError)
         return process
 
+    def rehearse_beside(self, bytes command not None, int file):
+        """Start a process that tries a SET_CAPACITY record on its copy. Returns its id."""
+        cdef const CapacityRecord* record = <const CapacityRecord*>PyBytes_AS_STRING(command)
+        cdef int process
+        if len(command) != COMMAND_BYTES or not self.state.numbers.has_genesis:
+            raise ValueError("a rehearsal needs one command record, and a venue")
+        process = rehearse_beside(&self.state, record, file)
+        if process < 0:
+            PyErr_SetFromErrno(OSError)
+        return process
+
+    def usage(self):
+        return _usage(&self.state)
+
     def join_pages(self):
         """Join the large pages that the process of `snapshot_beside` has split."""
         cdef BusyPages busy = busy_pages(&self.state)
@@ -213,7 +229,7 @@ cdef class Engine:
         cdef bint is_read
         state_clear(&fresh)
         avoid_huge_pages(is_short_lived)
-        is_read = read_snapshot(&fresh, words, size)
+        is_read = read_snapshot(&fresh, words, size, NULL)
         avoid_huge_pages(False)
         if not is_read:
             rule_version = fresh.numbers.rule_version
@@ -254,6 +270,7 @@ cdef class Engine:
             restored_ns=state.history.restored_ns,
             first_restored_ns=state.history.first_restored_ns,
             version=state.directory_changes + 1,
+            capacities=_capacities(state),
             participants=[
                 ParticipantView(participant_id=i, name=_text_of(state.participants[i].name, 16))
                 for i in range(1, state.numbers.participant_count + 1)
@@ -311,11 +328,15 @@ cdef class Engine:
     def session_orders(self, uint32_t session_id):
         """Live orders of a session, in order of entry."""
         cdef const Order* order
-        cdef uint32_t slot
+        cdef const Session* session = session_of(&self.state, session_id)
+        cdef uint32_t left = 0 if session == NULL else session.live_orders
+        cdef uint32_t slot = 0
         found = []
-        for slot in range(1, self.state.pool.highest + 1):
+        while left:
+            slot += 1
             order = &self.state.pool.orders[slot]
             if order.leaves and order.session_id == session_id:
+                left -= 1
                 found.append((order.order_id, slot))
         return [_order_view(&self.state, slot) for _order_id, slot in sorted(found)]
 

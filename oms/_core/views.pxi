@@ -22,7 +22,6 @@ from oms._core.checks.hidden cimport hides
 from oms._core.checks.officer_limits cimport officer_mask
 from oms._core.events.known_names cimport type_of
 from oms._core.events.name_events cimport root_of, said_public_id
-from oms._core.image.digest_parties cimport PositionKey, sorted_positions
 from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport DAY_LIMITS, DayLimits
 from oms._core.state.directory cimport Instrument, User, reference_of
@@ -164,23 +163,37 @@ cdef object _firm_view(State* state, uint32_t account_id):
 
 cdef object _user_view(State* state, uint32_t user_id):
     cdef const User* user = &state.users[user_id]
-    cdef uint32_t account_id
     return UserView(
         user_id=user_id,
         participant_id=user.participant_id,
         name=_text_of(user.name, 16),
         salt=_bytes_of(user.salt, 16),
         key_hash=_bytes_of(user.key_hash, 32),
-        entitlements={
-            account_id: grant_of(state, user_id, account_id)[0] & ~GRANT_DISABLED
-            for account_id in range(state.numbers.account_count + 1)
-            if grant_of(state, user_id, account_id)[0]
-        },
+        entitlements=_entitlements(state, user_id),
         names_of=user.names_of,
         credentials=_credential_views(state, user_id),
         is_disabled=user.is_disabled != 0,
         login_epoch=user.login_epoch,
     )
+
+
+cdef dict _entitlements(const State* state, uint32_t user_id):
+    """Return a user's grants by account. Most are 0, so eight are skipped at a time."""
+    cdef const uint8_t* grants = grant_of(state, user_id, 0)
+    cdef uint32_t end = state.numbers.account_count + 1
+    cdef uint32_t account_id = 0
+    cdef uint64_t word
+    found = {}
+    while account_id < end:
+        if account_id + 8 <= end:
+            memcpy(&word, &grants[account_id], 8)
+            if word == 0:
+                account_id += 8
+                continue
+        if grants[account_id]:
+            found[account_id] = grants[account_id] & ~GRANT_DISABLED
+        account_id += 1
+    return found
 
 
 cdef list _credential_views(const State* state, uint32_t user_id):
@@ -277,32 +290,27 @@ cdef dict _default_views(const State* state):
 
 
 cdef list _position_views(State* state, uint32_t account_id):
-    cdef PositionKey* keys = sorted_positions(state)
-    cdef const Position* position
-    cdef uint32_t i
-    views = []
-    try:
-        for i in range(state.positions.count):
-            position = &state.positions.positions[keys[i].slot]
-            if position.account_id == account_id:
-                views.append(
-                    PositionView(
-                        instrument_id=position.instrument_id,
-                        qty=position.qty,
-                        open_buy_qty=position.open_qty[BOOK_BIDS],
-                        open_sell_qty=position.open_qty[BOOK_ASKS],
-                        held_qty=held_qty(position),
-                        cost=position.cost,
-                        realised=position.realised,
-                        unrealised=_unrealised(
-                            &state.instruments[position.instrument_id], position
-                        ),
-                        restriction=position.restriction,
-                    )
-                )
-    finally:
-        free(keys)
-    return views
+    cdef uint32_t slot = state.positions.last_of_account[account_id]
+    by_instrument = {}
+    while slot:
+        by_instrument[state.positions.positions[slot].instrument_id] = _position_view(state, slot)
+        slot = state.positions.earlier_of_account[slot]
+    return [by_instrument[instrument_id] for instrument_id in sorted(by_instrument)]
+
+
+cdef object _position_view(State* state, uint32_t slot):
+    cdef const Position* position = &state.positions.positions[slot]
+    return PositionView(
+        instrument_id=position.instrument_id,
+        qty=position.qty,
+        open_buy_qty=position.open_qty[BOOK_BIDS],
+        open_sell_qty=position.open_qty[BOOK_ASKS],
+        held_qty=held_qty(position),
+        cost=position.cost,
+        realised=position.realised,
+        unrealised=_unrealised(&state.instruments[position.instrument_id], position),
+        restriction=position.restriction,
+    )
 
 
 cdef object _unrealised(const Instrument* instrument, const Position* position):

@@ -43,4 +43,6 @@ RULES_BUST_REPLAY: Final = 11  # A bust replays later movements and daily usage.
 RULES_UNCHANGED_FIELDS: Final = 11  # A replace can leave fields unchanged.
 RULES_DUPLICATE_STATE: Final = 11  # A duplicate ClOrdID's rejection has the first order's state.
 RULES_CORPORATE_ACTIONS: Final = 11  # PAY_DIVIDEND, DELIST and RELIST exist.
+RULES_GROWTH: Final = 11  # Every capacity can be raised, and a rejection names the full table.
+RULES_LASTING_KEYS: Final = 11  # The key of a payment is kept for a week.
 RULES_REPEATED_KEYS: Final = 11  # The answer marks a repeated key, and a reset forgets the keys.

@@ -282,7 +282,21 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     participants: list[ParticipantView] = []
     version: int = 1  # From rule version 9 on, each command that changes the directory adds 1.
     rules_10_since_ns: int = 0  # The time of the entry that began rule version 10, or 0 before it.
-    capacities: dict[str, int] = {}  # A node adds the fixed sizes of tables, by configuration key.
+    capacities: dict[str, int] = {}  # These are the sizes of tables, by configuration key.
+
+
+class TableUsage(msgspec.Struct, frozen=True, array_like=True):
+    """How full one table of the engine is.
+
+    A capacity for each instrument or account has the usage of the fullest one. A user may have half
+    of the client order IDs, so their usage is at least twice that of the busiest user. It is
+    estimated from a sample. Of the keys of payments, only those that must still be kept count.
+    """
+
+    table: int  # This is a `Table`.
+    used: int
+    capacity: int
+    next_capacity: int = 0  # If it is not 0, it applies from the next trading day.
 
 
 class PositionView(msgspec.Struct, frozen=True, array_like=True, dict=True):

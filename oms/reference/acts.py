@@ -9,8 +9,9 @@ themselves. The first of these cases that applies decides, and ANSWERED has its 
 3. UNKNOWN_ID: the act has no commands, and so has only asked whether its key is known.
 4. TOO_LATE: its deadline has passed.
 5. DIRECTORY_CHANGED: it was planned with another version of the directory.
-6. The role does not allow one of the commands (roles.py). That one is rejected, and none applied.
-7. The commands are applied in order, up to the first that is rejected.
+6. KEYS_FULL: it has a key and a payment, and the table of payment_keys.py has no room for both.
+7. The role does not allow one of the commands (roles.py). That one is rejected, and none applied.
+8. The commands are applied in order, up to the first that is rejected.
 
 In the last two cases, the commands are answered in the user's own stream, which records who sent
 them, and the key is remembered. Such an answer has the command's place in the entry, counted from
@@ -23,9 +24,10 @@ from typing import NamedTuple
 
 from oms.bounds import ACT_COMMANDS_MAX, ACT_KEYS_MAX
 from oms.messages import records
+from oms.messages.admin_kinds import PAYMENTS
 from oms.messages.enums import Entitlement, EventKind, LaterKind, Protocol, StatusFlag
 from oms.messages.reasons import NameReject, RejectReason
-from oms.reference import admin, named_commands, officer_limits, roles
+from oms.reference import admin, named_commands, officer_limits, payment_keys, roles
 from oms.reference.budget import Budget
 from oms.reference.codes import ASKS_FOR_OTHERS
 from oms.reference.draft import Draft
@@ -70,6 +72,7 @@ def perform(acting: Acting, session: Session) -> None:
     if asker is not None and asker.protocol == Protocol.HTTP:
         whose = asker.user_id, act.key
         known = next((one for one in venue.acts if (one.user_id, one.key) == whose), None)
+        known = known or payment_keys.find_act(venue, *whose)
         if known is None:
             outcome = _decide(acting, act, asker)
         elif known.fingerprint == act.fingerprint:
@@ -103,9 +106,18 @@ def _decide(acting: Acting, act: _Act, asker: Session) -> ActOutcome:
         return ActOutcome(reason=NameReject.TOO_LATE)
     if act.directory_version not in (0, numbers.directory_changes + 1):
         return ActOutcome(reason=RejectReason.DIRECTORY_CHANGED)
-    outcome = ActOutcome(act.key, act.fingerprint, numbers.event_seq + 1, asker.user_id)
     last = len(acting.entry) - 1
-    _carry_out(acting, asker, range(last - act.command_count, last), outcome)
+    places = range(last - act.command_count, last)
+    payments = sum(acting.entry[place][0] in PAYMENTS for place in places)
+    is_admin = venue.entitlements(asker.user_id, 0) & Entitlement.ADMIN
+    is_lasting = act.key and payments and is_admin and payment_keys.are_lasting(venue)
+    if is_lasting and not payment_keys.has_room(venue, payments + 1):
+        return ActOutcome(reason=RejectReason.KEYS_FULL)
+    outcome = ActOutcome(act.key, act.fingerprint, numbers.event_seq + 1, asker.user_id)
+    _carry_out(acting, asker, places, outcome)
+    if is_lasting and outcome.applied:
+        payment_keys.add_act(venue, outcome)
+        return outcome
     # A user without a role must not be able to push the keys of others out.
     if act.key and venue.entitlements(asker.user_id, 0) & roles.ROLES:
         place = numbers.acts_taken % ACT_KEYS_MAX

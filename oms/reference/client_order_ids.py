@@ -83,7 +83,7 @@ class ClientOrderIds(msgspec.Struct):
     def find(self, owner: int, key: Key, now: Now) -> int:
         """The slot of a known id; 0: it is not known."""
         slot = self.slots.get((owner, key), 0)
-        if slot and not self._is_known(slot, now):
+        if slot and not self.is_known(slot, now):
             self._forget(slot)
             return 0
         return slot
@@ -93,7 +93,7 @@ class ClientOrderIds(msgspec.Struct):
         for _ in range(_LOOKS * count):
             if self.highest:
                 self.looked_at = self.looked_at % self.highest + 1
-                if self.looked_at in self.names and not self._is_known(self.looked_at, now):
+                if self.looked_at in self.names and not self.is_known(self.looked_at, now):
                     self._forget(self.looked_at)
         more = count - 1
         return len(self.names) + more < ids_max and 2 * (self.held.get(owner, 0) + more) < ids_max
@@ -111,7 +111,7 @@ class ClientOrderIds(msgspec.Struct):
         self._index_slot(slot)
         return slot
 
-    def _is_known(self, slot: int, now: Now) -> bool:
+    def is_known(self, slot: int, now: Now) -> bool:
         """Whether an id has not expired. The first and the present id of a live order are known,
         all others for the day; a first id also until its request can enter no more, and that of a
         refusal only so long.

@@ -31,6 +31,7 @@ def start(venue: Venue, events: Events, budget: Budget, record: bytes) -> Answer
         numbers.next_order_id += len(venue.live)
     numbers.trading_date, numbers.name_date = trading_date, 0
     forget_trades(venue)
+    venue.trades_max, venue.next_trades_max = venue.next_trades_max or venue.trades_max, 0
     day_limits.clear_all(venue)
     numbers.midnight_ns = midnight_ns
     for session in venue.sessions:

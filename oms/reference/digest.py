@@ -4,12 +4,13 @@ Called by the engine and by the scrub. Promises: the same words as `oms/_core/im
 the same order.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import msgspec
 
 from oms.bounds import OUTCOME_WINDOW
 from oms.messages.enums import CredentialKind, LaterKind, OrdType, Side
+from oms.messages.rule_versions import RULES_GROWTH, RULES_LASTING_KEYS
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX, ECHO_BYTES_MAX
 from oms.reference import officer_limits
 from oms.reference.client_order_ids import ClientOrderIds
@@ -45,9 +46,7 @@ def _state_words(venue: Venue) -> Iterator[int]:
     yield from currency_words(venue)
     yield from day_work_words(venue)
     yield from task_words(venue)
-    yield venue.numbers.keys_taken
-    for posting in venue.keyed:
-        yield from keyed_words(posting)
+    yield from key_words(venue, range(len(venue.keyed)))
     yield from fee_words(venue)
     yield from tick_words(venue)
     yield venue.trades_max
@@ -65,6 +64,19 @@ def _state_words(venue: Venue) -> Iterator[int]:
         yield from reversed(ids.free)
         yield from id_words(ids, range(1, ids.highest + 1))
     yield from act_words(venue)
+
+
+def key_words(venue: Venue, places: Iterable[int]) -> Iterator[int]:
+    """The keys of payments in those places. From rule version 11 on, the capacities follow."""
+    is_lasting = venue.numbers.rule_version >= RULES_LASTING_KEYS
+    yield len(venue.keyed) if is_lasting else venue.numbers.keys_taken
+    for place in places:
+        yield from keyed_words(venue.keyed[place])
+        if is_lasting:
+            yield venue.key_times[place]
+    if venue.capacities is not None and venue.numbers.rule_version >= RULES_GROWTH:
+        yield from msgspec.structs.astuple(venue.capacities)
+        yield from (venue.currencies_max, venue.next_trades_max)
 
 
 def act_words(venue: Venue) -> Iterator[int]:

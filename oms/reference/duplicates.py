@@ -9,6 +9,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from oms.messages.enums import Table
 from oms.messages.links import HAS_ENTRY, PROTECTS, REDUCES
 from oms.messages.reasons import RejectReason
 from oms.reference import hashing
@@ -31,7 +32,8 @@ def check(venue: Venue, request: Sequence[OrderRecord]) -> Refusal | None:
     if _as_recent(venue, request) in (replace(one, at_ns=now_ns) for one in own.recent):
         return Refusal(RejectReason.DUPLICATE_ORDER)
     if len(own.recent) >= venue.capacities.duplicates_max:
-        return Refusal(RejectReason.RATE_LIMIT, limit=venue.capacities.duplicates_max)
+        table = venue.table_code(Table.DUPLICATES)
+        return Refusal(RejectReason.RATE_LIMIT, needed=table, limit=venue.capacities.duplicates_max)
     return None
 
 

@@ -3,24 +3,13 @@
 Called by the administration. Promises: ids are dense; a refused command changes nothing.
 """
 
-from msgspec.structs import replace
-
 from oms.messages import records, rule_versions
 from oms.messages.admin_commands import RULES_OF_BACKUP_KEYS
 from oms.messages.enums import CommandKind, CredentialKind, Entitlement, LaterKind, Protocol
 from oms.messages.reasons import RejectReason
 from oms.reference import risk_admin
 from oms.reference.money import Balance
-from oms.reference.state import (
-    CLIENT_ORDER_IDS_MAX,
-    DISABLED,
-    Account,
-    Answer,
-    Capacities,
-    Session,
-    Venue,
-    check_id,
-)
+from oms.reference.state import DISABLED, Account, Answer, Capacities, Session, Venue, check_id
 from oms.reference.users import Credential, Participant, User
 
 _PARTICIPANT = records.pick(CommandKind.ADD_PARTICIPANT, "participant_id", "name")
@@ -44,7 +33,6 @@ _SETTLED = records.pick(
     LaterKind.SET_SESSION, "opened_session_id", "default_account_id", "options", "version",
     "time_digits", "settings", "name",
 )  # fmt: skip
-_CAPACITY = records.pick(LaterKind.SET_CAPACITY, "client_order_ids_max")
 _GRANT = records.pick(CommandKind.GRANT, "user_id", "account_id", "entitlements")
 _PROTOCOLS = frozenset(int(protocol) for protocol in Protocol)
 _RULES_KNOW_API_KEYS = rule_versions.RULES_KNOW_API_KEYS
@@ -193,16 +181,6 @@ def set_session(venue: Venue, record: bytes) -> Answer:
         session.default_account_id = default_account_id
         _apply_settings(session, options, of_its_gateway, name)
     return reason, its_id
-
-
-def set_capacity(venue: Venue, record: bytes) -> Answer:
-    """Apply SET_CAPACITY: not below the present number, nor above what GENESIS allows."""
-    (ids_max,) = _CAPACITY.unpack(record)
-    least, most = capacities(venue).client_order_ids_max, CLIENT_ORDER_IDS_MAX * 16
-    if venue.refuses(client_order_ids_max=not least <= ids_max <= most):
-        return RejectReason.BAD_VALUE, ids_max
-    venue.capacities = replace(capacities(venue), client_order_ids_max=ids_max)
-    return RejectReason.NONE, ids_max
 
 
 def _why_not(

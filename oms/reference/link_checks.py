@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from oms.bounds import LINK_ORDERS_MAX
-from oms.messages.enums import Phase, TimeInForce, Trigger
+from oms.messages.enums import Phase, Table, TimeInForce, Trigger
 from oms.messages.reasons import LinkFault, RejectReason
 from oms.reference import fees, limits, link_holds, matcher, risk, stop_terms
 from oms.reference.codes import BUY, LIMIT, SELL
@@ -182,26 +182,25 @@ def _are_swapped(legs: Sequence[Order]) -> bool:
 
 def _check_room(venue: Venue, session: Session, orders: list[Order]) -> Refusal | None:
     """Check the limits on open orders and the venue's tables for all orders together."""
-    first, most, more = orders[0], venue.capacities, len(orders) - 1
-    assert most is not None, "no session exists before genesis"
+    first, more = orders[0], len(orders) - 1
     for limit, count in (
         (venue.account_limits[first.account_id], venue.accounts[first.account_id - 1].live_orders),
         (venue.session_limits[session.session_id], session.live_orders),
     ):
         if 0 < limit.max_open_orders <= count + more:
             return Refusal(_R.OPEN_ORDERS_LIMIT, had=count + more, limit=limit.max_open_orders)
-    tables = [(len(venue.live) + more, most.orders_max)]
+    tables = {Table.ORDERS: len(venue.live) + more}
     if (first.account_id, first.instrument_id) not in venue.positions:
-        tables.append((len(venue.positions), most.positions_max))
+        tables[Table.POSITIONS] = len(venue.positions)
     stops, trailing = risk.stop_places(venue, first.instrument_id)
-    for taken, types, capacity in (
-        (stops, STOP_TYPES, most.stops_max),
-        (trailing, TRAILING_TYPES, most.trailing_stops_max),
+    for table, taken, types in (
+        (Table.STOPS, stops, STOP_TYPES),
+        (Table.TRAILING_STOPS, trailing, TRAILING_TYPES),
     ):
         added = sum(order.ord_type in types for order in orders)
         if added:
-            tables.append((taken + added - 1, capacity))
-    return risk.check_tables(tables)
+            tables[table] = taken + added - 1
+    return risk.check_tables(venue, tables)
 
 
 def _check_funds(venue: Venue, orders: list[Order], *, has_entry: bool) -> LinkRefusal | None:

@@ -1,30 +1,109 @@
-"""Applies a command that moves cash or shares at most once for each key."""
+"""Applies a command that moves cash or shares at most once for each key.
+
+Up to rule version 10, `venue.keyed` is a ring that forgets its oldest key. From version 11 on, it
+is a queue, oldest first. A key leaves it only if its place is needed and it is older than
+PAYMENT_KEY_NS. The queue also has the outcomes of the acts that have made a payment.
+"""
 
 from collections.abc import Callable
 
-from oms.bounds import POSTING_KEYS_MAX
+from msgspec.structs import replace
+
+from oms.bounds import PAYMENT_KEY_NS, PAYMENT_KEYS_MAX, POSTING_KEYS_MAX
+from oms.messages.enums import LaterKind
 from oms.messages.reasons import RejectReason
-from oms.messages.rule_versions import RULES_REPEATED_KEYS
+from oms.messages.rule_versions import RULES_LASTING_KEYS, RULES_REPEATED_KEYS
 from oms.reference.money import KeyedPosting
 from oms.reference.order_events import Events
-from oms.reference.state import Venue
+from oms.reference.state import ActOutcome, Venue
 
 
 def once(venue: Venue, events: Events, posting: KeyedPosting, apply: Callable[[], int]) -> int:
     """Call `apply` unless the key is known. Return why the command is rejected, or NONE."""
-    key = posting.key
-    used = next((known for known in venue.keyed if known.key == key), None) if key else None
+    if not posting.key:
+        return apply()
+    used = _find(venue, posting.key, user_id=0)
     if used is not None:
         events.is_repeat = used == posting and venue.numbers.rule_version >= RULES_REPEATED_KEYS
         return RejectReason.NONE if used == posting else RejectReason.WRONG_KEY
+    if not has_room(venue, 1):
+        return RejectReason.KEYS_FULL
     reason = apply()
-    if key and not reason:
-        place = venue.numbers.keys_taken % POSTING_KEYS_MAX
-        venue.numbers.keys_taken += 1
-        venue.keyed[place : place + 1] = [posting]  # It takes a new place, or that of the oldest.
+    if not reason:
+        _add(venue, posting)
     return reason
+
+
+def are_lasting(venue: Venue) -> bool:
+    return venue.numbers.rule_version >= RULES_LASTING_KEYS
+
+
+def recent_count(venue: Venue) -> int:
+    """Return the number of keys that must still be kept."""
+    return sum(venue.numbers.last_timestamp - time < PAYMENT_KEY_NS for time in venue.key_times)
+
+
+def has_room(venue: Venue, count: int) -> bool:
+    return not are_lasting(venue) or recent_count(venue) + count <= _capacity(venue)
+
+
+def find_act(venue: Venue, user_id: int, key: int) -> ActOutcome | None:
+    kept = _find(venue, key, user_id=user_id)
+    if kept is None:
+        return None
+    return ActOutcome(key, kept.amount, kept.cost, user_id, kept.to_account_id, kept.instrument_id)
+
+
+def add_act(venue: Venue, act: ActOutcome) -> None:
+    """Keep an act's outcome in the fields of a posting."""
+    kept = KeyedPosting(
+        key=act.key,
+        kind=LaterKind.ACT,
+        account_id=act.user_id,
+        instrument_id=act.applied,
+        amount=act.fingerprint,
+        to_account_id=act.reason,
+        cost=act.first_event,
+        currency_id=0,
+    )
+    _add(venue, kept)
+
+
+def begin_lasting(venue: Venue) -> None:
+    """Turn the ring of rule version 10 into the queue. Its keys count as new."""
+    assert venue.capacities is not None, "admin records are ignored before genesis"
+    venue.capacities = replace(venue.capacities, payment_keys_max=PAYMENT_KEYS_MAX)
+    oldest = venue.numbers.keys_taken % POSTING_KEYS_MAX
+    venue.keyed = [*venue.keyed[oldest:], *venue.keyed[:oldest]]
+    venue.key_times = [venue.numbers.last_timestamp] * len(venue.keyed)
+    venue.numbers.keys_taken = 0
 
 
 def forget_all(venue: Venue) -> None:
     venue.keyed.clear()
-    venue.numbers.keys_taken = 0
+    venue.key_times.clear()
+
+
+def _capacity(venue: Venue) -> int:
+    assert venue.capacities is not None, "admin records are ignored before genesis"
+    return venue.capacities.payment_keys_max
+
+
+def _find(venue: Venue, key: int, *, user_id: int) -> KeyedPosting | None:
+    """Find the key of a user's act, or that of a command if `user_id` is 0."""
+    for kept in venue.keyed:
+        if kept.key == key and (kept.account_id if kept.kind == LaterKind.ACT else 0) == user_id:
+            return kept
+    return None
+
+
+def _add(venue: Venue, posting: KeyedPosting) -> None:
+    if not are_lasting(venue):
+        place = venue.numbers.keys_taken % POSTING_KEYS_MAX
+        venue.numbers.keys_taken += 1
+        venue.keyed[place : place + 1] = [posting]  # It takes a new place, or that of the oldest.
+        return
+    if len(venue.keyed) == _capacity(venue):
+        del venue.keyed[0], venue.key_times[0]
+    venue.keyed.append(posting)
+    venue.key_times.append(venue.numbers.last_timestamp)

@@ -8,10 +8,11 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
+from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX, RESTRICTION_POSITIONS
 from oms.messages import records
 from oms.messages.enums import CommandKind, RiskField, RiskScope
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_GROWTH
 from oms.reference import breach, day_basis, limits, mass_cancel, officer_limits
 from oms.reference.limit_state import Limits
 from oms.reference.money import Position
@@ -42,7 +43,10 @@ def set_restriction(venue: Venue, session: Session | None, record: bytes) -> Ans
     else:
         key = (account_id, instrument_id)
         assert venue.capacities is not None, "admin records are ignored before genesis"
-        if key not in venue.positions and len(venue.positions) >= venue.capacities.positions_max:
+        most = venue.capacities.positions_max
+        if venue.numbers.rule_version >= RULES_GROWTH:
+            most += RESTRICTION_POSITIONS
+        if key not in venue.positions and len(venue.positions) >= most:
             return RejectReason.CAPACITY, instrument_id
         venue.positions.setdefault(key, Position()).restriction = bits
     if options:

@@ -55,9 +55,8 @@ def _words_of_step(venue: Venue, step: int) -> Iterator[int]:
     yield from digest.currency_words(venue)
     yield from digest.day_work_words(venue)
     yield from digest.task_words(venue)
-    yield venue.numbers.keys_taken
-    for posting in _in_slice(venue.keyed, step, ENTITIES):
-        yield from digest.keyed_words(posting)
+    keys = window_at(step, len(venue.keyed), ENTITIES)
+    yield from digest.key_words(venue, (number - 1 for number in keys))
     yield from digest.fee_words(venue)
     yield from digest.tick_words(venue)
     yield venue.trades_max

@@ -87,6 +87,7 @@ class Comparison:
             self._same(name, getattr(oracle, name), getattr(engine, name))
         self._same("open_orders", oracle.open_orders, engine.open_orders)
         self._same("totals()", oracle.totals(), engine.totals())
+        self._same("usage()", oracle.usage(), engine.usage())
         directory = oracle.directory()
         self._same("directory()", *map(_shared, (directory, engine.directory())))
         for account_id in range(len(directory.accounts) + 2):

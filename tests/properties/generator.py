@@ -83,6 +83,7 @@ class Generator:
             (1 if self._dice.is_lasting else 0, operations.turn_day),
             (4 if rng.random() < CALLING_SHARE else 0, operations.call_phase),
             (1, operations.identity),
+            (0 if is_deep else 1, operations.set_capacity),
             (1, operations.login),
             (1, operations.set_self_trade),
             (0 if is_deep else 1, operations.set_kill),

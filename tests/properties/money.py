@@ -9,7 +9,7 @@ from random import Random
 from oms.bounds import CURRENCY_RATE_MAX, FEE_RATE_MAX, FEE_SCHEDULES_MAX, MONEY_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.enums import CommandKind
+from oms.messages.enums import CommandKind, LaterKind
 from oms.reference.money import KeyedPosting
 from oms.reference.state import Venue
 from tests.properties import venues
@@ -26,8 +26,9 @@ _COSTS = (0, 0, 0, 1, 777, 10**9, MONEY_MAX, MONEY_MAX + 1, -1)
 
 def posting(rng: Random, venue: Venue, sign: Sign) -> c.Command:
     """Some deposit or transfer; now and then one that was posted before, or nearly."""
-    if venue.keyed and rng.random() < 0.3:
-        return _repeated(rng, sign, rng.choice(venue.keyed))
+    posted = [known for known in venue.keyed if known.kind != LaterKind.ACT]
+    if posted and rng.random() < 0.3:
+        return _repeated(rng, sign, rng.choice(posted))
     account, other = (rng.randint(0, len(venue.accounts) + 1) for _ in range(2))
     instrument = rng.randint(0, len(venue.instruments) + 1)
     key = rng.choice((0, 0, 1, rng.randint(1, 1 << 40), (1 << 64) - 1))

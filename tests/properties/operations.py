@@ -8,9 +8,10 @@ import msgspec
 from oms.bounds import PRICE_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
+from oms.messages.capacities import CAPACITIES, key_of
 from oms.messages.corporate_actions import price_unit
-from oms.messages.enums import Phase, SelfTrade
-from oms.reference import scale_admin
+from oms.messages.enums import Phase, SelfTrade, Table
+from oms.reference import growth, scale_admin
 from oms.reference.state import Venue
 from tests.properties import money, risk, tick_tables, venues
 from tests.properties.dice import I64_MAX, I64_MIN, U32_MAX, Dice
@@ -165,6 +166,19 @@ def split_shares(dice: Dice, venue: Venue) -> c.Command:
         return ac.SetPhase(*dice.sign(venue, 1), number, Phase.CONTINUOUS)
     ratio = rng.choice(SPLITS)
     return ac.SplitShares(*dice.admin_sign(venue), number, *ratio)
+
+
+def set_capacity(dice: Dice, venue: Venue) -> c.Command:
+    """Raise a few capacities, usually by little, so that their tables fill again."""
+    rng, sizes = dice.rng, growth.sizes(venue)
+    asked = {}
+    for table in rng.sample(list(Table), rng.choice((1, 1, 2, 5))):
+        size, ceiling = sizes.get(key_of(table), 1), CAPACITIES[table].ceiling
+        steps = (0, 1, 1, 1, 2, 2, 3, min(size, 500))
+        wrong = (max(size - 1, 0), ceiling + 1)
+        is_wrong = rng.random() < 0.05
+        asked[key_of(table)] = rng.choice(wrong) if is_wrong else size + rng.choice(steps)
+    return ac.SetCapacity(*dice.admin_sign(venue), **asked)
 
 
 def corporate_action(dice: Dice, venue: Venue) -> c.Command:

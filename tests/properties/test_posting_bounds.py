@@ -6,6 +6,7 @@ from oms.bounds import MONEY_MAX, POSTING_KEYS_MAX, PRICE_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, Side
+from oms.messages.records import RULES_KNOWN
 from tests.properties.compare import engine_factory
 from tests.properties.comparison import Comparison
 from tests.properties.steps import Planned, Step
@@ -16,8 +17,8 @@ ADMIN = (1, 0, 0, NEVER)
 ALICE, BOB = 1, 2  # accounts
 
 
-def _opened(**accounts: world.AccountSetup) -> Comparison:
-    setup = world.Setup()
+def _opened(rule_version: int = RULES_KNOWN, **accounts: world.AccountSetup) -> Comparison:
+    setup = world.Setup(venue=world.VenueSetup(rule_version=rule_version))
     setup.accounts.update(accounts)
     comparison = Comparison(engine_factory(), restore_every=1, state_every=1)
     for entry in world.opening_entries(setup):
@@ -45,8 +46,8 @@ def _cash(comparison: Comparison) -> int:
 
 @pytest.mark.property
 def test_the_ring_forgets_the_oldest_key_and_no_other() -> None:
-    """Memory is bounded; within the bound no repeat may count twice."""
-    comparison = _opened(alice=world.AccountSetup(cash="0"))
+    """Memory is bounded; within the bound no repeat may count twice. This is rule version 10."""
+    comparison = _opened(10, alice=world.AccountSetup(cash="0"))
     step = 512
     for first in range(1, POSTING_KEYS_MAX + 1, step):
         _apply(comparison, *(ac.DepositCash(*ADMIN, ALICE, 1, first + n) for n in range(step)))

@@ -40,6 +40,7 @@ def opening(rng: Random, *, is_deep: bool = False) -> list[Step]:
         cluster_id=rng.getrandbits(64),
         rule_version=rng.choice((RULES_KNOWN, *range(RULES_OLDEST, RULES_KNOWN + 1))),
         records_following=len(admin),
+        payment_keys_max=rng.choice((0, 3, 8)),
         orders_max=5_000 if is_deep else rng.choice((3, 20, 60, 200)),
         instruments_max=instruments + rng.randint(0, 2),
         participants_max=users + 1 + rng.randint(0, 2),

@@ -102,6 +102,10 @@ def _of_account(
                 *sign, int(number), world.session_id(name), account, protocol, option_bits,
                 *others,
             )  # fmt: skip
+        case ["raises", "capacities"]:
+            return ac.SetCapacity(
+                *sign, **{key: int(size) for key, size in _take_all(options).items()}
+            )
         case ["makes", "room", "for", number, "ids"]:
             return ac.SetCapacity(*sign, int(number))
         case ["adds", "account", number, firm]:

@@ -86,6 +86,7 @@ class VenueSetup(msgspec.Struct):
     pegs_max: int = 0
     shown_pegs_max: int = 0
     client_order_ids_max: int = 0
+    payment_keys_max: int = 0
 
 
 class Setup(msgspec.Struct):

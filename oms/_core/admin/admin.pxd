@@ -5,7 +5,9 @@ first, then references, then values; it returns a RejectReason and has no effect
 Promises: only the files of this folder write the directory.
 """
 
+from oms._core.admin.capacities cimport are_capacities_good
 from oms._core.admin.link_basis cimport derive_link_bases
+from oms._core.admin.payment_keys cimport begin_lasting_keys
 from oms._core.admin.scale_admin cimport are_scales_good
 from oms._core.admin.tick_admin cimport has_orders, settle_grid
 from oms._core.books.triggers cimport set_waiting
@@ -15,9 +17,10 @@ from oms._core.checks.officer_limits cimport adopt_officer_limits, forget_office
 from oms._core.checks.phases cimport collects, is_phase, stray_order
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
+from oms._core.state.key_table cimport key_table_clear
 from oms._core.state.ledger cimport Account, positions_begin
 from oms._core.state.names cimport is_taken, name_take
-from oms._core.state.order_names cimport ABOVE_DATES, order_names_stretch
+from oms._core.state.order_names cimport ABOVE_DATES
 from oms._core.state.state cimport (
     Capacities, State, bad, has_account, has_currency, has_instrument, is_no_name, state_open,
     trades_open,
@@ -32,25 +35,7 @@ cdef inline bint is_within(uint32_t value, uint32_t bound) noexcept nogil:
     return value != 0 and value <= bound
 
 
-cdef inline bint are_capacities_good(const Capacities* capacities) noexcept nogil:
-    return (
-        is_within(capacities.orders_max, HARD_ORDERS_MAX)
-        and is_within(capacities.instruments_max, INSTRUMENTS_MAX * IDENTITY_FACTOR)
-        and is_within(capacities.participants_max, PARTICIPANTS_MAX * IDENTITY_FACTOR)
-        and is_within(capacities.accounts_max, ACCOUNTS_MAX * IDENTITY_FACTOR)
-        and is_within(capacities.users_max, USERS_MAX * IDENTITY_FACTOR)
-        and is_within(capacities.sessions_max, SESSIONS_MAX * IDENTITY_FACTOR)
-        and is_within(capacities.positions_max, POSITIONS_MAX * IDENTITY_FACTOR)
-        and is_within(capacities.duplicates_max, DUPLICATES_MAX * IDENTITY_FACTOR)
-        and is_within(capacities.stops_max, HARD_STOPS_MAX)
-        and is_within(capacities.trailing_stops_max, HARD_TRAILING_STOPS_MAX)
-        and is_within(capacities.pegs_max, HARD_PEGS_MAX)
-        and is_within(capacities.shown_pegs_max, HARD_SHOWN_PEGS_MAX)
-        and is_within(capacities.client_order_ids_max, CLIENT_ORDER_IDS_MAX * IDENTITY_FACTOR)
-    )
-
-
-cdef inline void fill_capacities(Capacities* capacities) noexcept nogil:
+cdef inline void fill_capacities(Capacities* capacities, uint32_t rule_version) noexcept nogil:
     """Set the defaults for capacities that GENESIS, or a snapshot of version 6, leaves at 0."""
     if capacities.duplicates_max == 0:
         capacities.duplicates_max = DUPLICATES_MAX
@@ -64,7 +49,10 @@ cdef inline void fill_capacities(Capacities* capacities) noexcept nogil:
         capacities.shown_pegs_max = SHOWN_PEGS_MAX
     if capacities.client_order_ids_max == 0:
         capacities.client_order_ids_max = CLIENT_ORDER_IDS_MAX
-    capacities.padding = 0
+    if rule_version < RULES_LASTING_KEYS:
+        capacities.payment_keys_max = 0
+    elif capacities.payment_keys_max == 0:
+        capacities.payment_keys_max = PAYMENT_KEYS_MAX
 
 
 cdef inline bint has_rules(uint32_t rule_version) noexcept nogil:
@@ -103,8 +91,9 @@ cdef inline void apply_genesis(State* state, const CommandRecord* command) noexc
     capacities.pegs_max = record.pegs_max
     capacities.shown_pegs_max = record.shown_pegs_max
     capacities.client_order_ids_max = record.client_order_ids_max
-    fill_capacities(&capacities)
-    if not are_capacities_good(&capacities):
+    capacities.payment_keys_max = record.payment_keys_max
+    fill_capacities(&capacities, record.rule_version)
+    if not are_capacities_good(&capacities, record.rule_version):
         return
     if record.trades_max > TRADES_MAX or record.currencies_max > CURRENCIES_MAX:
         return
@@ -128,6 +117,8 @@ cdef inline uint8_t apply_set_rules(State* state, const RulesRecord* record) noe
         adopt_officer_limits(state)
     if record.rule_version == RULES_BUST_REPLAY:
         state.movements.recorded_from = state.numbers.match_id
+    if record.rule_version == RULES_LASTING_KEYS:
+        begin_lasting_keys(state)
     begin_rules(state, record.rule_version)
     review_close_only(state)
     for i in range(1, state.numbers.instrument_count + 1):
@@ -164,7 +155,7 @@ cdef inline uint8_t apply_forget_names(State* state, const ForgetRecord* record)
     state.movements.count = 0
     clear_day_usage(state)
     if record.forgets_keys and state.numbers.rule_version >= RULES_REPEATED_KEYS:
-        state.keys_taken = 0
+        key_table_clear(&state.payment_keys)
     if record.restarts_numbers and state.numbers.rule_version >= RULES_TEST_CONTROLS:
         restart_fix_numbers(state)
     return REJECT_NONE
@@ -312,16 +303,4 @@ cdef inline uint8_t apply_set_self_trade(
         return bad(state, &record.mode)
     state.groups[record.account_id] = record.group
     state.accounts[record.account_id].self_trade = record.mode
-    return REJECT_NONE
-
-
-cdef inline uint8_t apply_set_capacity(State* state, const CapacityRecord* record) noexcept nogil:
-    """Raise the number of client order ids that can be kept; it is never lowered."""
-    if (
-        record.client_order_ids_max < state.capacities.client_order_ids_max
-        or record.client_order_ids_max > CLIENT_ORDER_IDS_MAX * IDENTITY_FACTOR
-    ):
-        return bad(state, &record.client_order_ids_max)
-    order_names_stretch(&state.order_names, record.client_order_ids_max)
-    state.capacities.client_order_ids_max = record.client_order_ids_max
     return REJECT_NONE

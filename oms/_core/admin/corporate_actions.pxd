@@ -9,7 +9,7 @@ from libc.string cimport memset
 
 from oms._core.admin.dividend_orders cimport Dividend, lower_orders
 from oms._core.admin.order_list cimport Listed, list_orders
-from oms._core.admin.payment_keys cimport answer_repeat, keyed_add, keyed_find
+from oms._core.admin.payment_keys cimport answer_repeat, keyed_add, keyed_find, lacks_key_room
 from oms._core.admin.scale_admin cimport is_shut, position_of
 from oms._core.books.calls cimport Call
 from oms._core.books.order_pool cimport Order
@@ -42,6 +42,8 @@ cdef inline uint8_t apply_corporate_action(
     action.amount = record.amount
     if known != NULL:
         return answer_repeat(state, known, &action)
+    if record.key and lacks_key_room(state, 1):
+        return REJECT_KEYS_FULL
     reason = check_action(state, record)
     if reason == REJECT_NONE:
         reason = carry_out_action(state, record)

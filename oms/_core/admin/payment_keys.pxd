@@ -1,20 +1,30 @@
-"""Keeps the keys of the commands that move cash or shares, in a ring of a fixed size."""
+"""Applies a command that moves cash or shares at most once for each key.
+
+Up to rule version 10, the keys are in the ring `state.keyed`. From version 11 on, they are in
+`state.payment_keys`, and the ring is empty. oms/reference/payment_keys.py has the rule.
+"""
 
 from libc.string cimport memcmp
 
 from oms._core.layout.types cimport *
+from oms._core.state.key_table cimport has_room_for_keys, key_add, key_find, key_table_open
 from oms._core.state.state cimport State, keyed_count
-from oms._core.state.state_parts cimport KeyedPosting
+from oms._core.state.state_parts cimport ActOutcome, KeyedPosting
+
+
+cdef inline bint are_keys_lasting(const State* state) noexcept nogil:
+    return state.numbers.rule_version >= RULES_LASTING_KEYS
 
 
 cdef inline const KeyedPosting* keyed_find(const State* state, uint64_t key) noexcept nogil:
     """Return the command with that key, or NULL if there is none or the key is 0."""
     cdef uint32_t i
-    if key:
-        for i in range(keyed_count(state)):
-            if state.keyed[i].key == key:
-                return &state.keyed[i]
-    return NULL
+    if key == 0:
+        return NULL
+    for i in range(keyed_count(state)):
+        if state.keyed[i].key == key:
+            return &state.keyed[i]
+    return key_find(&state.payment_keys, key, 0)
 
 
 cdef inline uint8_t answer_repeat(
@@ -27,7 +37,57 @@ cdef inline uint8_t answer_repeat(
     return REJECT_NONE
 
 
+cdef inline bint lacks_key_room(const State* state, uint32_t count) noexcept nogil:
+    return are_keys_lasting(state) and not has_room_for_keys(
+        &state.payment_keys, count, state.numbers.last_timestamp
+    )
+
+
 cdef inline void keyed_add(State* state, const KeyedPosting* posting) noexcept nogil:
-    """Add a command to the ring, in place of the oldest if it is full."""
+    if are_keys_lasting(state):
+        key_add(&state.payment_keys, posting, state.numbers.last_timestamp)
+        return
     state.keyed[state.keys_taken & (POSTING_KEYS_MAX - 1)] = posting[0]
     state.keys_taken += 1
+
+
+cdef inline bint find_paying_act(
+    const State* state, uint32_t user_id, uint64_t key, ActOutcome* outcome
+) noexcept nogil:
+    cdef const KeyedPosting* kept = key_find(&state.payment_keys, key, user_id)
+    if kept == NULL:
+        return False
+    outcome.key = key
+    outcome.fingerprint = <uint64_t>kept.amount
+    outcome.first_event = <uint64_t>kept.cost
+    outcome.user_id = user_id
+    outcome.reason = <uint16_t>kept.to_account_id
+    outcome.applied = <uint16_t>kept.instrument_id
+    return True
+
+
+cdef inline void add_paying_act(State* state, const ActOutcome* outcome) noexcept nogil:
+    """Keep an act's outcome in the fields of a posting."""
+    cdef KeyedPosting kept
+    kept.key = outcome.key
+    kept.amount = <int64_t>outcome.fingerprint
+    kept.cost = <int64_t>outcome.first_event
+    kept.account_id = outcome.user_id
+    kept.instrument_id = outcome.applied
+    kept.to_account_id = outcome.reason
+    kept.kind = LATER_ACT
+    kept.currency_id = 0
+    keyed_add(state, &kept)
+
+
+cdef inline void begin_lasting_keys(State* state) noexcept nogil:
+    """Move the ring of rule version 10 into the table. Its keys count as new."""
+    cdef uint64_t nth
+    state.capacities.payment_keys_max = PAYMENT_KEYS_MAX
+    key_table_open(&state.payment_keys, PAYMENT_KEYS_MAX)
+    for nth in range(state.keys_taken - keyed_count(state), state.keys_taken):
+        key_add(
+            &state.payment_keys, &state.keyed[nth & (POSTING_KEYS_MAX - 1)],
+            state.numbers.last_timestamp,
+        )
+    state.keys_taken = 0

@@ -13,7 +13,9 @@ from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, Position, position_find, position_make
 from oms._core.state.limits cimport Limits, convert_used_rate
-from oms._core.state.state cimport State, bad, has_account, has_instrument, session_of
+from oms._core.state.state cimport (
+    State, bad, has_account, has_instrument, positions_with_restrictions, session_of,
+)
 from oms._core.state.state_parts cimport CancelTask
 from oms._core.trading.day_limits cimport follow_day_defaults, known_day_fields
 from oms._core.trading.mass_cancel cimport add_admin_task, is_work_full
@@ -34,7 +36,7 @@ cdef inline uint8_t restrict_account(State* state, const RestrictionRecord* reco
     cdef uint32_t slot = position_find(&state.positions, record.account_id, record.instrument_id)
     cdef Position* position
     if slot == 0:
-        if state.positions.count >= state.positions.positions_max:
+        if state.positions.count >= positions_with_restrictions(state):
             return REJECT_CAPACITY
         slot = position_make(&state.positions, record.account_id, record.instrument_id)
     position = &state.positions.positions[slot]

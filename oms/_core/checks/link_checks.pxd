@@ -27,7 +27,7 @@ from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, in_shares, reference_of
 from oms._core.state.ledger cimport Account, Position, held_qty, position_find
 from oms._core.state.sessions cimport Session
-from oms._core.state.state cimport State
+from oms._core.state.state cimport State, size_of_table, table_code
 
 # The orders of a NEW_LINK, and what their checks have found.
 cdef struct NewLink:
@@ -211,9 +211,14 @@ cdef inline bint is_above_open_orders(
     return 0 < limit <= count and refuses(refusal, REJECT_OPEN_ORDERS_LIMIT, 0, count, limit)
 
 
-cdef inline bint is_table_full(Refusal* refusal, uint32_t count, uint32_t capacity) noexcept nogil:
+cdef inline bint is_table_full(
+    const State* state, Refusal* refusal, uint32_t table, uint32_t count
+) noexcept nogil:
     """`count` is the number of entries that the table would have."""
-    return count > capacity and refuses(refusal, REJECT_CAPACITY, 0, 0, capacity)
+    cdef uint32_t capacity = size_of_table(state, table)
+    return count > capacity and refuses(
+        refusal, REJECT_CAPACITY, table_code(state, table), 0, capacity
+    )
 
 
 cdef inline bint lacks_room(
@@ -242,12 +247,12 @@ cdef inline bint lacks_room(
             refusal, state.session_limits[first.session_id].max_open_orders,
             session.live_orders + link.count - 1,
         )
-        or is_table_full(refusal, state.pool.live + link.count, state.pool.orders_max)
+        or is_table_full(state, refusal, TABLE_ORDERS, state.pool.live + link.count)
         or is_table_full(
-            refusal, 0 if has_position else state.positions.count + 1, state.positions.positions_max
+            state, refusal, TABLE_POSITIONS, 0 if has_position else state.positions.count + 1
         )
-        or is_table_full(refusal, stops, state.capacities.stops_max)
-        or is_table_full(refusal, trailing, state.capacities.trailing_stops_max)
+        or is_table_full(state, refusal, TABLE_STOPS, stops)
+        or is_table_full(state, refusal, TABLE_TRAILING_STOPS, trailing)
     )
 
 

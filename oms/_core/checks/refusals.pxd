@@ -29,7 +29,7 @@ from oms._core.state.directory cimport Instrument, in_shares, reference_of
 from oms._core.state.ledger cimport Account, Position, held_qty, position_find
 from oms._core.state.limits cimport Limits, bucket_of
 from oms._core.state.sessions cimport Session
-from oms._core.state.state cimport State
+from oms._core.state.state cimport State, size_of_table, table_code
 
 cdef struct Refusal:
     int64_t needed  # these three in the unit of the reason; 0: no such figure
@@ -353,7 +353,8 @@ cdef inline void measure_limits(State* state, const Case* case, Refusal* refusal
     elif reason == REJECT_EXPOSURE_LIMIT or reason == REJECT_INSUFFICIENT_CASH:
         measure_money(state, case, refusal)
     elif reason == REJECT_CAPACITY:
-        refusal.limit = full_table(state, case)
+        refusal.needed = table_code(state, full_table(state, case))
+        refusal.limit = size_of_table(state, full_table(state, case))
 
 
 cdef inline void measure_rate(State* state, const Case* case, Refusal* refusal) noexcept nogil:
@@ -366,6 +367,7 @@ cdef inline void measure_rate(State* state, const Case* case, Refusal* refusal) 
         case.original == NULL and own.duplicate_window_ns
         and own.count >= state.capacities.duplicates_max
     ):
+        refusal.needed = table_code(state, TABLE_DUPLICATES)
         refusal.limit = state.capacities.duplicates_max
         return
     if its.order_rate and bucket_of(its, is_cancel) == NULL:
@@ -399,21 +401,21 @@ cdef inline void measure_money(
     refusal.had = balance.cash - balance.hold + freed
 
 
-cdef inline int64_t full_table(const State* state, const Case* case) noexcept nogil:
-    """The capacity of the first table that is full, in the order of `check_new`."""
+cdef inline uint32_t full_table(const State* state, const Case* case) noexcept nogil:
+    """The first table that is full, in the order of `check_new`."""
     if case.original != NULL:
-        return state.capacities.shown_pegs_max
+        return TABLE_SHOWN_PEGS
     if state.pool.live >= state.pool.orders_max:
-        return state.pool.orders_max
+        return TABLE_ORDERS
     if (
         position_find(&state.positions, case.account_id, case.instrument_id) == 0
         and state.positions.count >= state.positions.positions_max
     ):
-        return state.positions.positions_max
+        return TABLE_POSITIONS
     if is_stop(case.ord_type):
         if stops_in(state, case.instrument_id) >= state.capacities.stops_max:
-            return state.capacities.stops_max
-        return state.capacities.trailing_stops_max
+            return TABLE_STOPS
+        return TABLE_TRAILING_STOPS
     if state.pegs.count >= state.capacities.pegs_max:
-        return state.capacities.pegs_max
-    return state.capacities.shown_pegs_max
+        return TABLE_PEGS
+    return TABLE_SHOWN_PEGS

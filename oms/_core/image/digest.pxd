@@ -17,7 +17,7 @@ from oms._core.books.triggers cimport Stop
 from oms._core.checks.hidden cimport hides
 from oms._core.checks.order_walk cimport PARTS, OrderWalk, first_order, next_order
 from oms._core.image.digest_money cimport (
-    hash_currencies, hash_fee_terms, hash_fees, hash_keyed, hash_tick_tables, hash_trades,
+    hash_currencies, hash_fee_terms, hash_fees, hash_keys, hash_tick_tables, hash_trades, key_count,
 )
 from oms._core.image.digest_names cimport (
     hash_all_names, hash_echo, hash_name_in_force, hash_terms,
@@ -30,14 +30,14 @@ from oms._core.image.scales_image cimport hash_earlier_scales
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
-from oms._core.state.state cimport State, acts_count, keyed_count
+from oms._core.state.state cimport State, acts_count
 from oms._core.state.state_parts cimport ActOutcome, CancelTask
 from oms._core.state.trades cimport first_trade
 
 
 cdef inline uint64_t state_digest(const State* state) noexcept nogil:
     cdef Hash hash_
-    cdef uint32_t place, i
+    cdef uint32_t i
     hash_start(&hash_)
     hash_numbers(&hash_, state)
     hash_instruments(&hash_, state)
@@ -51,9 +51,7 @@ cdef inline uint64_t state_digest(const State* state) noexcept nogil:
     take(&hash_, state.restating.last_number)
     hash_moving(&hash_, state)
     hash_tasks(&hash_, state)
-    take(&hash_, state.keys_taken)
-    for place in range(keyed_count(state)):
-        hash_keyed(&hash_, &state.keyed[place])
+    hash_keys(&hash_, state, 1, key_count(state))
     hash_fees(&hash_, state)
     hash_tick_tables(&hash_, state)
     take(&hash_, state.trades_max)

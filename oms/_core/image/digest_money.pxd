@@ -9,7 +9,8 @@ from oms._core.image.digest_names cimport hash_echo
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, take
 from oms._core.state.order_names cimport NAME_HAD_ECHO, OrderName
-from oms._core.state.state cimport State
+from oms._core.state.key_table cimport KeptKey, key_at
+from oms._core.state.state cimport State, keyed_count, size_of_table
 from oms._core.state.state_parts cimport (
     KeyedPosting, PositionBefore, TickTable, TradeRecord, TradeSide,
 )
@@ -104,6 +105,31 @@ cdef inline void hash_fee_terms(Hash* hash_, const FeeTerms* terms) noexcept nog
         take, hash_, terms.maker_rate, terms.taker_rate, terms.fee_account_id, terms.carry,
         terms.held,
     )
+
+
+cdef inline uint32_t key_count(const State* state) noexcept nogil:
+    """Return the number of keys. One of the two tables is always empty."""
+    return keyed_count(state) + state.payment_keys.count
+
+
+cdef inline void hash_keys(
+    Hash* hash_, const State* state, uint32_t first, uint32_t last
+) noexcept nogil:
+    """Hash the keys with those numbers, from 1. From rule version 11 on, the capacities follow."""
+    cdef const KeptKey* kept
+    cdef uint32_t number, table
+    take(hash_, state.keys_taken + state.payment_keys.count)
+    for number in range(first, last + 1):
+        if state.keys_taken:
+            hash_keyed(hash_, &state.keyed[number - 1])
+        else:
+            kept = key_at(&state.payment_keys, number - 1)
+            hash_keyed(hash_, &kept.posting)
+            take(hash_, <uint64_t>kept.time_ns)
+    if state.numbers.has_genesis and state.numbers.rule_version >= RULES_GROWTH:
+        for table in range(<uint32_t>TABLE_ORDERS, <uint32_t>TABLE_PAYMENT_KEYS + 1):
+            take(hash_, size_of_table(state, table))
+        each(take, hash_, state.currencies_max, state.next_trades_max)
 
 
 cdef inline void hash_keyed(Hash* hash_, const KeyedPosting* posting) noexcept nogil:

@@ -6,7 +6,8 @@ that `snapshot.pxd` would not have written, and then the caller drops the half-b
 
 from libc.string cimport memset
 
-from oms._core.admin.admin cimport are_capacities_good, fill_capacities, has_rules, is_within
+from oms._core.admin.admin cimport fill_capacities, has_rules, is_within
+from oms._core.admin.capacities cimport are_capacities_good
 from oms._core.admin.tick_admin cimport are_rows_good, settle_grid
 from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_TRIP
 from oms._core.checks.close_only cimport review_close_only
@@ -31,13 +32,16 @@ from oms._core.image.walk cimport broken_promise
 from oms._core.image.scales_image cimport read_earlier_scales
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
+from oms._core.state.key_table cimport KeptKey, KeyTable, key_add, key_find, owner_of_key
 from oms._core.state.ledger cimport Account, position_find, position_make
 from oms._core.state.names cimport name_take
 from oms._core.state.order_names cimport ABOVE_DATES
 from oms._core.state.sessions cimport (
     BEGAN_NS, LOGIN_OUT_SEQ, MSG_SEQS, OLDER, Session, WINDOW_WORDS, session_oldest,
 )
-from oms._core.state.state cimport Capacities, Numbers, State, acts_count, grant_of, state_open
+from oms._core.state.state cimport (
+    Capacities, Numbers, State, acts_count, grant_of, positions_with_restrictions, state_open,
+)
 from oms._core.state.state_parts cimport (
     ActOutcome, CancelTask, TASKS_MAX, TASK_BYTES_BEFORE_7, TickTable,
 )
@@ -71,8 +75,13 @@ cdef inline bint is_snapshot(const uint64_t* words, uint64_t size) noexcept nogi
     )
 
 
-cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t size) noexcept nogil:
-    """Build a cleared state from a snapshot; False: invalid, the caller closes `state`."""
+cdef inline bint read_snapshot(
+    State* state, const uint64_t* words, uint64_t size, const Capacities* raised
+) noexcept nogil:
+    """Build a cleared state from a snapshot; False: invalid, the caller closes `state`.
+
+    `raised` replaces the snapshot's capacities, unless it is NULL.
+    """
     cdef Reader reader
     cdef Capacities capacities
     if not is_snapshot(words, size):
@@ -90,8 +99,10 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
         &reader, &capacities,
         sizeof(Capacities) if reader.version >= 7 else CAPACITIES_BYTES_BEFORE_7,
     )
-    fill_capacities(&capacities)
-    if not (reader.is_sound and are_capacities_good(&capacities)):
+    if raised != NULL:
+        capacities = raised[0]
+    fill_capacities(&capacities, state.numbers.rule_version)
+    if not (reader.is_sound and are_capacities_good(&capacities, state.numbers.rule_version)):
         return False
     if not are_numbers_good(&state.numbers, &capacities):
         return False
@@ -145,11 +156,36 @@ cdef inline bint read_snapshot(State* state, const uint64_t* words, uint64_t siz
         state.rules_10_since_ns = <int64_t>get_up_to(&reader, state.numbers.last_timestamp)
     if reader.is_sound and state.numbers.rule_version >= RULES_BUST_REPLAY:
         read_movements(state, &reader)
+    if reader.is_sound and state.numbers.rule_version >= RULES_LASTING_KEYS:
+        read_payment_keys(state, &reader)
+    if reader.is_sound and state.numbers.rule_version >= RULES_GROWTH:
+        state.next_trades_max = <uint32_t>get_up_to(&reader, TRADES_MAX)
+        expect(&reader, state.next_trades_max == 0 or state.next_trades_max > state.trades_max)
     if not reader.is_sound or reader.at != reader.count:
         return False
     set_gates(state)
     review_close_only(state)
     return broken_promise(state) == 0
+
+
+cdef inline void read_payment_keys(State* state, Reader* reader) noexcept nogil:
+    """Read the keys, which are distinct and in the order of their times."""
+    cdef KeyTable* table = &state.payment_keys
+    cdef uint32_t count = <uint32_t>get_up_to(reader, table.capacity)
+    cdef int64_t earlier_ns = 0
+    cdef KeptKey kept
+    cdef uint32_t _i
+    expect(reader, state.keys_taken == 0)
+    for _i in range(count):
+        memset(&kept, 0, sizeof(KeptKey))
+        get_block(reader, &kept, sizeof(KeptKey))
+        expect(reader, kept.posting.key != 0 and kept.posting.currency_id <= state.currency_count)
+        expect(reader, earlier_ns <= kept.time_ns <= state.numbers.last_timestamp)
+        expect(reader, key_find(table, kept.posting.key, owner_of_key(&kept.posting)) == NULL)
+        if not reader.is_sound:
+            return
+        key_add(table, &kept.posting, kept.time_ns)
+        earlier_ns = kept.time_ns
 
 
 cdef inline void read_history(State* state, Reader* reader) noexcept nogil:
@@ -223,7 +259,7 @@ cdef inline uint8_t get_scale(Reader* reader, uint32_t* shares) noexcept nogil:
 cdef inline void read_status(
     const State* state, Reader* reader, Instrument* instrument
 ) noexcept nogil:
-    """Read the word that says whether an instrument is stopped by a kill switch, or delisted."""
+    """Read whether an instrument is stopped by a kill switch, and whether it is delisted."""
     cdef bint can_be_delisted = state.numbers.rule_version >= RULES_CORPORATE_ACTIONS
     cdef uint64_t word = get_up_to(reader, 3 if can_be_delisted else 1)
     instrument.is_killed = word & 1
@@ -355,7 +391,7 @@ cdef inline void read_sessions(State* state, Reader* reader) noexcept nogil:
 
 cdef inline void read_positions(State* state, Reader* reader) noexcept nogil:
     cdef uint64_t key
-    cdef uint32_t count = <uint32_t>get_up_to(reader, state.capacities.positions_max)
+    cdef uint32_t count = <uint32_t>get_up_to(reader, positions_with_restrictions(state))
     cdef uint32_t account_id, instrument_id, slot, _i
     for _i in range(count):
         key = get(reader)

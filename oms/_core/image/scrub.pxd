@@ -9,7 +9,7 @@ from oms._core.image.digest cimport (
     hash_acts, hash_counters, hash_instrument, hash_moving, hash_order, hash_tasks,
 )
 from oms._core.image.digest_money cimport (
-    hash_currencies, hash_fees, hash_keyed, hash_tick_tables, hash_trades,
+    hash_currencies, hash_fees, hash_keys, hash_tick_tables, hash_trades, key_count,
 )
 from oms._core.image.digest_names cimport hash_name_counters, hash_names
 from oms._core.image.digest_parties cimport (
@@ -20,7 +20,7 @@ from oms._core.image.movements_image cimport hash_movements
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
 from oms._core.state.ledger cimport Position
-from oms._core.state.state cimport State, keyed_count
+from oms._core.state.state cimport State
 from oms._core.state.trades cimport first_trade
 
 cdef enum:
@@ -55,7 +55,6 @@ cdef inline bint is_conserved(const State* state, uint32_t currency_id) noexcept
 cdef inline uint64_t scrub_digest(const State* state, uint64_t step) noexcept nogil:
     cdef Hash hash_
     cdef Window window
-    cdef uint32_t place
     cdef uint64_t first
     hash_start(&hash_)
     hash_counters(&hash_, state)
@@ -68,10 +67,8 @@ cdef inline uint64_t scrub_digest(const State* state, uint64_t step) noexcept no
     take(&hash_, state.restating.last_number)
     hash_moving(&hash_, state)
     hash_tasks(&hash_, state)
-    take(&hash_, state.keys_taken)
-    window = window_at(step, keyed_count(state), SCRUB_ENTITIES)
-    for place in range(window.first, window.last + 1):
-        hash_keyed(&hash_, &state.keyed[place - 1])
+    window = window_at(step, key_count(state), SCRUB_ENTITIES)
+    hash_keys(&hash_, state, window.first, window.last)
     hash_fees(&hash_, state)
     hash_tick_tables(&hash_, state)
     take(&hash_, state.trades_max)

@@ -30,6 +30,7 @@ from oms._core.image.writer cimport Writer, put, put_block
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.hash cimport folded, mix_lanes
+from oms._core.state.key_table cimport KeptKey, KeyTable, key_at
 from oms._core.state.ledger cimport Account, Position
 from oms._core.state.limits cimport Limits, Recent, recent_at
 from oms._core.state.sessions cimport (
@@ -119,8 +120,19 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
             put(writer, <uint64_t>state.rules_10_since_ns)
         if state.numbers.rule_version >= RULES_BUST_REPLAY:
             write_movements(writer, state)
+        if state.numbers.rule_version >= RULES_LASTING_KEYS:
+            write_payment_keys(writer, &state.payment_keys)
+        if state.numbers.rule_version >= RULES_GROWTH:
+            put(writer, state.next_trades_max)
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)
+
+
+cdef inline void write_payment_keys(Writer* writer, const KeyTable* table) noexcept nogil:
+    cdef uint32_t number
+    put(writer, table.count)
+    for number in range(table.count):
+        put_block(writer, key_at(table, number), sizeof(KeptKey))
 
 
 cdef inline void write_directory(Writer* writer, const State* state) noexcept nogil:

@@ -59,14 +59,21 @@ cdef struct PositionPool:
     uint32_t positions_max
     uint32_t home_bits  # an instrument has 2^home_bits homes
     uint32_t others  # the first slot after all homes
+    uint32_t accounts_max
+    uint32_t* last_of_account  # By account ID. This and the next link each account's slots.
+    uint32_t* earlier_of_account  # By slot.
+
+
+cdef inline uint32_t positions_room(const PositionPool* pool) noexcept nogil:
+    return pool.positions_max + RESTRICTION_POSITIONS
 
 
 cdef inline size_t position_slots(const PositionPool* pool) noexcept nogil:
-    return <size_t>pool.others + pool.positions_max
+    return <size_t>pool.others + positions_room(pool)
 
 
 cdef inline void positions_open(
-    PositionPool* pool, uint32_t positions_max, uint32_t instruments_max
+    PositionPool* pool, uint32_t positions_max, uint32_t instruments_max, uint32_t accounts_max
 ) noexcept nogil:
     """Take the memory, with at least as many homes as positions."""
     pool.positions_max = positions_max
@@ -74,13 +81,18 @@ cdef inline void positions_open(
         pool.home_bits += 1
     pool.others = (instruments_max + 1) << pool.home_bits
     pool.positions = <Position*>take_pages(position_slots(pool) * sizeof(Position))
-    pool.made = <uint32_t*>take_pages(<size_t>positions_max * sizeof(uint32_t))
-    chain_open(&pool.index, positions_max)
+    pool.made = <uint32_t*>take_pages(<size_t>positions_room(pool) * sizeof(uint32_t))
+    chain_open(&pool.index, positions_room(pool))
+    pool.accounts_max = accounts_max
+    pool.last_of_account = <uint32_t*>take_pages((<size_t>accounts_max + 1) * sizeof(uint32_t))
+    pool.earlier_of_account = <uint32_t*>take_pages(position_slots(pool) * sizeof(uint32_t))
 
 
 cdef inline void positions_close(PositionPool* pool) noexcept nogil:
     release_pages(pool.positions, position_slots(pool) * sizeof(Position))
-    release_pages(pool.made, <size_t>pool.positions_max * sizeof(uint32_t))
+    release_pages(pool.made, <size_t>positions_room(pool) * sizeof(uint32_t))
+    release_pages(pool.last_of_account, (<size_t>pool.accounts_max + 1) * sizeof(uint32_t))
+    release_pages(pool.earlier_of_account, position_slots(pool) * sizeof(uint32_t))
     chain_close(&pool.index)
 
 
@@ -145,11 +157,13 @@ cdef inline uint32_t position_make(
     """Make a position; the caller has checked that there is none, and room for it."""
     cdef uint32_t slot = position_home(pool, account_id, instrument_id)
     cdef bint is_at_home = pool.positions[slot].account_id == 0
-    INVARIANT(pool.count < pool.positions_max)
+    INVARIANT(pool.count < positions_room(pool))
     if not is_at_home:
         slot = pool.others + pool.index.count
     pool.made[pool.count] = slot
     pool.count += 1
+    pool.earlier_of_account[slot] = pool.last_of_account[account_id]
+    pool.last_of_account[account_id] = slot
     pool.positions[slot].account_id = account_id
     pool.positions[slot].instrument_id = instrument_id
     if is_at_home:

@@ -25,6 +25,7 @@ from oms._core.state.day_basis_table cimport DayBasisTable, day_basis_close, day
 from oms._core.state.day_usage cimport DayUsage, day_usage_close, day_usage_open
 from oms._core.state.directory cimport Instrument, Participant, User
 from oms._core.state.identities cimport Identities, identities_close, identities_open
+from oms._core.state.key_table cimport KeyTable, key_table_close, key_table_open
 from oms._core.state.ledger cimport Account, PositionPool, positions_close, positions_open
 from oms._core.state.earlier_scales cimport EarlierScales
 from oms._core.state.limits cimport Limits, Recent
@@ -52,7 +53,7 @@ cdef struct Capacities:
     uint32_t pegs_max
     uint32_t shown_pegs_max
     uint32_t client_order_ids_max  # only in snapshots from version 7 on
-    uint32_t padding
+    uint32_t payment_keys_max  # It is 0 before rule version 11.
 
 # The venue's scalars; a snapshot holds this struct as it is.
 cdef struct Numbers:
@@ -154,6 +155,11 @@ cdef struct State:
     Movements movements
     uint8_t uncorrected  # The UNCORRECTED bits of the last bust, for its answer. It is not state.
     uint8_t is_repeat  # The present administrative command has repeated a key. It is not state.
+    KeyTable payment_keys
+    uint32_t next_trades_max  # If it is not 0, it replaces `trades_max` with the next day.
+    uint32_t raised_currencies_max  # This and `raised` apply after this entry, unless they are 0.
+    Capacities raised
+    uint8_t is_raised  # One of those is not 0.
 
 
 cdef inline size_t grants_size(const State* state) noexcept nogil:
@@ -189,7 +195,11 @@ cdef inline void state_open(State* state, const Capacities* capacities) noexcept
     triggers_open(&state.triggers, capacities.orders_max, capacities.instruments_max)
     pegs_open(&state.pegs, capacities.orders_max, capacities.instruments_max)
     levels_open(&state.levels, capacities.orders_max, capacities.instruments_max)
-    positions_open(&state.positions, capacities.positions_max, capacities.instruments_max)
+    positions_open(
+        &state.positions, capacities.positions_max, capacities.instruments_max,
+        capacities.accounts_max,
+    )
+    key_table_open(&state.payment_keys, capacities.payment_keys_max)
     chain_open(&state.index, capacities.orders_max)
     links_open(&state.links, capacities.orders_max)
     close_only_open(&state.close_only, capacities.accounts_max)
@@ -276,6 +286,16 @@ cdef inline void trades_open(State* state, uint32_t trades_max) noexcept nogil:
         )
 
 
+cdef inline void trades_close(State* state) noexcept nogil:
+    release_pages(state.trades, state.trades_max * sizeof(TradeRecord))
+    movements_close(&state.movements)
+    release_pages(state.traded_instruments, state.trades_max * sizeof(uint32_t))
+    release_pages(state.ended_names, 2 * <size_t>state.trades_max * sizeof(EndedName))
+    release_pages(state.entry_fills, 2 * <size_t>state.trades_max * sizeof(EntryFill))
+    release_pages(state.days_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
+    release_pages(state.positions_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
+
+
 cdef inline void state_close(State* state) noexcept nogil:
     """Release all memory; the state is then as after `state_clear`."""
     cdef uint32_t i
@@ -346,13 +366,8 @@ cdef inline void state_close(State* state) noexcept nogil:
         release_pages(state.windows, windows_size(state))
         release_pages(state.keyed, POSTING_KEYS_MAX * sizeof(KeyedPosting))
         release_pages(state.acts, ACT_KEYS_MAX * sizeof(ActOutcome))
-        release_pages(state.trades, state.trades_max * sizeof(TradeRecord))
-        movements_close(&state.movements)
-        release_pages(state.traded_instruments, state.trades_max * sizeof(uint32_t))
-        release_pages(state.ended_names, 2 * <size_t>state.trades_max * sizeof(EndedName))
-        release_pages(state.entry_fills, 2 * <size_t>state.trades_max * sizeof(EntryFill))
-        release_pages(state.days_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
-        release_pages(state.positions_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
+        key_table_close(&state.payment_keys)
+        trades_close(state)
     state_clear(state)
 
 
@@ -405,6 +420,27 @@ cdef inline bint may_enter(
 cdef inline uint32_t date_of_names(const State* state) noexcept nogil:
     """The day that a client order id gets when it is used now."""
     return state.numbers.name_date if state.numbers.name_date else state.numbers.trading_date
+
+
+cdef inline uint32_t table_code(const State* state, uint32_t table) noexcept nogil:
+    """Return the figure that names a full table in a rejection, or 0 before rule version 11."""
+    return table if state.numbers.rule_version >= RULES_GROWTH else 0
+
+
+cdef inline uint32_t positions_with_restrictions(const State* state) noexcept nogil:
+    """Return the number of positions up to which a restriction can add one."""
+    if state.numbers.rule_version < RULES_GROWTH:
+        return state.capacities.positions_max
+    return state.capacities.positions_max + RESTRICTION_POSITIONS
+
+
+cdef inline uint32_t size_of_table(const State* state, uint32_t table) noexcept nogil:
+    """Return the present capacity of a table. `Capacities` has the first ones in their order."""
+    if table == TABLE_TRADES:
+        return state.trades_max
+    if table == TABLE_CURRENCIES:
+        return state.currencies_max
+    return (<const uint32_t*>&state.capacities)[table - 1]
 
 
 cdef inline uint32_t keyed_count(const State* state) noexcept nogil:

@@ -13,7 +13,7 @@ from oms._core.checks.numbering cimport start_numbers
 from oms._core.events.order_events cimport number_in_session
 from oms._core.layout.types cimport *
 from oms._core.state.sessions cimport begin_stream
-from oms._core.state.state cimport State, add_event
+from oms._core.state.state cimport State, add_event, trades_close, trades_open
 from oms._core.trading.day_limits cimport clear_day_usage
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.phase_change cimport has_turns_left, move_all
@@ -48,6 +48,10 @@ cdef inline uint8_t apply_start_day(State* state, const DayRecord* record) noexc
     state.numbers.midnight_ns = record.midnight_ns
     state.day_match_id = state.numbers.match_id
     state.movements.count = 0
+    if state.next_trades_max:
+        trades_close(state)
+        trades_open(state, state.next_trades_max)
+        state.next_trades_max = 0
     clear_day_usage(state)
     for i in range(1, state.numbers.session_count + 1):
         begin_stream(&state.sessions[i], state.numbers.last_timestamp)

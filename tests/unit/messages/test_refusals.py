@@ -77,6 +77,7 @@ def test_every_refusal_of_an_order_has_words() -> None:
     """A name alone explains nothing."""
     of_administrators = {
         *range(R.NOT_ADMIN, R.ALREADY_BUSTED + 1), R.NOT_TIGHTER, R.DIRECTORY_CHANGED, R.DELISTED,
+        R.KEYS_FULL,
     }  # fmt: skip
     for reason in (*RejectReason, *NameReject):
         if reason and (reason not in of_administrators or reason == R.UNKNOWN_ID):

@@ -1,0 +1,53 @@
+"""States each capacity of the engine: its configuration key, its ceiling and how it fills.
+
+From rule version 11 on, SET_CAPACITY raises any of them, and the figure `needed` of an order's
+CAPACITY rejection is the full `Table`. So is that of a RATE_LIMIT for the table DUPLICATES.
+"""
+
+from typing import Final, NamedTuple
+
+from oms import bounds
+from oms.messages.enums import Table
+from oms.messages.rule_versions import RULES_GROWTH
+
+_FACTOR: Final = 16  # Most ceilings are this multiple of the default.
+_CLIENT_ORDER_IDS_MAX: Final = 1_000_000
+
+
+class Capacity(NamedTuple):
+    """The fixed facts about one table."""
+
+    ceiling: int
+    is_freed: bool  # Entries leave the table, so a rejection can pass without an operator.
+    bounds_work: bool = False  # It limits what one log entry may have to do.
+
+
+CAPACITIES: Final[dict[Table, Capacity]] = {
+    Table.ORDERS: Capacity(bounds.HARD_ORDERS_MAX, is_freed=True),
+    Table.INSTRUMENTS: Capacity(bounds.INSTRUMENTS_MAX * _FACTOR, is_freed=False),
+    Table.PARTICIPANTS: Capacity(bounds.PARTICIPANTS_MAX * _FACTOR, is_freed=False),
+    Table.ACCOUNTS: Capacity(bounds.ACCOUNTS_MAX * _FACTOR, is_freed=False),
+    Table.USERS: Capacity(bounds.USERS_MAX * _FACTOR, is_freed=False),
+    Table.SESSIONS: Capacity(bounds.SESSIONS_MAX * _FACTOR, is_freed=False),
+    Table.POSITIONS: Capacity(bounds.HARD_POSITIONS_MAX, is_freed=False),
+    Table.DUPLICATES: Capacity(bounds.DUPLICATES_MAX * _FACTOR, is_freed=True, bounds_work=True),
+    Table.STOPS: Capacity(bounds.HARD_STOPS_MAX, is_freed=True, bounds_work=True),
+    Table.TRAILING_STOPS: Capacity(bounds.HARD_TRAILING_STOPS_MAX, is_freed=True, bounds_work=True),
+    Table.PEGS: Capacity(bounds.HARD_PEGS_MAX, is_freed=True, bounds_work=True),
+    Table.SHOWN_PEGS: Capacity(bounds.HARD_SHOWN_PEGS_MAX, is_freed=True, bounds_work=True),
+    Table.CLIENT_ORDER_IDS: Capacity(_CLIENT_ORDER_IDS_MAX * _FACTOR, is_freed=True),
+    Table.PAYMENT_KEYS: Capacity(bounds.HARD_PAYMENT_KEYS_MAX, is_freed=True),
+    Table.TRADES: Capacity(bounds.TRADES_MAX, is_freed=True),
+    Table.CURRENCIES: Capacity(bounds.CURRENCIES_MAX, is_freed=False),
+}
+
+
+def key_of(table: Table) -> str:
+    """Return the configuration key, which is also the field of GENESIS and SET_CAPACITY."""
+    return f"{table.name.lower()}_max"
+
+
+def ceiling_of(table: Table, rule_version: int) -> int:
+    if table is Table.POSITIONS and rule_version < RULES_GROWTH:
+        return bounds.POSITIONS_MAX * _FACTOR
+    return CAPACITIES[table].ceiling
