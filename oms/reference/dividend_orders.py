@@ -48,15 +48,18 @@ def lower_all(
         if order.leaves and prices is not None and 0 in prices:
             matcher.take_away(venue, events, order, CancelReason.DIVIDEND, EventFlag(0))
     before = events.top(instrument_id)
-    moved = [(order, prices) for order, prices in planned if order.leaves and prices]
+    # Hidden orders that keep their price are put back too, so that a level stays sorted by ID.
+    moved = [(o, prices) for o, prices in planned if o.leaves and (prices or o.is_hidden)]
     for order, _ in moved:
         if is_in_book(order):
             book.remove(order)
     for order, prices in moved:
-        _set_prices(venue, dividend, order, prices)
+        if prices:
+            _set_prices(venue, dividend, order, prices)
         if is_in_book(order):
             book.add(order)
-        _restate(venue, events, order)
+        if prices:
+            _restate(venue, events, order)
     sort_stops(venue, instrument_id)
     for link in instrument.dormant.links.values():
         link_holds.correct(venue, link)

@@ -130,7 +130,7 @@ cdef inline bint is_too_much(const State* state, const CorporateRecord* record) 
 cdef inline uint8_t carry_out_action(State* state, const CorporateRecord* record) noexcept nogil:
     cdef uint8_t reason = REJECT_NONE
     cdef uint32_t count
-    cdef Listed* listed = list_orders(state, record.instrument_id, False, &count)
+    cdef Listed* listed = list_orders(state, record.instrument_id, &count)
     if count > MATCHES_MAX:
         reason = REJECT_CAPACITY
     elif is_too_much(state, record):

@@ -8,7 +8,9 @@ from libc.stdlib cimport calloc, free
 
 from oms._core.admin.order_list cimport Listed, put_back, restate, take_out
 from oms._core.books.link_table cimport Link, given_stop_of, leg_slots, link_of
-from oms._core.books.order_pool cimport ORDER_HAS_TERMS, ORDER_LINKED, ORDER_STOP, Order
+from oms._core.books.order_pool cimport (
+    ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_LINKED, ORDER_MARKET, ORDER_STOP, Order,
+)
 from oms._core.books.triggers cimport Stop, waits_for_rise
 from oms._core.checks.link_holds cimport correct_holds
 from oms._core.checks.refusals cimport market_at
@@ -159,14 +161,21 @@ cdef inline uint32_t new_limit(
 
 
 cdef inline void lift_order(State* state, Lowered* plan) noexcept nogil:
-    """Take an order out. A stop order always is, so that its level stays sorted by order ID."""
+    """Take an order out. Hidden and stop orders always are, so that a level stays sorted by ID."""
     cdef const Order* order = &state.pool.orders[plan.slot]
-    if order.leaves == 0 or not (plan.is_changed or order.flags & ORDER_STOP):
+    if order.leaves == 0 or not (plan.is_changed or order.flags & (ORDER_STOP | ORDER_HIDDEN)):
         return
     plan.is_taken_out = 1
     plan.peak = peak_of(state, plan.slot)
     plan.shown = shown_of(state, plan.slot) if plan.peak else 0
+    count_market(state, order, -<int64_t>order.leaves)
     take_out(state, plan.slot)
+
+
+cdef inline void count_market(State* state, const Order* order, int64_t qty) noexcept nogil:
+    """Change the quantity of market orders in the level of a hidden order."""
+    if order.flags & ORDER_MARKET and order.flags & ORDER_HIDDEN:
+        state.levels.market[order.level] += qty
 
 
 cdef inline void place_order(
@@ -178,6 +187,7 @@ cdef inline void place_order(
         if plan.has_stop:
             set_stop_price(state, dividend, plan.slot, plan.stop)
     put_back(state, plan.slot, plan.shown)
+    count_market(state, order, order.leaves)
     if plan.peak:
         state.pool.reserves[plan.slot].peak = plan.peak
     if plan.is_changed:

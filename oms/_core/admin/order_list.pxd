@@ -11,7 +11,7 @@ from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_HIDDEN, ORDER_PEG, 
 from oms._core.books.triggers cimport Stop, park, trailing_add, unpark
 from oms._core.checks.fees cimport hold_fees
 from oms._core.checks.hidden cimport book_of, hidden_left, hidden_link
-from oms._core.checks.order_walk cimport PARTS, WAITING, OrderWalk, first_order, next_order
+from oms._core.checks.order_walk cimport IN_BOOK, PARTS, WAITING, OrderWalk, first_order, next_order
 from oms._core.events.order_events cimport order_restated
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, price_key
@@ -20,28 +20,32 @@ from oms._core.state.state cimport State, balance_of
 from oms._core.trading.reserve cimport shown_of, start_reserve, stop_reserve
 
 cdef struct Listed:
-    uint64_t turn  # The orders are sorted by it.
+    uint64_t turn  # The orders are sorted by it, and then by their place in the walk.
+    uint32_t place
     uint32_t slot
 
 
 cdef inline Listed* list_orders(
-    const State* state, uint32_t instrument_id, bint sorts_hidden, uint32_t* count
+    const State* state, uint32_t instrument_id, uint32_t* count
 ) noexcept nogil:
     """Return at most MATCHES_MAX + 1 orders. The caller frees the list."""
     cdef Listed* listed = <Listed*>malloc((MATCHES_MAX + 1) * sizeof(Listed))
     INVARIANT(listed != NULL)
-    count[0] = find_orders(state, instrument_id, sorts_hidden, listed)
+    count[0] = find_orders(state, instrument_id, listed)
     return listed
 
 
 cdef inline int compare_turns(const void* left, const void* right) noexcept nogil:
     cdef uint64_t a = (<const Listed*>left).turn
     cdef uint64_t b = (<const Listed*>right).turn
+    if a == b:
+        a = (<const Listed*>left).place
+        b = (<const Listed*>right).place
     return -1 if a < b else a > b
 
 
 cdef inline uint32_t find_orders(
-    const State* state, uint32_t instrument_id, bint sorts_hidden, Listed* found
+    const State* state, uint32_t instrument_id, Listed* found
 ) noexcept nogil:
     """Find the instrument's live orders, one more than allowed at most, sorted as they will be put
     back. Returns their number.
@@ -55,8 +59,11 @@ cdef inline uint32_t find_orders(
         while slot and count <= MATCHES_MAX:
             found[count].slot = slot
             found[count].turn = part << 62 | count
-            if sorts_hidden and state.pool.orders[slot].flags & ORDER_HIDDEN:
+            found[count].place = count
+            if state.pool.orders[slot].flags & ORDER_HIDDEN:
                 found[count].turn = state.pool.orders[slot].order_id | <uint64_t>1 << 60
+                if part == IN_BOOK and state.pool.orders[slot].prev:  # It stays behind that order.
+                    found[count].turn = max(found[count].turn, found[count - 1].turn)
             elif part == WAITING and not state.triggers.stops[slot].is_elected:
                 found[count].turn = state.pool.orders[slot].order_id | <uint64_t>1 << 61
             count += 1

@@ -95,7 +95,7 @@ cdef inline uint8_t apply_split_shares(State* state, const SplitRecord* record) 
     combine_splits(&its)
     found = <SplitOrder*>calloc(MATCHES_MAX + 1, sizeof(SplitOrder))
     INVARIANT(found != NULL)
-    listed = list_orders(state, its.instrument_id, True, &count)
+    listed = list_orders(state, its.instrument_id, &count)
     for i in range(count):
         found[i].slot = listed[i].slot
     free(listed)
