@@ -9,6 +9,8 @@ from collections.abc import Callable
 from enum import IntEnum, IntFlag
 from typing import Final
 
+from oms.bounds import PER_SHARE_SCALE
+from oms.history import payments
 from oms.history.admin_names import CREATES, SCALE, AdminNames, Fields, Place, decode_fields
 from oms.history.cells import decimal_text
 from oms.history.safe_text import date_text, utc_text
@@ -28,6 +30,8 @@ _VERBS: Final = {
     "SET_RULES": "set the rule version", "SET_USER": "change a user",
     "SET_CREDENTIAL": "set a credential", "SET_SESSION": "change a session",
     "FORGET_NAMES": "forget client order IDs", "RESTORE": "restore the venue from a backup",
+    "PAY_DIVIDEND": "pay a dividend", "DELIST": "delist an instrument",
+    "RELIST": "list an instrument again",
 }  # fmt: skip
 _ORDER: Final = """
 SELECT account_id FROM (
@@ -72,11 +76,15 @@ _ALWAYS: Final = {
     "SET_CREDENTIAL": ("place", "credential_kind"),
     "SET_LAST_PRICE": ("last_price",),
     "SET_DAY_LIMITS": ("account_id",),
+    "DELIST": ("amount",),
 }
 _MEANING_OF_0: Final = {"GRANT": "venue", "SET_RISK": "default", "SET_DAY_LIMITS": "default"}
-_NOT_SHOWN: Final = frozenset(
-    ("salt", "key_hash", "verifier", "is_killed", "is_disabled", "records_following", "refused_for")
-)
+_NOT_SHOWN: Final = frozenset((
+    "salt", "key_hash", "verifier", "is_killed", "is_disabled", "records_following", "refused_for",
+    "is_repeated", *payments.STORED_FIELDS,
+))  # fmt: skip
+# In these commands, the field `amount` is for one share, and is shown under another name.
+_PER_SHARE_NAMES: Final = {"PAY_DIVIDEND": "amount_per_share", "DELIST": "price_per_share"}
 _ENUMS: Final[dict[str, type[IntEnum | IntFlag]]] = {
     "entitlements": e.Entitlement, "restriction": e.Restriction, "mode": e.SelfTrade,
     "credential_kind": e.CredentialKind, "short_sale": e.ShortSale, "settings": e.SessionSetting,
@@ -88,6 +96,7 @@ _OPTIONS: Final[dict[str, type[IntFlag]]] = {
 _DIGITS: Final = {
     "cost": 4, "max_order_value": 4, "max_exposure": 4, "max_day_loss": 4, "max_day_value": 4,
     "rate": 8, "maker_rate": 7, "taker_rate": 7,
+    **dict.fromkeys(_PER_SHARE_NAMES.values(), PER_SHARE_SCALE),
 }  # fmt: skip
 _PRICES: Final = frozenset(("tick_size", "reference_price", "last_price"))
 _MONEY_DIGITS: Final = 4
@@ -123,6 +132,8 @@ class AdminWords:
             for name, value in fields.items()
         ]
         words = f"{verb}: {', '.join(parts)}" if parts else verb
+        if stored.get("is_repeated"):
+            return f"{words} (repeated, without effect)"
         invalid = stored.get("refused_for")
         return f"{words} (invalid: {_label(str(invalid))})" if invalid else words
 
@@ -202,7 +213,10 @@ def _shown_fields(command: str, stored: Fields) -> Fields:
                 fields |= values
     if command.startswith("DEPOSIT"):
         fields["amount"] = abs(_number(fields, "amount"))
-    return {name: value for name, value in fields.items() if name not in _NOT_SHOWN}
+    renamed = {"amount": _PER_SHARE_NAMES.get(command, "amount")}
+    return {
+        renamed.get(name, name): value for name, value in fields.items() if name not in _NOT_SHOWN
+    }
 
 
 def _with_scope_named(command: str, stored: Fields) -> Fields:

@@ -15,5 +15,6 @@ def encode(
     * `date`: days since 1970
     * `timestamptz`: nanoseconds since 1970, of which whole microseconds are kept
     * `numeric`: units of 0.0001
+    * `numeric_e6`: units of 0.000001
     * `text`: a string, in which NUL becomes U+FFFD, because PostgreSQL cannot store it
     """

@@ -13,11 +13,11 @@ from libc.stdint cimport int32_t, int64_t, uint64_t
 from libc.string cimport memchr, memcpy
 
 cdef enum:
-    BIGINT, INTEGER, DATE, TIMESTAMPTZ, NUMERIC, TEXT
+    BIGINT, INTEGER, DATE, TIMESTAMPTZ, NUMERIC, NUMERIC_E6, TEXT
 
 cdef dict TYPES = {
     "bigint": BIGINT, "integer": INTEGER, "date": DATE, "timestamptz": TIMESTAMPTZ,
-    "numeric": NUMERIC, "text": TEXT,
+    "numeric": NUMERIC, "numeric_e6": NUMERIC_E6, "text": TEXT,
 }
 cdef bytes HEADER = b"PGCOPY\n\xff\r\n\0" + bytes(8)  # It has no flags and no extension.
 cdef int64_t EPOCH_DAYS = 10_957  # PostgreSQL counts from 2000-01-01.
@@ -76,23 +76,29 @@ cdef class Output:
         if kind == TIMESTAMPTZ:
             return self.sized(<int64_t> value // 1_000 - EPOCH_US, 8)
         if kind == NUMERIC:
-            return self.numeric(value)
+            return self.numeric(value, False)
+        if kind == NUMERIC_E6:
+            return self.numeric(value, True)
         return self.text(value)
 
-    cdef int numeric(self, int64_t units) except -1:
-        """The digits have the base 10,000, so the last one is the four decimal places."""
+    cdef int numeric(self, int64_t units, bint has_six_places) except -1:
+        """The digits have the base 10,000, so each has four decimal places."""
         cdef uint64_t rest = -<uint64_t> units if units < 0 else <uint64_t> units
-        cdef int digits[5]
+        cdef int digits[6]
         cdef int count = 0
+        if has_six_places and rest:
+            digits[0] = <int> (rest % 100) * 100
+            rest //= 100
+            count = 1
         while rest:
             digits[count] = <int> (rest % 10_000)
             rest //= 10_000
             count += 1
         self.number(8 + 2 * count, 4)
         self.number(count, 2)
-        self.number(count - 2 if count else 0, 2)  # The first digit's power of the base.
+        self.number(count - 2 - has_six_places if count else 0, 2)  # The first digit's power.
         self.number(0x4000 if units < 0 else 0, 2)  # The sign.
-        self.number(4, 2)  # The decimal places to display.
+        self.number(6 if has_six_places else 4, 2)  # The decimal places to display.
         while count:
             count -= 1
             self.number(digits[count], 2)

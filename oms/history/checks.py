@@ -7,9 +7,11 @@ from typing import Final
 
 import msgspec
 
-from oms.history import links
+from oms.history import links, payments
 from oms.history.splits import totals_of_split_orders
 from oms.history.store import sum_of_rows
+from oms.messages.corporate_actions import payment_for
+from oms.messages.decimals import SCALE
 
 _NAMED: Final = """
 LEFT JOIN accounts USING (account_id) LEFT JOIN currencies USING (currency_id)
@@ -70,6 +72,14 @@ CHECKS: Final = {
       SELECT DISTINCT 'log index ' || log_index FROM movements
       WHERE what IN ('TRADE', 'BUST', 'TRANSFER')
       GROUP BY log_index, currency_id, instrument_id HAVING sum(amount_e4) <> 0
+    """,
+    "each dividend and delisting pays the position times the amount per share": f"""
+      SELECT DISTINCT 'log index ' || m.log_index FROM move_rows AS m {payments.JOIN_SHARES}
+      WHERE {payments.IS_PAYMENT} AND m.currency_id > 0 AND (
+        m.amount_e4 IS NOT payment_e4({payments.PAID_POSITION_E4}, {payments.PER_SHARE_E6})
+        OR (s.account_id, s.what) IS NOT (m.account_id, m.what)
+        OR iif(m.what = 'DELISTING', s.balance_e4, s.amount_e4) <> 0
+      )
     """,
     "each trade has two equal and opposite sides": """
       SELECT 'match ' || match_id FROM (
@@ -151,8 +161,16 @@ def faults(db: sqlite3.Connection, check: str, most: int) -> list[str]:
     """The places where a check fails, at most `most` of them."""
     query = f"{CHECKS[check]} LIMIT {most}"
     links.add_functions(db)
+    db.create_function("payment_e4", 2, _payment_e4, deterministic=True)
     try:
         totals = totals_of_split_orders(db) if _SPLIT_TOTALS in query else {}
         return [str(place) for (place,) in db.execute(query, {"split_totals": json.dumps(totals)})]
     except (sqlite3.DatabaseError, msgspec.DecodeError) as error:
         return [f"cannot be read: {error}"]
+
+
+def _payment_e4(position_e4: int | None, per_share: int | None) -> int | None:
+    """The product can exceed the 64 bits of SQLite's integers."""
+    if position_e4 is None or per_share is None:
+        return None
+    return payment_for(position_e4, per_share, SCALE)

@@ -12,12 +12,13 @@ from typing import Final
 
 import msgspec
 
+from oms.bounds import PER_SHARE_SCALE
 from oms.errors import StorageError
 from oms.history.cells import Holds, Value
 from oms.history.contract_values import Contracts
 from oms.history.log_header import Description, Header, ScaledUnits
 from oms.history.positions import Found, Search
-from oms.history.reports import KEPT_QUANTITY, ORDERS, TICKET, Report
+from oms.history.reports import KEPT_QUANTITY, ORDERS, PER_SHARE, TICKET, Report
 from oms.history.store import Store, sum_of_row
 from oms.history.valued_rows import StoredUnits, valued_rows
 from oms.messages.decimals import SCALE
@@ -54,7 +55,10 @@ def described(report: Report, description: Description) -> Report:
     if changes_rows(description):
         money = Contracts(description).decimals
         found = found._replace(read=partial(_read, report, description))
-    decimals = _by_column(report, price=price, average=average, quantity=quantity, money=money)
+    decimals = _by_column(
+        report, price=price, average=average, quantity=quantity, money=money,
+        per_share=price + PER_SHARE_SCALE - SCALE,
+    )  # fmt: skip
     return found._replace(scaled_decimals=decimals)
 
 
@@ -68,7 +72,7 @@ def with_price_factor(
 ) -> Found:
     """Multiply the prices in the rows of a report that `described` has not changed yet."""
     factor = _price_factor(description)
-    return _multiplied(found, _by_column(report, price=factor, average=factor))
+    return _multiplied(found, _by_column(report, price=factor, average=factor, per_share=factor))
 
 
 def _read(report: Report, description: Description, search: Search) -> Found:
@@ -98,8 +102,9 @@ def _multiplied(found: Iterable[tuple[Value, ...]], factors: tuple[int, ...]) ->
 
 
 def _by_column(
-    report: Report, *, price: int = 0, average: int = 0, quantity: int = 0, money: int = 0
-) -> tuple[int, ...]:
+    report: Report, *, price: int = 0, average: int = 0, quantity: int = 0, money: int = 0,
+    per_share: int = 0,
+) -> tuple[int, ...]:  # fmt: skip
     """For each column, the argument for its kind of amount, or 0 if it has no amounts."""
     by_name = {
         **dict.fromkeys(_PRICES, price),
@@ -107,6 +112,7 @@ def _by_column(
         **dict.fromkeys(_MONEY, money),
         "open": quantity if report in (ORDERS, TICKET) else price,
         "average_price": average,
+        PER_SHARE: per_share,
     }
     return tuple(
         by_name[name.rstrip("_0123456789")] if kind is Holds.AMOUNT else 0

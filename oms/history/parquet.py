@@ -14,6 +14,7 @@ from pyarrow.parquet import ParquetWriter
 from oms.history.cells import Holds, Value
 from oms.history.contract_values import CONTRACT_DECIMALS
 from oms.history.reports import Report
+from oms.messages.decimals import SCALE
 
 _PRECISION: Final = 19  # The digits of a 64-bit integer.
 _WIDE_PRECISION: Final = 38  # Money that is valued by contract terms can exceed 64 bits.
@@ -60,8 +61,8 @@ def parquet_writer(file: BinaryIO, report: Report) -> Iterator[Callable[[list[pa
     with ParquetWriter(file, schema, use_dictionary=repeating, write_statistics=rising) as writer:
 
         def write(columns: list[pa.Array]) -> None:
-            if report.scaled_decimals:
-                columns = list(map(_with_decimals, columns, report.scaled_decimals))
+            if set(report.decimals) != {SCALE}:
+                columns = list(map(_with_decimals, columns, report.decimals))
             writer.write_batch(pa.record_batch(columns, schema=schema))
 
         yield write

@@ -13,6 +13,7 @@ from functools import lru_cache
 from itertools import islice
 from typing import Final, NamedTuple
 
+from oms.bounds import PER_SHARE_SCALE
 from oms.history import audit_trail, links, positions, statements, tickets
 from oms.history.audit_trail import PLACES
 from oms.history.cells import Holds, Value
@@ -25,6 +26,8 @@ from oms.messages import words
 from oms.messages.decimals import SCALE
 from oms.messages.order import read_standing
 from oms.messages.terms import TERMS_BY_NAME, Unit
+
+PER_SHARE: Final = "per_share"  # This is the only amount of a venue that has six decimal places.
 
 
 class Audience(Enum):
@@ -54,7 +57,9 @@ class Report(NamedTuple):
     @property
     def decimals(self) -> tuple[int, ...]:
         """For each column, the decimal places of its integers if they are amounts."""
-        return self.scaled_decimals or (SCALE,) * len(self.columns)
+        return self.scaled_decimals or tuple(
+            PER_SHARE_SCALE if name == PER_SHARE else SCALE for name in self.columns
+        )
 
 
 class Selection(NamedTuple):
@@ -213,7 +218,7 @@ STATEMENT: Final = Report(
     {
         "trading_date": Holds.DATE, "time": Holds.TIME, "what": _W, "currency": _W, "amount": _A,
         "balance": _A, "symbol": _T, "quantity": _A, "price": _A, "position": _A, "cost": _A,
-        "realised": _A, "unrealised": _A, "match_id": _N, "posting_key": _W,
+        "realised": _A, "unrealised": _A, "match_id": _N, "posting_key": _W, PER_SHARE: _A,
     },
     "",
     frozenset(("trading_date", "posting_key")),

@@ -484,9 +484,9 @@ CREATE VIEW movements (
   instrument_id,  -- which shares; 0: it is money
   amount_e4,  -- below zero: the account has paid or given
   balance_e4,  -- what it had behind it
-  what,  -- TRADE, FEE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST, SPLIT or GAP
+  what,  -- TRADE, FEE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST, SPLIT, DIVIDEND, DELISTING or GAP
   match_id,  -- the trade; 0: it is of none
-  posting_key  -- the key that the administrator gave a deposit or transfer
+  posting_key  -- the key that the administrator gave the command
 ) AS
 SELECT m.log_index, m.line, d.trading_date, m.time_ns, m.account_id, m.currency_id, m.instrument_id,
   m.amount_e4, m.balance_e4, m.what, m.match_id, m.posting_key
@@ -525,9 +525,9 @@ CREATE VIEW cash_moves (
   currency_id,  -- which money
   amount_e4,  -- below zero: the account has paid
   balance_e4,  -- what it had behind it
-  what,  -- TRADE, FEE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST, SPLIT or GAP
+  what,  -- TRADE, FEE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST, SPLIT, DIVIDEND, DELISTING or GAP
   match_id,  -- the trade; 0: it is of none
-  posting_key  -- the key that the administrator gave a deposit or transfer
+  posting_key  -- the key that the administrator gave the command
 ) AS
 SELECT log_index, line, trading_date, time_ns, account_id, currency_id, amount_e4, balance_e4, what, match_id,
   posting_key
@@ -543,9 +543,9 @@ CREATE VIEW share_moves (
   instrument_id,  -- which shares
   amount_e4,  -- below zero: the account has given
   balance_e4,  -- what it had behind it
-  what,  -- TRADE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST, SPLIT or GAP
+  what,  -- TRADE, DEPOSIT, WITHDRAWAL, TRANSFER, BUST, SPLIT, DIVIDEND, DELISTING or GAP
   match_id,  -- the trade; 0: it is of none
-  posting_key  -- the key that the administrator gave a deposit or transfer
+  posting_key  -- the key that the administrator gave the command
 ) AS
 SELECT log_index, line, trading_date, time_ns, account_id, instrument_id, amount_e4, balance_e4, what, match_id,
   posting_key

@@ -11,6 +11,7 @@ from itertools import dropwhile
 from operator import itemgetter
 from typing import Final
 
+from oms.history.payments import IS_PAYMENT, PER_SHARE_E6
 from oms.history.positions import Found, Search
 
 KEY_LENGTH: Final = 5
@@ -28,20 +29,20 @@ SELECT
 """.format("trading_date BETWEEN :from_date AND :to_date")
 _OPENING: Final = """
 SELECT NULL, NULL, 'OPENING', code, NULL, iif(currency_id, opening_e4, NULL), symbol, NULL, NULL,
-  iif(instrument_id, opening_e4, NULL), NULL, NULL, NULL, NULL, '',
+  iif(instrument_id, opening_e4, NULL), NULL, NULL, NULL, NULL, '', NULL,
   1, 0, 0, instrument_id, currency_id
 FROM holdings LEFT JOIN currencies USING (currency_id) LEFT JOIN instruments USING (instrument_id)
 WHERE trading_date = :date AND account_id = :account_id ORDER BY instrument_id, currency_id
 """
 _CLOSING: Final = """
 SELECT NULL, NULL, 'CLOSING', code, NULL, cash_e4, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
-  '', 3, 0, 0, 0, currency_id
+  '', NULL, 3, 0, 0, 0, currency_id
 FROM balances LEFT JOIN currencies USING (currency_id)
 WHERE trading_date = :date AND account_id = :account_id ORDER BY currency_id
 """
 _POSITIONS: Final = """
 SELECT NULL, NULL, 'POSITION', NULL, NULL, NULL, symbol, NULL, NULL, quantity_e4, cost_e4,
-  realised_e4, unrealised_e4, NULL, '', 4, 0, 0, instrument_id, 0
+  realised_e4, unrealised_e4, NULL, '', NULL, 4, 0, 0, instrument_id, 0
 FROM positions LEFT JOIN instruments USING (instrument_id)
 WHERE trading_date = :date AND account_id = :account_id ORDER BY instrument_id
 """
@@ -51,14 +52,14 @@ LEFT JOIN currencies AS c ON c.currency_id = f.currency_id
 """
 _FEE: Final = """
 d.trading_date, e.time_ns, 'FEE', c.code, {amount}, {balance}, NULL, NULL, NULL, NULL, NULL, NULL,
-NULL, f.match_id, '', 2, e.log_index, f.line + {line}, 0, f.currency_id
+NULL, f.match_id, '', NULL, 2, e.log_index, f.line + {line}, 0, f.currency_id
 """
 _HAS_FEE: Final = "f.fee_e4 <> 0 AND f.fee_account_id > 0"
 # Each result contains the row of a trade, the row of its fee, and whether there is a fee.
 _TRADES: Final = f"""
 SELECT d.trading_date, e.time_ns, 'TRADE', c.code, iif(k.side = 'BUY', -f.value_e4, f.value_e4),
   f.cash_e4, i.symbol, iif(k.side = 'BUY', f.quantity_e4, -f.quantity_e4), f.price_e4, f.shares_e4,
-  NULL, NULL, NULL, f.match_id, '', 2, e.log_index, f.line, f.instrument_id, f.currency_id,
+  NULL, NULL, NULL, f.match_id, '', NULL, 2, e.log_index, f.line, f.instrument_id, f.currency_id,
   {_FEE.format(amount="-f.fee_e4", balance="f.cash_e4 - f.fee_e4", line=2)}, {_HAS_FEE}
 FROM fill_rows AS f INDEXED BY fills_of_account CROSS JOIN kinds AS k USING (kind) {_JOINS}
   LEFT JOIN instruments AS i ON i.instrument_id = f.instrument_id
@@ -70,21 +71,22 @@ FROM fill_rows AS f INDEXED BY fees_of_account {_JOINS}
 WHERE f.fee_account_id = :account_id AND {_HAS_FEE} AND f.event_seq BETWEEN :first AND :last
 ORDER BY f.event_seq
 """
-# `s` is the row's movement of shares. That of a busted trade is on the line after its money.
-_OTHERS: Final = """
+# `s` is the row's movement of shares. That of a bust or a payment is on the line after its money.
+_IS_PAIR: Final = f"(m.what = 'BUST' OR {IS_PAYMENT})"
+_OTHERS: Final = f"""
 SELECT d.trading_date, m.time_ns, m.what, c.code, iif(m.currency_id, m.amount_e4, NULL),
   iif(m.currency_id, m.balance_e4, NULL), i.symbol, s.amount_e4,
   iif(s.amount_e4,
     (SELECT price_e4 FROM fill_rows AS f WHERE f.match_id = m.match_id AND f.pair > 0), NULL),
-  s.balance_e4, NULL, NULL, NULL, nullif(m.match_id, 0), m.posting_key,
+  s.balance_e4, NULL, NULL, NULL, nullif(m.match_id, 0), m.posting_key, {PER_SHARE_E6},
   2, m.log_index, m.line, coalesce(s.instrument_id, 0), m.currency_id
 FROM move_rows AS m INDEXED BY moves_of_day CROSS JOIN days AS d ON d.day = m.day
-  LEFT JOIN move_rows AS s ON s.log_index = m.log_index AND s.line = m.line + (m.what = 'BUST')
+  LEFT JOIN move_rows AS s ON s.log_index = m.log_index AND s.line = m.line + {_IS_PAIR}
     AND s.instrument_id > 0
   LEFT JOIN currencies AS c ON c.currency_id = m.currency_id
   LEFT JOIN instruments AS i ON i.instrument_id = s.instrument_id
 WHERE m.account_id = :account_id AND m.day = :day AND m.log_index >= :log_index
-  AND (m.currency_id OR m.match_id = 0)
+  AND (m.currency_id OR NOT {_IS_PAIR})
 ORDER BY m.log_index, m.line
 """
 _NEXT_FILL: Final = """

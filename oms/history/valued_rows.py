@@ -12,7 +12,15 @@ from functools import cached_property
 from typing import Final, NamedTuple, cast
 
 from oms.history.cells import Value
-from oms.history.contract_values import ACCOUNT, CONTEXT, Contracts, Fill, check_account
+from oms.history.contract_values import (
+    ACCOUNT,
+    CONTEXT,
+    Contracts,
+    Fill,
+    cannot_value,
+    check_account,
+)
+from oms.history.payments import IS_PAYMENT
 from oms.history.positions import Found, Search
 from oms.history.reports import FILLS, MARKET, ORDERS, STATEMENT, TRADES, Report
 
@@ -25,6 +33,10 @@ FROM fill_rows AS f CROSS JOIN kinds AS k USING (kind) CROSS JOIN days AS d USIN
 WHERE ? IN ('', a.account) ORDER BY f.event_seq
 """
 _ACCOUNT: Final = "SELECT account FROM accounts WHERE account_id = :account_id"
+_PAYMENT: Final = f"""
+SELECT 1 FROM move_rows AS m CROSS JOIN days USING (day)
+WHERE account_id = :account_id AND trading_date <= :to_date AND {IS_PAYMENT}
+"""  # noqa: S608 - The query contains no value.
 
 _Row = dict[str, Value]
 
@@ -134,6 +146,8 @@ class _Statement:
 
     def __init__(self, search: Search, trading: _Trading) -> None:
         check_account(search.run(_ACCOUNT).fetchone()[0])
+        if search.run(_PAYMENT).fetchone():
+            raise cannot_value("the account was paid or charged for a dividend or a delisting")
         self._trading, self._contracts = trading, trading.contracts
         first, last = _number(search.values, "from_date"), _number(search.values, "to_date")
         self._fills = [one.fill for one in trading.own if one.date <= last]

@@ -10,6 +10,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from datetime import UTC, date, datetime
+from decimal import Decimal
 from pathlib import Path
 from tempfile import mkdtemp
 
@@ -36,6 +37,7 @@ from tests.support.seeds import seed_of_this_run
 from tests.unit.history.days_by_hand import BUY, MEMBERS, SELL, DaysByHand
 
 pytestmark = pytest.mark.integration
+GOLDEN = Path(__file__).parents[1] / "golden"
 ACCOUNTS = (*MEMBERS, "FEE")
 REVERSALS = "SELECT account, time, amount, balance FROM quorate.cash_rows WHERE line < 0 ORDER BY 1"
 REVERSED = """
@@ -111,6 +113,47 @@ def assert_exported(dsn, log, *options):
 
 def quantities(dsn, view):
     return [n for (n,) in query(dsn, f"SELECT DISTINCT quantity FROM quorate.{view} ORDER BY 1")]
+
+
+PAYMENTS = """
+SELECT what, symbol, quantity::int, position::int, per_share::text, amount::text
+FROM quorate.cash_movements WHERE account = 'NRTH' AND symbol IS NOT NULL ORDER BY log_index, line
+"""
+
+
+@pytest.mark.parametrize("is_migrated", [False, True])
+def test_dividends_and_a_delisting_in_a_new_schema_and_in_that_of_0_35(dsn, log, is_migrated):
+    if is_migrated:
+        export(dsn, *log.store())
+        query(dsn, "DROP SCHEMA IF EXISTS newer CASCADE; ALTER SCHEMA quorate RENAME TO newer")
+        query(dsn, "CREATE SCHEMA quorate;" + (GOLDEN / "postgres_schema_1.sql").read_text())
+        query(
+            dsn,
+            """
+            INSERT INTO quorate.progress SELECT 1, log_index, lineage FROM newer.progress;
+            INSERT INTO quorate.fill_rows SELECT * FROM newer.fill_rows;
+            ALTER TABLE newer.cash_rows DROP symbol CASCADE, DROP quantity, DROP position,
+              DROP per_share;
+            INSERT INTO quorate.cash_rows SELECT * FROM newer.cash_rows;
+            CREATE VIEW quorate.own AS SELECT amount FROM quorate.cash_movements;
+            """,
+        )
+    log.set_phase(Phase.HALTED)
+    log.administer(
+        (ac.PayDividend, 1, 1_234_567, 1), (ac.PayDividend, 1, 1, 2), (ac.Delist, 1, 0, 3)
+    )
+    assert_exported(dsn, log)
+    assert query(dsn, PAYMENTS) == [
+        ("DIVIDEND", "ALDER", 0, 10_001, "1.234567", "12346.9045"),
+        ("DIVIDEND", "ALDER", 0, 10_001, "0.000001", "0.0100"),
+        ("DELISTING", "ALDER", -10_001, 0, "0.000000", "0.0000"),
+    ]
+    assert query(dsn, "SELECT count(per_share) FROM quorate.lost_cash_movements") == [(0,)]
+    if is_migrated:
+        assert (Decimal("12346.9045"),) in query(dsn, "SELECT amount FROM quorate.own")
+        query(dsn, "UPDATE quorate.progress SET schema_version = 1")  # This is the rollback.
+        assert_exported(dsn, log)
+    assert query(dsn, "SELECT schema_version FROM quorate.progress") == [(2,)]
 
 
 def test_a_bust_a_split_and_a_deposit_between_days(dsn, log, monkeypatch):
@@ -347,8 +390,8 @@ def test_unsuitable_databases(server, dsn, log):
     assert "permission denied" in export(modest, *place, code=1)
     query(dsn, "CREATE SCHEMA quorate AUTHORIZATION modest")
     export(modest, *place)
-    query(dsn, "UPDATE quorate.progress SET schema_version = 2")
-    assert "has version 2" in export(dsn, *place, "--follow", code=1)
+    query(dsn, "UPDATE quorate.progress SET schema_version = 3")
+    assert "has version 3" in export(dsn, *place, "--follow", code=1)
     query(dsn, "ALTER SCHEMA quorate RENAME TO quorate_old")
     assert "copied 2 fills" in export(dsn, *place)
     cyrillic = server.new_database("ENCODING 'KOI8R' TEMPLATE template0")

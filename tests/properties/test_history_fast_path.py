@@ -30,10 +30,12 @@ from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 NOW_NS = 1_772_461_800_000_000_000
 ENTRIES = 600
 FIXED_LOGS = 10
+FIXED_LOGS_MAX = 40  # More logs are compared only while a rare sort has not occurred.
 COMMON = ("ACCEPTED", "REPLACED", "EXECUTED", "CANCELED")
 RARE = {
     "auction": "SELECT 1 FROM executions WHERE liquidity IN ('OPENING', 'CLOSING', 'HALT')",
     "bust": "SELECT 1 FROM trades WHERE busted_seq",
+    "dividend": "SELECT 1 FROM movements WHERE what = 'DIVIDEND'",
     "fee": "SELECT 1 FROM executions WHERE fee_e4",
     "link": "SELECT 1 FROM orders WHERE link_id(standing, order_id)",
     "new day": "SELECT 1 FROM order_rows WHERE day > 1",
@@ -134,7 +136,9 @@ def test_both_paths_agree_on_a_new_random_log(number, tmp_path):
 
 def test_both_paths_agree_on_logs_with_every_sort_of_event(tmp_path):
     taken, seen = Counter(), set()
-    for number in range(FIXED_LOGS):
+    for number in range(FIXED_LOGS_MAX):
+        if number >= FIXED_LOGS and seen == set(RARE):
+            break
         seed = f"fast path {number}"
         taken += compare(tmp_path, shallow_log(seed), seed).fast
         with closing(Store(tmp_path / f"{seed}.b", is_read_only=True)) as store:

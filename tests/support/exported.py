@@ -13,7 +13,17 @@ _EXPRESSIONS = {
     "user": "user_name",
     "busted": "CASE WHEN busted THEN 'BUSTED' ELSE '' END",
 }
-_CASH = ("trading_date", "time", "what", "currency", "amount", "balance", "match_id", "posting_key")
+_CASH = (
+    "trading_date",
+    "time",
+    "what",
+    "currency",
+    "amount",
+    "balance",
+    "match_id",
+    "posting_key",
+    "per_share",
+)
 
 
 def oms(*words, code=0):

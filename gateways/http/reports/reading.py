@@ -149,7 +149,7 @@ def _position(db: sqlite3.Connection, directory: Directory) -> tuple[int, int]:
 
 
 def _csv_lines(report: Report, rows: Iterable[tuple[Value, ...]]) -> list[bytes]:
-    texts, file = formatter(report.columns.values(), inert), io.StringIO()
+    texts, file = formatter(report.columns.values(), inert, report.decimals), io.StringIO()
     writer = csv.writer(file, lineterminator="\n")
 
     def line(cells: Iterable[str | None]) -> bytes:
@@ -162,5 +162,5 @@ def _csv_lines(report: Report, rows: Iterable[tuple[Value, ...]]) -> list[bytes]
 
 
 def json_objects(report: Report, rows: Iterable[tuple[Value, ...]]) -> list[bytes]:
-    texts = formatter(report.columns.values(), str)
+    texts = formatter(report.columns.values(), str, report.decimals)
     return [_encode(dict(zip(report.columns, texts(row), strict=True))) for row in rows]

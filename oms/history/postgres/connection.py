@@ -63,9 +63,13 @@ class Cursor(psycopg.Cursor[TupleRow]):
         self.restart_time_limit()
         return super().execute(*arguments, **options)
 
-    def try_to_lock(self, tables: Sequence[str]) -> bool:
-        """Lock all the tables against changes of their definitions, or none of them, at once."""
-        lock = f"LOCK {', '.join(tables)} IN ACCESS SHARE MODE NOWAIT"
+    def try_to_lock(self, tables: Sequence[str], *, is_exclusive: bool = False) -> bool:
+        """Lock all the tables against changes of their definitions, or none of them, at once.
+
+        An exclusive lock also keeps out every other use.
+        """
+        mode = "EXCLUSIVE" if is_exclusive else "SHARE"
+        lock = f"LOCK {', '.join(tables)} IN ACCESS {mode} MODE NOWAIT"
         try:
             self.execute(f"SAVEPOINT locking; {lock}; RELEASE locking")
         except _NOT_LOCKED:

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from oms.history import binary_copy
+from oms.history import binary_copy, payments
 
 
 class Column(NamedTuple):
@@ -92,7 +92,12 @@ FILLS: Final = Table(
 )
 MOVEMENTS: Final = Table(
     "cash_rows",
-    "move_rows WHERE log_index > ? AND log_index <= ? AND currency_id > 0",
+    f"""(
+      SELECT m.*, s.instrument_id AS paid_for, s.amount_e4 AS quantity_e4,
+        s.balance_e4 AS position_e4, {payments.PER_SHARE_E6} AS per_share_e6
+      FROM move_rows AS m {payments.JOIN_SHARES}
+      WHERE m.log_index > ? AND m.log_index <= ? AND m.currency_id > 0
+    )""",
     (
         *_WHEN,
         Column("line", "integer", "line"),
@@ -104,6 +109,10 @@ MOVEMENTS: Final = Table(
         Column("balance", "numeric", "balance_e4"),
         Column("match_id", "bigint", "nullif(match_id, 0)"),
         Column("posting_key", "text", "posting_key"),
+        Column("symbol", "text", "paid_for", _OF_INSTRUMENT.format("symbol")),
+        Column("quantity", "numeric", "quantity_e4"),
+        Column("position", "numeric", "position_e4"),
+        Column("per_share", "numeric_e6", "per_share_e6"),
     ),
 )
 BUSTS: Final = Table(

@@ -1,5 +1,6 @@
 -- The tables and views that `oms report export` creates. docs/postgresql.md describes them.
--- A change needs a new SCHEMA_VERSION in tables.py, and a migration.
+-- cash_views.sql has two more views. A change needs a new SCHEMA_VERSION in tables.py,
+-- and a migration.
 
 -- The single row is updated in the transaction that adds the rows up to its log index.
 CREATE TABLE quorate.progress (
@@ -49,6 +50,10 @@ CREATE TABLE quorate.cash_rows (
   balance numeric NOT NULL,
   match_id bigint,
   posting_key text NOT NULL,
+  symbol text,  -- This column and the next three are NULL except for a dividend or delisting.
+  quantity numeric,
+  position numeric,
+  per_share numeric,
   PRIMARY KEY (log_index, line)
 );
 
@@ -82,20 +87,7 @@ SELECT trading_date, f.time, account, user_name, symbol, side, quantity, price, 
   quorate.exec_id(match_id, side), order_seq, event_seq, f.log_index, f.time_ns
 FROM quorate.fill_rows AS f LEFT JOIN quorate.busts AS b USING (match_id);
 
--- corrections.py computes the same amounts.
-CREATE VIEW quorate.cash_movements AS
-SELECT * FROM quorate.cash_rows
-UNION ALL SELECT log_index, line, trading_date, time_ns, time, account, currency, 'TRADE',
-  CASE side WHEN 'BUY' THEN -value ELSE value END, balance, match_id, ''
-FROM quorate.fill_rows
-UNION ALL SELECT log_index, line + 2, trading_date, time_ns, time, account, currency, 'FEE',
-  -fee, balance - fee, match_id, ''
-FROM quorate.fill_rows WHERE fee_account IS NOT NULL
-UNION ALL SELECT log_index, line + 3, trading_date, time_ns, time, fee_account, currency, 'FEE',
-  fee, fee_account_balance, match_id, ''
-FROM quorate.fill_rows WHERE fee_account IS NOT NULL;
-
--- A second restore, from a later backup, can bring lost rows back. These two views omit them.
+-- A second restore, from a later backup, can bring lost rows back. This view omits them.
 CREATE VIEW quorate.lost_fills AS
 SELECT trading_date, time, account, user_name, symbol, side, quantity, price, value, currency,
   fee, liquidity, match_id, order_id, client_order_id,
@@ -103,10 +95,4 @@ SELECT trading_date, time, account, user_name, symbol, side, quantity, price, va
   quorate.exec_id(match_id, side), order_seq, event_seq, log_index, time_ns
 FROM quorate.lost_fill_rows AS l WHERE NOT EXISTS (
   SELECT FROM quorate.fill_rows AS f WHERE (f.event_seq, f.time_ns) = (l.event_seq, l.time_ns)
-);
-
-CREATE VIEW quorate.lost_cash_movements AS
-SELECT * FROM quorate.lost_cash_rows AS l WHERE NOT EXISTS (
-  SELECT FROM quorate.cash_rows AS c
-  WHERE (c.log_index, c.line, c.time_ns) = (l.log_index, l.line, l.time_ns)
 );

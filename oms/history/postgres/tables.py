@@ -1,4 +1,4 @@
-"""Creates the export's tables, and keeps a transaction away from tables that are being restored.
+"""Creates and migrates the export's tables, and keeps a transaction away from a restore.
 
 pg_restore creates the tables, loads their rows, and adds each primary key after the table's rows.
 The schema is therefore complete when every table has its key. Called by `target.py`.
@@ -12,7 +12,8 @@ from oms.errors import QuorateError, StorageError
 from oms.history.postgres.connection import LOCK_S, Connection, Cursor
 from oms.history.postgres.errors import START_OVER, SchemaMissing, Unavailable, cannot_export
 
-SCHEMA_VERSION: Final = 1
+SCHEMA_VERSION: Final = 2
+_OLDEST_VERSION: Final = 1
 _LOCK_PAUSE_S: Final = 0.25
 _TABLES: Final = (
     "progress",
@@ -23,6 +24,12 @@ _TABLES: Final = (
     "lost_fill_rows",
     "lost_cash_rows",
 )
+_CASH_VIEWS: Final = ("cash_movements", "lost_cash_movements")
+# The columns already exist if an operator has set the version back for an older release.
+_ADD_PAYMENT_COLUMNS: Final = """
+ALTER TABLE quorate.{} ADD IF NOT EXISTS symbol text, ADD IF NOT EXISTS quantity numeric,
+  ADD IF NOT EXISTS position numeric, ADD IF NOT EXISTS per_share numeric
+"""
 # Unlike `to_regclass`, these queries use no cache that may predate the wait for a lock.
 _HAS_KEYS: Final = """
 SELECT relname, EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary)
@@ -44,22 +51,41 @@ def create_if_new(connection: Connection, cursor: Cursor) -> None:
     connection.has_found_tables = True
 
 
-def hold_complete(cursor: Cursor) -> None:
+def hold_complete(cursor: Cursor) -> bool:
     """Check the schema, and prevent its removal until the transaction ends. Raises: QuorateError.
+
+    Returns False if the schema has to be migrated.
+    """
+    _lock(cursor, _TABLES, is_exclusive=False)
+    return _checked_version(cursor) == SCHEMA_VERSION
+
+
+def migrate(cursor: Cursor) -> None:
+    """Bring the schema up to date, in a transaction that holds no lock. Raises: QuorateError."""
+    _lock(cursor, (*_TABLES, *_CASH_VIEWS), is_exclusive=True)
+    if _checked_version(cursor) == SCHEMA_VERSION:  # Another exporter was faster.
+        return
+    for name in ("cash_rows", "lost_cash_rows"):
+        cursor.execute(_ADD_PAYMENT_COLUMNS.format(name))
+    _run_script(cursor, "cash_views.sql")
+    cursor.execute("UPDATE quorate.progress SET schema_version = %s", (SCHEMA_VERSION,))
+
+
+def _lock(cursor: Cursor, names: tuple[str, ...], *, is_exclusive: bool) -> None:
+    """Lock the tables of a complete schema. Raises: QuorateError.
 
     The exporter never waits for one table while it holds another. That could cause a deadlock,
     which the server might resolve by aborting a restore.
     """
     until_s = time.monotonic() + LOCK_S
     _check_keys(cursor)
-    while not cursor.try_to_lock([f"quorate.{name}" for name in _TABLES]):
+    while not cursor.try_to_lock([f"quorate.{name}" for name in names], is_exclusive=is_exclusive):
         if time.monotonic() > until_s:
             why = f"another session has locked the schema quorate for {LOCK_S} s"
             raise cannot_export(why, "wait for that session, or end it", Unavailable)
         time.sleep(_LOCK_PAUSE_S)
         _check_keys(cursor)
     _check_keys(cursor)
-    _check_version(cursor)
 
 
 def _keys(cursor: Cursor) -> dict[str, bool]:
@@ -81,16 +107,18 @@ def _check_keys(cursor: Cursor) -> None:
             raise _incomplete(f"the table quorate.{name} {lack}")
 
 
-def _check_version(cursor: Cursor) -> None:
+def _checked_version(cursor: Cursor) -> int:
     versions = cursor.execute("SELECT schema_version FROM quorate.progress").fetchall()
     if not versions:
         raise _incomplete("the table quorate.progress is empty")
     if len(versions) != 1:
         why = f"the table quorate.progress has {len(versions)} rows instead of one"
         raise cannot_export(why, START_OVER, StorageError)
-    if (version := versions[0][0]) != SCHEMA_VERSION:
+    version: int = versions[0][0]
+    if not _OLDEST_VERSION <= version <= SCHEMA_VERSION:
         why = f"the schema has version {version}, but this release writes {SCHEMA_VERSION}"
         raise cannot_export(why, "use the release that created the schema", StorageError)
+    return version
 
 
 def _incomplete(lack: str) -> QuorateError:
@@ -109,5 +137,10 @@ def _create(cursor: Cursor) -> None:
     # IF NOT EXISTS would require the privilege CREATE even for a schema that exists.
     if not cursor.execute(_HAS_SCHEMA).fetchone():
         cursor.execute("CREATE SCHEMA quorate")
-    cursor.execute(files("oms.history.postgres").joinpath("schema.sql").read_bytes())
+    _run_script(cursor, "schema.sql")
+    _run_script(cursor, "cash_views.sql")
     cursor.execute("INSERT INTO quorate.progress VALUES (%s, 0)", (SCHEMA_VERSION,))
+
+
+def _run_script(cursor: Cursor, name: str) -> None:
+    cursor.execute(files("oms.history.postgres").joinpath(name).read_bytes())

@@ -66,12 +66,15 @@ class Lost(NamedTuple):
 
 
 def read_position(connection: Connection) -> Position:
-    """Create the tables in a new database. Raises: QuorateError."""
+    """Create the tables in a new database, or migrate older ones. Raises: QuorateError."""
     with connection.transaction() as cursor:
         tables.create_if_new(connection, cursor)
-        tables.hold_complete(cursor)
+        is_current = tables.hold_complete(cursor)
         position = _position(cursor)
     connection.has_found_tables = True
+    if not is_current:
+        with connection.transaction() as cursor:
+            tables.migrate(cursor)
     return position
 
 
@@ -128,7 +131,8 @@ def rewind(
 
 
 def _lock(cursor: Cursor, expected: Position) -> bool:
-    tables.hold_complete(cursor)
+    if not tables.hold_complete(cursor):  # An older dump has just been restored.
+        return False
     cursor.execute("SELECT 1 FROM quorate.progress FOR UPDATE")
     return _position(cursor) == expected
 

@@ -143,6 +143,12 @@ class DaysByHand:
         """Split ALDER, which must be halted."""
         self.say(ac.SplitShares(*self._sign(1), 1, new, old))
 
+    def administer(self, *commands: tuple) -> None:
+        """Append one entry with these commands, each given as its type and its fields."""
+        self._time_ns += 1
+        signed = [kind(*self._sign(1), *fields) for kind, *fields in commands]
+        self.entries.append(pack_batch(self._time_ns, signed))
+
     def bust(self, match_id: int) -> None:
         """Bust a trade."""
         self.say(ac.BustTrade(*self._sign(1), match_id))
