@@ -24,7 +24,7 @@ from oms.client.terms import SIDE_OF_CODE, TIME_OF_CROSS
 from oms.messages.enums import Side
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.messages.refusals import Subject
-from oms.messages.words import NS_PER_S
+from oms.messages.words import NS_PER_S, RESTATEMENTS
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Tag, numbers_of, parse_appendage
 from oms.wire.link_fields import LinkFields, read_link_fields
@@ -257,7 +257,12 @@ class OrderTable:
             return o.Released(**place, order=order)
         display_qty = said.get(Tag.DISPLAY_QUANTITY, 0)
         display_price = said.get(Tag.DISPLAY_PRICE, 0)
-        if Tag.EXECUTED_QUANTITY in said:  # a split of the shares
+        reason = said.get(Tag.CORPORATE_ACTION) or said.get(Tag.VENUE_REASON, message.reason)
+        if reason == RestatedReason.DIVIDEND:
+            order.price = PriceUnits(display_price)
+            if Tag.STOP_PRICE in said:
+                order.terms = replace(order.terms, stop_price=PriceUnits(said[Tag.STOP_PRICE]))
+        elif Tag.EXECUTED_QUANTITY in said:  # a split of the shares
             cum_qty = said[Tag.EXECUTED_QUANTITY]
             kept_qty = cum_qty * order.kept_qty // order.cum_qty if order.cum_qty else cum_qty
             order.cum_qty, order.kept_qty = cum_qty, kept_qty
@@ -266,7 +271,7 @@ class OrderTable:
             if order.price != m.PRICE_MARKET:  # A market order is restated with its collar.
                 order.price = PriceUnits(display_price)
             order.order_qty = order.cum_qty + display_qty
-        elif said.get(Tag.VENUE_REASON) == RestatedReason.PROTECTED:
+        elif reason == RestatedReason.PROTECTED:
             order.leaves_qty, order.price = display_qty, PriceUnits(display_price)
         return o.Restated(
             **place,
@@ -274,6 +279,7 @@ class OrderTable:
             public_id=order.public_id,
             display_qty=display_qty,
             display_price=display_price,
+            reason=RESTATEMENTS[reason],
         )
 
     @staticmethod

@@ -64,6 +64,8 @@ class OrderState(NamedCode):
 _CANCEL_TEXT: Final[dict[int, str]] = {
     CancelReason.CLOSED: "the trading day ended",
     CancelReason.CROSS: "the order was valid only for an auction that has ended",
+    CancelReason.DELISTED: "the instrument was delisted",
+    CancelReason.DIVIDEND: "a dividend would have lowered the order's price to zero or below",
     CancelReason.HALTED: "the order would have traded outside the price band",
     CancelReason.IOC_REMAINDER: "the order could not be filled immediately",
     CancelReason.LINKED: "another order of its link was filled, was triggered or has ended",
@@ -414,19 +416,23 @@ class Restated(EventOfKnownOrder, frozen=True, kw_only=True):
     """The venue changed the order without a request.
 
     This happens when an iceberg order is replenished, a displayed pegged order is repriced, a stock
-    split adjusts the order, or the remainder of a triggered stop order becomes a limit order at its
-    protection price.
+    split or a dividend adjusts the order, or the remainder of a triggered stop order becomes a
+    limit order at its protection price.
 
     Attributes:
         public_id: The order's ID in market data from now on.
         display_qty: The displayed quantity. It is 0 while the order is not in the book.
         display_price: The displayed price in price units (0.0001). It is 0 while a pegged order is
             suspended.
+        reason: The cause, which is "DISPLAY", "PRICE", "PROTECTED", "SPLIT" or "DIVIDEND". For a
+            split or a dividend, `display_qty` and `display_price` are the order's entire open
+            quantity and its price, even if it is not displayed.
     """
 
     public_id: int
     display_qty: int
     display_price: int
+    reason: str = ""
 
 
 class Elected(EventOfKnownOrder, frozen=True, kw_only=True):

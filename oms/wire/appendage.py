@@ -66,6 +66,7 @@ class Tag(IntEnum):
     STOP_TRAIL_RATIO = 218  # private
     KEEP_ORDER = 219  # private
     UNCHANGED = 220  # private
+    CORPORATE_ACTION = 221  # private
 
 
 class Option(NamedTuple):

@@ -21,7 +21,7 @@ from oms._core.layout.types cimport (
     EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED, EVENT_ORDER_ACCEPTED, EVENT_ORDER_CANCELED,
     EVENT_ORDER_EXECUTED, EVENT_ORDER_REPLACED, EVENT_ORDER_RESTATED, EVENT_PHASE_CHANGED,
     EVENT_TRADE, EVENT_TRADE_BUST, FLAG_DORMANT, FLAG_HAS_TERMS, FLAG_LIVE, HIDES, LIQUIDITY_ADDED,
-    LIQUIDITY_REMOVED, RESTATED_DISPLAY, SIDE_BUY, TIF_AT_THE_OPEN, TYPE_LIMIT,
+    LIQUIDITY_REMOVED, RESTATED_DISPLAY, RESTATED_DIVIDEND, SIDE_BUY, TIF_AT_THE_OPEN, TYPE_LIMIT,
     TYPE_MARKET_TO_LIMIT, WORK_STEPS_MAX,
 )
 
@@ -218,6 +218,8 @@ cdef class ItchStream:
         if self.is_ending and order is not None and event.reason == RESTATED_DISPLAY and event.qty:
             order.number = event.cl_ord_id[2] or event.order_id  # for the next day's stream
             return 0
+        if order is None and event.reason == RESTATED_DIVIDEND:
+            return 0  # An order for an auction can be in the engine's book, but is never published.
         if event.qty:
             return self.wait(order, event, event.cl_ord_id[2] or event.order_id, event.qty)
         return 0 if order is None else self.remove(order)

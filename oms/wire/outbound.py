@@ -57,6 +57,7 @@ _RESTATED: Final = pick("reason", "timestamp_ns", "user_ref_num", "price", "qty"
 _OPEN: Final = pick("flags", "order_id", "leaves_qty", "done")
 # The terms that a split converts.
 _CONVERTED: Final = tuple(term for term in TERMS if term.unit in {Unit.PRICE, Unit.QUANTITY})
+_TYPE_IN_TERMS: Final = pick("asked_type")
 _REJECTED: Final = pick("reason", "timestamp_ns", "user_ref_num", "ouch_cl_ord_id")
 _MASS_CANCEL: Final = pick("side", "timestamp_ns", "instrument_id", "user_ref_num", "firm")
 _ENTRY: Final = pick("timestamp_ns", "user_ref_num", "firm")
@@ -99,6 +100,12 @@ _PRICE_TYPES: Final[dict[int, int]] = {
     OrdType.PEG_MARKET: ord("P"),
     OrdType.PEG_MIDPOINT: ord("M"),
 }
+_STOP_TYPES: Final = frozenset(
+    (OrdType.STOP, OrdType.STOP_LIMIT, OrdType.TRAILING_STOP, OrdType.TRAILING_STOP_LIMIT)
+)
+_BY_CORPORATE_ACTION: Final = frozenset(
+    (CancelReason.SPLIT, CancelReason.DIVIDEND, CancelReason.DELISTED)
+)
 _OTHER_REASON: Final = 0x0F
 _CODES: Final[dict[int, int]] = {int(reason): code for reason, code in OUCH_REJECT_CODE.items()}
 _REJECT_CODES: Final = tuple(_CODES.get(earlier(reason), _OTHER_REASON) for reason in range(256))
@@ -181,7 +188,8 @@ def terms_appendage(firm: bytes, tif: int, ord_type: int, terms: OrderTerms) -> 
         found[Tag.STOP_TRAIL_RATIO] = ratio
     found.pop(Tag.EXPIRE_TIME, None)
     if tif == _GTT and terms.expire_ns:
-        found[Tag.EXPIRE_TIME] = min(terms.expire_ns // NS_PER_S, _U32_MAX)
+        # A replace can keep a lifetime of less than a second, and 0 would mean no lifetime.
+        found[Tag.EXPIRE_TIME] = min(terms.expire_ns // NS_PER_S or 1, _U32_MAX)
     return build_appendage([Option(tag, found[tag]) for tag in sorted(found)])
 
 
@@ -216,7 +224,7 @@ def _canceled(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
 
 def _cancel_cause(data: bytes, offset: int, reason: int) -> list[Option]:
     """The cause of a cancel, if OUCH's reason does not identify it."""
-    if reason == CancelReason.SPLIT:
+    if reason in _BY_CORPORATE_ACTION:
         return [Option(Tag.VENUE_REASON, reason)]
     _flags, _order_id, leaves_qty, _traded = _OPEN.unpack_from(data, offset)
     if reason == CancelReason.LINKED:
@@ -280,6 +288,9 @@ def _restated(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
         more = [Option(Tag.EXECUTED_QUANTITY, traded)]
         if flags & _HAS_TERMS:
             more += _converted_terms(unpack_terms(data, offset - EVENT_BYTES))
+    elif reason == RestatedReason.DIVIDEND:
+        qty, public_id = leaves_qty, public_id or order_id
+        reason, more = _dividend_fields(data, offset, flags)
     elif reason == RestatedReason.PROTECTED:  # For OUCH 5.0, the displayed price has changed.
         more = [Option(Tag.VENUE_REASON, reason)]
         reason, public_id = RestatedReason.PRICE, public_id or order_id
@@ -291,6 +302,20 @@ def _restated(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
         Option(Tag.DISPLAY_PRICE, price), *more,
     )  # fmt: skip
     return _packet(m.Restated, timestamp_ns - midnight_ns, urn, reason, appendage=appendage)
+
+
+def _dividend_fields(data: bytes, offset: int, flags: int) -> tuple[int, list[Option]]:
+    """Return the reason and the further fields of an order that a dividend has lowered.
+
+    Both forms are older than dividends, so a client that ignores CorporateAction still follows the
+    prices. Only a split's form has a stop price, but it also needs the executed quantity. The event
+    lacks that quantity, so only a waiting stop order, which has never traded, can use this form.
+    """
+    cause, before = Option(Tag.CORPORATE_ACTION, RestatedReason.DIVIDEND), offset - EVENT_BYTES
+    if flags & _HAS_TERMS and _TYPE_IN_TERMS.unpack_from(data, before)[0] in _STOP_TYPES:
+        terms = _converted_terms(unpack_terms(data, before))
+        return RestatedReason.SPLIT, [Option(Tag.EXECUTED_QUANTITY, 0), *terms, cause]
+    return RestatedReason.PRICE, [Option(Tag.VENUE_REASON, RestatedReason.PROTECTED), cause]
 
 
 def _converted_terms(terms: OrderTerms) -> list[Option]:

@@ -254,7 +254,7 @@ def test_all_capacities_are_taken(capacity: str) -> None:
 
 OUTBOUND_EXTENSIONS = (
     Tag.VENUE_REASON, Tag.REJECT_CODE, Tag.REJECTED_USER_REF_NUM, Tag.LINK_ID, Tag.DORMANT,
-    Tag.REJECT_REASON, Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT,
+    Tag.REJECT_REASON, Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT, Tag.CORPORATE_ACTION,
 )  # fmt: skip
 TAGS: list[tuple[int, int | bytes, RejectReason]] = [
     (Tag.SECONDARY_ORD_REF_NUM, 5, NOT_OFFERED),  # not of this message: skipped

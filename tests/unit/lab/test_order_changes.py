@@ -6,6 +6,7 @@ The lab connects the real client to the real OUCH gateway and engine.
 import pytest
 
 from oms.client import (
+    Canceled,
     CancelRejected,
     Elected,
     OrderRejected,
@@ -86,6 +87,46 @@ def test_a_split_converts_the_terms_so_that_a_replace_can_repeat_them(price, bef
     replacement = client.replace(order, 20, price and order.price, terms=order.terms)
     replacement.outcome(1)
     assert (replacement.leaves_qty, replacement.terms) == (20, after)
+
+
+@pytest.mark.parametrize(
+    ("side", "before", "after"),
+    [
+        ("BUY", Terms(display_qty=30), Terms(display_qty=30)),
+        ("BUY", Terms(peg="primary"), Terms(peg="primary", is_hidden=True)),
+        ("SELL", Terms(stop_price="9.50"), Terms(stop_price=90_100)),
+    ],
+)
+def test_a_dividend_lowers_the_prices_that_an_amendment_keeps(side, before, after):
+    market = make_market()
+    client, feed = market.client("A"), market.feed("exec.1|")
+    order = client.enter("AA", side, 90, "9.40", terms=before)
+    order.outcome(1)
+    market.admin("phase", "AA", "HALTED")
+    market.admin("dividend", "AA", "0.485", "--key", "1")
+    market.admin("phase", "AA", "CONTINUOUS")
+    assert [event.reason for event in events_of(client, Restated)] == ["DIVIDEND"]
+    assert (order.leaves_qty, order.price, order.terms) == (90, 89_100, after)
+    copy = drain(feed)[-1]
+    assert (copy.restated_reason, copy.price) == ("DIVIDEND", 89_100)
+    assert copy.stop_price == after.stop_price
+    amended = client.amend(order, qty=80)
+    amended.outcome(1)
+    assert (amended.leaves_qty, amended.price, amended.terms) == (80, 89_100, after)
+
+
+def test_a_dividend_and_a_delisting_are_named_as_the_causes_of_cancels():
+    market = make_market()
+    client = market.client("A")
+    cheap = client.enter("AA", "SELL", 10, None, terms=Terms(stop_price="0.40"))
+    other = client.enter("AA", "BUY", 10, "9.90")
+    other.outcome(1)
+    market.admin("phase", "AA", "HALTED")
+    market.admin("dividend", "AA", "0.485", "--key", "1")
+    market.admin("delist", "AA", "--price", "12", "--key", "2")
+    assert [event.reason for event in events_of(client, Canceled)] == ["S", "S"]
+    assert cheap.why.startswith("a dividend would have lowered")
+    assert other.why == "the instrument was delisted"
 
 
 def test_an_invalid_replace_is_named_as_the_cause_of_the_cancel():

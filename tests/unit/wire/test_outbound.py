@@ -8,11 +8,11 @@ import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventFlag, EventKind, OrdType, PostOnly, SelfTrade, Side, TimeInForce
-from oms.messages.event_records import EVENT, OrderTerms
+from oms.messages.event_records import EVENT, OrderTerms, pick
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason, RestatedReason
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
-from oms.wire.appendage import Tag, parse_appendage
+from oms.wire.appendage import Tag, numbers_of, parse_appendage
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet
 
 GOLDEN = Path(__file__).parents[2] / "golden" / "ouch.json"
@@ -231,6 +231,29 @@ def test_a_split_says_all_of_an_order_in_new_shares() -> None:
             (Tag.SECONDARY_ORD_REF_NUM, said), (Tag.DISPLAY_QUANTITY, 210),
             (Tag.DISPLAY_PRICE, 333_300), (Tag.EXECUTED_QUANTITY, 90),
         ]  # fmt: skip
+
+
+def test_a_dividend_has_the_forms_that_older_clients_follow() -> None:
+    """Only an order that cannot have traded may report an executed quantity of 0."""
+    fields = {"reason": RestatedReason.DIVIDEND, "price": 89_100, "qty": 0, "leaves_qty": 70}
+    common = {
+        Tag.SECONDARY_ORD_REF_NUM: 1001, Tag.DISPLAY_QUANTITY: 70, Tag.DISPLAY_PRICE: 89_100,
+        Tag.CORPORATE_ACTION: ord("D"),
+    }  # fmt: skip
+
+    def restated(ord_type: OrdType) -> tuple[str, dict[int, int]]:
+        terms = bytearray(EVENT_BYTES)
+        pick("stop_price", "asked_type").pack_into(terms, 0, 90_100, ord_type)
+        event = record(EventKind.ORDER_RESTATED, flags=EventFlag.HAS_TERMS, cl_ord_id=b"", **fields)
+        data = encode_message(bytes(terms) + event, EVENT_BYTES, SYMBOLS, MIDNIGHT_NS)
+        message = ouch.decode_outbound(data)
+        assert isinstance(message, m.Restated)
+        return chr(message.reason), numbers_of(message.appendage)
+
+    assert restated(OrdType.LIMIT) == ("P", common | {Tag.VENUE_REASON: ord("K")})
+    reason, said = restated(OrdType.STOP_LIMIT)
+    assert (reason, said[Tag.EXECUTED_QUANTITY], said[Tag.STOP_PRICE]) == ("S", 0, 90_100)
+    assert said.items() >= common.items()
 
 
 def test_a_fill_without_a_number_says_whose_it_is() -> None:

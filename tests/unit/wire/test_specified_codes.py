@@ -83,6 +83,8 @@ WHY_CANCELED = {
     CancelReason.POST_ONLY: "post only, meets a displayed order",
     CancelReason.SUPERVISORY: "supervisory",
     CancelReason.SPLIT: "supervisory",
+    CancelReason.DIVIDEND: "supervisory",
+    CancelReason.DELISTED: "supervisory",
     CancelReason.USER: "user requested",
     CancelReason.SYSTEM: "system",
     CancelReason.LINKED: "system",
