@@ -18,8 +18,8 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
     Prices are in price units (0.0001). A field that does not apply to the event is 0, "" or False.
     The fields from `is_hidden` to `peg_offset` are set as they were sent, when an order is
-    accepted, replaced or rejected. A restatement for a split repeats them in the new units, except
-    for `is_hidden` and `expire_ns`.
+    accepted, replaced or rejected. A restatement for a split or a dividend repeats them with their
+    new values, except for `is_hidden` and `expire_ns`.
 
     Attributes:
         event: The kind of event, such as "ORDER_ACCEPTED", "ORDER_EXECUTED" or "ORDER_CANCELED".

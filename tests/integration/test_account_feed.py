@@ -12,7 +12,7 @@ from copy import deepcopy
 
 import pytest
 
-from oms.client import Client, FeedLost, FeedReader
+from oms.client import Client, FeedLost, FeedReader, Terms
 from oms.local import LocalVenue, venue_config
 from tests.integration.test_backup import run
 from tests.support.account_copy import AccountCopy
@@ -107,6 +107,49 @@ def test_an_account_stays_exact_through_failures_and_administration(tmp_path):
         admin(venue, "feed-key", "ANN", "--out", str(tmp_path / "new"))
         assert read_into(copy, tmp_path / "new", venue.leader())["snapshot"]["reason"] == "RESTORED"
         assert copy.holdings == record.holdings
+
+
+def test_accounts_stay_exact_through_a_dividend_a_delisting_and_failovers(tmp_path):
+    with LocalVenue.temporary(venue_config(CONFIG)) as venue:
+        copies = {tmp_path / "ANN": AccountCopy(1), tmp_path / "BEN": AccountCopy(2)}
+        for key in copies:
+            admin(venue, "feed-key", key.name, "--out", str(key))
+        ann, ben = copies.values()
+
+        def fail_over_and_read():
+            """Kill the leader, and return the causes that the subscribers get from the next one."""
+            venue.wait_equal()
+            venue.kill(old := venue.leader())
+            updates = [read_into(copy, key, venue.leader()) for key, copy in copies.items()]
+            assert venue.leader() != old
+            assert [one["snapshot"] for one in updates] == [None, None]
+            venue.start()
+            return [one["holdings"]["causes"] for one in updates]
+
+        with Client.connect(venue.gateway_addresses, "ANN", "WORD") as buyer:
+            buyer.enter("OAK", "BUY", 100, "10.00").outcome(timeout=60)
+            buyer.enter("OAK", "SELL", 50, "9.40", terms=Terms(stop_price="9.50")).outcome(60)
+        for key, copy in copies.items():
+            read_into(copy, key, venue.leader())
+        with Client.connect(venue.gateway_addresses, "BEN", "WORD") as seller:
+            seller.enter("OAK", "SELL", 30, "10.00").outcome(timeout=60)
+        admin(venue, "phase", "OAK", "HALTED")
+        admin(venue, "dividend", "OAK", "0.485", "--key", "17")
+        assert fail_over_and_read() == [["DIVIDEND"]] * 2
+        ann_cash, ben_cash = 899_700 * MONEY + 1_030 * 4_850, 900_300 * MONEY + 970 * 4_850
+        assert ann.holdings == ({"": ann_cash}, {"OAK": 1_030})
+        assert ben.holdings == ({"": ben_cash}, {"OAK": 970})
+        orders = [
+            (one["leaves_qty"], one["price"], one.get("stop_price", 0))
+            for one in ann.orders.values()
+        ]
+        assert orders == [(70, 95_100, 0), (50, 89_100, 90_100)]
+
+        admin(venue, "dividend", "OAK", "0.485", "--key", "17")  # The new leader pays nothing.
+        admin(venue, "delist", "OAK", "--price", "12.50", "--key", "18")
+        assert all("DELISTING" in causes for causes in fail_over_and_read())
+        assert (ann.holdings, ann.orders) == (({"": ann_cash + 1_030 * 125_000}, {}), {})
+        assert ben.holdings == ({"": ben_cash + 970 * 125_000}, {})
 
 
 def trade_through_failures(venue, project, record):

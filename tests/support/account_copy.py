@@ -70,5 +70,5 @@ def restate(order, event):
             order["ord_type"] = "LIMIT" if order["ord_type"].endswith("_LIMIT") else "MARKET"
         case "PROTECTED":
             order["ord_type"] = "LIMIT"
-        case "SPLIT" if order.get("stop_price"):
+        case "SPLIT" | "DIVIDEND" if order.get("stop_price"):
             order["stop_price"] = event["stop_price"]
