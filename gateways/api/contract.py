@@ -314,6 +314,7 @@ class Instrument(msgspec.Struct, frozen=True, kw_only=True):
     qty_digits: int
     bid_price: str | None = None
     ask_price: str | None = None
+    is_delisted: bool = False
 
 
 class Instruments(msgspec.Struct, frozen=True):

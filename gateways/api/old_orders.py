@@ -25,9 +25,10 @@ from oms.messages.order import (
 )
 from oms.messages.reasons import RestatedReason
 
-_SETS_PRICE: Final = frozenset(
-    (RestatedReason.ELECTED, RestatedReason.RELEASED, RestatedReason.PROTECTED)
-)
+_SETS_PRICE: Final = frozenset((
+    RestatedReason.ELECTED, RestatedReason.RELEASED, RestatedReason.PROTECTED,
+    RestatedReason.DIVIDEND,
+))  # fmt: skip
 
 
 @dataclass

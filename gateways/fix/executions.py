@@ -61,6 +61,7 @@ _VERBAL_CHANGE: Final = b"2"
 _PARTIAL_DECLINE: Final = b"5"
 _REPORTED: Final = frozenset((
     RestatedReason.ELECTED, RestatedReason.RELEASED, RestatedReason.SPLIT, RestatedReason.PROTECTED,
+    RestatedReason.DIVIDEND,
 ))  # fmt: skip
 _CORPORATE_ACTION: Final = b"0"
 _REPRICING: Final = b"3"
@@ -197,6 +198,8 @@ class ExecutionWriter:
     def _why_restated(self, wording: Wording, reason: int, own: OrderName) -> list[Field]:
         if reason == RestatedReason.SPLIT:
             return [(b"378", _CORPORATE_ACTION), (b"58", wording.split)]
+        if reason == RestatedReason.DIVIDEND:
+            return [(b"378", _CORPORATE_ACTION), (b"58", wording.dividend)]
         if reason == RestatedReason.PROTECTED:
             return [(b"378", _REPRICING), (b"58", wording.protected)]
         works = [] if self._is_42 or own.ord_status != _NEW else [(b"636", b"Y")]

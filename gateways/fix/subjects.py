@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.totals import read_total
 from oms.gateways.fix.translate import ASKED_MARK, LOOKUP_NAME, QUESTION_MARK, UNNAMED
-from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, StatusFlag
+from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, OrdType, StatusFlag
 from oms.messages.event_records import OrderName, names_at, pick
-from oms.messages.reasons import CancelReason, RejectReason
+from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
 from oms.wire.fix import SOH, Field
 
 EXPIRED: Final = frozenset((CancelReason.CLOSED, CancelReason.TIMEOUT))
@@ -150,6 +150,8 @@ def _unnamed_subject(data: bytes, offset: int) -> Subject:
     kind = data[offset]
     if kind not in _WITH_TOKEN and _FLAGS.unpack_from(data, offset)[0] & _HAS_TERMS:
         ord_type, time_in_force = _TYPE.unpack_from(data, offset - EVENT_BYTES)
+    elif kind == EventKind.ORDER_RESTATED and reason == RestatedReason.DIVIDEND:
+        ord_type = OrdType.LIMIT  # Any other type that a dividend lowers has a record of terms.
     traded = qty if kind == EventKind.ORDER_EXECUTED else 0
     if kind == EventKind.ORDER_REJECTED:
         status = OrdStatus.REJECTED

@@ -44,6 +44,7 @@ class Wording(NamedTuple):
     busted: bytes  # The ExecID, OrderID, quantity, symbol and price.
     logon: LogonTexts
     still_open: str = ""  # Replaces `other_cl_ord_id` if the request used the current ClOrdID.
+    dividend: bytes = b""
 
 
 def cancel_texts(**by_reason: str) -> dict[int, bytes]:

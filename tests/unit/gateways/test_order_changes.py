@@ -1,4 +1,4 @@
-"""Protected stop orders, splits, busts and odd positions by REST, the dialects and FIX."""
+"""Protected stop orders, corporate actions, busts and odd positions by REST, dialects and FIX."""
 
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login
@@ -8,6 +8,7 @@ from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_api import ServedApi, order, play
 from tests.unit.gateways.test_fix_orders import answer, check, logged_on
 from tests.unit.gateways.test_fix_terms import ask
+from tests.unit.gateways.test_http_stream import subscribe, until
 
 OAK, A1 = 1, 1
 
@@ -22,6 +23,17 @@ def split(venue, new, old):
     administer(venue, ac.SetPhase, OAK, Phase.HALTED)
     administer(venue, ac.SplitShares, OAK, new, old)
     administer(venue, ac.SetPhase, OAK, Phase.CONTINUOUS)
+
+
+def pay_dividend(venue):
+    administer(venue, ac.SetPhase, OAK, Phase.HALTED)
+    administer(venue, ac.PayDividend, OAK, 485_000, 1)
+    administer(venue, ac.SetPhase, OAK, Phase.CONTINUOUS)
+
+
+def delist(venue):
+    administer(venue, ac.SetPhase, OAK, Phase.HALTED)
+    administer(venue, ac.Delist, OAK, 55_000_000, 2)
 
 
 async def enter(served: ServedApi, name, **changes):
@@ -138,3 +150,31 @@ def test_fix_reports_a_protected_stop_order_and_its_cancel_by_a_split():
         assert line.messages[-1][b"58"].startswith(b"SPLIT: ")
 
     served_venue.play(scenario, FIX)
+
+
+def test_rest_keeps_the_new_prices_through_a_restart_and_a_change():
+    async def scenario(api):
+        await api.log_in()
+        stop = await enter(
+            api, "stop", side="SELL", ord_type="STOP_LIMIT", price="97.4", stop_price="97.5",
+            time_in_force="GTC",
+        )  # fmt: skip
+        pay_dividend(api.venue)
+        await api.restart()
+        changed = await api.call("PATCH", f"/v1/orders/{stop['order_id']}", {"order_qty": "8"})
+        assert (changed.body["price"], changed.body["stop_price"]) == ("96.91", "97.01")
+        delist(api.venue)
+        async with api.stream() as socket:
+            await subscribe(socket, after="1")
+            events = await until(socket, "event", 3)
+        assert [(one["event"], one["cause"]) for one in events] == [
+            ("RESTATED", "DIVIDEND"), ("REPLACED", None), ("CANCELED", "DELISTED"),
+        ]  # fmt: skip
+        prices = {(one["order"]["price"], one["order"]["stop_price"]) for one in events}
+        assert prices == {("96.91", "97.01")}
+        listed = (await api.call("GET", "/v1/instruments")).body["instruments"]
+        assert [(one["phase"], one["is_delisted"]) for one in listed] == [
+            ("CLOSED", True), ("CONTINUOUS", False),
+        ]  # fmt: skip
+
+    play(scenario)
