@@ -80,7 +80,8 @@ class BinanceMarket(MarketReader):
         agree(self.name, "the depth", shown, levels, symbol)
         book = self._books[symbol]
         agree(self.name, "the depth from the stream", book.levels, levels, symbol)
-        agree(self.name, "the update ID", snapshot["lastUpdateId"], book.update_id, symbol)
+        update_id = 0 if world.instrument_id(symbol) in self.truth.unpublished else book.update_id
+        agree(self.name, "the update ID", snapshot["lastUpdateId"], update_id, symbol)
 
     def as_shown(self, trade):
         """The buyer of an auction counts as the maker."""

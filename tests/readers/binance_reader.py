@@ -10,11 +10,11 @@ from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.binance.stream import BinanceConnection
 from oms.messages.commands import MassCancel, NewLink, NewOrder, ReplaceOrder
 from oms.messages.enums import EventKind, OrdType, Policy, SelfTrade, Side, TimeInForce, Trigger
-from oms.messages.reasons import CancelReason, RestatedReason
+from oms.messages.reasons import CancelReason
 from oms.messages.trails import ratio_of
 from oms.messages.words import NS_PER_MS
 from tests.readers.bot_gateway import SECRET, BotGateway
-from tests.readers.bot_reader import CAROL, TRADERS, BotReader, Fill, Shown
+from tests.readers.bot_reader import ADJUSTMENTS, CAROL, TRADERS, BotReader, Fill, Shown
 from tests.readers.truth import Disagreement, agree
 from tests.scenarios import world
 
@@ -220,8 +220,8 @@ class BinanceReader(BotReader):
         return parameters
 
     def is_silent(self, event):
-        is_split = event.kind == EventKind.ORDER_RESTATED and event.reason == RestatedReason.SPLIT
-        return not is_split and super().is_silent(event)
+        is_adjusted = event.kind == EventKind.ORDER_RESTATED and event.reason in ADJUSTMENTS
+        return not is_adjusted and super().is_silent(event)
 
     def is_rejection(self, event, life):
         """Binance rejects a single LIMIT_MAKER order that would trade on entry."""

@@ -22,8 +22,9 @@ from tests.scenarios.language import Numbering, parse
 TRADERS = {world.account_id(name): name for name in KEY_HOLDERS}
 CAROL = world.account_id("carol")
 MONEY = 10**MONEY_DIGITS
-# Alpaca has no event for these changes of an order, and Binance has one only for a split.
-SILENT_RESTATEMENTS = {RestatedReason.SPLIT, RestatedReason.PRICE, RestatedReason.PROTECTED}
+# Alpaca has no event for these changes of an order, and Binance has one only for ADJUSTMENTS.
+ADJUSTMENTS = {RestatedReason.SPLIT, RestatedReason.DIVIDEND}
+SILENT_RESTATEMENTS = {*ADJUSTMENTS, RestatedReason.PRICE, RestatedReason.PROTECTED}
 TRAILING = {OrdType.TRAILING_STOP, OrdType.TRAILING_STOP_LIMIT}
 ENTERED_WITHOUT_LIMIT = WITHOUT_LIMIT | {OrdType.MARKET_TO_LIMIT}
 

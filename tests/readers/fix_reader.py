@@ -1,7 +1,7 @@
 """FIX: a drop copy session that keeps the latest ExecutionReport of each order.
 
 Reports about an order without a client order ID have no totals, because the log keeps none. Only
-their open quantity is compared.
+their open quantity is compared, and their prices after a dividend.
 """
 
 from fractions import Fraction
@@ -86,6 +86,10 @@ def _fields(report, *, is_named):
         "leaves_qty": _amount(report, b"151"),
     }
     if not is_named:
+        if report.get(b"58", b"").startswith(b"DIVIDEND") and report[b"150"] == b"D":
+            fields |= {"price": _amount(report, b"44"), "stop_price": _amount(report, b"99")}
+            if report[b"40"] == b"P":  # A trailing stop's price moves without a report.
+                del fields["stop_price"]
         return fields
     fields |= {
         "price": _amount(report, b"44"),

@@ -14,6 +14,8 @@ KINDS = order_lines.KINDS | link_lines.KINDS | venue_lines.KINDS
 RESTARTS = ("restart", "restart behind", "restart stalled")
 _ORDER = r"carol (buy|sell) \d+ \w+ @"
 _BINANCE_END = r"( self=(newest|oldest|both))? named \w+"
+_BEFORE_RESTART = re.compile("splits|scales|pays|delists")
+_ONLY_BY_OWNER = ("admin makes room", "admin relists")
 # These requests of carol can also be sent by one of the APIs for bots.
 BOT_ROUTES = {
     "alpaca": (
@@ -55,7 +57,7 @@ class Generator(random.Random):
         dice = self._restarts
         for line in self._routed_lines(count):
             yield self._databases.choice(RESTARTS) if line == "restart" else line
-            if dice.random() < (0.3 if "splits" in line or "scales" in line else 0.005):
+            if dice.random() < (0.3 if _BEFORE_RESTART.search(line) else 0.005):
                 yield self._databases.choice(RESTARTS)
 
     def _old_age(self, dice):
@@ -76,8 +78,8 @@ class Generator(random.Random):
     def _routed_lines(self, count):
         acts = self._acts
         for line in self._plain_lines(count):
-            if not line.startswith("admin ") or line.startswith("admin makes room"):
-                yield self._rerouted(line)  # Only the owner can raise a capacity.
+            if not line.startswith("admin ") or line.startswith(_ONLY_BY_OWNER):
+                yield self._rerouted(line)
                 yield from self._cancel_by_a_bot()
                 continue
             if acts.random() < 0.15:
@@ -157,9 +159,7 @@ class Generator(random.Random):
         return self.instrument.last_price or self.instrument.reference_price
 
     def tick_at(self, price):
-        tables = self.truth.stage.directory.views.tick_tables
-        table = self.instrument.tick_table
-        return tables[table - 1].tick_at(price) if table else self.instrument.tick_size
+        return self.truth.tick_at(self.instrument, price)
 
     def price(self, ticks):
         """A valid price that is about so many ticks above the market."""

@@ -15,6 +15,7 @@ CIRCUMSTANCES = {
     Reason.RESTRICTED, Reason.CLOSE_ONLY, Reason.NOT_IN_PHASE, Reason.PRICE_COLLAR,
     Reason.POSITION_LIMIT, Reason.INSUFFICIENT_CASH, Reason.INSUFFICIENT_SHARES,
     Reason.QUANTITY_ABOVE_MAX, Reason.ORDER_NOT_CANCELABLE, Reason.DAY_LIMIT,
+    Reason.VALUE_ABOVE_MAX,
 }  # fmt: skip
 AFTER_NEW_STEPS = {  # The operator has changed the tick size or the lot size under the order.
     Reason.PRICE_OFF_TICK, Reason.STOP_OFF_TICK, Reason.QUANTITY_OFF_LOT, Reason.DISPLAY_OFF_LOT,

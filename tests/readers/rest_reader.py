@@ -292,6 +292,7 @@ class RestReader:
         truth, of = self._truth, world.instrument_id(shown.symbol)
         view, book = truth.instruments[of], truth.stage.engine.book(of, DEPTH)
         agree(self.name, "the phase", shown.phase, Phase(view.phase).name, shown.symbol)
+        agree(self.name, "is_delisted", shown.is_delisted, view.is_delisted, shown.symbol)
         agree(self.name, "the lot size", Fraction(shown.lot_size), truth.shares(view.lot_size, of))
         prices = {"last_price": view.last_price, "reference_price": view.reference_price}
         if view.phase == Phase.CONTINUOUS:

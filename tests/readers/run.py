@@ -18,6 +18,7 @@ from tests.readers.binance_market import BinanceMarket
 from tests.readers.binance_reader import BinanceReader
 from tests.readers.bot_gateway import DatabaseBehind, SkippingLoop, without_delays
 from tests.readers.client_reader import ClientReader
+from tests.readers.corporate_truth import CorporateTruth
 from tests.readers.coverage import produced_by
 from tests.readers.fix_reader import FixReader
 from tests.readers.generator import Generator
@@ -53,6 +54,7 @@ class Readers:
         self.stage = stage = Stage(folder)
         self.truth = truth = Truth(stage)
         self._public = public = PublicTruth(truth)
+        self._corporate = CorporateTruth(truth)
         for line in OPENING:
             stage.say(line)
         self.client = stack.enter_context(closing(ClientReader(stage, truth)))
@@ -77,6 +79,7 @@ class Readers:
         if line.startswith("restart"):
             self._restart(*line.split()[1:])
             return
+        self._corporate.note(line)
         request, _, route = line.partition(" by=")
         if route:
             self._routes[route].say(request)
@@ -88,6 +91,7 @@ class Readers:
             self._write_database()
         self.stage.wait(world.STEP_NS)
         self._compare()
+        self._corporate.check()
 
     def _compare(self):
         self.client.catch_up()

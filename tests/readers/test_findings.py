@@ -87,6 +87,25 @@ FINDINGS = {
         carol sell 12 AAPL @ market stop=9.95 named c2
         alice sell 1 AAPL @ 9.90 #3
     """,
+    "an amended order with less than a second left still has a lifetime": """
+        alice buy 6 AAPL @ 9.00 #1 gtt for=1000
+        alice repeats #1 as #3
+    """,
+    "a dividend moves the best prices of a crossed book, and publishes no order for an auction": """
+        admin phase AAPL OPENING_AUCTION
+        bob buy 10 AAPL @ 10.02 #1 at_the_open
+        carol sell 10 AAPL @ 9.99 named c2
+        admin phase AAPL HALTED
+        admin pays AAPL 0.25 key=1
+        restart
+    """,
+    "a delisted instrument is missing from the next day's market data": """
+        bob buy 10 AAPL @ 9.90 #1 gtc
+        admin phase AAPL HALTED
+        admin delists AAPL 12.50 key=1
+        admin ends day
+        admin starts day 20260106
+    """,
     "an order is explained in the units after a split": """
         bob sell 6 AAPL @ 9.99 #1
         admin phase AAPL HALTED

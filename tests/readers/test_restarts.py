@@ -32,6 +32,21 @@ SEQUENCES = {
         {LATER}
         {scales(1)}
     """,
+    "old orders keep the prices that a dividend has lowered": f"""
+        alice buy 10 AAPL @ 9.90 #1 gtt for=900000
+        bob buy 10 AAPL @ 9.95 #2 gtc
+        carol sell 3 AAPL @ 9.95 named c3
+        carol sell 5 AAPL @ 9.40 gtc stop=9.50 named c4 by=rest
+        carol sell 5 AAPL @ 9.40 gtc stop=9.50 trail=0.50 named c5 by=rest
+        bob sell 5 AAPL @ 9.40 #6 gtc stop=9.50
+        admin phase AAPL HALTED
+        admin pays AAPL 0.485 key=1
+        {LATER}
+        restart
+        carol repeats c4 as c7 by=rest
+        admin phase AAPL HALTED
+        admin pays AAPL 0.10 key=2
+    """,
     "two splits cancel each other, with a trade in between": f"""
         bob buy 10 AAPL @ 10.00 #1
         alice sell 10 AAPL @ 10.00 #2

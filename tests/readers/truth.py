@@ -23,7 +23,7 @@ from oms.messages.enums import (
     Trigger,
 )
 from oms.messages.links import Membership, membership_at
-from oms.messages.reasons import CancelReason
+from oms.messages.reasons import CancelReason, RestatedReason
 from oms.messages.trails import percent_of
 from oms.reference import engine as reference
 from oms.reference import stop_terms
@@ -31,9 +31,12 @@ from oms.reference import stop_terms
 WITHOUT_LIMIT = {OrdType.MARKET, OrdType.STOP, OrdType.TRAILING_STOP}
 FOR_AUCTIONS = {TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE}
 MOVES_POSITIONS = {
-    CommandKind.DEPOSIT_SHARES, CommandKind.TRANSFER, LaterKind.SPLIT_SHARES,
+    CommandKind.DEPOSIT_SHARES, CommandKind.TRANSFER, LaterKind.SPLIT_SHARES, LaterKind.DELIST,
 }  # fmt: skip
-SETS_LAST_PRICE = {LaterKind.SET_LAST_PRICE, LaterKind.SPLIT_SHARES, CommandKind.SET_SCALES}
+SETS_LAST_PRICE = {
+    LaterKind.SET_LAST_PRICE, LaterKind.SPLIT_SHARES, LaterKind.PAY_DIVIDEND,
+    CommandKind.SET_SCALES,
+}  # fmt: skip
 IN_AUCTION = {Liquidity.OPENING, Liquidity.CLOSING, Liquidity.HALT}
 CHANGES_STEPS = {CommandKind.SET_INSTRUMENT, CommandKind.SET_TICKS}
 ROUNDING = Fraction(1, 10_000)  # Reports round an average price to four decimals.
@@ -68,6 +71,7 @@ class Life:
     busted: int = 0
     busts: set = field(default_factory=set)  # match IDs
     prevented: int = 0  # the quantity that self-trade prevention has subtracted
+    lowered: Fraction = 0  # Dividends have lowered its limit by this much since its first fill.
 
     @property
     def average(self):
@@ -96,6 +100,7 @@ class Truth:
         self.volumes = [Counter()]  # for each day, by instrument ID, without busted trades
         self._repriced = set()  # instruments whose last price the operator has ever changed
         self._traded_since = set()  # those of them whose last price is that of a later trade
+        self.unpublished = set()  # Delisted instruments are not in a later day's market data.
         self._by_number = {}
         self._positions_moved = 0  # counts the commands that move positions without a trade
         self._offsets = {}
@@ -126,6 +131,10 @@ class Truth:
     def shares(self, units, instrument_id):
         return Fraction(units, 10 ** self.instruments[instrument_id].quantity_scale)
 
+    def tick_at(self, instrument, price):
+        tables, table = self.stage.directory.views.tick_tables, instrument.tick_table
+        return tables[table - 1].tick_at(price) if table else instrument.tick_size
+
     def _hear(self, data, events):
         for index, event in enumerate(events):
             self.events.append(event)
@@ -149,6 +158,10 @@ class Truth:
                 self.lives[event.order_id].busts.add(event.match_id)
             elif event.kind == EventKind.ORDER_CANCELED and event.reason == CancelReason.SELF_TRADE:
                 self.lives[event.order_id].prevented += event.qty
+            elif event.kind == EventKind.ORDER_RESTATED and event.reason == RestatedReason.DIVIDEND:
+                if (life := self.lives[event.order_id]).fills:
+                    fall = self.live[event.order_id].price - event.price
+                    life.lowered += self.price(fall, event.instrument_id)
             elif event.kind == EventKind.DIRECTORY_CHANGED and event.qty in CHANGES_STEPS:
                 self.steps_changed_seq = event.event_seq
             elif event.kind == EventKind.ADMIN_APPLIED and event.qty in MOVES_POSITIONS:
@@ -171,6 +184,9 @@ class Truth:
         elif event.kind == EventKind.DAY_STARTED:
             self.busts_today.clear()
             self.volumes.append(Counter())
+            self.unpublished = {of for of, one in self.instruments.items() if one.is_delisted}
+        elif event.kind == EventKind.PHASE_CHANGED:
+            self.unpublished.discard(of)
 
     def is_priced_by_trade(self, instrument_id):
         """Whether the last price must be that of the latest trade that was not busted."""
@@ -255,7 +271,7 @@ class Truth:
         prices = [price for price, _ in life.fills.values()]
         is_possible = bool(prices) and abs(average - life.average) <= ROUNDING
         if view is not None and life.first is life.last:
-            better = self.price(view.price, view.instrument_id) - average
+            better = self.price(view.price, view.instrument_id) + life.lowered - average
             is_possible &= (better if view.side == Side.BUY else -better) >= -ROUNDING
         if not is_possible:
             detail = (

@@ -34,11 +34,48 @@ def split(dice):
     yield f"admin phase {dice.symbol} {dice.choice(('CONTINUOUS', 'OPENING_AUCTION'))}"
 
 
+def dividend(dice):
+    """The amount can be below a cent, or finer than a price. Some commands are repeated."""
+    amount = dice.choice(("0.004", "0.01", "0.05", "0.123456", "0.25", "0.485"))
+    if dice.chance(0.2):  # A dividend can leave no price for this order.
+        order, stop = f"sell {dice.quantity()} {dice.symbol} @ market", 3 * dice.tick_at(1)
+        yield from order_lines.enter(dice, dice.person(), order, f"stop={dice.money(stop)}")
+    yield f"admin phase {dice.symbol} {dice.choice(('HALTED', 'HALTED', 'CLOSED'))}"
+    line = f"admin pays {dice.symbol} {amount} key={dice.next_number()}"
+    yield from [line] * dice.choice((1, 1, 2))
+    yield f"admin phase {dice.symbol} {dice.choice(('CONTINUOUS', 'OPENING_AUCTION'))}"
+
+
+def dividend_in_an_auction(dice):
+    """The halted book can be crossed, and have orders that wait for the auction."""
+    yield f"admin phase {dice.symbol} OPENING_AUCTION"
+    for side, ticks, time in (("buy", 2, "at_the_open"), ("buy", 1, ""), ("sell", -1, "")):
+        order = f"{side} {dice.quantity()} {dice.symbol} @ {dice.price(ticks)}"
+        yield from order_lines.enter(dice, dice.person(), order, time)
+    yield from dividend(dice)
+
+
+def delisting(dice):
+    """The instrument is listed again, and gets new holders, so that the sequence can go on."""
+    symbol, price = dice.symbol, dice.choice(("0", "9.999999", "12.50"))
+    yield f"admin phase {symbol} {dice.choice(('HALTED', 'CLOSED'))}"
+    yield f"admin delists {symbol} {price} key={dice.next_number()}"
+    yield from order_lines.new_order(dice)
+    if dice.chance(0.4):
+        yield from new_day(dice)
+    yield f"admin relists {symbol}"
+    for who in world.FIRMS:
+        yield f"admin deposit {who} {symbol} 10000"
+    yield f"admin phase {symbol} CONTINUOUS"
+
+
 def new_day(dice):
     date = dice.truth.stage.directory.trading_date
     yield "admin ends day"
     if dice.chance(0.2):
         yield f"admin splits {dice.symbol} {dice.choice(('2:1', '1:2'))}"
+    elif dice.chance(0.3):
+        yield f"admin pays {dice.symbol} 0.25 key={dice.next_number()}"
     yield f"admin starts day {date + 1}"
     dice.soon("admin phase all CONTINUOUS")
 
@@ -154,4 +191,5 @@ KINDS = {
     auction: 3, halt: 1, bands: 1, bust: 5, split: 4, new_day: 2, ticks_and_lots: 2, scales: 0.3,
     last_price: 2, fees: 2, posting: 2, kill_switch: 0.5, restriction: 0.5, limits: 0.5,
     trip_with_stop: 2, day_limits: 1.5, self_trade: 1, mass_cancel: 0.5, reference_data: 2, wait: 1,
+    dividend: 4, dividend_in_an_auction: 0.7, delisting: 0.5,
 }  # fmt: skip
