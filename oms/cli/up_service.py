@@ -79,6 +79,20 @@ def stop(venue: LocalVenue, names: Sequence[str] = (), *, is_killed: bool = Fals
     return ended
 
 
+def update_units(venue: LocalVenue) -> None:
+    """Make systemd start the directory's present processes at boot. Raises: SettingsError."""
+    if not is_service(venue.folder.path):
+        return
+    try:
+        _write_target(venue)
+        refusal = _systemctl("daemon-reload")
+    except OSError as error:
+        refusal = f"{error.filename}: {error.strerror}"
+    if refusal:
+        do = "run `oms install-systemd` and `systemctl daemon-reload` as root"
+        raise _refused(f"{TARGET} still lists the former processes", refusal, do)
+
+
 def starts_with_machine(data: Path) -> bool:
     unit = unit_of(TIMETABLE) if is_operators(data) else TARGET
     return is_service(data) and _run_command("systemctl", "is-enabled", unit).returncode == 0

@@ -55,6 +55,7 @@ HOST: Final = "127.0.0.1"
 VENUE_FILE: Final = "venue.toml"
 UNFINISHED_FILE: Final = "venue.toml.unfinished"
 REPLACING_FILE: Final = "venue.toml.replacing"  # the next venue.toml: oms/local/replacement.py
+RESIZING_FILE: Final = "resizing.json"  # It exists during a resize: oms/resize/files.py
 # Of a file that is being written. The next attempt removes a leftover, so this must be a name that
 # an operator would not give to a draft, as `node.toml.new` is.
 # File systems, file servers and file managers create these in a directory that is otherwise empty.
@@ -182,6 +183,7 @@ def open_folder(path: Path) -> DataFolder:
     if folder.is_operators:
         return folder
     _refuse_half_replaced(folder)
+    refuse_half_resized(folder)
     here = [node.node_id for node in folder.venue.nodes if not folder.is_lost(node.node_id)]
     for node_id in here:  # with one unusable, the others can still be shown and stopped
         with _keeping_error(folder, node_id):
@@ -248,14 +250,14 @@ def venue_of_several(path: Path) -> VenueFile:
 def load_node(folder: DataFolder, node_id: str) -> NodeSettings:
     path = folder.node_settings(node_id)
     settings = load(path, NodeSettings)
-    _check_ownership(folder, path, settings, (settings.node_id, node_id))
+    check_ownership(folder, path, settings, (settings.node_id, node_id))
     return settings
 
 
 def load_gateway(folder: DataFolder, name: str) -> GatewaySettings:
     path = folder.gateway_settings(name)
     settings = load(path, GatewaySettings)
-    _check_ownership(folder, path, settings, (settings.name, name))
+    check_ownership(folder, path, settings, (settings.name, name))
     return settings
 
 
@@ -299,6 +301,17 @@ def _refuse_half_replaced(folder: DataFolder) -> None:
         f" --data {shlex.quote(str(folder.path))}`",
         read="docs/trouble.md, Replace a node",
     )
+
+
+def refuse_half_resized(folder: DataFolder) -> None:
+    if (folder.path / RESIZING_FILE).exists():
+        raise StorageError(
+            what=f"a resize of the cluster in {folder.path} is incomplete",
+            why="its nodes cannot start until the resize is finished or canceled",
+            do="continue with `oms cluster resize`; on several hosts, run that command with the"
+            " operator's directory",
+            read="docs/machines.md, Change the number of nodes",
+        )
 
 
 def read_venue(path: Path) -> VenueFile:
@@ -410,7 +423,7 @@ def check_genesis(genesis: Path, cluster_id: str) -> None:
     raise StorageError(what=f"cannot use the genesis file {genesis}", why=why, do=do, read=READ)
 
 
-def _check_ownership(
+def check_ownership(
     folder: DataFolder, path: Path, settings: NodeSettings | GatewaySettings, names: tuple[str, str]
 ) -> None:
     """Raises: SettingsError unless a settings file belongs to this cluster and process, and names

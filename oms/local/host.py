@@ -88,8 +88,8 @@ class Host:
         if wanted in self.cluster.retired:
             raise self._refused(
                 f"{wanted} cannot rejoin the cluster",
-                "it has been replaced, and the name of a replaced node can never be used again",
-                "use the directory of the node that replaced it",
+                "it has been replaced or removed, and its name can never be used again",
+                "use the directory of a current node",
             )
         if wanted not in known:
             raise self._refused(

@@ -33,6 +33,7 @@ from oms.datadir.folder import (
     load_node,
     open_unchecked,
     read_venue,
+    refuse_half_resized,
     sync_folder,
     to_toml,
     write_whole,
@@ -58,6 +59,7 @@ class Replacement:
     def __init__(self, path: Path, old: str, new: str) -> None:
         """Check that it is possible; nothing is changed. Raises: SettingsError."""
         self.folder = open_unchecked(path)
+        refuse_half_resized(self.folder)
         self.old, self.new = old, new
         plan = self.folder.path / REPLACING_FILE
         self.is_begun = plan.exists()

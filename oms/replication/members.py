@@ -45,6 +45,18 @@ def change_in(payload: bytes) -> Replaced | None:
     return _decode(payload[_HEAD_BYTES:]) if payload[:1] == CHANGE else None
 
 
+def read_changes(path: Path) -> list[Change]:
+    """Read a node's file `members`, which may be missing. Raises: JournalDamagedError."""
+    try:
+        data = path.read_bytes()
+    except FileNotFoundError:
+        return []
+    body = data[_CRC_BYTES:]
+    if data[:_CRC_BYTES] != zlib.crc32(body).to_bytes(_CRC_BYTES, "little"):
+        raise JournalDamagedError(0, f"{path} is damaged, so the cluster's members are unknown")
+    return msgspec.msgpack.decode(body, type=list[Change])
+
+
 def obstacle_among(followers: Sequence[Successor], old: str, voters: Collection[str] = ()) -> str:
     """Why a leader with these followers cannot replace `old` now, or "" if it can.
 
@@ -101,7 +113,7 @@ class Members:
         self.uncounted: frozenset[str] = frozenset()  # nodes that may have left, or come
         self._pending: list[Change] = []
         self._is_saved = True
-        changes = self._read()
+        changes = read_changes(self._path)
         in_settings = self._in_settings(changes)
         for change in changes:
             is_applied = change.log_index <= start_index and self._is_held(change)
@@ -273,18 +285,6 @@ class Members:
             self.addresses[by.node_id] = by.raft
         self._done.append(msgspec.structs.replace(change, is_done=True))
         self.done += (by,)
-
-    def _read(self) -> list[Change]:
-        try:
-            data = self._path.read_bytes()
-        except FileNotFoundError:
-            return []
-        body = data[_CRC_BYTES:]
-        if data[:_CRC_BYTES] != zlib.crc32(body).to_bytes(_CRC_BYTES, "little"):
-            raise JournalDamagedError(
-                0, f"{self._path} is damaged, so the cluster's members are unknown"
-            )
-        return msgspec.msgpack.decode(body, type=list[Change])
 
     def _write(self) -> bool:
         """False: there is no room."""

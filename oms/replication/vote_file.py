@@ -108,9 +108,14 @@ class VoteFile:
 
 def is_joining(path: Path, cluster_id: int) -> bool:
     """Whether the node is joining, read from its file. Raises: JournalDamagedError, OSError."""
+    return read_vote(path, cluster_id).is_joining
+
+
+def read_vote(path: Path, cluster_id: int) -> _Copy:
+    """Read the term and the marks without writing. Raises: JournalDamagedError, OSError."""
     data = path.read_bytes()
     raw = [data[offset : offset + COPY_BYTES] for offset in COPY_OFFSETS]
-    return _newest(cluster_id, raw).is_joining
+    return _newest(cluster_id, raw)
 
 
 def _newest(cluster_id: int, raw: list[bytes]) -> _Copy:

@@ -16,7 +16,7 @@ from oms.datadir.cluster_file import PORTS_OF_NODE
 from oms.datadir.ports import free_ports
 from tests.support.oms_command import oms_here
 
-NODE_HOSTS = ("127.0.0.01", "127.0.0.001", "127.0.0.0001")
+NODE_HOSTS = ("127.0.0.01", "127.0.0.001", "127.0.0.0001", "127.0.00.1", "127.0.000.1")
 GATEWAY_HOST = "127.0.0.1"
 PATIENCE_S = 90
 _FOLDER = "/var/lib/quorate"
@@ -39,10 +39,10 @@ def until(condition, what):
 
 
 class Site:
-    def __init__(self, root, gateways, environment=None):
+    def __init__(self, root, gateways, environment=None, node_count=3):
         self.root = root
         self.operator = root / "site/operator"
-        self.hosts = dict(zip(("n1", "n2", "n3"), NODE_HOSTS, strict=True))
+        self.hosts = {f"n{at + 1}": NODE_HOSTS[at] for at in range(node_count)}
         self.hosts |= dict.fromkeys(gateways, GATEWAY_HOST)
         ports = free_ports(len(self.hosts), in_a_row=PORTS_OF_NODE)
         self.ports = dict(zip(self.hosts, ports, strict=True))
@@ -133,6 +133,8 @@ class Site:
                 self.start(found[1])
             elif line.startswith("oms cluster "):
                 oms(*shlex.split(line)[1:])
+            elif found := re.fullmatch(rf"ssh root@(\S+) oms (.*) --data {_FOLDER}", line):
+                oms(*found[2].split(), "--data", self.root / found[1])
             elif found := re.fullmatch(r"ssh root@(\S+) (.*)", line):
                 _shell(found[2].replace(_FOLDER, str(self.root / found[1])))
             elif line.startswith(("scp ", "rm ")):

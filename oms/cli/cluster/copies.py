@@ -5,10 +5,13 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from oms.datadir.cluster_file import ClusterFile, HostedGateway
+from oms.datadir.cluster_file import ClusterFile, HostedGateway, HostedNode
 from oms.local.gateway_files import API_PROTOCOLS, SCHEDULE_FILES
+from oms.local.new_venue import GENESIS
 from oms.local.replacement import NewFolder
+from oms.local.restored import RESTORED
 from oms.local.site import gateways_by_folder
+from oms.resize.files import NEW_NODES, RESIZES_FILE, report_file
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE
@@ -109,6 +112,49 @@ def copies_for_administration(
         f"ssh root@{host} chown --reference={there} {there}/{name}",
         *lines,
         f"rm {secret}",
+    ]
+
+
+def copies_for_reports(operators: Path, cluster: ClusterFile, nodes: Sequence[str]) -> list[str]:
+    """The commands that seal these nodes for a resize, and fetch their reports."""
+    hosted = [node for node in cluster.nodes if node.node_id in nodes]
+    lines = copies_of_resize(operators, [node.host for node in hosted])
+    for node in hosted:
+        name = report_file(node.node_id)
+        lines.append(f"scp {_there(node.host, f'/{name}')} {shlex.quote(str(operators / name))}")
+    return [*lines, f"oms cluster resize --cluster {shlex.quote(str(operators))}"]
+
+
+def copies_of_resize(operators: Path, hosts: Sequence[str]) -> list[str]:
+    """The commands with which each of these hosts performs its next part of a resize."""
+    file = shlex.quote(str(operators / RESIZES_FILE))
+    lines: list[str] = []
+    for host in dict.fromkeys(hosts):
+        lines.append(f"scp {file} {_there(host, f'/{RESIZES_FILE}')}")
+        lines.append(f"ssh root@{host} oms cluster resize --data {FOLDER}")
+    return lines
+
+
+def copies_for_new_node(operators: Path, node: HostedNode, source: str) -> list[str]:
+    """The commands that set up a node that a resize adds. The host `source` has its log."""
+    secret, key = keys.secret_file(keys.node_name(node.node_id)), f"/keys/{keys.CLUSTER_KEY}"
+    files = " ".join(shlex.quote(str(operators / name)) for name in (CLUSTER_FILE, GENESIS))
+    log = _there(source, f"/{NEW_NODES}/{node.node_id}/{RESTORED}")
+    return [
+        f"ssh root@{node.host} mkdir -p -m 700 {FOLDER} {FOLDER}/keys",
+        f"scp {files} {_there(node.host, '/')}",
+        f"scp {shlex.quote(str(operators / NEW_NODES / secret))} {_there(node.host, '/keys/')}",
+        f"scp -3 {_there(source, key)} {_there(node.host, key)}",
+        f"scp -3 -r {log} {_there(node.host, '/')}",
+        f"ssh root@{node.host} oms node format {node.node_id} --data {FOLDER}",
+    ]
+
+
+def removals_after_resize(operators: Path, source: str) -> list[str]:
+    """The commands that delete the new nodes' secret keys and logs from the other hosts."""
+    return [
+        f"ssh root@{source} rm -rf {FOLDER}/{NEW_NODES}",
+        f"rm -rf {shlex.quote(str(operators / NEW_NODES))}",
     ]
 
 

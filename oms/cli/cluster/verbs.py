@@ -21,6 +21,7 @@ add_later(
             "Adopt a forward step of the hosts' clocks that the nodes have refused.",
         ),
         ("replace", "replace", "Replace a lost node with a new, empty node."),
+        ("resize", "resize", "Change a stopped venue to one, three or five nodes."),
         ("restart", "restart", "Restart every process, one at a time, while the venue trades."),
         ("keys", "keys", "Rotate all keys while the venue trades."),
     ),
