@@ -16,6 +16,7 @@ _IN_30_DAYS = {
     Life.replace_node: 3,
     Life.back_up: 3,
     Life.restore: 2,
+    Life.resize: 2,
     Life.miss_days: 1,
     Life.change_keys: 1,
     Life.expire_archives: 1,
@@ -23,10 +24,10 @@ _IN_30_DAYS = {
 _SPLITS_MAX = 6  # More splits would leave prices of only a few ticks.
 
 
-def live(root, seed, days):
+def live(root, seed, days, node_count=3):
     """Live until the venue has ended `days` trading days that no restore has undone."""
-    print(f"python -m tests.life --seed {seed} --days {days}", flush=True)
-    life = Life(root, seed)
+    print(f"python -m tests.life --seed {seed} --days {days} --nodes {node_count}", flush=True)
+    life = Life(root, seed, node_count=node_count)
     with contextlib.closing(life.site), small_segments():
         life.begin()
         for step in _steps(life, days):

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from oms.client.blocking import Client
 from tests.hosts.loopback_site import PATIENCE_S, Site, oms
+from tests.hosts.resizing import resize_site
 from tests.life.clients import ADMINISTRATOR, PASSWORD, RestClient, write_config
 from tests.life.record import ACCOUNTS, TICK, Order, Record
 from tests.support.certificates import make_certificate
@@ -23,9 +24,9 @@ _SMALL_SEGMENTS = {
 
 
 class Life:
-    def __init__(self, root, seed, archive_days=0):
+    def __init__(self, root, seed, archive_days=0, node_count=3):
         self.random = random.Random(seed)
-        self.site = Site(root, ["g1", "h1"], _SMALL_SEGMENTS)
+        self.site = Site(root, ["g1", "h1"], _SMALL_SEGMENTS, node_count)
         address = self.site.address("h1")
         self.clients = {user: RestClient(address, user) for user in (*ACCOUNTS, ADMINISTRATOR)}
         self.record = None
@@ -152,7 +153,8 @@ class Life:
             self.site.operate("admin", verb, symbol, *words, "--key", key)
 
     def restart(self):
-        names = self.random.sample(list(self.site.hosts), self.random.choice((1, 2, 5)))
+        hosts = list(self.site.hosts)
+        names = self.random.sample(hosts, self.random.choice((1, 2, len(hosts))))
         self.site.stop(*names, is_killed=self.random.random() < 0.5)
         self.site.start(*names)
         self.site.wait_until_healthy()
@@ -171,6 +173,8 @@ class Life:
     def replace_node(self):
         """Replace the oldest node, so that three replacements leave no original disk."""
         site = self.site
+        if len(site.nodes) == 1:  # The only node cannot be replaced.
+            self.resize()
         old, new = site.nodes[0], f"n{next(self._numbers)}"
         site.replace(old, new)
         site.configure(new, archive_days=self._archive_days)
@@ -183,6 +187,10 @@ class Life:
         shutil.copy(site.operator / "cluster.toml", site.directory("h1"))
         site.on_host("h1", "gateway", "format", *site.gateways)
         site.restart(*site.gateways)
+
+    def resize(self):
+        count = self.random.choice([one for one in (1, 3, 5) if one != len(self.site.nodes)])
+        resize_site(self.site, count, (f"n{number}" for number in self._numbers))
 
     def change_keys(self):
         for options in ((), ("--end",)):
