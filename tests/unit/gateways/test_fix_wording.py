@@ -123,6 +123,7 @@ def texts_of(wording: Wording) -> dict[str, list[str]]:
     if wording.protected:
         found["protected"] = [wording.protected.decode()]
         found["dormant"] = [wording.dormant.decode(), wording.released.decode()]
+        found["dividend"] = [wording.dividend.decode()]
     return found
 
 
