@@ -1,9 +1,10 @@
 """Finds the time at which an account's balances last changed, for Binance's dialect.
 
-An order's event has the exact time. A deposit, a withdrawal, a transfer or a split has no event on
-the account's topic, so its time comes from the reporting database. If the database does not have
-it yet, it gets the time of the first administrative command that can have caused it. That is never
-later than the true time, so the database can correct it without making the result decrease.
+An order's event has the exact time. A deposit, a withdrawal, a transfer or a corporate action has
+no event on the account's topic, so its time comes from the reporting database. If the database does
+not have it yet, it gets the time of the first administrative command that can have caused it. That
+is never later than the true time, so the database can correct it without making the result
+decrease.
 """
 
 import sqlite3

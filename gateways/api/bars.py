@@ -11,10 +11,10 @@ from typing import Annotated, Final
 from msgspec import Meta
 
 from oms.gateways.api import contract as c
+from oms.gateways.api.adjusted_bars import adjusted_day
 from oms.gateways.api.calls import Answer, Call, NoParameters, since_ns
 from oms.gateways.api.fields import Time, TradingDate
 from oms.gateways.api.minutes import MINUTE_NS, Bar, TradeRange, join
-from oms.gateways.api.split_bars import adjusted_day
 from oms.gateways.api.text import write_decimal, write_time
 
 _DAY: Final = 1_440  # minutes: one bar for the whole trading day, even if that passes midnight
@@ -66,7 +66,7 @@ async def statistics(call: Call) -> Answer:
     since_ns = until_ns - _DAY * MINUTE_NS
     first_ns = since_ns - since_ns % MINUTE_NS + MINUTE_NS
     whole = functools.reduce(join, await venue.history.available_minutes(symbol, first_ns), None)
-    if whole is not None:  # A split or an operator can set the last price without a trade.
+    if whole is not None:  # A corporate action or an operator sets the last price without a trade.
         whole = whole._replace(close=venue.last_price(symbol) * price_factor or whole.close)
     prices = [None] * 4 if whole is None else [write_decimal(one, _E4) for one in whole[1:5]]
     names = ("open_price", "high_price", "low_price", "last_price")

@@ -13,6 +13,8 @@ from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.scale_history import ScaleHistory, read_scales
+from oms.gateways.api.stored_trades import Dividend
+from oms.messages.corporate_actions import action_at
 from oms.messages.enums import CommandKind, EventKind, LaterKind
 from oms.messages.event_records import unpack_event
 
@@ -25,6 +27,9 @@ class Recovery:
     def __init__(self, reader: EventReader, database: PastDays) -> None:
         self.scales = ScaleHistory()
         self.split_seqs: dict[int, int] = {}  # The last observed split, by instrument ID.
+        # The gateway observes every dividend after this event, and keeps them by instrument ID.
+        self.observes_after_seq = reader.event_seq
+        self.dividends: dict[int, list[tuple[int, Dividend]]] = {}  # Each has its event_seq.
         self._reader = reader
         self._database = database
         self._start_seq: int | None = None  # The gateway's last event at its first query.
@@ -33,6 +38,16 @@ class Recovery:
         self._retry_at = 0.0
         self._turn = asyncio.Lock()
         reader.handlers[int(EventKind.DIRECTORY_CHANGED)] = self._note_change
+        reader.handlers[int(EventKind.CORPORATE_ACTION)] = self._note_action
+
+    def _note_action(self, data: bytes, offset: int) -> None:
+        action = action_at(data, offset)
+        if action.command == LaterKind.PAY_DIVIDEND:
+            dividend = Dividend(
+                action.timestamp_ns, action.per_share, action.price_before, action.price_fall
+            )
+            observed = self.dividends.setdefault(action.instrument_id, [])
+            observed.append((self._reader.event_seq, dividend))
 
     def _note_change(self, data: bytes, offset: int) -> None:
         event = unpack_event(data, offset)

@@ -1,4 +1,4 @@
-"""Reads public trades, their bars and stock splits from the reporting database.
+"""Reads public trades, their bars, stock splits and dividends from the reporting database.
 
 Called by `trade_history.py` and `past_days.py`, in a thread, because every function blocks. Amounts
 are in units of 0.0001. The database has each fill of an auction, which market data publishes as one
@@ -64,6 +64,14 @@ FROM admin WHERE command = 'SPLIT_SHARES' AND result = 'APPLIED'
   AND json_extract(fields, '$.instrument_id') = ?
 ORDER BY log_index, place
 """
+# A rejected or repeated command has no `price_fall`.
+_DIVIDENDS: Final = """
+SELECT time_ns, json_extract(fields, '$.amount'), json_extract(fields, '$.price_before'),
+  json_extract(fields, '$.price_fall') AS price_fall
+FROM admin WHERE command = 'PAY_DIVIDEND' AND price_fall IS NOT NULL
+  AND json_extract(fields, '$.instrument_id') = ?
+ORDER BY log_index, place
+"""
 
 
 class Split(NamedTuple):
@@ -71,6 +79,24 @@ class Split(NamedTuple):
 
     time_ns: int
     ratio: Fraction
+
+
+class Dividend(NamedTuple):
+    """A cash dividend. The fields are those of its CORPORATE_ACTION event."""
+
+    time_ns: int
+    per_share: int
+    price_before: int
+    price_fall: int
+
+    @property
+    def price_factor(self) -> Fraction:
+        """The last price after the dividend, divided by that before it."""
+        return Fraction(max(self.price_before - self.price_fall, 1), self.price_before)
+
+
+def dividends(db: sqlite3.Connection, instrument_id: int) -> list[Dividend]:
+    return [Dividend(*row) for row in db.execute(_DIVIDENDS, (instrument_id,))]
 
 
 def splits(db: sqlite3.Connection, instrument_id: int) -> list[Split]:

@@ -72,10 +72,16 @@ class Tape:
     """The trades of one instrument. `day_seq` returns the trading day's first event.
 
     `scales` has the instrument's earlier periods, and the present decimal places of quantities.
+    `gateway_seq` is the last event before the gateway's start.
     """
 
-    def __init__(self, day_seq: Callable[[], int], scales: tuple[tuple[Period, ...], int]) -> None:
+    def __init__(
+        self, day_seq: Callable[[], int], scales: tuple[tuple[Period, ...], int],
+        gateway_seq: int = 0,
+    ) -> None:  # fmt: skip
         self.scales = scales
+        self.unobserved_trade_ns: int | None = None  # The last trade before the gateway's start.
+        self._gateway_seq = gateway_seq
         self._day_seq = day_seq
         self._busted: dict[int, tuple[int, int]] = {}  # event_seq and quantity, by match ID
         self._turn = asyncio.Lock()
@@ -183,6 +189,8 @@ class Tape:
                 if trade.qty:
                     self._add_to_bars(trade, event_seq)
                     self._add_to_segments(trade, event_seq)
+                    if event_seq <= self._gateway_seq:
+                        self.unobserved_trade_ns = time_ns
                 self._last_id = trade.trade_id
             elif kind == _BUST and event_seq > self._last_bust_seq:
                 self._learn_busts(data, offset)

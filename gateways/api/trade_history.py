@@ -21,7 +21,7 @@ from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.recovery import Recovery
-from oms.gateways.api.stored_trades import Split
+from oms.gateways.api.stored_trades import Dividend, Split
 from oms.gateways.api.tape import EventsGoneError, Start, Tape
 from oms.gateways.api.text import write_time
 from oms.messages.views import InstrumentView
@@ -91,6 +91,8 @@ class TradeHistory:
         self._stored_bar_count = 0
         self._splits: dict[str, tuple[int, list[Split]]] = {}  # with the database's last event
         self._unobserved_seq = 0  # A split up to this event may have preceded the gateway's start.
+        self._dividends: dict[str, tuple[int, list[Dividend]]] = {}  # It is like `_splits`.
+        self._has_waited_for_dividends = False
 
     async def tape(self, symbol: str) -> Tape:
         """The instrument's tape, with all events that the gateway has read."""
@@ -98,7 +100,9 @@ class TradeHistory:
         view, tape = self._instrument(symbol), self._tapes.get(symbol)
         scales = self._recovery.scales.periods(view.instrument_id), view.quantity_scale
         if tape is None or tape.scales != scales:
-            tape = self._tapes[symbol] = Tape(lambda: self._reader.day_seq, scales)
+            tape = self._tapes[symbol] = Tape(
+                lambda: self._reader.day_seq, scales, self._recovery.observes_after_seq
+            )
         await tape.read_on(channel)
         return tape
 
@@ -242,7 +246,7 @@ class TradeHistory:
             self._stored_bar_count -= len(kept.pop(next(iter(kept)))) + 1
         return bars
 
-    # ---- the previous day and splits
+    # ---- the previous day, splits and dividends
 
     async def last_trade_before_today(self, symbol: str) -> Trade | None:
         tape = await self.tape(symbol)
@@ -286,6 +290,46 @@ class TradeHistory:
             stored_seq, found = await self._read(read, max(split_seq, self._unobserved_seq))
         self._splits[symbol] = stored_seq, found
         return found
+
+    async def dividends(self, symbol: str, since_ns: int, *, is_required: bool) -> list[Dividend]:
+        """The instrument's dividends from a time on, oldest first.
+
+        Only the reporting database has those from before the gateway's start. Unless they are
+        required, they are left out while it lacks them, and it is waited for only once.
+        """
+        instrument_id = self._instrument(symbol).instrument_id
+        start_seq = self._recovery.observes_after_seq
+        stored_seq, found = self._dividends.get(symbol, (0, []))
+
+        def read(db: sqlite3.Connection) -> tuple[int, list[Dividend]]:
+            return stored_trades.last_event_seq(db), stored_trades.dividends(db, instrument_id)
+
+        if stored_seq < start_seq and await self._has_unobserved_trades(symbol, since_ns):
+            if is_required and not self._past_days.is_offered:
+                text = f"adjusting for the dividends of {symbol} requires the reporting database"
+                raise Refusal("NOT_OFFERED", f"{text}, which this gateway does not have")
+            if is_required:
+                stored_seq, found = await self._read(read, start_seq)
+            elif self._past_days.is_offered:
+                await self._wait_once(start_seq)
+                stored_seq, found = await self._past_days.try_to_read(read) or (stored_seq, found)
+            self._dividends[symbol] = stored_seq, found
+        observed = self._recovery.dividends.get(instrument_id, ())
+        later = [dividend for event_seq, dividend in observed if event_seq > stored_seq]
+        return [dividend for dividend in found + later if dividend.time_ns >= since_ns]
+
+    async def _has_unobserved_trades(self, symbol: str, since_ns: int) -> bool:
+        """Whether there can be a trade between a time and the gateway's start."""
+        tape = await self.tape(symbol)
+        if since_ns < self._start(symbol, tape, tape.bars_start).time_ns:
+            return True
+        return tape.unobserved_trade_ns is not None and since_ns <= tape.unobserved_trade_ns
+
+    async def _wait_once(self, event_seq: int) -> None:
+        if not self._has_waited_for_dividends:
+            with suppress(Refusal):
+                await self._past_days.catch_up(event_seq, is_fresh=False)
+            self._has_waited_for_dividends = True
 
     # ---- the two sources
 

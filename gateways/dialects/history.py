@@ -11,11 +11,12 @@ from decimal import Decimal
 from typing import Final, NamedTuple
 
 from oms.gateways.api import minutes
+from oms.gateways.api.adjusted_bars import Adjustment, adjusted_bars, adjusted_price
 from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, TradeRange, join
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.split_bars import adjusted_bars, ratio_since
 from oms.gateways.api.trade_history import DIGITS, BarQuery
 from oms.gateways.dialects.table import DialectRequest
+from oms.messages.rule_versions import RULES_CORPORATE_ACTIONS
 
 FOREVER: Final = minutes.FOREVER
 WEEK_MINUTES: Final = 7 * DAY_MINUTES
@@ -137,7 +138,7 @@ async def quoted_at(request: DialectRequest, symbol: str) -> int:
 
 
 async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None:
-    """The price of the last trade before this trading day, in today's shares.
+    """The price of the last trade before this trading day, adjusted for splits and dividends.
 
     Returns None if there was no such trade since the last reset, or if it takes a reporting
     database to find it or to adjust it for splits and the gateway has none.
@@ -152,9 +153,14 @@ async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None
         if refusal.code != "NOT_OFFERED":
             raise
         return None
-    # A split rounds the last price down to the instrument's unit, and this price must equal it.
-    unit = 10 ** (DIGITS - venue.instrument(symbol).price_scale)
-    return _amount(trade.price // (ratio_since(splits, trade.time_ns) * unit) * unit)
+    adjustments: list[Adjustment] = [one for one in splits if one.time_ns >= trade.time_ns]
+    if _can_pay_dividends(request):
+        adjustments += await venue.history.dividends(symbol, trade.time_ns, is_required=False)
+    return _amount(adjusted_price(trade.price, adjustments, venue.instrument(symbol).price_scale))
+
+
+def _can_pay_dividends(request: DialectRequest) -> bool:
+    return request.call.venue.names.directory.rule_version >= RULES_CORPORATE_ACTIONS
 
 
 async def candles(
@@ -166,11 +172,13 @@ async def candles(
     since_ns: int = 0,
     until_ns: int = FOREVER,
     newest_first: bool = False,
-    is_adjusted: bool = False,
+    for_splits: bool = False,
+    for_dividends: bool = False,
 ) -> list[Candle]:
     """The first `limit` candles that have trades and start within the bounds.
 
-    With `is_adjusted`, prices and quantities from before a split are converted to today's shares.
+    With `for_splits`, prices and quantities from before a split are converted to today's shares.
+    With `for_dividends`, earlier prices fall by the same fraction as the last price did.
     """
     venue = request.call.venue
     until_ns = min(until_ns, venue.requests.log_ns() + MINUTE_NS)
@@ -178,7 +186,11 @@ async def candles(
         return []
     first_ns = interval.next_start(since_ns - 1) if since_ns > 0 else 0
     wanted = TradeRange(first_ns, interval.next_start(until_ns) - 1, newest_first=newest_first)
-    splits = await venue.history.splits(symbol) if is_adjusted else []
+    adjustments: list[Adjustment] = []
+    if for_splits:
+        adjustments += await venue.history.splits(symbol)
+    if for_dividends and _can_pay_dividends(request):
+        adjustments += await venue.history.dividends(symbol, first_ns, is_required=True)
     found: list[Bar] = []
     start_ns = end_ns = 0
 
@@ -187,7 +199,7 @@ async def candles(
 
     query = BarQuery(wanted, interval.step_ns, is_needed)
     bars = venue.history.bars(symbol, query)
-    async for bar in adjusted_bars(venue.history, symbol, bars, query, splits):
+    async for bar in adjusted_bars(venue.history, symbol, bars, query, adjustments):
         if start_ns <= bar.start_ns < end_ns:
             found[-1] = join(found[-1], bar)
         elif len(found) < limit:

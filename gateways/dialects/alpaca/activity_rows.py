@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from decimal import Decimal
 from typing import Final, NamedTuple
 
+from oms.bounds import PER_SHARE_SCALE
 from oms.gateways.api import describe
 from oms.gateways.api.account_history import AccountHistory
 from oms.gateways.api.calls import JsonObject
@@ -25,6 +26,7 @@ from oms.gateways.dialects.alpaca.words import (
     order_uuid,
     uuid_of,
 )
+from oms.history import payments
 from oms.messages import words
 from oms.messages.order import read_standing
 
@@ -37,6 +39,8 @@ _MOVEMENT_TYPES: Final = {
     "WITHDRAWAL": ("CSW", "ACATS"),
     "TRANSFER": ("JNLC", "JNLS"),
     "SPLIT": ("SSP", "SSP"),
+    "DIVIDEND": ("DIV", "DIV"),
+    "DELISTING": ("MA", "MA"),
 }
 FILL_TYPES: Final = frozenset(("FILL", "FEE"))
 MOVEMENT_TYPES: Final = frozenset(name for pair in _MOVEMENT_TYPES.values() for name in pair)
@@ -56,13 +60,19 @@ FROM (
 WHERE e.time_ns BETWEEN :first_ns AND :last_ns
 ORDER BY :direction * f.event_seq
 """
-_MOVEMENTS: Final = """
-SELECT m.log_index, m.line, m.time_ns, m.amount_e4, m.what, i.symbol
-FROM move_rows AS m LEFT JOIN instruments AS i USING (instrument_id)
-WHERE m.account_id = :account_id AND m.currency_id <= 1
-  AND m.time_ns BETWEEN :first_ns AND :last_ns
+# The two movements of a dividend or delisting are one row.
+_MOVEMENTS: Final = f"""
+SELECT m.log_index, m.line, m.time_ns, m.amount_e4, m.what, m.currency_id, i.symbol,
+  {payments.PAID_POSITION_E4} AS position_e4, {payments.PER_SHARE_E6} AS per_share
+FROM move_rows AS m {payments.JOIN_SHARES}
+  LEFT JOIN instruments AS i ON i.instrument_id = coalesce(s.instrument_id, m.instrument_id)
+WHERE m.account_id = :account_id AND m.time_ns BETWEEN :first_ns AND :last_ns
+  AND iif(
+    {payments.IS_PAYMENT}, m.currency_id = 1 OR (m.currency_id > 1 AND m.what = 'DELISTING'),
+    m.currency_id <= 1
+  )
 ORDER BY :direction * m.log_index
-"""
+"""  # noqa: S608 - The query contains no value.
 
 
 class Activity(NamedTuple):
@@ -149,14 +159,16 @@ def stored_fills(db: sqlite3.Connection, wanted: StoredRange) -> Iterator[Activi
 
 
 def stored_movements(db: sqlite3.Connection, wanted: StoredRange) -> Iterator[Activity]:
-    """Deposits, withdrawals, transfers and splits, in the first currency. This blocks."""
+    """The movements of shares, and those of cash in the first currency. This blocks."""
     for row in db.execute(_MOVEMENTS, wanted._asdict()):
         if row["what"] not in _MOVEMENT_TYPES:  # A busted fill is left out instead.
             continue
         cash_type, shares_type = _MOVEMENT_TYPES[row["what"]]
         amount, subject = write_decimal(row["amount_e4"], _E4), row["symbol"] or "cash"
         details: JsonObject = {"activity_type": cash_type, "net_amount": amount}
-        if row["symbol"]:
+        if row["per_share"] is not None:
+            details |= _payment_details(row)
+        elif row["symbol"]:
             details = {
                 "activity_type": shares_type,
                 "net_amount": "0",
@@ -166,6 +178,17 @@ def stored_movements(db: sqlite3.Connection, wanted: StoredRange) -> Iterator[Ac
         details["description"] = f"{row['what'].capitalize()} ({subject})"
         uuid = uuid_of(IdKind.MOVEMENT, row["log_index"] << _LINE_BITS | row["line"])
         yield _non_trade(wanted.account_id, write_time(row["time_ns"]), uuid, details)
+
+
+def _payment_details(row: sqlite3.Row) -> JsonObject:
+    """`qty` is the position for a dividend, and the change of the position for a delisting."""
+    is_dividend, position = row["what"] == "DIVIDEND", row["position_e4"]
+    return {
+        "symbol": row["symbol"],
+        "qty": write_decimal(position if is_dividend else -position, _E4),
+        "per_share_amount": write_decimal(row["per_share"], PER_SHARE_SCALE),
+        "net_amount": write_decimal(row["amount_e4"] if row["currency_id"] == 1 else 0, _E4),
+    }
 
 
 def _fill_activities(account_id: int, fill: _Fill) -> Iterator[Activity]:

@@ -70,15 +70,16 @@ def _describe(request: DialectRequest, view: InstrumentView) -> JsonObject:
     symbol = venue.names.label(view.instrument_id).symbol
     lot_size = write_decimal(view.lot_size, view.quantity_scale)
     tick = tick_at(view, venue.names, view.last_price or view.reference_price)
-    is_shortable = not view.is_killed and not view.restriction & _NO_SHORT_SALES
+    is_tradable = not view.is_killed and not view.is_delisted
+    is_shortable = is_tradable and not view.restriction & _NO_SHORT_SALES
     return {
         "id": asset_id(symbol),
         "class": ASSET_CLASS,
         "exchange": EXCHANGE,
         "symbol": symbol,
         "name": symbol,
-        "status": "active",  # An instrument cannot be delisted.
-        "tradable": not view.is_killed,
+        "status": "inactive" if view.is_delisted else "active",
+        "tradable": is_tradable,
         "marginable": False,  # The venue lends no money.
         "maintenance_margin_requirement": 100,
         "shortable": is_shortable,

@@ -29,14 +29,7 @@ FEEDS: Final = ("iex", "sip")  # Both have all of the venue's data.
 PAGE_ROWS: Final = 1_000
 PAGE_ROWS_MAX: Final = 10_000
 _IS_DESCENDING: Final = {"asc": False, "desc": True}
-# Whether an adjustment includes splits, which are the venue's only corporate action.
-_ADJUSTMENTS: Final = {
-    "raw": False,
-    "split": True,
-    "dividend": False,
-    "spin-off": False,
-    "all": True,
-}
+_ADJUSTMENTS: Final = ("raw", "split", "dividend", "spin-off", "all")  # The venue has no spin-offs.
 
 
 class _Page(NamedTuple):
@@ -154,7 +147,8 @@ async def _read_bars(request: DialectRequest, symbol: str, page: _Page) -> _Rows
         since_ns=since_ns,
         until_ns=until_ns,
         newest_first=page.newest_first,
-        is_adjusted=_is_adjusted_for_splits(request),
+        for_splits=_is_adjusted_for(request, "split"),
+        for_dividends=_is_adjusted_for(request, "dividend"),
     )
     # An adjustment leaves fractions of the instrument's unit, and typed SDKs need whole shares.
     view = request.call.venue.instrument(symbol)
@@ -175,13 +169,13 @@ def _from_position(page: _Page, lowest: int, highest: int) -> tuple[int, int]:
     return max(lowest, page.position), highest
 
 
-def _is_adjusted_for_splits(request: DialectRequest) -> bool:
+def _is_adjusted_for(request: DialectRequest, action: str) -> bool:
     words = request.parameters.get("adjustment", "raw").split(",")
     for word in words:
         if word not in _ADJUSTMENTS:
             detail = f"must be one of {', '.join(_ADJUSTMENTS)}, not {word!r}"
             raise wrong_field("adjustment", detail)
-    return any(_ADJUSTMENTS[word] for word in words)
+    return action in words or "all" in words
 
 
 # ---- latest values

@@ -57,7 +57,9 @@ def statuses(names: Names, directory: Directory) -> dict[str, str]:
     """Binance's trading status of each symbol. An auction or a closed market is a break."""
     return {
         names.label(view.instrument_id).symbol: (
-            "HALT" if view.is_killed or directory.is_killed else _STATUSES.get(view.phase, "BREAK")
+            "HALT"
+            if (view.is_killed or directory.is_killed) and not view.is_delisted
+            else _STATUSES.get(view.phase, "BREAK")
         )
         for view in directory.instruments
     }

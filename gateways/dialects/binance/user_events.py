@@ -17,7 +17,12 @@ from oms.gateways.dialects.binance.market import WORDS
 from oms.gateways.dialects.connection import JsonMessage, link_of, wait_for_answer
 from oms.gateways.dialects.table import DialectRequest
 
-_RESTATEMENTS: Final = {"ELECTED": "NEW", "RELEASED": "NEW", "SPLIT": "REPLACED"}
+_RESTATEMENTS: Final = {
+    "ELECTED": "NEW",
+    "RELEASED": "NEW",
+    "SPLIT": "REPLACED",
+    "DIVIDEND": "REPLACED",
+}
 _REJECT_REASONS: Final = {  # Binance's stream has no word for any other rejection.
     "INSUFFICIENT_CASH": "INSUFFICIENT_BALANCES",
     "INSUFFICIENT_SHARES": "INSUFFICIENT_BALANCES",

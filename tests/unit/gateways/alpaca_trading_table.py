@@ -106,11 +106,12 @@ TRADE_ACTIVITY = {
 }
 NON_TRADE_ACTIVITY = {
     "id": ACTIVITY_ID,
-    "activity_type": {"FEE", "CSD", "CSW", "JNLC", "JNLS", "ACATS", "SSP"},
+    "activity_type": {"FEE", "CSD", "CSW", "JNLC", "JNLS", "ACATS", "SSP", "DIV", "MA"},
     "date": DATE,
     "net_amount": DECIMAL,
     "symbol?": str,
     "qty?": DECIMAL,
+    "per_share_amount?": DECIMAL,
     **FROM_SDKS["activity"],
     **FROM_SDKS["non_trade_activity"],
 }

@@ -206,7 +206,7 @@ def test_the_previous_close_and_the_latest_trade_outlast_days_and_splits(tmp_pat
         market.trade("OAK", "51", 6)
         assert await prices() == (Decimal("50.5"), 51)
         (candle,) = await history.candles(
-            market.request, "OAK", Interval(1_440), limit=9, is_adjusted=True
+            market.request, "OAK", Interval(1_440), limit=9, for_splits=True
         )
         assert candle[1:8] == (50, 51, 50, 51, 20, 100 + 204 + 404 + 306, 4)
 

@@ -118,6 +118,15 @@ class TradedMarket:
         self.administer(ac.SplitShares, INSTRUMENTS[symbol], new_shares, old_shares)
         self.set_phase(symbol, Phase.CONTINUOUS)
 
+    def pay_dividend(self, symbol: str, amount: str, key: int) -> None:
+        self.set_phase(symbol, Phase.CLOSED)
+        self.administer(ac.PayDividend, INSTRUMENTS[symbol], int(Decimal(amount) * 10**6), key)
+        self.set_phase(symbol, Phase.CONTINUOUS)
+
+    def delist(self, symbol: str, price: str, key: int) -> None:
+        self.set_phase(symbol, Phase.CLOSED)
+        self.administer(ac.Delist, INSTRUMENTS[symbol], int(Decimal(price) * 10**6), key)
+
     def new_day(self) -> None:
         self.venue.clock.now_ns += 1_000
         self.served.new_day()

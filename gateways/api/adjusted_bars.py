@@ -1,0 +1,106 @@
+"""Converts bars to the shares that exist after stock splits, and lowers them by dividends.
+
+`bars.py` and the dialects call this module. Amounts are in units of 0.0001, to which adjusted
+values are rounded. A minute that contains a split or a dividend is made again from its trades.
+"""
+
+import math
+from collections.abc import AsyncIterator, Sequence
+from fractions import Fraction
+from operator import attrgetter
+from typing import Final
+
+from oms.gateways.api.minutes import MINUTE_NS, Bar, Trade, TradeRange, bar_of
+from oms.gateways.api.stored_trades import Dividend, Split
+from oms.gateways.api.trade_history import DIGITS, BarQuery, TradeHistory
+from oms.messages.corporate_actions import price_fall
+
+_PAGE_TRADES: Final = 1_000
+
+Adjustment = Split | Dividend
+
+
+async def adjusted_day(
+    history: TradeHistory, symbol: str, bars: Sequence[Bar], day: TradeRange
+) -> list[Bar]:
+    """Adjust minute bars for splits. `day` covers their trades, and no later day's splits.
+
+    A minute can have several bars in the result, which the caller joins. Raises: Refusal.
+    """
+
+    async def each_bar() -> AsyncIterator[Bar]:
+        for bar in bars:
+            yield bar
+
+    splits = [one for one in await history.splits(symbol) if one.time_ns <= day.until_ns]
+    return [bar async for bar in adjusted_bars(history, symbol, each_bar(), BarQuery(day), splits)]
+
+
+async def adjusted_bars(
+    history: TradeHistory,
+    symbol: str,
+    bars: AsyncIterator[Bar],
+    query: BarQuery,
+    adjustments: Sequence[Adjustment],
+) -> AsyncIterator[Bar]:
+    """Adjust a query's bars. A step that contains an adjustment is taken apart. Raises: Refusal."""
+    taken_apart_ns, period, step_ns = None, query.period, query.step_ns
+    async for bar in bars:
+        start_ns = bar.start_ns - bar.start_ns % step_ns
+        if not any(start_ns <= one.time_ns < start_ns + step_ns for one in adjustments):
+            yield _adjust(bar, adjustments, start_ns)
+        elif start_ns != taken_apart_ns:
+            taken_apart_ns = start_ns
+            step = period._replace(
+                since_ns=max(start_ns, period.since_ns),
+                until_ns=min(start_ns + step_ns - 1, period.until_ns),
+            )
+            if step_ns > MINUTE_NS:
+                minutes = history.bars(symbol, BarQuery(step))
+                parts = adjusted_bars(history, symbol, minutes, BarQuery(step), adjustments)
+                async for part in parts:
+                    yield part
+            else:
+                async for trade in _all_trades(history, symbol, step):
+                    yield _adjust(bar_of(trade, start_ns), adjustments, trade.time_ns)
+
+
+async def _all_trades(
+    history: TradeHistory, symbol: str, wanted: TradeRange
+) -> AsyncIterator[Trade]:
+    while page := await history.trades(symbol, wanted, _PAGE_TRADES):
+        for trade in page:
+            yield trade
+        wanted = wanted.after(page[-1].trade_id)
+
+
+def adjusted_price(price: int, adjustments: Sequence[Adjustment], price_scale: int) -> int:
+    """Change a price as the engine has changed the last price, with the same rounding."""
+    unit = 10 ** (DIGITS - price_scale)
+    for one in sorted(adjustments, key=attrgetter("time_ns")):
+        if isinstance(one, Split):
+            price = price // (one.ratio * unit) * unit
+        else:
+            price = max(price - price_fall(one.per_share, price_scale) * unit, unit)
+    return price
+
+
+def _adjust(bar: Bar, adjustments: Sequence[Adjustment], time_ns: int) -> Bar:
+    """Apply the splits and dividends since that time."""
+    later = [one for one in adjustments if one.time_ns >= time_ns]
+    if not later:
+        return bar
+    ratio = math.prod((one.ratio for one in later if isinstance(one, Split)), start=Fraction(1))
+    factor = math.prod(
+        (one.price_factor for one in later if isinstance(one, Dividend)), start=Fraction(1)
+    )
+    return bar._replace(
+        open=round(bar.open * factor / ratio),
+        high=round(bar.high * factor / ratio),
+        low=round(bar.low * factor / ratio),
+        close=round(bar.close * factor / ratio),
+        qty=round(bar.qty * ratio),
+        value=round(bar.value * factor),
+        taker_buy_qty=round(bar.taker_buy_qty * ratio),
+        taker_buy_value=round(bar.taker_buy_value * factor),
+    )
