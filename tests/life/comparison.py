@@ -130,6 +130,7 @@ def _compare_statement(life, account, day, missing):
     rows = life.clients[account].get("/v1/reports/statement", date=day, limit=10_000)["rows"]
     (cash,) = (Decimal(row["balance"]) for row in rows if row["what"] == "CLOSING")
     shares = {row["symbol"]: Decimal(row["position"]) for row in rows if row["what"] == "POSITION"}
+    shares = {symbol: position for symbol, position in shares.items() if position}
     expected = life.record.closings.get(day, life.record.holdings())[account]
     _assert_equal(f"the statement of {account} on {day}", (cash, shares), expected)
     paid = [row for row in rows if row["what"] in ("DIVIDEND", "DELISTING")]
