@@ -3,12 +3,14 @@
 `oms.reference.engine.Engine` has the same methods, with the same results.
 """
 
+from collections.abc import Iterable
 from enum import IntEnum
 from typing import Final, SupportsIndex, final
 
 import numpy as np
 import numpy.typing as npt
 
+from oms.messages.directory_parts import Wanted
 from oms.messages.views import (
     AccountView,
     BookView,
@@ -124,7 +126,14 @@ class Engine:
         """
 
     def directory(self) -> Directory: ...
-    def account(self, account_id: int) -> AccountView | None: ...
+    def directory_part(self, wanted: Wanted) -> Directory:
+        """Return all settings, the wanted rows, and the number of rows in each table."""
+
+    def account(
+        self, account_id: int, instrument_ids: Iterable[int] | None = None
+    ) -> AccountView | None:
+        """Return an account with all its positions, or only with those in these instruments."""
+
     def session_orders(self, session_id: int) -> list[OrderView]: ...
     @property
     def is_day_ending(self) -> bool:

@@ -47,6 +47,7 @@ from oms.messages.views import (
 
 include "views.pxi"
 include "usage.pxi"
+include "directory_part.pxi"
 include "backtest/steps.pxi"
 include "backtest/play.pxi"
 include "backtest/sampling.pxi"
@@ -248,55 +249,12 @@ cdef class Engine:
 
     def directory(self):
         """All instruments, parties, sessions and settings."""
-        cdef State* state = &self.state
-        cdef uint32_t i
-        return Directory(
-            applied_index=state.numbers.applied_index,
-            cluster_id=state.numbers.cluster_id,
-            trading_date=state.numbers.trading_date,
-            midnight_ns=state.numbers.midnight_ns,
-            is_day_open=state.numbers.is_day_open != 0,
-            instruments=[
-                _instrument_view(state, i) for i in range(1, state.numbers.instrument_count + 1)
-            ],
-            accounts=[_firm_view(state, i) for i in range(1, state.numbers.account_count + 1)],
-            users=[_user_view(state, i) for i in range(1, state.numbers.user_count + 1)],
-            sessions=[_session_view(state, i) for i in range(1, state.numbers.session_count + 1)],
-            is_killed=state.numbers.is_killed != 0,
-            rule_version=state.numbers.rule_version,
-            rules_9_since_ns=state.history.rules_9_since_ns,
-            rules_10_since_ns=state.rules_10_since_ns,
-            history=state.history.number,
-            restored_ns=state.history.restored_ns,
-            first_restored_ns=state.history.first_restored_ns,
-            version=state.directory_changes + 1,
-            capacities=_capacities(state),
-            participants=[
-                ParticipantView(participant_id=i, name=_text_of(state.participants[i].name, 16))
-                for i in range(1, state.numbers.participant_count + 1)
-            ],
-            **_default_views(state),
-            fees=[
-                FeeView(
-                    schedule_id=i,
-                    maker_rate=state.fees[i].maker_rate,
-                    taker_rate=state.fees[i].taker_rate,
-                    fee_account_id=state.fees[i].fee_account_id,
-                )
-                for i in range(1, state.fee_count + 1)
-            ],
-            tick_tables=[_tick_table_view(state, i) for i in range(1, state.tick_table_count + 1)],
-            currencies=[
-                CurrencyView(
-                    currency_id=i,
-                    code=_text_of(&state.currencies[i].code, 4),
-                    rate=state.currencies[i].rate,
-                )
-                for i in range(1, state.currency_count + 1)
-            ],
-        )
+        return _whole_directory(&self.state)
 
-    def account(self, uint32_t account_id):
+    def directory_part(self, wanted not None):
+        return _directory_part(&self.state, wanted)
+
+    def account(self, uint32_t account_id, instrument_ids=None):
         """An account with its positions by instrument; None: there is none."""
         cdef State* state = &self.state
         cdef const Account* account
@@ -314,7 +272,10 @@ cdef class Engine:
             max_order_value=account.max_order_value,
             long_limit=account.long_limit,
             short_limit=account.short_limit,
-            positions=_position_views(state, account_id),
+            positions=(
+                _position_views(state, account_id) if instrument_ids is None
+                else _chosen_positions(state, account_id, instrument_ids)
+            ),
             is_killed=account.is_killed != 0,
             live_orders=account.live_orders,
             exposure=INT64_MAX if exposure > INT64_MAX else <int64_t>exposure,

@@ -10,6 +10,7 @@ import msgspec
 
 from oms.messages.admin_commands import AdminCommand
 from oms.messages.commands import Command, Login, NewOrder
+from oms.messages.directory_parts import Wanted
 from oms.messages.signed import U32, U64
 from oms.messages.views import OrderView, SessionView
 
@@ -176,10 +177,14 @@ class GetStatus(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=1):
 
 
 class GetDirectory(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=2):
-    """-> Directory, with the applied index it was read at (at least `min_index`)."""
+    """-> Directory, with the applied index it was read at (at least `min_index`).
+
+    With `wanted`, the response is a part. Releases up to 0.35.0 return the whole directory instead.
+    """
 
     min_index: int = 0
     linearizable: bool = False
+    wanted: Wanted | None = None
 
 
 class ReplayEvents(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=3):
@@ -218,6 +223,8 @@ class GetAccount(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=6):
     account_id: int
     min_index: int = 0
     linearizable: bool = False
+    # Only the positions in these instruments are needed. Releases up to 0.35.0 return all.
+    instrument_ids: tuple[U32, ...] | None = None
 
 
 class GetOpenOrders(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=7):

@@ -241,6 +241,16 @@ class CurrencyView(msgspec.Struct, frozen=True, array_like=True):
     rate: int  # what one unit is worth in the first currency, in 10^-8; for exposure limits
 
 
+class RowCounts(msgspec.Struct, frozen=True, array_like=True):
+    """The number of rows in each large table of the directory, which is also its highest ID."""
+
+    instruments: int
+    participants: int
+    accounts: int
+    users: int
+    sessions: int
+
+
 class Directory(msgspec.Struct, frozen=True, array_like=True):
     """All instruments, parties, sessions and settings at one moment.
 
@@ -283,6 +293,7 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     version: int = 1  # From rule version 9 on, each command that changes the directory adds 1.
     rules_10_since_ns: int = 0  # The time of the entry that began rule version 10, or 0 before it.
     capacities: dict[str, int] = {}  # These are the sizes of tables, by configuration key.
+    counts: RowCounts | None = None  # It is set only in a part (directory_parts.py).
 
 
 class TableUsage(msgspec.Struct, frozen=True, array_like=True):

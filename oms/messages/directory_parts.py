@@ -1,0 +1,197 @@
+"""Selects rows of the directory, so that a request costs what it returns. Pure.
+
+A part is a `Directory` with all settings, but only some rows of the five large tables. Its rows are
+sorted by ID, but a row's position says nothing about its ID. `select` defines the selection. The
+compiled engine has its own implementation, which does not build the other rows.
+"""
+
+from bisect import bisect_left
+from collections.abc import Iterable, Sequence
+from enum import IntFlag
+from operator import attrgetter
+from typing import Annotated, Final, TypeVar
+
+import msgspec
+
+from oms.messages.signed import U32
+from oms.messages.views import (
+    Directory,
+    FirmView,
+    InstrumentView,
+    ParticipantView,
+    RowCounts,
+    SessionView,
+    UserView,
+)
+
+NAMES_MAX: Final = 64  # Each name costs the node one scan of a table.
+
+_Names = Annotated[tuple[str, ...], msgspec.Meta(max_length=NAMES_MAX)]
+_Row = TypeVar("_Row")
+
+
+class Also(IntFlag):
+    """Further rows to select. The steps apply in this order, each to the rows selected so far."""
+
+    ALL_INSTRUMENTS = 1 << 0
+    ALL_PARTICIPANTS = 1 << 1
+    ALL_ACCOUNTS = 1 << 2
+    ALL_USERS = 1 << 3
+    ALL_SESSIONS = 1 << 4
+    HOLDERS = 1 << 5  # The accounts that have a position, even a flat one, in the instruments.
+    UNUSUAL_INSTRUMENTS = 1 << 6  # Those that are delisted, split or traded in fractions.
+    MEMBERS = 1 << 7  # The accounts and users of the participants.
+    GRANTEES = 1 << 8  # The users with a grant on the accounts. Account 0 stands for the venue.
+    ACTIVE_SESSIONS = 1 << 9  # The sessions with open orders.
+    OWNERS = 1 << 10  # The users of the sessions.
+    SESSIONS = 1 << 11  # The sessions of the users.
+    ACCOUNTS = 1 << 12  # The users' granted accounts, and the sessions' default accounts.
+    PARTICIPANTS = 1 << 13  # The participants of the accounts and users.
+    FIRST_SESSIONS = 1 << 14  # The first session of each protocol.
+
+
+class Wanted(msgspec.Struct, frozen=True, array_like=True):
+    """The rows that a reader needs. An unknown ID or name selects nothing.
+
+    Names are compared without surrounding blanks, and without the case of ASCII letters. A name
+    selects every row that matches it, and a blank name selects none.
+    """
+
+    instrument_ids: tuple[U32, ...] = ()
+    participant_ids: tuple[U32, ...] = ()
+    account_ids: tuple[U32, ...] = ()
+    user_ids: tuple[U32, ...] = ()
+    session_ids: tuple[U32, ...] = ()
+    symbols: _Names = ()
+    participant_names: _Names = ()
+    account_names: _Names = ()  # These match an account's code or its longer name.
+    user_names: _Names = ()
+    session_names: _Names = ()
+    # These select the users who have such a credential.
+    verifiers: Annotated[tuple[bytes, ...], msgspec.Meta(max_length=NAMES_MAX)] = ()
+    also: U32 = 0  # These are bits of `Also`.
+
+
+SETTINGS: Final = Wanted()  # It selects no rows.
+
+
+def counts_of(directory: Directory) -> RowCounts:
+    """Return the number of rows that the venue has in each table, given a part or the whole."""
+    return directory.counts or RowCounts(
+        len(directory.instruments),
+        len(directory.participants),
+        len(directory.accounts),
+        len(directory.users),
+        len(directory.sessions),
+    )
+
+
+def instrument_in(directory: Directory, instrument_id: int) -> InstrumentView | None:
+    return _row_in(directory.instruments, "instrument_id", instrument_id)
+
+
+def participant_in(directory: Directory, participant_id: int) -> ParticipantView | None:
+    return _row_in(directory.participants, "participant_id", participant_id)
+
+
+def account_in(directory: Directory, account_id: int) -> FirmView | None:
+    return _row_in(directory.accounts, "account_id", account_id)
+
+
+def user_in(directory: Directory, user_id: int) -> UserView | None:
+    return _row_in(directory.users, "user_id", user_id)
+
+
+def session_in(directory: Directory, session_id: int) -> SessionView | None:
+    return _row_in(directory.sessions, "session_id", session_id)
+
+
+def _row_in(rows: Sequence[_Row], field: str, row_id: int) -> _Row | None:
+    id_of = attrgetter(field)
+    place = bisect_left(rows, row_id, key=id_of)
+    return rows[place] if place < len(rows) and id_of(rows[place]) == row_id else None
+
+
+def name_key(name: str) -> bytes:
+    """Return the form in which names are compared. It is empty if the name can match nothing."""
+    try:
+        return name.encode("latin-1").strip(b" \0").upper()
+    except UnicodeEncodeError:
+        return b""
+
+
+def select(whole: Directory, wanted: Wanted, positions: Iterable[tuple[int, int]]) -> Directory:
+    """Return a part of a whole directory. Each position is an account and an instrument."""
+    also = Also(wanted.also)
+    instruments = {*wanted.instrument_ids, *_named(whole.instruments, wanted.symbols, "symbol")}
+    participants = {*wanted.participant_ids, *_named(whole.participants, wanted.participant_names)}
+    accounts = {*wanted.account_ids, *_named(whole.accounts, wanted.account_names)}
+    accounts |= _named(whole.accounts, wanted.account_names, "firm")
+    users = {*wanted.user_ids, *_named(whole.users, wanted.user_names)}
+    users |= {
+        user.user_id
+        for user in whole.users
+        if any(one.verifier in wanted.verifiers for one in user.credentials)
+    }
+    sessions = {*wanted.session_ids, *_named(whole.sessions, wanted.session_names)}
+    for flag, chosen, rows in (
+        (Also.ALL_INSTRUMENTS, instruments, whole.instruments),
+        (Also.ALL_PARTICIPANTS, participants, whole.participants),
+        (Also.ALL_ACCOUNTS, accounts, whole.accounts),
+        (Also.ALL_USERS, users, whole.users),
+        (Also.ALL_SESSIONS, sessions, whole.sessions),
+    ):
+        if flag in also:
+            chosen.update(range(1, len(rows) + 1))
+    if Also.HOLDERS in also:
+        accounts |= {account for account, instrument in positions if instrument in instruments}
+    if Also.UNUSUAL_INSTRUMENTS in also:
+        instruments |= {one.instrument_id for one in whole.instruments if _is_unusual(one)}
+    _add_parties(whole, also, participants, accounts, users, sessions)
+    return msgspec.structs.replace(
+        whole,
+        instruments=_rows(whole.instruments, instruments),
+        participants=_rows(whole.participants, participants),
+        accounts=_rows(whole.accounts, accounts),
+        users=_rows(whole.users, users),
+        sessions=_rows(whole.sessions, sessions),
+        counts=counts_of(whole),
+    )
+
+
+def _add_parties(
+    whole: Directory, also: Also, participants: set[int], accounts: set[int], users: set[int],
+    sessions: set[int],
+) -> None:  # fmt: skip
+    if Also.MEMBERS in also:
+        accounts |= {one.account_id for one in whole.accounts if one.participant_id in participants}
+        users |= {one.user_id for one in whole.users if one.participant_id in participants}
+    if Also.GRANTEES in also:
+        users |= {one.user_id for one in whole.users if not accounts.isdisjoint(one.entitlements)}
+    if Also.ACTIVE_SESSIONS in also:
+        sessions |= {one.session_id for one in whole.sessions if one.live_orders}
+    if Also.OWNERS in also:
+        users |= {one.user_id for one in _rows(whole.sessions, sessions)}
+    if Also.SESSIONS in also:
+        sessions |= {one.session_id for one in whole.sessions if one.user_id in users}
+    if Also.ACCOUNTS in also:
+        accounts.update(*(one.entitlements for one in _rows(whole.users, users)))
+        accounts |= {one.default_account_id for one in _rows(whole.sessions, sessions)}
+    if Also.PARTICIPANTS in also:
+        participants |= {one.participant_id for one in _rows(whole.accounts, accounts)}
+        participants |= {one.participant_id for one in _rows(whole.users, users)}
+    if Also.FIRST_SESSIONS in also:
+        sessions.update({one.protocol: one.session_id for one in reversed(whole.sessions)}.values())
+
+
+def _is_unusual(one: InstrumentView) -> bool:
+    return one.is_delisted or one.new_shares != one.old_shares or one.quantity_scale != 0
+
+
+def _named(rows: Sequence[object], names: Iterable[str], field: str = "name") -> set[int]:
+    keys = {name_key(name) for name in names} - {b""}
+    return {number for number, row in enumerate(rows, 1) if name_key(getattr(row, field)) in keys}
+
+
+def _rows(rows: Sequence[_Row], ids: set[int]) -> list[_Row]:
+    return [row for number, row in enumerate(rows, 1) if number in ids]
