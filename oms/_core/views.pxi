@@ -138,6 +138,7 @@ cdef object _instrument_view(State* state, uint32_t instrument_id):
             [(earlier.end_ns[i], earlier.quantity_scale[i]) for i in range(earlier.count)]
         ),
         is_delisted=instrument.is_delisted != 0,
+        dividend_count=instrument.dividend_count,
     )
 
 

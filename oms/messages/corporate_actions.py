@@ -3,6 +3,8 @@
 A command that takes effect writes CORPORATE_ACTION, then the events of the orders that it changes,
 then one PAYMENT for each holder. Neither kind belongs to a session or a topic, so no client gets
 them. An amount per share is for a whole share, in 10^-6 of the instrument's currency.
+
+The ORDER_RESTATED of a dividend has the order's time in force, which shows whether it is public.
 """
 
 from typing import Final, NamedTuple

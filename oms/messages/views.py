@@ -123,6 +123,7 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     # The latest changes under rule version 10, the oldest first: the time and the former scale.
     earlier_scales: tuple[tuple[int, int], ...] = ()
     is_delisted: bool = False
+    dividend_count: int = 0  # It changes with each dividend. After 65,535, it continues at 1.
 
     def __eq__(self, other: object) -> bool:
         """Compare only the present state, so that an instrument equals itself after a reset."""
@@ -135,7 +136,8 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
         return hash(self._present())
 
     def _present(self) -> tuple[object, ...]:
-        return msgspec.structs.astuple(msgspec.structs.replace(self, earlier_scales=()))
+        present = msgspec.structs.replace(self, earlier_scales=(), dividend_count=0)
+        return msgspec.structs.astuple(present)
 
     def quantity_scale_at(self, time_ns: int) -> int:
         """Return the decimal places of the quantities in an event with this time."""

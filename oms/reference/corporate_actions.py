@@ -129,6 +129,7 @@ def _pay_dividend(
     _announce(events, instrument, action, fall)
     dividend_orders.lower_all(venue, events, instrument, amount=action.amount, fall=fall)
     _lower_prices(venue, instrument, fall)
+    instrument.dividend_count = instrument.dividend_count % 0xFFFF + 1
     for holder in _holders(venue, instrument, action.amount):
         _pay(venue, events, instrument, action, holder)
         position = holder.position

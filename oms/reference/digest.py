@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 import msgspec
 
 from oms.bounds import OUTCOME_WINDOW
-from oms.messages.enums import CredentialKind, LaterKind, OrdType, Side
+from oms.messages.enums import CredentialKind, OrdType, Side
 from oms.messages.rule_versions import RULES_GROWTH, RULES_LASTING_KEYS
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX, ECHO_BYTES_MAX
 from oms.reference import officer_limits
@@ -292,8 +292,8 @@ def instrument_words(i: Instrument) -> Iterator[int]:
         yield from change
     if i.new_shares != i.old_shares:
         yield i.new_shares << 32 | i.old_shares
-    if i.is_delisted:
-        yield LaterKind.DELIST
+    if i.is_delisted or i.dividend_count:
+        yield from (i.is_delisted, i.dividend_count)
     if i.dormant.released:
         yield from (len(i.dormant.released), next(iter(i.dormant.released)))
 

@@ -26,6 +26,8 @@ def set_last_price(venue: Venue, events: Events, record: bytes) -> Answer:
     instrument = venue.instrument(instrument_id)
     if instrument is None:
         return RejectReason.UNKNOWN_ID, instrument_id
+    if instrument.is_delisted:
+        return RejectReason.DELISTED, instrument_id
     is_in_use = instrument.call.stage or (venue.has_orders(instrument_id) and not venue.has_rules_9)
     if venue.refuses(last_price=not 0 <= price <= PRICE_MAX or is_in_use):
         return RejectReason.BAD_VALUE, instrument_id

@@ -218,7 +218,7 @@ cdef class ItchStream:
         if self.is_ending and order is not None and event.reason == RESTATED_DISPLAY and event.qty:
             order.number = event.cl_ord_id[2] or event.order_id  # for the next day's stream
             return 0
-        if order is None and event.reason == RESTATED_DIVIDEND:
+        if event.reason == RESTATED_DIVIDEND and event.time_in_force >= TIF_AT_THE_OPEN:
             return 0  # An order for an auction can be in the engine's book, but is never published.
         if event.qty:
             return self.wait(order, event, event.cl_ord_id[2] or event.order_id, event.qty)

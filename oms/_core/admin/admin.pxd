@@ -133,6 +133,8 @@ cdef inline uint8_t apply_set_last_price(
     cdef bint may_have_orders = state.numbers.rule_version >= RULES_LAST_PRICE
     if not has_instrument(state, record.instrument_id):
         return REJECT_UNKNOWN_ID
+    if state.instruments[record.instrument_id].is_delisted:
+        return REJECT_DELISTED
     if (
         record.last_price < 0 or record.last_price > PRICE_MAX
         or state.calls.calls[record.instrument_id].stage

@@ -159,6 +159,7 @@ cdef inline void pay_dividend(
     announce(state, record, dividend.fall)
     lower_orders(state, &dividend, listed, count)
     lower_prices(state, record.instrument_id, dividend.fall)
+    instrument.dividend_count = instrument.dividend_count % 0xFFFF + 1
     pay_holders(state, record, dividend.fall)
 
 

@@ -191,7 +191,7 @@ cdef inline void place_order(
     if plan.peak:
         state.pool.reserves[plan.slot].peak = plan.peak
     if plan.is_changed:
-        restate(state, plan.slot, RESTATED_DIVIDEND)
+        restate(state, plan.slot, RESTATED_DIVIDEND).time_in_force = order.time_in_force
 
 
 cdef inline void set_stop_price(

@@ -145,8 +145,8 @@ cdef inline void hash_instrument(Hash* hash_, const State* state, uint32_t i) no
     hash_earlier_scales(hash_, &state.earlier_scales[i])
     if instrument.is_split:
         take(hash_, <uint64_t>instrument.new_shares << 32 | instrument.old_shares)
-    if instrument.is_delisted:
-        take(hash_, LATER_DELIST)
+    if instrument.is_delisted or instrument.dividend_count:
+        each(take, hash_, instrument.is_delisted, instrument.dividend_count)
     if state.dormant[i].released:
         take(hash_, state.dormant[i].released)
         take(hash_, state.links.links[state.dormant[i].first_released].link_id)

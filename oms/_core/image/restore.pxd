@@ -259,11 +259,15 @@ cdef inline uint8_t get_scale(Reader* reader, uint32_t* shares) noexcept nogil:
 cdef inline void read_status(
     const State* state, Reader* reader, Instrument* instrument
 ) noexcept nogil:
-    """Read whether an instrument is stopped by a kill switch, and whether it is delisted."""
-    cdef bint can_be_delisted = state.numbers.rule_version >= RULES_CORPORATE_ACTIONS
-    cdef uint64_t word = get_up_to(reader, 3 if can_be_delisted else 1)
+    """Read whether an instrument is stopped by a kill switch, and whether it is delisted.
+
+    The bits above those two count its dividends.
+    """
+    cdef bint has_actions = state.numbers.rule_version >= RULES_CORPORATE_ACTIONS
+    cdef uint64_t word = get_up_to(reader, 0xFFFF << 2 | 3 if has_actions else 1)
     instrument.is_killed = word & 1
     instrument.is_delisted = word >> 1 & 1
+    instrument.dividend_count = <uint16_t>(word >> 2)
     expect(reader, instrument.phase == PHASE_CLOSED or not instrument.is_delisted)
 
 

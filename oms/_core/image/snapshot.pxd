@@ -149,7 +149,7 @@ cdef inline void write_directory(Writer* writer, const State* state) noexcept no
             instrument.price_collar, instrument.market_collar, instrument.phase,
             instrument.price_scale | <uint64_t>instrument.new_shares << 32, instrument.currency_id,
             instrument.shares_issued,
-            instrument.is_killed | instrument.is_delisted << 1,
+            instrument.is_killed | instrument.is_delisted << 1 | instrument.dividend_count << 2,
             instrument.restriction, instrument.tick_table,
             instrument.quantity_scale | <uint64_t>instrument.old_shares << 32,
             instrument.scaled_match_id, state.triggers.watches[i].low,

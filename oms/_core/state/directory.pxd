@@ -40,7 +40,7 @@ cdef struct Instrument:  # three cache lines: every order reads the first two
     uint8_t currency_id  # prices are in it
     uint8_t restriction  # RESTRICTION bits, for every account
     uint8_t is_delisted  # It stays closed, and has no orders and no shares.
-    uint8_t unused[2]
+    uint16_t dividend_count  # See InstrumentView.
     uint32_t new_shares  # all splits together made so many of `old_shares`; 0 without any
     uint32_t old_shares
 
