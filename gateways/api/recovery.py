@@ -17,6 +17,7 @@ from oms.gateways.api.stored_trades import Dividend
 from oms.messages.corporate_actions import action_at
 from oms.messages.enums import CommandKind, EventKind, LaterKind
 from oms.messages.event_records import unpack_event
+from oms.messages.views import Directory
 
 RETRY_S: Final = 0.2  # A database that is behind is read at most this often.
 
@@ -24,12 +25,16 @@ RETRY_S: Final = 0.2  # A database that is behind is read at most this often.
 class Recovery:
     """The progress of one gateway's recovery."""
 
-    def __init__(self, reader: EventReader, database: PastDays) -> None:
+    def __init__(self, reader: EventReader, database: PastDays, directory: Directory) -> None:
         self.scales = ScaleHistory()
         self.split_seqs: dict[int, int] = {}  # The last observed split, by instrument ID.
         # The gateway observes every dividend after this event, and keeps them by instrument ID.
         self.observes_after_seq = reader.event_seq
         self.dividends: dict[int, list[tuple[int, Dividend]]] = {}  # Each has its event_seq.
+        # Only these instruments can have a dividend that the gateway has not observed.
+        self.paid_before_start = {
+            one.instrument_id for one in directory.instruments if one.dividend_count
+        }
         self._reader = reader
         self._database = database
         self._start_seq: int | None = None  # The gateway's last event at its first query.

@@ -304,7 +304,8 @@ class TradeHistory:
         def read(db: sqlite3.Connection) -> tuple[int, list[Dividend]]:
             return stored_trades.last_event_seq(db), stored_trades.dividends(db, instrument_id)
 
-        if stored_seq < start_seq and await self._has_unobserved_trades(symbol, since_ns):
+        lacks_some = instrument_id in self._recovery.paid_before_start and stored_seq < start_seq
+        if lacks_some and await self._has_unobserved_trades(symbol, since_ns):
             if is_required and not self._past_days.is_offered:
                 text = f"adjusting for the dividends of {symbol} requires the reporting database"
                 raise Refusal("NOT_OFFERED", f"{text}, which this gateway does not have")

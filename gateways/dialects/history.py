@@ -16,7 +16,6 @@ from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, TradeRange, jo
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.trade_history import DIGITS, BarQuery
 from oms.gateways.dialects.table import DialectRequest
-from oms.messages.rule_versions import RULES_CORPORATE_ACTIONS
 
 FOREVER: Final = minutes.FOREVER
 WEEK_MINUTES: Final = 7 * DAY_MINUTES
@@ -154,13 +153,8 @@ async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None
             raise
         return None
     adjustments: list[Adjustment] = [one for one in splits if one.time_ns >= trade.time_ns]
-    if _can_pay_dividends(request):
-        adjustments += await venue.history.dividends(symbol, trade.time_ns, is_required=False)
+    adjustments += await venue.history.dividends(symbol, trade.time_ns, is_required=False)
     return _amount(adjusted_price(trade.price, adjustments, venue.instrument(symbol).price_scale))
-
-
-def _can_pay_dividends(request: DialectRequest) -> bool:
-    return request.call.venue.names.directory.rule_version >= RULES_CORPORATE_ACTIONS
 
 
 async def candles(
@@ -189,7 +183,7 @@ async def candles(
     adjustments: list[Adjustment] = []
     if for_splits:
         adjustments += await venue.history.splits(symbol)
-    if for_dividends and _can_pay_dividends(request):
+    if for_dividends:
         adjustments += await venue.history.dividends(symbol, first_ns, is_required=True)
     found: list[Bar] = []
     start_ns = end_ns = 0

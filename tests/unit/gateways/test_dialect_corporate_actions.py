@@ -1,10 +1,12 @@
 """Dividends and delistings in the Alpaca and Binance APIs, and in REST's bars and reports."""
 
 from decimal import Decimal
+from unittest import mock
 
 import pytest
 
 from oms.gateways.api import past_days
+from oms.gateways.dialects import history
 from oms.messages import admin_commands as ac
 from oms.messages.enums import KillScope
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, column, values
@@ -96,6 +98,41 @@ def test_without_a_database_only_observed_dividends_are_known():
         answer = await ask_for_bars(served, "all")
         assert answer.status == 422
         assert "dividends of OAK requires the reporting database" in answer.body["message"]
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("has_database", [False, True])
+def test_a_gateway_that_has_missed_no_dividend_needs_no_database(has_database, tmp_path):
+    """The database, if there is one, is behind. Only another instrument has paid earlier."""
+
+    async def scenario(served):
+        market = with_api_key(served)
+        if has_database:
+            await market.use_database(tmp_path)
+        for symbol in ("OAK", "ELM"):
+            market.trade(symbol, "100", 10)
+        market.pay_dividend("ELM", "1", key=1)
+        await served.restart()
+        assert await bars(served, "all") == [(100, 10, 100)]
+        market.pay_dividend("OAK", "2", key=2)
+        assert await bars(served, "all") == [(98, 10, 98)]
+
+    play(scenario)
+
+
+def test_the_previous_close_waits_for_no_database_without_a_missed_dividend(tmp_path, monkeypatch):
+    async def scenario(served):
+        market = with_api_key(served)
+        await market.use_database(tmp_path)
+        market.trade("OAK", "100", 10)
+        market.new_day()
+        await served.restart()
+        market.pay_dividend("OAK", "2", key=1)
+        served.venue.run()
+        monkeypatch.setattr(past_days.PastDays, "catch_up", catch_up := mock.AsyncMock())
+        assert await history.previous_close(market.request, "OAK") == 98
+        catch_up.assert_not_called()
 
     play(scenario)
 
