@@ -294,7 +294,10 @@ def _other_complaints(
             yield "trades from before a restore cannot be busted"
     elif reason is RejectReason.DELISTED and (number := getattr(command, "instrument_id", 0)):
         symbol = directory.instruments[number - 1].symbol.strip(_BLANKS)
-        yield f"{symbol} was delisted, so it stays closed and has no shares"
+        if isinstance(command, ac.SetLastPrice):
+            yield f"{symbol} was delisted, so its last price cannot be changed"
+        else:
+            yield f"{symbol} was delisted, so it stays closed and has no shares"
     elif isinstance(command, ac.AdminCancelOrder) and reason is RejectReason.ORDER_NOT_CANCELABLE:
         yield f"there is no open order {command.order_id}; it may have been filled or canceled"
     elif isinstance(command, ac.SetSession) and reason is RejectReason.DUPLICATE_ID:

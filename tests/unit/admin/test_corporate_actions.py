@@ -189,6 +189,7 @@ def test_a_delisted_instrument_rejects_what_would_revive_it():
     admin.delist(SYMBOL, price="55", key=1)
     for attempt in (
         lambda: admin.set_phase(SYMBOL, "CONTINUOUS"),
+        lambda: admin.set_last_price(SYMBOL, "40"),
         lambda: admin.split(SYMBOL, "2:1"),
         lambda: admin.deposit_shares("ME", SYMBOL, 1),
         lambda: admin.transfer("BANK", "ME", 1, symbol=SYMBOL),
