@@ -252,6 +252,36 @@ def test_more_orders_live_on_than_an_entry_takes_over(tmp_path):
     assert heard(days.entries[before:], rng) == said[1:]  # it has started late
 
 
+def test_a_carried_bid_that_is_lowered_as_the_day_starts_is_published():
+    days = play_scenario("""
+instrument AAPL reference=50.00
+bob buy 10 AAPL @ 49.90 #1 gtc
+admin ends day
+tick 2
+admin phase AAPL HALTED
+admin starts day 20260106
++ admin pays AAPL 0.50 key=1
+tick 3
+admin phase AAPL CONTINUOUS
+""")
+    assert days.present == 1
+    [(place, [(_, qty)])] = days.book.orders().items()
+    assert (place, qty) == ((1, b"B", 494_000), 10)
+
+
+def test_a_lowered_on_open_order_is_not_published():
+    days = play_scenario("""
+instrument AAPL reference=50.00
+admin phase AAPL OPENING_AUCTION
+bob buy 10 AAPL @ 49.90 #1 at_the_open
+admin phase AAPL HALTED
+admin pays AAPL 0.50 key=1
+""")
+    assert EventKind.ORDER_RESTATED in days.entries[-1][::EVENT_BYTES]
+    assert days.book.orders() == {}
+    assert not set(days.kinds) & set("AUD")
+
+
 def test_every_kind_of_message_and_the_same_bytes_wherever_events_are_cut(monkeypatch):
     monkeypatch.setattr("oms.gateways.itch.days.DAYS_KEPT", 99)  # a piece may have several
     kinds, rng = Counter(), random.Random(FRESH_SEED)
