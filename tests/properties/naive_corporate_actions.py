@@ -109,7 +109,8 @@ class _Model:
         changing = dict.fromkeys(("price", "stop_price", "first_stop", "public_id"), 0)
         yield from _same("an order", new and replace(new, **changing), replace(old, **changing))
         allowed = self._allowed_prices(old)
-        if new and (_prices(new) not in allowed or min(_prices(new)) <= 0):
+        lowest = 0 if old.ord_type == OrdType.MARKET else 1  # Its collar can be 0 already.
+        if new and (_prices(new) not in allowed or min(_prices(new)) < lowest):
             yield "an order gets the wrong prices", f"{old} has {_prices(new)}, not {allowed}"
         is_waiting = _follows_trades(old) and old.stop_price < self.last
         is_reached = new and new.stop_price >= self._fallen(self.last)
