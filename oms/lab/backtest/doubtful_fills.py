@@ -13,8 +13,6 @@ from oms.lab.backtest.midpoints import UPDATE_NS_MAX
 from oms.lab.backtest.valuation import Contract
 from oms.lab.performance import is_self_trade
 from oms.lab.tape import Rows
-from oms.messages.enums import EventKind
-from oms.messages.views import InstrumentView
 from oms.replay.edges import is_beyond_edge
 
 if TYPE_CHECKING:
@@ -164,7 +162,7 @@ def _with_other_shares(day: "RecordedDay", instrument: DayInstrument) -> list[st
         change = "a change of its quantity scale"
     elif now.is_delisted and not before.is_delisted:
         change = "a delisting"
-    elif _had_dividend(day, before, now):
+    elif before.dividend_count != now.dividend_count:
         change = "a dividend"
     else:
         return []
@@ -173,18 +171,6 @@ def _with_other_shares(day: "RecordedDay", instrument: DayInstrument) -> list[st
         "for it, so the position and the profit are unreliable"
     )
     return [text]
-
-
-def _had_dividend(day: "RecordedDay", before: InstrumentView, now: InstrumentView) -> bool:
-    """A dividend lowers the reference price. Only events show that no operator did that instead."""
-    venue = day.internals.venue
-    is_lower = now.reference_price < before.reference_price
-    if not venue.has_log or (before.reference_price and not is_lower):
-        return is_lower
-    events = venue.events.records()
-    actions = events[events["kind"] == EventKind.CORPORATE_ACTION]
-    is_of_day = actions["timestamp_ns"] >= day.internals.undisturbed.start_ns
-    return bool((is_of_day & (actions["instrument_id"] == now.instrument_id)).any())
 
 
 def _with_other_fees(contract: Contract, fills: Rows) -> list[str]:
