@@ -15,6 +15,7 @@ from typing import Final
 import msgspec
 import uvloop
 
+from oms.admin.requests import NodeRequests
 from oms.admin.samples import MAKERS, SAMPLE_RATE, TAKERS, demo_config
 from oms.admin.session import AdminSession
 from oms.cli.up import LOGINS_FILE, SAMPLE_SEED
@@ -32,6 +33,7 @@ from oms.metrics.companion import Companion, become
 from oms.metrics.counted_log import CountedLog
 from oms.testvenue.price_paths import state_file as path_state
 from oms.testvenue.robots.crowd import Crowd
+from oms.testvenue.robots.directory_watch import watch_directory
 
 MAKER_SHARE: Final = 0.9  # more than in the demo, so that there is always a counterparty
 SETTLE_S: Final = 5.0
@@ -87,23 +89,29 @@ async def _trade(config: RobotsConfig, venue: LocalVenue, turned: Callable[[], N
     directory = AdminSession(venue.requests()).read(GetDirectory(), Directory)
     crowd.go_on(directory.instruments, path_state.load(venue.folder.path).moved)
     scripting = asyncio.create_task(_serve_paths(crowd, venue))
+    watching = asyncio.create_task(watch_directory(crowd, NodeRequests(venue.nodes, venue.keys)))
     reading = asyncio.create_task(crowd.read())
     trading = asyncio.create_task(_open_and_trade(crowd, stop))
     dropping = asyncio.create_task(_drop_facts(crowd, turned))
     try:
-        await asyncio.wait([reading, trading, scripting], return_when=asyncio.FIRST_COMPLETED)
-        for task in (reading, scripting):
+        await asyncio.wait(
+            [reading, trading, scripting, watching], return_when=asyncio.FIRST_COMPLETED
+        )
+        for task in (reading, scripting, watching):
             if task.done():
                 task.result()
         await trading
         scripting.cancel()
+        watching.cancel()
         crowd.withdraw()
         await crowd.settle(SETTLE_S)
     finally:
-        for task in (trading, dropping, scripting):
+        for task in (trading, dropping, scripting, watching):
             task.cancel()
         await crowd.close()
-        await asyncio.gather(reading, trading, dropping, scripting, return_exceptions=True)
+        await asyncio.gather(
+            reading, trading, dropping, scripting, watching, return_exceptions=True
+        )
 
 
 async def _serve_paths(crowd: Crowd, venue: LocalVenue) -> None:

@@ -28,7 +28,7 @@ def make_a_market(
         for robot in robots:
             client = connect(robot.name)
             robot.join(client)
-            _take_turn(venue, robot, client, share)
+            _take_turn(venue, crowd, robot, client, share)
 
     start_trading(crowd.makers)
     for instrument in config.instruments:
@@ -47,15 +47,16 @@ def make_a_market(
     return crowd
 
 
-def _take_turn(venue: Venue, robot: Robot, client: Client, share: float) -> None:
+def _take_turn(venue: Venue, crowd: Crowd, robot: Robot, client: Client, share: float) -> None:
     """A robot's turn: it reads its events, sends some orders, and schedules its next turn."""
     for event in client.events(timeout=0):
         robot.record(event)
     robot.drop_facts()
+    crowd.observe(venue.directory.views)
     size = robot.draw.randint(1, BURST_MAX)
     robot.burst(size)
     pause_ns = round(robot.draw.expovariate(share / size) * _NS)
-    venue.at(venue.now_ns + 1 + pause_ns, partial(_take_turn, venue, robot, client, share))
+    venue.at(venue.now_ns + 1 + pause_ns, partial(_take_turn, venue, crowd, robot, client, share))
 
 
 def _has_both_sides(venue: Venue, instrument_id: int) -> bool:

@@ -1,14 +1,18 @@
 """A reset while everybody is connected: nobody notices it but by orders that are gone."""
 
 import json
+import time
 
 import msgspec
 import pytest
 
 from oms.admin.samples import demo_config
+from oms.admin.session import AdminSession
 from oms.client import orders as o
 from oms.local import LocalVenue
 from oms.messages.enums import Phase
+from oms.messages.link import GetBook
+from oms.messages.views import BookView
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch
 from tests.support.shared_venue import PASSWORDS, PRICES
@@ -79,3 +83,29 @@ def test_simulated_traders_are_not_expected_to_quote_an_instrument_that_was_adde
         own.start()
         added = own.administrator.directory().instruments[-1]
         assert (added.symbol, added.phase) == ("LATER", Phase.CONTINUOUS)
+
+
+def test_simulated_traders_follow_a_dividend_and_a_reset_after_a_delisting():
+    config = msgspec.structs.replace(demo_config(1), robots=100, test_venue=True)
+    with LocalVenue.temporary(config, node_count=1) as own:
+        admin, session = own.administrator, AdminSession(own.requests())
+        paying, delisted = admin.directory().instruments[:2]
+
+        def wait_for_quotes(instrument, price):
+            while True:
+                book = session.read(GetBook(instrument.instrument_id, 99), BookView)
+                prices = [level.price for level in (*book.bids, *book.asks)]
+                if book.bids and book.asks and all(abs(one - price) < price / 10 for one in prices):
+                    return
+                time.sleep(0.05)
+
+        for one in (paying, delisted):
+            admin.set_phase(one.symbol, "HALTED")
+        amount = paying.reference_price // 20_000
+        admin.dividend(paying.symbol, str(amount), key=1)
+        admin.delist(delisted.symbol, price="1", key=2)
+        admin.set_phase(paying.symbol, "CONTINUOUS")
+        wait_for_quotes(paying, paying.reference_price - amount * 10_000)
+        own.reset()
+        for one in (paying, delisted):
+            wait_for_quotes(one, one.reference_price)

@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import Final, TypeVar
 
-from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
+from oms.admin.requests import NoAnswer, NodeRequests, NotTheLeader, RequestRefused
 from oms.config import VenueConfig
 from oms.local.demo.killer import Killer
 from oms.local.health import leader_of
@@ -23,6 +23,7 @@ from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
 from oms.testvenue.robots.auditor import Auditor, Judgement
 from oms.testvenue.robots.crowd import Crowd
+from oms.testvenue.robots.directory_watch import watch_directory
 from oms.testvenue.robots.tally import spread
 
 LOOK_S: Final = 0.5  # between two requests for the nodes' status
@@ -109,7 +110,10 @@ class Demo:
         reading = asyncio.create_task(self.crowd.read())
         stop_trading = asyncio.Event()
         trading = asyncio.create_task(self.crowd.trade_singly(stop_trading))
+        requests = NodeRequests(self._venue.nodes, self._venue.keys)
+        watching = asyncio.create_task(watch_directory(self.crowd, requests))
         looking = [
+            watching,
             asyncio.create_task(self._look()),
             asyncio.create_task(self._glance()),
             asyncio.create_task(self._show(show)),
@@ -122,6 +126,7 @@ class Demo:
             stop.set()  # Also when the time is up, the next key skips the audit.
             self._ending = "waiting for the last responses"
             stop_trading.set()
+            watching.cancel()
             await trading
             await self._end_killing()
             return await self._end(reading)

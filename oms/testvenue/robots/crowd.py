@@ -18,7 +18,7 @@ from oms.client.outside import Trust
 from oms.client.recording import ConnectionRecorder
 from oms.config import RobotsConfig, VenueConfig
 from oms.messages.enums import Side
-from oms.messages.views import InstrumentView
+from oms.messages.views import Directory, InstrumentView
 from oms.testvenue.robots.market import Market, Quoted
 from oms.testvenue.robots.robot import WINDOW, Robot, Surroundings
 from oms.testvenue.robots.tally import Tally
@@ -49,6 +49,7 @@ class Crowd:
         self._draw = draw
         self.maker_share = MAKER_SHARE
         self._turn = 0
+        self._observed_index = 0  # This is the log index of the latest directory.
         self._passwords = {user.name: user.password for user in config.users}
         self._market = Market(
             config.instruments,
@@ -103,18 +104,42 @@ class Crowd:
 
         The instruments that price paths have `moved` do not return to their configured range.
         """
-        prices = {
-            one.symbol.strip("\0 "): one.last_price or one.reference_price for one in instruments
-        }
-        for quoted in self._market.instruments:
+        for quoted, view in self._with_views(instruments):
+            quoted.observe(view)
             proceed = quoted.center_on if quoted.symbol in moved else quoted.go_on
-            proceed(prices.get(quoted.symbol, 0))
+            proceed(view.last_price or view.reference_price)
+
+    def observe(self, directory: Directory) -> None:
+        """Follow the dividends and delistings that a directory shows, unless it is outdated."""
+        if directory.applied_index <= self._observed_index:
+            return
+        self._observed_index = directory.applied_index
+        for quoted, view in self._with_views(directory.instruments):
+            if quoted.observe(view) and quoted.is_traded:
+                self._renew_quotes(quoted)
+
+    def _with_views(
+        self, instruments: Sequence[InstrumentView]
+    ) -> list[tuple[Quoted, InstrumentView]]:
+        views = {view.symbol.strip("\0 "): view for view in instruments}
+        return [(one, views[one.symbol]) for one in self._market.instruments if one.symbol in views]
+
+    def _renew_quotes(self, quoted: Quoted) -> None:
+        """Keep the bids that a dividend has lowered, because a halt rejects new ones."""
+        for robot, order in self.open_orders(quoted.symbol):
+            if order.side is not Side.BUY or order.price >= quoted.fair_price:
+                robot.cancel(order)
+        if all(maker.is_trading for maker in self.makers):
+            self._fill_book(quoted)
 
     def resume(self, symbol: str, price: int) -> None:
         """Trade an instrument again after a path, and fill its book. 0 is the configured price."""
         quoted = self.instruments[symbol]
         quoted.center_on(price)
         quoted.is_scripted = False
+        self._fill_book(quoted)
+
+    def _fill_book(self, quoted: Quoted) -> None:
         for maker, side in product(self.makers * DEPTH, (Side.BUY, Side.SELL)):
             with contextlib.suppress(SessionClosed):  # the day is over
                 maker.quote(quoted, side)

@@ -57,6 +57,7 @@ class Director:
         rules = PriceRules(directory, symbol)
         self._check_available(symbol)
         rules.check_open()
+        self._crowd.observe(directory)
         planned = plan.plan_path(steps, rules, rules.current_price)
         prices = [segment.price for step in planned for segment in step.segments]
         qty_max = largest_order_qty(account, rules, max(rules.current_price, *prices))
@@ -117,6 +118,7 @@ class Director:
 
     def observe(self, directory: Directory, path_ids: Collection[int]) -> None:
         """Show a directory to the paths that were already running when it was requested."""
+        self._crowd.observe(directory)  # A dividend must not lower the price that a path leaves.
         for path_id, follower in self._running.items():
             if path_id in path_ids:
                 follower.observe(directory)
@@ -146,6 +148,7 @@ class Director:
     def suspend(self) -> None:
         """End all paths for a reset, and send no orders at the prices that they have left."""
         self._suspensions += 1
+        self._note_lowered()
         for symbol in self._moved:
             self._crowd.instruments[symbol].is_scripted = True
         for follower in self._running.values():
@@ -163,9 +166,17 @@ class Director:
         """Return to the configured prices after a reset."""
         self._suspensions -= 1
         if not self._suspensions:
+            self._note_lowered()
             for symbol in self._moved:
+                self._crowd.instruments[symbol].forget_dividends()
                 self._crowd.resume(symbol, 0)
             self._moved.clear()
+
+    def _note_lowered(self) -> None:
+        """A reset undoes the effect of a dividend like that of a path."""
+        for symbol, quoted in self._crowd.instruments.items():
+            if quoted.is_lowered:
+                self._moved[symbol] = None
 
     def saved_state(self, now_ns: int) -> SavedState:
         return SavedState(list(self._moved), self.statuses(now_ns))

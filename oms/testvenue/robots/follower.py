@@ -227,7 +227,7 @@ class Follower:
                 self._orders.withdraw_all()
                 yield from self._wait_for(self._has_no_orders, deadline_ns)
                 self._price = self._orders.traded_price or self._price
-        is_adjusted = self._is_split() or (self._obstacle is not None and self._is_lowered())
+        is_adjusted = self._is_split() or self._has_paid_dividend()
         self._resume(self._latest.current_price if is_adjusted else self._price)
         with contextlib.suppress(SessionClosed):
             quotes = [order for _, order in self._crowd.open_orders(self._rules.symbol)]
@@ -246,11 +246,7 @@ class Follower:
         return not any(self._orders.owns(order) for _, order in orders)
 
     def _has_paid_dividend(self) -> bool:
-        """An operator can also lower the reference price, but that changes no quote."""
-        return self._is_lowered() and self._orders.is_repriced
-
-    def _is_lowered(self) -> bool:
-        return self._latest.view.reference_price < self._rules.view.reference_price
+        return self._latest.view.dividend_count != self._rules.view.dividend_count
 
     def _is_split(self) -> bool:
         first, latest = self._rules.view, self._latest.view

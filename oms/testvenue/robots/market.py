@@ -13,6 +13,7 @@ from typing import Final
 from oms.client.prices import PriceUnits
 from oms.config import ROBOTS_REACH_BPS, InstrumentConfig
 from oms.messages.decimals import to_price
+from oms.messages.views import InstrumentView
 
 STEPS: Final = (-1, 0, 0, 1)  # ticks by which an order moves a price
 _STEP_SPREAD: Final = pstdev(STEPS)
@@ -25,10 +26,14 @@ class Quoted:
 
     __slots__ = (
         "_ahead",
+        "_dividend_count",
         "_reach_bps",
         "_reference",
+        "_venue_reference",
         "fair_price",
         "highest",
+        "is_delisted",
+        "is_lowered",
         "is_scripted",
         "lowest",
         "swing",
@@ -45,9 +50,50 @@ class Quoted:
         self.fair_price = self.lowest = self.highest = 0
         self.center_on(0)
         self.is_scripted = False  # While a price path runs, the ordinary traders send no orders.
+        self.is_delisted = False
+        self.is_lowered = False  # A dividend has moved the range since the start or the last reset.
+        self._dividend_count = 0
+        self._venue_reference = self._reference  # This is the value in the latest directory.
         self.swing = swing  # the share of its price by which it may move before quotes are renewed
         self.trend = 0.0  # the share of its price by which it moves at each order
         self._ahead = 0.0  # the part of a tick that the trend has not moved it yet
+
+    @property
+    def is_traded(self) -> bool:
+        """Whether the ordinary traders send orders in the instrument."""
+        return not (self.is_scripted or self.is_delisted)
+
+    def observe(self, view: InstrumentView) -> bool:
+        """Follow a dividend, a delisting or a reset. Return whether new quotes are needed.
+
+        The reference price shows how far a dividend has lowered the prices. The last price does
+        not, because the traders may have traded at the old prices since then.
+        """
+        fall = self._venue_reference - view.reference_price
+        is_paid = view.dividend_count != self._dividend_count and fall != 0  # A reset undoes it.
+        is_undone = self.is_lowered and fall < 0 and view.reference_price == self._reference
+        is_relisted = self.is_delisted and not view.is_delisted
+        self._venue_reference, self._dividend_count = view.reference_price, view.dividend_count
+        self.is_delisted = view.is_delisted
+        if is_undone:
+            self.forget_dividends()
+            self.center_on(0)
+        elif is_paid:
+            self.is_lowered = True
+            if 0 < fall < self.lowest and view.reference_price > 1:
+                self._lower(fall)
+            else:  # The reference price has reached its minimum, or has changed for another reason.
+                self.center_on(view.last_price or view.reference_price)
+        return is_paid or is_undone or is_relisted
+
+    def _lower(self, fall: int) -> None:
+        price = self.fair_price - fall
+        self.center_on((self.lowest + self.highest) // 2 - fall)
+        self.go_on(price)
+
+    def forget_dividends(self) -> None:
+        """A reset has restored the configured reference price."""
+        self.is_lowered, self._venue_reference = False, self._reference
 
     def center_on(self, price: int) -> None:
         """Move the price and its range. 0 stands for the configured reference price."""

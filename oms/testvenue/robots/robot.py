@@ -145,6 +145,11 @@ class Robot(ABC):
             for order in self.client.session.orders.open_orders():
                 self.client.cancel(order)
 
+    def cancel(self, order: Order) -> None:
+        """Cancel one order, unless the day is over."""
+        with contextlib.suppress(SessionClosed):
+            self.client.cancel(order)
+
     def drop_facts(self) -> None:
         """Forget the recorded facts, which would grow for ever."""
         self.seen = FactLog()

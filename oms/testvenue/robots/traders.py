@@ -37,7 +37,7 @@ class Maker(Robot):
 
     def quote(self, instrument: Quoted, side: Side) -> None:
         """Add a quote, or renew the oldest when there are enough."""
-        if instrument.is_scripted:
+        if not instrument.is_traded:
             return
         standing = self._standing(instrument, side)
         price = self._price(instrument, side)
@@ -54,12 +54,20 @@ class Maker(Robot):
             total = oldest.cum_qty + self.draw.choice(MAKER_LOTS)
             standing.append(self.replace(oldest, total, price))
 
+    def cancel(self, order: Order) -> None:
+        """Cancel a quote, and make room for another one at once."""
+        super().cancel(order)
+        self._drop(order)
+
     def settle(self, order: Order) -> None:
         """Forget a quote that is done."""
         if not order.is_open:
-            quotes = self._quotes.get((order.symbol.strip(), order.side))
-            if quotes is not None and order in quotes:
-                quotes.remove(order)
+            self._drop(order)
+
+    def _drop(self, order: Order) -> None:
+        quotes = self._quotes.get((order.symbol.strip(), order.side))
+        if quotes is not None and order in quotes:
+            quotes.remove(order)
 
     def forget(self) -> None:
         """Forget all quotes."""
@@ -83,7 +91,7 @@ class Taker(Robot):
     def act(self) -> None:
         """Send an order that trades at once, or one that rests."""
         instrument = self.market.pick()
-        if instrument.is_scripted:
+        if not instrument.is_traded:
             return
         side = self.draw.choice((Side.BUY, Side.SELL))
         kind = self.draw.choices(KINDS, SHARES)[0]

@@ -419,3 +419,11 @@ def test_a_dividend_ends_a_path_and_the_traders_continue_at_the_lowered_price():
         run.wait()
     assert failure.value.cause == PathCause.DIVIDEND
     assert_trades_around(market, 9_000)
+
+
+def test_a_lower_reference_price_does_not_end_a_path():
+    market = new_market()
+    run = market.paths.start("OAK", "hold for 2s")
+    market.admin("instrument", "set", "OAK", "--reference-price", "90")
+    assert run.wait().state == "finished"
+    assert_trades_around(market, 10_000)
