@@ -116,12 +116,22 @@ groups:
           summary: The disk of {{ $labels.process }} has {{ $value | humanizePercentage }} free.
           do: move archived days to another disk (docs/trouble.md, A disk is full)
 
+      - alert: TableFillsUp
+        expr: >-
+          max by (cluster, table)
+          (quorate_table_used{table!="trades"} / (quorate_table_capacity > 0)) >= 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The table {{ $labels.table }} of {{ $labels.cluster }} is {{ $value | humanizePercentage }} full.
+          do: raise it with `oms admin capacity` (docs/configuration.md, Raising a capacity)
+
       - alert: NoCapacity
         expr: max by (cluster) (increase(quorate_rejects_total{reason="CAPACITY"}[5m])) > 0
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.cluster }} rejects orders because a capacity limit is reached.'
-          do: ask participants to cancel unneeded orders; see docs/configuration.md, Capacity
+          do: find the full table with `oms admin capacity`, and raise it (docs/configuration.md, Raising a capacity)
 
       - alert: AccountTripped
         expr: max by (cluster, limit) (increase(quorate_account_trips_total[5m])) > 0

@@ -37,6 +37,7 @@ CODES: Final[dict[str, Code]] = {
     "IDEMPOTENCY_KEY_USED": Code(409, "The idempotency key was used for another request"),
     "OPERATION_REJECTED": Code(422, "The venue rejected the administrative operation"),
     "OPERATION_TOO_LARGE": Code(422, "The administrative operation needs too many commands"),
+    "TABLE_FULL": Code(422, "A table of the venue is full, and a retry cannot succeed"),
     "NOT_ACCEPTABLE": Code(406, "The response is not available in an accepted format"),
     "NOT_YET": Code(412, "The gateway has not yet received the requested event"),
     "CODED_BODY": Code(415, "The request's Content-Encoding is not supported"),

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from decimal import Decimal
 from typing import Literal
 
+from oms.admin.defined.capacities import Capacities, GetCapacity, SetCapacity
 from oms.admin.defined.controls import Kill, Restrict, SetSelfTrade, Unkill
 from oms.admin.defined.corporate_actions import Delist, Dividend
 from oms.admin.defined.instruments import (
@@ -65,7 +66,7 @@ from oms.admin.defined.trading import (
 )
 from oms.admin.defined.user_status import DisableUser, EnableUser
 from oms.admin.defined.users import AddUser, Grant, ShareClientOrderIds, UserAdded
-from oms.admin.defined.venue import AddCurrency, AssignFees, SetCapacity, SetCurrencyRate, SetFees
+from oms.admin.defined.venue import AddCurrency, AssignFees, SetCurrencyRate, SetFees
 from oms.admin.operation import Result
 from oms.admin.performer import Performer
 from oms.messages.views import AccountView, BookView, Directory, Totals
@@ -513,8 +514,8 @@ class Administrator(Performer):
         Args:
             account: The account's code or name.
             amount: The amount, in currency units. A negative amount is a withdrawal.
-            key: An idempotency key. Repeating the command with the same key has no effect (0: no
-                key).
+            key: An idempotency key. Repeating the command with the same key within seven days has
+                no effect (0: no key).
             currency: The currency code (default: the venue's first currency).
 
         Returns:
@@ -540,8 +541,8 @@ class Administrator(Performer):
             account: The account's code or name.
             symbol: The instrument's symbol.
             quantity: The number of shares. A negative number is a withdrawal.
-            key: An idempotency key. Repeating the command with the same key has no effect (0: no
-                key).
+            key: An idempotency key. Repeating the command with the same key within seven days has
+                no effect (0: no key).
             cost: The total cost basis of the deposited shares, in currency units.
 
         Returns:
@@ -576,8 +577,8 @@ class Administrator(Performer):
             amount: The amount in currency units, or the number of shares with symbol.
             symbol: Transfer shares of this instrument instead of cash.
             currency: The currency code (default: the venue's first currency).
-            key: An idempotency key. Repeating the command with the same key has no effect (0: no
-                key).
+            key: An idempotency key. Repeating the command with the same key within seven days has
+                no effect (0: no key).
 
         Returns:
             The `Posted`.
@@ -1289,7 +1290,7 @@ class Administrator(Performer):
             amount: The amount per whole share, in the instrument's currency, with up to six
                 decimals. It must be below the last price.
             key: A number above 0 that identifies this payment. Repeating the command with the same
-                key pays nothing again.
+                key within seven days pays nothing again.
             currency: The expected currency code. The command is rejected if the instrument has
                 another one.
 
@@ -1319,7 +1320,7 @@ class Administrator(Performer):
             price: The price per whole share, in the instrument's currency, with up to six decimals.
                 It can be 0.
             key: A number above 0 that identifies this payment. Repeating the command with the same
-                key pays nothing again.
+                key within seven days pays nothing again.
             currency: The expected currency code. The command is rejected if the instrument has
                 another one.
 
@@ -1329,21 +1330,80 @@ class Administrator(Performer):
         values = {"symbol": symbol, "price": price, "key": key, "currency": currency}
         return self._perform(Delist, values)
 
-    def set_capacity(self, *, client_order_ids: int) -> Result:
-        """Increase the capacity for client order IDs.
+    def set_capacity(
+        self,
+        *,
+        orders: int | None = None,
+        instruments: int | None = None,
+        participants: int | None = None,
+        accounts: int | None = None,
+        users: int | None = None,
+        sessions: int | None = None,
+        positions: int | None = None,
+        duplicates: int | None = None,
+        stops: int | None = None,
+        trailing_stops: int | None = None,
+        pegs: int | None = None,
+        shown_pegs: int | None = None,
+        client_order_ids: int | None = None,
+        payment_keys: int | None = None,
+        trades: int | None = None,
+        currencies: int | None = None,
+        now: bool = False,
+    ) -> Result:
+        """Raise the capacities of the engine's tables.
 
-        Trading continues. The capacity cannot be reduced again, and its memory stays allocated.
+        Sessions stay connected, and orders keep their priority. Trading pauses while the nodes
+        rebuild their state. All nodes must be running, and each checks first that it can allocate
+        the memory. A capacity cannot be lowered again.
 
         The equivalent command is `oms admin capacity`.
 
         Args:
-            client_order_ids: The number of client order IDs that the venue stores. One user can use
-                half of them.
+            orders: The maximum number of open orders, up to 67,108,864.
+            instruments: The maximum number of instruments, up to 131,072.
+            participants: The maximum number of participants, up to 16,384.
+            accounts: The maximum number of accounts, up to 65,536.
+            users: The maximum number of users, up to 16,384.
+            sessions: The maximum number of sessions, up to 16,384.
+            positions: The maximum number of positions, up to 16,777,216.
+            duplicates: The maximum number of recent orders per account, up to 4,096. The duplicate
+                check uses them.
+            stops: The maximum number of stop orders per instrument, up to 65,536.
+            trailing_stops: The maximum number of trailing stop orders per instrument, up to 1,024.
+            pegs: The maximum number of pegged orders, up to 65,536.
+            shown_pegs: The maximum number of displayed pegged orders per instrument, up to 1,024.
+            client_order_ids: The maximum number of client order IDs, up to 16,000,000. One user can
+                use half of them.
+            payment_keys: The maximum number of payment keys, up to 16,777,216.
+            trades: The maximum number of bustable trades, up to 1,048,576. It applies from the next
+                day.
+            currencies: The maximum number of currencies, up to 64.
+            now: Accept the pause during an open trading day with more than 100,000 open orders or
+                positions.
 
         Returns:
             The `Result`.
         """
-        values = {"client_order_ids": client_order_ids}
+        values = {
+            "orders": orders,
+            "instruments": instruments,
+            "participants": participants,
+            "accounts": accounts,
+            "users": users,
+            "sessions": sessions,
+            "positions": positions,
+            "duplicates": duplicates,
+            "stops": stops,
+            "trailing_stops": trailing_stops,
+            "pegs": pegs,
+            "shown_pegs": shown_pegs,
+            "client_order_ids": client_order_ids,
+            "payment_keys": payment_keys,
+            "trades": trades,
+            "currencies": currencies,
+            "now": now,
+        }
         return self._perform(SetCapacity, values)
 
     def directory(self, *, linearizable: bool = False) -> Directory:
@@ -1457,3 +1517,18 @@ class Administrator(Performer):
         """
         values = {"user": user}
         return self._ask(GetCredentials, values, linearizable=linearizable)
+
+    def capacity(self, *, linearizable: bool = False) -> Capacities:
+        """Show how full each table of the engine is.
+
+        The equivalent command is `oms admin capacity`.
+
+        Args:
+            linearizable: Have a majority of the nodes confirm the leader first, so that the result
+                includes every earlier change.
+
+        Returns:
+            The `Capacities`.
+        """
+        values: dict[str, object] = {}
+        return self._ask(GetCapacity, values, linearizable=linearizable)

@@ -8,10 +8,13 @@ from collections import Counter
 from collections.abc import Sequence
 
 from oms.admin.operation import Facts, Read
-from oms.admin.refused_commands import CAPACITY_HINT, CAPACITY_PAGE, TABLES, fixed_capacity
+from oms.admin.refused_commands import CAPACITY_PAGE, TABLES, capacity_text
 from oms.admin.session import AdminRejected
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
+from oms.messages.capacities import key_of
+from oms.messages.enums import Table
+from oms.messages.full_tables import CONTENTS
 from oms.messages.reasons import RejectReason
 
 
@@ -21,7 +24,7 @@ def check_capacity(facts: Facts, commands: Sequence[ac.AdminCommand]) -> None:
         error = AdminRejected(
             what="the venue has too little capacity, so nothing was changed",
             why=f"{RejectReason.CAPACITY.name}: {'; '.join(found)}",
-            do=CAPACITY_HINT,
+            do="raise the capacity, and repeat the command",
             read=CAPACITY_PAGE,
         )
         error.reason = RejectReason.CAPACITY
@@ -38,20 +41,20 @@ def shortages(facts: Facts, commands: Sequence[ac.AdminCommand]) -> list[str]:
     needed = Counter(TABLES.get(type(command)) for command in commands)
     positions = {one.account_id: len(one.positions) for one in facts.views(views.AccountView)}
     used = {
-        "instruments": len(directory.instruments),
-        "participants": len(directory.participants),
-        "accounts": len(directory.accounts),
-        "users": len(directory.users),
-        "sessions": len(directory.sessions),
-        "positions": sum(positions.values()),
+        Table.INSTRUMENTS: len(directory.instruments),
+        Table.PARTICIPANTS: len(directory.participants),
+        Table.ACCOUNTS: len(directory.accounts),
+        Table.USERS: len(directory.users),
+        Table.SESSIONS: len(directory.sessions),
+        Table.POSITIONS: sum(positions.values()),
     }
     found = []
     for table, count in used.items():
-        size = directory.capacities.get(f"{table}_max")
+        size = directory.capacities.get(key_of(table))
         if size is not None and count + needed[table] > size:
             found.append(
-                f"too many {table} ({needed[table]:,} needed, {size - count:,} free):"
-                f" {fixed_capacity(table, directory)}"
+                f"too many {CONTENTS[table]} ({needed[table]:,} needed, {size - count:,} free):"
+                f" {capacity_text(table, directory)}"
             )
     return found
 

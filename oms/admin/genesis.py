@@ -27,6 +27,7 @@ from oms.bounds import (
     CURRENCY_RATE_MAX,
     CURRENCY_RATE_ONE,
     FIRM_BYTES,
+    PAYMENT_KEYS_MAX,
     USER_NAME_BYTES_MAX,
 )
 from oms.config import (
@@ -46,6 +47,7 @@ from oms.messages.enums import Entitlement, Protocol, SessionOption
 from oms.messages.packing import pack_batch
 from oms.messages.passwords import SALT_BYTES, hash_password
 from oms.messages.records import RULES_KNOWN
+from oms.messages.rule_versions import RULES_LASTING_KEYS
 
 RULE_VERSION: Final = RULES_KNOWN
 OPERATOR: Final = "VENUE"
@@ -109,11 +111,11 @@ def genesis_commands(
         raise refused_config(str(error)) from error
     # The capacity is raised for the other protocols' sessions: existing files remain valid.
     sessions_max = min(config.capacity.sessions_max + len(others), SESSIONS_MOST)
+    sizes = msgspec.structs.asdict(config.capacity) | {"sessions_max": sessions_max}
+    if sizes["payment_keys_max"] == PAYMENT_KEYS_MAX:
+        del sizes["payment_keys_max"]  # Every rule version accepts 0, which means the default.
     genesis = c.Genesis(
-        cluster_id=cluster_id,
-        rule_version=RULE_VERSION,
-        records_following=len(commands),
-        **msgspec.structs.asdict(config.capacity) | {"sessions_max": sessions_max},
+        cluster_id=cluster_id, rule_version=RULE_VERSION, records_following=len(commands), **sizes
     )
     return [genesis, *commands]
 
@@ -200,6 +202,9 @@ def add_user(
 
 def _check_capacity(config: VenueConfig) -> None:
     capacity: CapacityConfig = config.capacity
+    if capacity.payment_keys_max != PAYMENT_KEYS_MAX and RULE_VERSION < RULES_LASTING_KEYS:
+        msg = f"capacity, payment_keys_max: this key requires rule version {RULES_LASTING_KEYS}"
+        raise ValueError(msg)
     for what, count, most in (
         ("instruments", len(config.instruments), capacity.instruments_max),
         ("accounts", len(config.accounts), capacity.accounts_max),

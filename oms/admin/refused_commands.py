@@ -10,23 +10,26 @@ from oms.admin.trading_day import next_trading_day
 from oms.bounds import FEE_SCHEDULES_MAX, MATCHES_MAX, TICK_TABLES_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import views
+from oms.messages.capacities import key_of
 from oms.messages.corporate_actions import price_unit
 from oms.messages.decimals import price_text, quantity_text, to_text
+from oms.messages.enums import Table
+from oms.messages.full_tables import CONTENTS, raising_command
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_GROWTH
 
-# The table to which a command can add an entry. Its configuration key is the name with `_max`.
-TABLES: Final[dict[type, str]] = {
-    ac.AddInstrument: "instruments",
-    ac.AddParticipant: "participants",
-    ac.AddAccount: "accounts",
-    ac.AddUser: "users",
-    ac.OpenSession: "sessions",
-    ac.AddCurrency: "currencies",
-    ac.DepositShares: "positions",
-    ac.Transfer: "positions",
+# The table to which a command can add an entry.
+TABLES: Final[dict[type, Table]] = {
+    ac.AddInstrument: Table.INSTRUMENTS,
+    ac.AddParticipant: Table.PARTICIPANTS,
+    ac.AddAccount: Table.ACCOUNTS,
+    ac.AddUser: Table.USERS,
+    ac.OpenSession: Table.SESSIONS,
+    ac.AddCurrency: Table.CURRENCIES,
+    ac.DepositShares: Table.POSITIONS,
+    ac.Transfer: Table.POSITIONS,
 }
-CAPACITY_HINT: Final = "to hold more, create a new venue with a higher value in [capacity]"
-CAPACITY_PAGE: Final = "docs/configuration.md, Capacity"
+CAPACITY_PAGE: Final = "docs/configuration.md, Raising a capacity"
 _GENERAL: Final = {
     RejectReason.NOT_ADMIN: "the user's role does not allow this command",
     RejectReason.NOT_TIGHTER: "a risk officer can only tighten a control, and cannot loosen it",
@@ -134,6 +137,8 @@ def explain(
                 " only if its release supports that version"
             )
         ]
+    elif reason is RejectReason.KEYS_FULL:
+        said = [keys_full_text(directory)]
     elif reason is RejectReason.CAPACITY and (full := _full_table(command, directory)):
         said = [full]
     elif isinstance(command, ac.PayDividend | ac.Delist) and (
@@ -149,11 +154,31 @@ def explain(
     return f"{reason.name}: {'; '.join(said) or _GENERAL.get(reason, 'no further detail')}"
 
 
-def fixed_capacity(table: str, directory: views.Directory | None) -> str:
-    """Name the configuration key of a table, with its value if the directory has it."""
-    size = None if directory is None else directory.capacities.get(f"{table}_max")
+def full_table_of(command: ac.AdminCommand, reason: RejectReason) -> Table | None:
+    """Return the table that is certain to be full, if there is one."""
+    if reason is RejectReason.KEYS_FULL:
+        return Table.PAYMENT_KEYS
+    return TABLES.get(type(command)) if reason is RejectReason.CAPACITY else None
+
+
+def raising_hint(table: Table) -> str:
+    return f"raise the capacity with {raising_command(table)}"
+
+
+def capacity_text(table: Table, directory: views.Directory | None) -> str:
+    """Name the configuration key of a table with its value, and the command that raises it."""
+    size = None if directory is None else directory.capacities.get(key_of(table))
     value = "" if size is None else f" = {size}"
-    return f"the configuration key capacity.{table}_max{value} is fixed when the venue is created"
+    text = f"the venue's owner can raise {key_of(table)}{value} with {raising_command(table)}"
+    is_too_old = directory is not None and directory.rule_version < RULES_GROWTH
+    return f"{text}, which requires rule version {RULES_GROWTH}" if is_too_old else text
+
+
+def keys_full_text(directory: views.Directory | None) -> str:
+    return (
+        "the table of payment keys is full, because each key is kept for seven days:"
+        f" {capacity_text(Table.PAYMENT_KEYS, directory)}"
+    )
 
 
 def queues_cancel(command: ac.AdminCommand) -> bool:
@@ -171,10 +196,10 @@ def _full_table(command: ac.AdminCommand, directory: views.Directory | None) -> 
     if isinstance(command, ac.SplitShares | ac.PayDividend | ac.Delist):
         return f"the instrument has more than {MATCHES_MAX:,} open orders; cancel some first"
     is_of_position = isinstance(command, ac.SetRestriction) and command.account_id
-    table = "positions" if is_of_position else TABLES.get(type(command))
+    table = Table.POSITIONS if is_of_position else TABLES.get(type(command))
     if table is None:
         return ""
-    text = f"the table of {table} is full: {fixed_capacity(table, directory)}"
+    text = f"the table of {CONTENTS[table]} is full: {capacity_text(table, directory)}"
     return f"{text}; or else {_GENERAL[RejectReason.CAPACITY]}" if queues_cancel(command) else text
 
 

@@ -17,19 +17,20 @@ import msgspec
 
 from oms.admin.genesis import ADMIN_SESSION_ID
 from oms.admin.refused_commands import (
-    CAPACITY_HINT,
     CAPACITY_PAGE,
-    TABLES,
     explain,
+    full_table_of,
     payer,
     queues_cancel,
+    raising_hint,
     unfit,
 )
+from oms.admin.rehearsal import needs_rehearsal, rehearse
 from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.bounds import COMMAND_TTL_NS, REPLIES_HWM
 from oms.errors import CommandRejected, OutcomeUnknown
 from oms.messages import link, views
-from oms.messages.admin_commands import AdminCommand
+from oms.messages.admin_commands import AdminCommand, SetCapacity
 from oms.messages.commands import Login
 from oms.messages.enums import EventKind
 from oms.messages.event_records import Event, unpack_event, unpack_stream
@@ -140,6 +141,8 @@ class AdminSession:
                 do="correct the command; nothing was sent to the venue",
                 read=_READ,
             )
+        if isinstance(command, SetCapacity) and needs_rehearsal(command):
+            self._rehearse(command)
         if self._epoch == 0:
             self.login()
         self._client_seq += 1
@@ -205,6 +208,16 @@ class AdminSession:
         return self._monotonic_ns() + self._log_ahead_ns
 
     # ---- inside
+
+    def _rehearse(self, command: SetCapacity) -> None:
+        if obstacles := rehearse(self._asks.ask, self._asks.node_ids, command):
+            raise AdminRejected(
+                what="no capacity was raised",
+                why="; ".join(obstacles),
+                do="start every node, and give it more memory or choose a smaller size; nothing was"
+                " sent to the log",
+                read=CAPACITY_PAGE,
+            )
 
     def _signed_submit(self, command: AdminCommand, client_seq: int) -> link.Submit:
         signed = msgspec.structs.replace(
@@ -337,14 +350,14 @@ class AdminSession:
         if event.kind == EventKind.ADMIN_APPLIED:
             return event
         reason = RejectReason(event.reason)
-        is_full = reason is RejectReason.CAPACITY and type(command) in TABLES
+        table = full_table_of(command, reason)
         refused = AdminRejected(
             what=f"the venue rejected the command {type(command).__name__}",
             why=self._explain(command, reason, field_at(event.qty, event.bad_field)),
-            do=f"{CAPACITY_HINT}; the command had no effect"
-            if is_full
+            do=f"{raising_hint(table)}; the command had no effect"
+            if table
             else "correct the command and run it again; it had no effect",
-            read=CAPACITY_PAGE if is_full else _READ,
+            read=CAPACITY_PAGE if table else _READ,
         )
         refused.reason = reason
         raise refused

@@ -187,6 +187,8 @@ class CapacityConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         trailing_stops_max: The maximum number of trailing stop orders in one instrument.
         pegs_max: The maximum number of pegged orders in the venue.
         shown_pegs_max: The maximum number of displayed pegged orders in one instrument.
+        payment_keys_max: The maximum number of idempotency keys of payments. Each is kept for at
+            least seven days.
     """
 
     orders_max: Annotated[int, Meta(ge=1, le=bounds.HARD_ORDERS_MAX)] = bounds.ORDERS_MAX
@@ -199,9 +201,7 @@ class CapacityConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     accounts_max: Annotated[int, Meta(ge=1, le=bounds.ACCOUNTS_MAX * _TIMES)] = bounds.ACCOUNTS_MAX
     users_max: Annotated[int, Meta(ge=1, le=bounds.USERS_MAX * _TIMES)] = bounds.USERS_MAX
     sessions_max: Annotated[int, Meta(ge=1, le=SESSIONS_MOST)] = _SESSIONS_DEFAULT
-    positions_max: Annotated[int, Meta(ge=1, le=bounds.POSITIONS_MAX * _TIMES)] = (
-        bounds.POSITIONS_MAX
-    )
+    positions_max: Annotated[int, Meta(ge=1, le=bounds.HARD_POSITIONS_MAX)] = bounds.POSITIONS_MAX
     duplicates_max: Annotated[int, Meta(ge=1, le=bounds.DUPLICATES_MAX * _TIMES)] = (
         bounds.DUPLICATES_MAX
     )
@@ -214,6 +214,9 @@ class CapacityConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     pegs_max: Annotated[int, Meta(ge=1, le=bounds.HARD_PEGS_MAX)] = bounds.PEGS_MAX
     shown_pegs_max: Annotated[int, Meta(ge=1, le=bounds.HARD_SHOWN_PEGS_MAX)] = (
         bounds.SHOWN_PEGS_MAX
+    )
+    payment_keys_max: Annotated[int, Meta(ge=1, le=bounds.HARD_PAYMENT_KEYS_MAX)] = (
+        bounds.PAYMENT_KEYS_MAX
     )
 
 

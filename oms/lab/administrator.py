@@ -12,6 +12,7 @@ from oms.messages import link
 from oms.messages.commands import Login
 from oms.messages.passwords import KEY_BYTES, SALT_BYTES
 from oms.node.queries import CannotAnswer
+from oms.node.rehearsals import Rehearsals
 from oms.node.requests import find_outcome
 from oms.transport.keys import Role
 
@@ -29,6 +30,8 @@ class InMemory:
 
     def __init__(self, venue: Venue) -> None:
         self._venue = venue
+        # The process's memory is mostly the user's data, so it is no measure of the state.
+        self._rehearsals = Rehearsals(venue.engine, state_bytes=lambda: 0)
 
     def ask(self, node_id: str, request: link.Request, answer: type[_T], timeout_s: float) -> _T:
         del node_id, timeout_s
@@ -40,6 +43,8 @@ class InMemory:
         return found
 
     def _answer(self, request: link.Request) -> msgspec.Struct:
+        if isinstance(request, link.RehearseCapacity):
+            return self._rehearsals.answer(request)
         # Nothing can come between a read and a `SubmitOrder`, so its condition always holds.
         if not isinstance(request, link.Submit | link.SubmitOrder):
             return self._venue.queries.answer(request, Role.ADMIN)

@@ -8,11 +8,11 @@ from typing import Annotated, Final
 
 import msgspec
 
-from oms.messages.admin_commands import AdminCommand
+from oms.messages.admin_commands import AdminCommand, SetCapacity
 from oms.messages.commands import Command, Login, NewOrder
 from oms.messages.directory_parts import Wanted
 from oms.messages.signed import U32, U64
-from oms.messages.views import OrderView, SessionView
+from oms.messages.views import OrderView, SessionView, TableUsage
 
 # The kind of a reply; it follows the request's number.
 ANSWER: Final = b"1"
@@ -367,6 +367,20 @@ class ReleaseEvents(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=
     gateway_id: U64
 
 
+class GetUsage(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=60):
+    """-> Usage of the engine's tables."""
+
+    min_index: int = 0
+    linearizable: bool = False
+
+
+class RehearseCapacity(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=61):
+    """-> Rehearsal. Admin only. A repeat with the same `nonce` returns the progress."""
+
+    command: SetCapacity
+    nonce: U64
+
+
 class ListStored(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=30):
     """-> StoredNames in ".", "journal", "snapshots", "archive" or "archive/YYYYMMDD"."""
 
@@ -388,7 +402,7 @@ class FollowAccount(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=
     cursor: Annotated[bytes, msgspec.Meta(max_length=255)] | None = None
 
 
-Read = GetDirectory | GetAccount | GetOpenOrders | GetBook | GetTotals
+Read = GetDirectory | GetAccount | GetOpenOrders | GetBook | GetTotals | GetUsage
 
 Request = (
     GetStatus
@@ -414,6 +428,8 @@ Request = (
     | SubmitOrder
     | HoldEvents
     | ReleaseEvents
+    | GetUsage
+    | RehearseCapacity
     | ListStored
     | ReadStored
     | FollowAccount
@@ -526,6 +542,21 @@ class SyncTime(msgspec.Struct, frozen=True, array_like=True):
 
     sync_ns: int
     election_timeout_ms: int
+
+
+class Usage(msgspec.Struct, frozen=True, array_like=True):
+    """How full the engine's tables are at `applied_index`."""
+
+    applied_index: int
+    tables: list[TableUsage]
+    is_rejecting: bool = False  # An order was rejected with CAPACITY in the last five minutes.
+
+
+class Rehearsal(msgspec.Struct, frozen=True, array_like=True):
+    """Whether the node can apply a SetCapacity. It can if it is done and has no obstacle."""
+
+    is_done: bool
+    obstacle: str = ""  # It completes a sentence that begins with the node's name.
 
 
 class Announced(msgspec.Struct, frozen=True, array_like=True):

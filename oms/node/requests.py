@@ -26,6 +26,7 @@ from oms.node.leases import Leases
 from oms.node.login_requests import LoginRequests
 from oms.node.queries import Queries
 from oms.node.reads import Reads
+from oms.node.rehearsals import Rehearsals
 from oms.node.replies import Asker, Replies
 from oms.node.sequencer import Sequencer
 from oms.node.slow_requests import INVALID, SlowRequests
@@ -101,6 +102,8 @@ class Requests:
             tokens=self._tokens,
             not_leader=not_leader,
         )
+        self.usage = queries.usage
+        self._rehearsals = Rehearsals(queries.engine, say)
         self.transfers = Transfers(self._replies)
         self.logins = LoginRequests(self._replies, queries)
         self._snapshot_wanted: list[Asker] = []
@@ -156,6 +159,9 @@ class Requests:
         elif isinstance(request, link.AcceptClock | link.MeasureSync):
             if self._is_admin(asker, f"send {type(request).__name__}"):
                 self._host.serve(self._replies, asker, request)
+        elif isinstance(request, link.RehearseCapacity):
+            if self._is_admin(asker, "rehearse a change of capacities"):
+                self._replies.answer(asker, self._rehearsals.answer(request))
         elif isinstance(request, link.AnnounceGateway | link.GetGateways):
             self._serve_gateway_list(asker, request, now_ns)
         elif isinstance(request, link.HoldEvents | link.ReleaseEvents):

@@ -7,11 +7,10 @@ other nodes.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
 
 from oms.errors import StorageError
-from oms.node import capacities
 from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
 from oms.node.event_log import EventLog
@@ -33,7 +32,6 @@ class Restored:
     day_end_index: int = 0  # of the end-of-day snapshot, 0 when there is none
     events_crc: int = 0  # of the outputs (events_base, event_seq]
     missing_crc: int | None = None  # of the outputs that must be fetched; None: nothing lacks
-    table_sizes: dict[str, int] | None = field(default=None, compare=False)
 
 
 def restore_newest(
@@ -132,7 +130,6 @@ def _restored(node: Path, cluster_id: int, snapshot: Snapshot, crc: int | None =
         events_crc=snapshot.events_crc,
         day_end_index=_day_end_index(node, cluster_id, snapshot.events_base),
         missing_crc=crc,
-        table_sizes=capacities.of_snapshot(snapshot.state),
     )
 
 

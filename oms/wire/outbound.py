@@ -22,6 +22,7 @@ from oms.messages.event_records import (
     unpack_prevented,
     unpack_terms,
 )
+from oms.messages.full_tables import full_table
 from oms.messages.links import Membership, membership_at
 from oms.messages.reasons import (
     OUCH_CANCEL_CODE,
@@ -233,10 +234,16 @@ def _cancel_cause(data: bytes, offset: int, reason: int) -> list[Option]:
     if not reject_reason:
         return []
     replace = [Option(Tag.REJECTED_USER_REF_NUM, replace_urn)] if replace_urn else []
-    is_exact = reject_reason in _EXACT_REASONS or is_canceled_by_limit(unpack_event(data, offset))
+    is_exact = _is_exact(data, offset, reject_reason)
+    is_exact = is_exact or is_canceled_by_limit(unpack_event(data, offset))
     exact = _exact_reason(data, offset, reject_reason) if is_exact else []
     left = [Option(Tag.DISPLAY_QUANTITY, leaves_qty)] if leaves_qty else []  # A limit reduced it.
     return [*left, Option(Tag.REJECT_CODE, _REJECT_CODES[reject_reason]), *replace, *exact]
+
+
+def _is_exact(data: bytes, offset: int, reason: int) -> bool:
+    """Whether the reject code alone would hide the cause, such as which table is full."""
+    return reason in _EXACT_REASONS or full_table(reason, figures_of(data, offset)) is not None
 
 
 def _exact_reason(data: bytes, offset: int, reason: int) -> list[Option]:
@@ -333,7 +340,7 @@ def _rejected(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
     fields = (urn, _REJECT_CODES[reason], cl_ord_id.replace(b"\0", b" "))
     link = membership_options(membership_at(data, offset))
     appendage = b""
-    if link or reason in _EXACT_REASONS:
+    if link or _is_exact(data, offset, reason):
         appendage = _with_length(*link, *_exact_reason(data, offset, reason))
     return _packet(m.Rejected, timestamp_ns - midnight_ns, *fields, appendage=appendage)
 

@@ -98,6 +98,7 @@ def administer(page, url, world):
     confirm(page, "Change the default limits of all users?")
     for view, text in (
         ("Settings", "Order rate: 7,000"),
+        ("Capacity", "payment-keys"),
         ("Sessions", "7,000 in 1,000 ms"),
         ("Limits", "Rate limit"),
         ("Instruments", "Tick size: 0.01"),

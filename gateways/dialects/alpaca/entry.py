@@ -18,7 +18,8 @@ from oms.messages.words import REFUSALS
 
 _OTHER_SALE: Final[dict[object, str]] = {"SELL": "SELL_SHORT", "SELL_SHORT": "SELL"}
 # The codes that are left out can also mean that the log has refused the query itself.
-_REJECTIONS: Final = {*REFUSALS.values()} - {"RATE_LIMIT", "CAPACITY", "STORAGE_FULL", "TOO_LATE"}
+_OF_QUERIES: Final = {"RATE_LIMIT", "CAPACITY", "STORAGE_FULL", "TOO_LATE"}
+_REJECTIONS: Final = {*REFUSALS.values(), "TABLE_FULL"} - _OF_QUERIES
 
 
 async def enter_order(request: DialectRequest) -> JsonObject:

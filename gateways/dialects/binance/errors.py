@@ -63,6 +63,8 @@ def _cause(refusal: Refusal, name: str, parameters: Mapping[str, str]) -> str:
         return "INSUFFICIENT_SHARES"  # Rule versions before 9 check the short limit first.
     if refusal.measured is not None and refusal.measured.text == _LEGS_SWAPPED:
         return "LEGS_SWAPPED"
+    if refusal.code == "TABLE_FULL":
+        return refusal.code  # Its reason is CAPACITY, whose error asks for a retry.
     if refusal.code == "MALFORMED" and not reason:
         return _CODES_OF_PARAMETERS.get(name, "")
     return reason

@@ -227,6 +227,24 @@ class Payout(msgspec.Struct, frozen=True, kw_only=True):
     net: str
 
 
+class TableUsage(msgspec.Struct, frozen=True, kw_only=True):
+    """How full one table of the engine is."""
+
+    table: str
+    used: int
+    capacity: int
+    percent: int
+    ceiling: int
+    is_freed: bool
+    next_capacity: int | None
+
+
+class VenueCapacity(msgspec.Struct, frozen=True, kw_only=True):
+    """The usage of the engine's tables."""
+
+    tables: list[TableUsage]
+
+
 class VenueTotals(msgspec.Struct, frozen=True, kw_only=True):
     """The totals that show that no cash and no shares were lost."""
 

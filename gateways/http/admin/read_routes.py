@@ -11,8 +11,10 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Annotated, Final, TypeVar
 
 from msgspec import Meta
+from msgspec.structs import asdict
 
 from oms.admin.credentials import public_text
+from oms.admin.defined.capacities import capacities_of
 from oms.admin.invalid import InvalidField
 from oms.admin.names import Names as AdminNames
 from oms.admin.payouts import payout_of, per_share_of
@@ -209,6 +211,14 @@ async def _totals(call: Call) -> Answer:
     return Answer(a.VenueTotals(is_balanced=is_balanced, cash=cash, shares=shares, seq=str(seq)))
 
 
+async def _capacity(call: Call) -> Answer:
+    """List how full each table of the engine is."""
+    _admit(call, *_OF_VENUE)
+    usage, _ = await call.venue.questions.ask(link.GetUsage(), link.Usage)
+    tables = [a.TableUsage(**asdict(one)) for one in capacities_of(usage).tables]
+    return Answer(a.VenueCapacity(tables=tables))
+
+
 async def _payout(call: Call) -> Answer:
     """Count an instrument's holders, and add up what a dividend or delisting would pay them."""
     _admit(call, *_OF_VENUE)
@@ -318,6 +328,9 @@ READ_ROUTES: Final = (
             ("limits", _limits, a.LimitsPage, RowsWanted),
             ("orders", _orders, a.OpenOrderPage, OpenOrdersWanted),
         )
+    ),
+    Route(
+        "GET", "/v1/admin/capacity", _capacity, a.VenueCapacity, problems=_DENIED, roles=_OF_VENUE
     ),
     Route("GET", "/v1/admin/totals", _totals, a.VenueTotals, problems=_DENIED, roles=_OF_VENUE),
     Route(

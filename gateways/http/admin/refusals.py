@@ -82,6 +82,9 @@ def not_admitted(reason: int, gateway: str) -> Refusal:
     if reason == RejectReason.WRONG_KEY:
         text = "the idempotency key was already used for another request; use a new key"
         return Refusal("IDEMPOTENCY_KEY_USED", text)
+    if reason == RejectReason.KEYS_FULL:
+        text = f"KEYS_FULL: {refused_commands.keys_full_text(None)}"
+        return Refusal("OPERATION_REJECTED", text, reason="KEYS_FULL", applied=0)
     return Refusal(
         "ADMINISTRATION_OFF",
         f"the leader does not accept administration from gateway {gateway}; the venue's owner can"

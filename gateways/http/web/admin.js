@@ -56,7 +56,8 @@ async function loadForms() {
 }
 
 async function readRows(isCurrent) {
-  const {paged, limit} = VIEWS[view] ?? {};
+  const {paged, limit, whole: [route, field] = []} = VIEWS[view] ?? {};
+  if (route) return {rows: (await call("GET", `/v1/admin/${route}`))[field], next: null};
   const rows = [];
   let next = paged ? "0" : null;
   while (next !== null && rows.length < rowsWanted && isCurrent()) {

@@ -13,6 +13,8 @@ import {labelOf, verb} from "./words.js";
 const ACCOUNTS_PER_REQUEST = 200;
 const SIZE_LIMITS = ["max-order-qty", "max-order-value", "long-limit", "short-limit"];
 const CONNECTIONS_NOTE = "Connections are OUCH and FIX logins. The console, REST and gRPC use tokens, which are not tracked.";
+const CAPACITY_NOTE = "The venue's owner can raise a capacity with the command oms admin capacity.";
+const WARNING_PERCENT = 80;
 const CASH_SETTING = /_(value|exposure|loss|price)$/;
 const COUNT_SETTING = /^max_|_(limit|rate|reserve|ms|bps|ticks|size)$/;
 
@@ -82,7 +84,8 @@ function settingsOf({settings}) {
 
 /**
  * `paged` names the route that a table is read from, `limit` rows at a time. `listed` derives the
- * table's rows from the directory, the rows of that route and the selected currency.
+ * table's rows from the directory, the rows of that route and the selected currency. `whole` names a
+ * route without pages, and the field of its response that has the rows.
  */
 export const VIEWS = {
   Accounts: {paged: "accounts", limit: ACCOUNTS_PER_REQUEST, listed: accountsOf, key: (one) => one.account, columns: {
@@ -155,6 +158,11 @@ export const VIEWS = {
   Settings: {listed: settingsOf, key: (one) => one.name, columns: {
     Setting: (one) => one.name, Values: (one) => inList(one.values),
     " ": actions((one) => onlyAdministrator(["Change", ...one.form])),
+  }},
+  Capacity: {whole: ["capacity", "tables"], key: (one) => one.table, note: CAPACITY_NOTE, columns: {
+    Table: (one) => one.table.replaceAll("_", "-"), Used: count("used"), Capacity: count("capacity"),
+    Usage: (one) => [`${one.percent}%`, one.percent >= WARNING_PERCENT && one.table !== "trades" ? "warn" : ""],
+    Ceiling: count("ceiling"), Freed: (one) => (one.is_freed ? "yes" : "never"),
   }},
   Orders: {paged: "orders", limit: ORDERS_PER_REQUEST, key: (one) => one.order_id, columns: {
     Order: (one) => one.order_id, Account: (one) => one.account, User: (one) => one.user ?? "",

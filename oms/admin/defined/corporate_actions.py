@@ -23,7 +23,7 @@ RequiredKey = Annotated[
     int,
     described(
         "A number above 0 that identifies this payment. Repeating the command with the same key"
-        " pays nothing again.",
+        " within seven days pays nothing again.",
         ge=1,
     ),
 ]

@@ -1,4 +1,4 @@
-"""The operations on currencies, fee schedules and the venue's capacity."""
+"""The operations on currencies and fee schedules."""
 
 from typing import Annotated, Final
 
@@ -8,7 +8,7 @@ from oms.admin.genesis import add_currency
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import usable, wrong
 from oms.admin.limits_and_fees import fee_rate
-from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, one_step
+from oms.admin.operation import About, Facts, Operation, Plan, Result, one_step
 from oms.config import CurrencyConfig
 from oms.messages import admin_commands as ac
 from oms.messages.decimals import rate_text
@@ -148,36 +148,3 @@ class AssignFees(Operation[Result], frozen=True, kw_only=True):
     def plan(self, facts: Facts) -> Plan[Result]:
         command = ac.SetFees(*UNSIGNED, self.schedule, facts.names.account(self.account).account_id)
         return one_step(f"account {self.account} has fee schedule {self.schedule}", command)
-
-
-class SetCapacity(Operation[Result], frozen=True, kw_only=True):
-    """Increase the capacity for client order IDs.
-
-    Trading continues. The capacity cannot be reduced again, and its memory stays allocated.
-
-    Example: oms admin capacity --client-order-ids 4000000
-    """
-
-    about = About(
-        name="set-capacity",
-        words="capacity",
-        group="Venue",
-        role=Role.OWNER,
-        local_only="It allocates memory on every node, so only the owner can use it.",
-    )
-
-    client_order_ids: Annotated[
-        int,
-        described(
-            "The number of client order IDs that the venue stores. One user can use half of them.",
-            ge=1,
-            le=U32_MAX,
-        ),
-    ]
-
-    def plan(self, facts: Facts) -> Plan[Result]:
-        del facts
-        return one_step(
-            f"the capacity is {self.client_order_ids:,} client order IDs",
-            ac.SetCapacity(*UNSIGNED, self.client_order_ids),
-        )

@@ -38,7 +38,7 @@ def run_import(
     if plan.errors:
         remedy = "correct the list and run the command again"
         if plan.shortages:
-            remedy = "shorten the list, or create a new venue with higher values in [capacity]"
+            remedy = "shorten the list, or raise the capacities with `oms admin capacity`"
         raise InvalidArgument(
             what=f"cannot import {file}: {_counted(len(plan.errors), 'error')}",
             why="\n        ".join(plan.errors),
@@ -68,7 +68,7 @@ def _read_directory(session: AdminSession) -> views.Directory:
     if not directory.capacities:
         raise CommandRejected(
             what="the venue does not report its capacities",
-            why="the leader runs an older release than this command, or the reference engine",
+            why="the leader runs an older release than this command",
             do="complete the upgrade with `oms cluster restart`, and repeat the command",
             read="docs/upgrades.md",
         )

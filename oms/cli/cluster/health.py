@@ -35,6 +35,7 @@ from oms.local.health import (
     leader_of,
 )
 from oms.local.health_clocks import own_clock_remarks
+from oms.local.health_tables import REMEDY, TableReport, judge_tables
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.messages.event_records import unpack_events
@@ -55,6 +56,12 @@ class Criteria(msgspec.Struct, frozen=True):
     lag_max: int
     is_majority_enough: bool = False
     is_for_restart: bool = False
+    is_waiting: bool = False
+
+    @property
+    def counts_full_tables(self) -> bool:
+        """A full table must not hold up a procedure that waits for the nodes."""
+        return not (self.is_majority_enough or self.is_for_restart or self.is_waiting)
 
 
 _COLUMNS: Final = """Columns:
@@ -110,15 +117,16 @@ def health(
         bool,
         typer.Option(
             "--for-restart",
-            help="Print findings about clocks and slow disks, but do not count them, because they"
-            " do not prevent a restart.",
+            help="Print findings about clocks, slow disks and full tables, but do not count them,"
+            " because they do not prevent a restart.",
         ),
     ] = False,
     exit_when_healthy: Annotated[
         bool,
         typer.Option(
             "--exit-when-healthy",
-            help="Wait until the cluster is healthy, or --timeout has passed.",
+            help="Wait until the cluster is healthy, or --timeout has passed. A full table is"
+            " printed, but not counted.",
         ),
     ] = False,
     timeout: Annotated[
@@ -132,7 +140,12 @@ def health(
     The exit code is 0 if the cluster is healthy, 1 if the nodes' states differ, 3 if no node
     accepts orders, and 4 if the cluster is degraded but accepts orders.
     """
-    wanted = Criteria(lag_max=lag_max, is_majority_enough=majority, is_for_restart=for_restart)
+    wanted = Criteria(
+        lag_max=lag_max,
+        is_majority_enough=majority,
+        is_for_restart=for_restart,
+        is_waiting=exit_when_healthy,
+    )
     wait_s = timeout if exit_when_healthy else 0.0
     venue = LocalVenue.open(data)
     deadline = time.monotonic() + wait_s
@@ -213,14 +226,20 @@ def look(venue: LocalVenue, requests: NodeRequests, wanted: Criteria) -> Health:
     remarks += disks.remarks + own_clock_remarks(leader.timestamp_ns, asked_ns, answered_ns)
     market = _look_at_market_if_led(venue, requests, link.log_time_ns(leader))
     reasons = [f"{MARKET}: {market.late}"] if market.late else []
-    verdict = found.verdict
+    verdict, remedies = found.verdict, found.remedies
+    tables = _look_at_tables(requests, leader)
+    if tables.rejecting and wanted.counts_full_tables:
+        reasons, remedies = [*tables.rejecting, *reasons], [*remedies, REMEDY]
+    else:
+        remarks += [f"warning: {finding}; {REMEDY}" for finding in tables.rejecting]
     if reasons and not wanted.is_majority_enough:
         verdict = verdict or Verdict.DEGRADED
     return msgspec.structs.replace(
         found,
         verdict=verdict,
         reasons=found.reasons + reasons,
-        remarks=found.remarks + remarks,
+        remarks=found.remarks + remarks + tables.warnings,
+        remedies=remedies,
         market=market.line,
     )
 
@@ -241,6 +260,13 @@ def _look_at_market_if_led(venue: LocalVenue, requests: NodeRequests, now_ns: in
         return look_at_market(venue, requests, now_ns)
     except SettingsError:  # it leads no more: the next look sees who does
         return Market("", "")
+
+
+def _look_at_tables(requests: NodeRequests, leader: link.Status) -> TableReport:
+    try:
+        return judge_tables(requests.ask(leader.node_id, link.GetUsage(), link.Usage, ANSWER_S))
+    except (NoAnswer, RequestRefused):  # A leader of release 0.35.0 does not report the usage.
+        return TableReport([], [])
 
 
 def _disks_filling_up(venue: LocalVenue) -> list[str]:

@@ -13,10 +13,8 @@ from oms.admin.importing.running import run_import
 from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.admin.samples import demo_config
 from oms.datadir.gateway_kinds import Gateway
-from oms.messages import link
 from oms.messages.enums import CredentialKind
 from oms.messages.passwords import is_right_password
-from oms.node import capacities
 from tests.unit.admin.test_session import NOW_NS, FakeVenue, session
 
 GATEWAYS = (Gateway("fix", "f1"), Gateway("http", "h1"))
@@ -40,13 +38,7 @@ class ImportVenue(FakeVenue):
         entries = build_genesis(config, cluster_id, NOW_NS, gateways=gateways)
         for entry in entries:
             self.apply(entry)
-        self.capacities = capacities.of_genesis(entries[0])
         self.admin = Administrator(self)
-
-    def ask(self, node_id, request, answer, timeout_s):
-        found = super().ask(node_id, request, answer, timeout_s)
-        is_directory = isinstance(request, link.GetDirectory)
-        return replace(found, capacities=self.capacities) if is_directory else found
 
     def ask_each(self, node_id, requests, answer, timeout_s):
         """As with a node, a lost response does not stop the requests that follow."""

@@ -1,12 +1,10 @@
 """An operation that does not fit changes nothing, and its error names the configuration key."""
 
 import contextlib
-from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
-from oms._core.engine import Engine
 from oms.admin import AdminRejected
 from oms.admin.samples import demo_config
 from oms.cli.gateway_add import open_sessions
@@ -14,7 +12,6 @@ from oms.lab import Market
 from oms.messages.enums import EventKind
 from oms.messages.event_records import EVENT, unpack_event
 from oms.messages.reasons import RejectReason
-from oms.node import capacities
 from tests.unit.admin.import_venue import GATEWAYS, ImportVenue, quick_hashes  # noqa: F401
 
 USED = {
@@ -31,21 +28,20 @@ OPERATIONS = {
     "currency": lambda admin: admin.add_currency("EUR", rate="2"),
     "shares": lambda admin: admin.deposit_shares("NEW", "ELM", 1),
     "transfer": lambda admin: admin.transfer("GST", "NEW", 1, symbol="ELM"),
-    "restrict": lambda admin: admin.restrict("ELM", account="NEW", no_buy=True),
 }
 NEEDS = [
     ("trader", "participants", 1), ("trader", "accounts", 1), ("trader", "users", 1),
     ("trader", "sessions", 3), ("trader", "positions", 2), ("user", "users", 1),
     ("user", "sessions", 3), ("account", "accounts", 1), ("participant", "participants", 1),
     ("session", "sessions", 1), ("instrument", "instruments", 1), ("currency", "currencies", 1),
-    ("shares", "positions", 1), ("transfer", "positions", 1), ("restrict", "positions", 1),
+    ("shares", "positions", 1), ("transfer", "positions", 1),
 ]  # fmt: skip
 
 
 @contextlib.contextmanager
 def rejected(table, state):
     before = state()
-    text = rf"capacity\.{table}_max.* is fixed when the venue is created"
+    text = rf"can raise {table}_max = \d+ with `(set_capacity|oms admin capacity)"
     with pytest.raises(AdminRejected, match=text) as caught:
         yield
     assert (caught.value.reason, state()) == (RejectReason.CAPACITY, before)
@@ -95,14 +91,3 @@ def test_default_account_names_avoid_codes_and_longer_names():
     assert [admin.add_trader(name).account for name in ("NORA", "NORAH", "GST")] == [
         "NORA", "NOR4", "GST2",
     ]  # fmt: skip
-
-
-def test_a_node_finds_the_configured_sizes_wherever_it_starts():
-    sizes = {f"{table}_max": 100 + n for n, table in enumerate(USED) if table != "currencies"}
-    venue = ImportVenue(gateways=(), **sizes)
-    assert venue.capacities == capacities.of_snapshot(venue.engine.snapshot()) == sizes
-    assert capacities.of_snapshot(Engine().snapshot()) == {}
-    for version in (6, 7):
-        released = (Path(__file__).parents[2] / f"golden/snapshot_v{version}.bin").read_bytes()
-        venue.engine.restore(released)
-        assert capacities.of_snapshot(released) == capacities.of_snapshot(venue.engine.snapshot())

@@ -254,8 +254,8 @@ def test_a_dry_run_prints_titles_and_accounts_and_changes_nothing(tmp_path):
     ],
 )
 def test_the_whole_list_must_fit(key, size, tmp_path):
-    assert f"capacity.{key}" in errors(ImportVenue(**{key: size - 1}), tmp_path, THREE)
-    with pytest.raises(InvalidArgument, match="shorten the list, or create a new venue"):
+    assert f"can raise {key}" in errors(ImportVenue(**{key: size - 1}), tmp_path, THREE)
+    with pytest.raises(InvalidArgument, match="shorten the list, or raise the capacities"):
         ImportVenue(**{key: size - 1}).run(tmp_path, THREE, is_dry_run=True)
     venue = ImportVenue(**{key: size})
     interrupt(venue, tmp_path, after=17)

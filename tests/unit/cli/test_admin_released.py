@@ -18,6 +18,7 @@ from tests.unit.cli.typed import admin, refused
 RELEASED = json.loads(Path(__file__).with_name("admin_commands_0_28.json").read_text())
 RELAXED = {
     ("user add", "--account"): {"required": False},  # A user with a role needs no account.
+    ("capacity", "--client-order-ids"): {"required": False},  # There are other sizes.
     ("set-risk", "--cancel-reserve"): {"default": None},  # The plan applies the same defaults.
     ("set-risk", "--rate-window-ms"): {"default": None},
     ("fees set", "--maker"): {"default": None},
@@ -56,7 +57,7 @@ def test_the_help_of_the_group_repeats_the_summaries_of_the_definitions():
     assert {
         kind.about.words: fields.summary(kind)
         for kind in OPERATIONS.values()
-        if " " not in kind.about.words
+        if " " not in kind.about.words and kind.about.words != "capacity"  # It is also a query.
     } == verbs._OPERATIONS
 
 

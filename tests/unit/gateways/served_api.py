@@ -28,7 +28,7 @@ from oms.messages.admin_commands import OpenSession, SetPhase
 from oms.messages.commands import Login
 from oms.messages.enums import Phase, Protocol, SessionOption
 from oms.messages.event_dtype import EVENT_DTYPE
-from oms.messages.link import GetOpenOrders, GetTotals, Orders, Request
+from oms.messages.link import GetOpenOrders, GetTotals, GetUsage, Orders, Request, Usage
 from oms.runtime.process_log import Log
 from tests.support.link_venue import LinkVenue
 
@@ -59,6 +59,8 @@ class ApiVenue(LinkVenue):
             return [b"1", msgspec.msgpack.encode(Orders(self.log_index, orders))]
         if isinstance(request, GetTotals):
             return [b"1", msgspec.msgpack.encode(self.engine.totals())]
+        if isinstance(request, GetUsage):
+            return [b"1", msgspec.msgpack.encode(Usage(self.log_index, self.engine.usage()))]
         return super()._answer(node_id, request)
 
 

@@ -24,7 +24,7 @@ def test_a_trader_who_does_not_fit_changes_nothing(monkeypatch):
         before = world.applied_count()
         found = (await world.post("ADA", "add-trader", name="LATE", cash="5")).body
         assert (found["reason"], found["applied"], world.applied_count()) == ("CAPACITY", 0, before)
-        assert f"capacity.users_max = {sizes['users_max']} is fixed" in found["detail"]
+        assert f"can raise users_max = {sizes['users_max']} with" in found["detail"]
 
     play_administered(scenario)
 

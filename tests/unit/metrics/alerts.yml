@@ -20,6 +20,10 @@ tests:
       - {series: 'quorate_node_applied_index{cluster="c", process="n2"}', values: "0+100x200"}
       - {series: 'quorate_node_clock_skew_seconds{cluster="c", process="n1"}', values: "-0.024+0x300"}
       - {series: 'quorate_node_leader_changes_total{cluster="c", process="n1"}', values: "1+0x300"}
+      - {series: 'quorate_table_used{cluster="c", process="n1", table="positions"}', values: "79+0x300"}
+      - {series: 'quorate_table_capacity{cluster="c", process="n1", table="positions"}', values: "100+0x300"}
+      - {series: 'quorate_table_used{cluster="c", process="n1", table="trades"}', values: "100+0x300"}
+      - {series: 'quorate_table_capacity{cluster="c", process="n1", table="trades"}', values: "100+0x300"}
       - {series: 'quorate_disk_free_bytes{cluster="c", process="n1"}', values: "16+0x300"}
       - {series: 'quorate_disk_size_bytes{cluster="c", process="n1"}', values: "100+0x300"}
       - {series: 'quorate_snapshot_timestamp_seconds{cluster="c", process="n1"}', values: "0+0x300"}
@@ -63,6 +67,8 @@ tests:
       - {series: 'quorate_rejects_total{cluster="c", process="n2", reason="HALTED"}', values: "0+9x100"}
       - {series: 'quorate_node_keys_refused_total{cluster="c", process="n1"}', values: "4+0x100"}
       - {series: 'quorate_node_keys_refused_total{cluster="c", process="n2"}', values: "4+0x30 5+0x70"}
+      - {series: 'quorate_table_used{cluster="c", process="n2", table="positions"}', values: "80+0x100"}
+      - {series: 'quorate_table_capacity{cluster="c", process="n2", table="positions"}', values: "100+0x100"}
       - {series: 'quorate_disk_free_bytes{cluster="c", process="n2"}', values: "14+0x100"}
       - {series: 'quorate_disk_size_bytes{cluster="c", process="n2"}', values: "100+0x100"}
       - {series: 'quorate_sync_seconds_bucket{cluster="c", process="n2", le="0.05"}', values: "0+90x100"}
@@ -127,12 +133,19 @@ tests:
               summary: The disk of n2 has 14% free.
               do: move archived days to another disk (docs/trouble.md, A disk is full)
       - eval_time: 5m
+        alertname: TableFillsUp
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, table: positions}
+            exp_annotations:
+              summary: The table positions of c is 80% full.
+              do: raise it with `oms admin capacity` (docs/configuration.md, Raising a capacity)
+      - eval_time: 5m
         alertname: NoCapacity
         exp_alerts:
           - exp_labels: {severity: warning, cluster: c}
             exp_annotations:
               summary: "c rejects orders because a capacity limit is reached."
-              do: ask participants to cancel unneeded orders; see docs/configuration.md, Capacity
+              do: find the full table with `oms admin capacity`, and raise it (docs/configuration.md, Raising a capacity)
       - eval_time: 5m
         alertname: KeysRefused
         exp_alerts:

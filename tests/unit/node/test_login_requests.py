@@ -5,7 +5,7 @@ import pytest
 import zmq
 
 from oms.messages import link
-from oms.messages.admin_commands import Grant, SetCredential
+from oms.messages.admin_commands import Grant, SetCapacity, SetCredential
 from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind, Entitlement
 from oms.node import login_requests
@@ -208,6 +208,8 @@ def test_market_data_is_for_every_login(reader: KeyedReader) -> None:
         link.GetGateways(),
         link.AcceptClock(),
         link.MeasureSync(),
+        link.GetUsage(),
+        link.RehearseCapacity(SetCapacity(0, 0, 0, 0), 1),
         link.HoldEvents(1, link.Interests()),
         link.ReleaseEvents(1),
         link.ListStored("archive"),

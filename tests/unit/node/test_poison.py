@@ -6,6 +6,7 @@ import msgspec
 import pytest
 
 from oms.config import SettingsError
+from oms.messages.admin_commands import SetCapacity
 from oms.messages.packing import pack_batch
 from oms.node import poison, skip_orders
 from oms.node.poison import ApplyNote
@@ -115,6 +116,18 @@ def test_after_two_deaths_the_node_refuses_and_names_entry_and_way_out(tmp_path:
     assert "every node that applies it would crash" in text
     skip_orders.add(node.folder.path, skip(suspect, entry.batch))
     start(node.folder.path).close()
+
+
+def test_a_node_that_died_of_a_raised_capacity_asks_for_memory(tmp_path, monkeypatch):
+    entry = pack_batch(NOW_NS, [login(), SetCapacity(0, 0, 0, 0, orders_max=1 << 26)])
+    monkeypatch.setattr(poison, "_suspect_entry", lambda *_: entry)
+    for _ in range(2):
+        process(tmp_path, 9, dies=True)
+    with pytest.raises(SettingsError, match="give the node more memory") as refused:
+        start(tmp_path)
+    assert "skip" not in refused.value.do
+    (tmp_path / poison.FILE_NAME).unlink()
+    start(tmp_path).close()
 
 
 def test_a_report_without_a_readable_journal_says_so(tmp_path: Path) -> None:

@@ -1,0 +1,69 @@
+"""Names the engine's tables for people, and states what to do when one is full. Pure.
+
+Rejections, the health check and `oms admin capacity` share these words. FIX sends `rejection_text`
+in Text (58), and must resend it unchanged, so new wording needs a new rule version.
+"""
+
+from typing import Final
+
+from oms.messages.capacities import CAPACITIES
+from oms.messages.enums import Table
+from oms.messages.event_records import Figures
+from oms.messages.reasons import RejectReason
+from oms.messages.views import TableUsage
+
+WARNING_PERCENT: Final = 80  # The alert TableFillsUp has the same threshold.
+CONTENTS: Final[dict[Table, str]] = {
+    Table.ORDERS: "open orders",
+    Table.INSTRUMENTS: "instruments",
+    Table.PARTICIPANTS: "participants",
+    Table.ACCOUNTS: "accounts",
+    Table.USERS: "users",
+    Table.SESSIONS: "sessions",
+    Table.POSITIONS: "positions",
+    Table.DUPLICATES: "recent orders per account",
+    Table.STOPS: "stop orders per instrument",
+    Table.TRAILING_STOPS: "trailing stop orders per instrument",
+    Table.PEGS: "pegged orders",
+    Table.SHOWN_PEGS: "displayed pegged orders per instrument",
+    Table.CLIENT_ORDER_IDS: "client order IDs",
+    Table.PAYMENT_KEYS: "payment keys",
+    Table.TRADES: "bustable trades",
+    Table.CURRENCIES: "currencies",
+}
+_NAMING_REASONS: Final = (RejectReason.CAPACITY, RejectReason.RATE_LIMIT)
+
+
+def name_of(table: Table) -> str:
+    """Return the table's name in metrics and JSON, which is also the argument of `set_capacity`."""
+    return table.name.lower()
+
+
+def raising_command(table: Table) -> str:
+    return f"`oms admin capacity --{name_of(table).replace('_', '-')} NUMBER`"
+
+
+def full_table(reason: int, figures: Figures | None) -> Table | None:
+    """Return the table that an order's rejection names. Rule versions up to 10 name none."""
+    if figures is None or reason not in _NAMING_REASONS or figures.needed not in CONTENTS:
+        return None
+    return Table(figures.needed)
+
+
+def rejection_text(table: Table, capacity: int | None = None) -> str:
+    """Describe the rejection of an order because the table is full."""
+    maximum = "" if capacity is None else f" (maximum {capacity:,})"
+    remedy = f"ask the operator to run {raising_command(table)}"
+    if CAPACITIES[table].is_freed:
+        remedy = f"try again later, or {remedy}"
+    return f"the table of {CONTENTS[table]} is full{maximum}; {remedy}"
+
+
+def percent_used(usage: TableUsage) -> int:
+    """Round down, so that only a full table has 100."""
+    return usage.used * 100 // usage.capacity if usage.capacity else 0
+
+
+def is_filling_up(usage: TableUsage) -> bool:
+    """The ring of trades is left out, because it is normally full and rejects nothing."""
+    return usage.table != Table.TRADES and percent_used(usage) >= WARNING_PERCENT

@@ -1,0 +1,53 @@
+"""Follows how full the engine's tables are, for the metrics and the health check.
+
+The loop calls `run` with its periodic work. The thread of the metrics calls `describe`, which reads
+the last sample, because only the loop may use the engine. An idle venue takes no samples.
+"""
+
+from typing import Final
+
+from oms.messages import link
+from oms.messages.enums import Table
+from oms.messages.full_tables import name_of
+from oms.messages.views import TableUsage
+from oms.metrics.sheet import Sheet
+from oms.node.engine import Engine
+
+SAMPLE_PERIOD_NS: Final = 10_000_000_000
+REJECTING_NS: Final = 300_000_000_000  # The alert NoCapacity looks back as far.
+
+
+class UsageWatch:
+    """The last sample of the tables' usage, and whether orders were recently rejected."""
+
+    def __init__(self, engine: Engine) -> None:
+        self._engine = engine
+        self._sample: list[TableUsage] = []
+        self._sampled_index = 0
+        self._due_ns = 0
+        self._reject_count = 0
+        self._rejecting_until_ns = 0
+        self._is_rejecting = False
+
+    def run(self, now_ns: int, *, reject_count: int) -> None:
+        """`reject_count` is the number of orders that were rejected with CAPACITY so far."""
+        if reject_count != self._reject_count:
+            self._reject_count, self._rejecting_until_ns = reject_count, now_ns + REJECTING_NS
+        self._is_rejecting = now_ns < self._rejecting_until_ns
+        is_due = now_ns >= self._due_ns or not self._sample
+        if is_due and self._engine.applied_index != self._sampled_index:
+            self._due_ns = now_ns + SAMPLE_PERIOD_NS
+            self.read()
+
+    def read(self) -> link.Usage:
+        """Take a sample now."""
+        self._sample, self._sampled_index = self._engine.usage(), self._engine.applied_index
+        return link.Usage(self._sampled_index, self._sample, self._is_rejecting)
+
+    def describe(self, sheet: Sheet) -> None:
+        tables = {name_of(Table(one.table)): one for one in self._sample}
+        used = {name: one.used for name, one in tables.items()}
+        sheet.gauges("quorate_table_used", "Entries in use, by table of the engine.", "table", used)
+        sizes = {name: one.capacity for name, one in tables.items()}
+        means = "Maximum number of entries, by table of the engine."
+        sheet.gauges("quorate_table_capacity", means, "table", sizes)
