@@ -78,6 +78,7 @@ BENCHMARKS: Final = {
         Command("bench_engine.py --workload $WORK/apple.bin --rounds 10"),
     ],
     "size": [Command("bench_size.py", has_target=True)],
+    "growth": [Command("bench_growth.py", has_target=True)],
     "fix": [Command("bench_fix.py --rounds 3", has_target=True)],
     "http": [Command("bench_http.py --rounds 3", has_target=True)],
     "grpc": [Command("bench_grpc.py --rounds 3", has_target=True, modules=("grpc",))],
