@@ -41,6 +41,7 @@ KINDS: Final[dict[str, Kind]] = {
     "kill-pair": Kind(_PROCESS, "SIGKILL of the leader and a follower"),
     "kill-all": Kind(_PROCESS, "SIGKILL of all nodes"),
     "kill-after-snapshot": Kind(_PROCESS, "SIGKILL of the leader after a snapshot"),
+    "kill-after-raise": Kind(_PROCESS, "SIGKILL of the leader after a raise of capacities"),
     "kill-gateway": Kind(_PROCESS, "SIGKILL of a gateway"),
     "kill-gateways": Kind(_PROCESS, "SIGKILL of all gateways"),
     "kill-leader-gateways": Kind(_PROCESS, "SIGKILL of the leader and all gateways"),

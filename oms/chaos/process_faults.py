@@ -128,6 +128,22 @@ async def make_snapshot(control: FaultControl, name: str, timeout_s: float = SNA
         )
 
 
+async def kill_after_raise(due: DueFault) -> str:
+    """Have every node rebuild its state under load. The killed leader then replays that entry."""
+    control = due.control
+    in_flight = await control.aim()
+    await control.in_worker(lambda: _raise_capacities(control.venue, 1 + due.fault.choice % 100))
+    return f"raised with {in_flight} in flight; {await kill(due, await control.whole())}"
+
+
+def _raise_capacities(venue: LocalVenue, increase: int) -> None:
+    administrator = venue.administrator
+    size = {one.table: one.capacity + increase for one in administrator.capacity().tables}
+    administrator.set_capacity(
+        orders=size["orders"], users=size["users"], positions=size["positions"], now=True
+    )
+
+
 async def kill_at_midnight(due: DueFault) -> str:
     """Kill the leader between the old day's end and the new one's first trade."""
     control, fault, leader = due.control, due.fault, due.leader

@@ -25,6 +25,7 @@ STRIKES: Final[dict[str, Callable[[DueFault], Awaitable[str]]]] = {
     "kill-pair": lambda s: kill(s, s.leader, s.follower),
     "kill-all": lambda s: kill(s, *s.arena.node_ids),
     "kill-after-snapshot": process.kill_after_snapshot,
+    "kill-after-raise": process.kill_after_raise,
     "kill-gateway": lambda s: kill(s, s.gateway),
     "kill-gateways": lambda s: kill(s, *s.arena.gateway_names),
     "kill-leader-gateways": lambda s: kill(s, s.leader, *s.arena.gateway_names),

@@ -92,8 +92,8 @@ def test_faults_are_done_and_the_saved_histories_can_be_judged_again(tmp_path):
 
 @pytest.mark.timeout(400)
 def test_what_an_operator_does_while_clients_trade_is_judged(tmp_path):
-    """Every key is changed, and a backup is taken."""
-    names = ["change-keys", "backup"]
+    """Every key is changed, a backup is taken, and capacities are raised."""
+    names = ["change-keys", "backup", "kill-after-raise"]
     only = [word for name in names for word in ("--only", name)]
     done = oms(tmp_path, "chaos", *only, "--rounds", "1", "--json")
     assert done.returncode == 0, done.stderr

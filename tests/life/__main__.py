@@ -11,6 +11,7 @@ from tests.support.seeds import seed_of_this_run
 
 def main():
     parser = argparse.ArgumentParser(prog="python -m tests.life", description=__doc__)
+    parser.add_argument("--tiny-tables", action="store_true", help="Begin with tiny tables.")
     parser.add_argument("--seed", type=int, default=seed_of_this_run(), help="(default: random)")
     parser.add_argument("--days", type=int, default=30, help="Trading days (default: 30).")
     parser.add_argument(
@@ -19,7 +20,9 @@ def main():
     arguments = parser.parse_args()
     root = Path(tempfile.mkdtemp(prefix="quorate-life-"))
     print(f"if the life fails, its directories and process logs remain in {root}")
-    record = live(root, arguments.seed, arguments.days, arguments.nodes)
+    record = live(
+        root, arguments.seed, arguments.days, arguments.nodes, has_tiny_tables=arguments.tiny_tables
+    )
     shutil.rmtree(root, ignore_errors=True)
     days, orders, trades = map(len, (record.days, record.orders, record.trades))
     print(f"passed: {days} trading days, {orders} orders, {trades} trades")

@@ -11,7 +11,7 @@ ADMINISTRATOR = "ROOT"
 _REPEATED = (412, 429, 503, 504)  # Orders have a client order ID, so they can be repeated.
 
 
-def write_config(path):
+def write_config(path, capacity=None):
     lines = [f"participants = {list(ACCOUNTS)}"]
     for symbol, price in PRICES.items():
         lines += ["[[instruments]]", f"symbol = '{symbol}'", f"reference_price = '{price}'"]
@@ -23,6 +23,7 @@ def write_config(path):
         lines += [f"password = '{PASSWORD}'", f"accounts = ['{name}']"]
     lines += ["[[users]]", f"name = '{ADMINISTRATOR}'", f"participant = '{ACCOUNTS[0]}'"]
     lines += [f"password = '{PASSWORD}'", "role = 'admin'"]
+    lines += ["[capacity]", *(f"{key} = {size}" for key, size in (capacity or {}).items())]
     path.write_text("\n".join(lines))
     return path
 

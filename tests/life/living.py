@@ -4,11 +4,13 @@ import contextlib
 from unittest.mock import patch
 
 from tests.life.comparison import compare
+from tests.life.growing import TINY_TABLES, make_room, raise_capacities
 from tests.life.record import PRICES
 from tests.life.steps import SEGMENT_BYTES, Life
 
 # The number of each kind of step in 30 days. A shorter life has each kind at least once.
 _IN_30_DAYS = {
+    raise_capacities: 3,
     Life.split: 3,
     Life.pay_dividend: 4,
     Life.delist: 1,
@@ -24,14 +26,17 @@ _IN_30_DAYS = {
 _SPLITS_MAX = 6  # More splits would leave prices of only a few ticks.
 
 
-def live(root, seed, days, node_count=3):
+def live(root, seed, days, node_count=3, *, has_tiny_tables=False):
     """Live until the venue has ended `days` trading days that no restore has undone."""
-    print(f"python -m tests.life --seed {seed} --days {days} --nodes {node_count}", flush=True)
+    options = f"--nodes {node_count}{' --tiny-tables' * has_tiny_tables}"
+    print(f"python -m tests.life --seed {seed} --days {days} {options}", flush=True)
     life = Life(root, seed, node_count=node_count)
     with contextlib.closing(life.site), small_segments():
-        life.begin()
+        life.begin(capacity=TINY_TABLES if has_tiny_tables else None)
         for step in _steps(life, days):
             print(f"day {len(life.record.days)}: {step.__name__}", flush=True)
+            if has_tiny_tables:
+                make_room(life)
             step(life)
             compare(life)
         life.site.operate("report", "check")

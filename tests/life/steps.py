@@ -38,9 +38,9 @@ class Life:
         self._backed_up = None  # The latest backup, and the record at its time.
         self._numbers = itertools.count(4)
 
-    def begin(self, run=oms):
+    def begin(self, run=oms, capacity=None):
         """`run` can be the `oms` of another release."""
-        self.site.create(write_config(self.site.root / "venue.toml"), run=run)
+        self.site.create(write_config(self.site.root / "venue.toml", capacity), run=run)
         make_certificate(self._certificate)
         self._start_all_hosts()
         today = self.clients[ADMINISTRATOR].get("/v1/clock")["trading_date"]

@@ -39,7 +39,7 @@ def plan(
     draw = random.Random(f"{seed}/plan")
     kinds = list(only)
     if not only:
-        mix = [kind for kind in KINDS if kind != _OLD_DAYS]
+        mix = [kind for kind in KINDS if kind not in {_OLD_DAYS, _RAISE}]
         kinds = [kind for kind in mix if draw.random() < 0.5] or [draw.choice(mix)]
         kinds += [kind for kind in kinds if kind in _DANGEROUS for _ in range(2)]
         if node_count > NODE_COUNT:
@@ -50,10 +50,15 @@ def plan(
     # A day is old when the next day has ended too. These faults take no random numbers from the
     # plan, so they do not change the other faults of a seed.
     rolls = [fault for fault in planned if fault.kind == "day roll"][1:]
-    return planned + [Fault(count + n, roll.at_ns, _OLD_DAYS) for n, roll in enumerate(rolls)]
+    planned += [Fault(count + n, roll.at_ns, _OLD_DAYS) for n, roll in enumerate(rolls)]
+    own = random.Random(f"{seed}/raises")
+    raises = 0 if only or own.random() < 0.5 else own.randint(1, 4)
+    first = len(planned)
+    return planned + [Fault(first + n, own.randrange(duration_ns), _RAISE) for n in range(raises)]
 
 
 _OLD_DAYS: Final = "old days"
+_RAISE: Final = "capacities raised"
 KINDS: Final[dict[str, Callable[[Venue, random.Random], None]]] = {
     "kill node": troubles.kill_node,
     "kill two": troubles.kill_two,
@@ -90,6 +95,7 @@ KINDS: Final[dict[str, Callable[[Venue, random.Random], None]]] = {
     "day roll": troubles.roll_day,
     "clocks set": troubles.set_clocks,
     _OLD_DAYS: ambushes.hit_old_days,
+    _RAISE: troubles.raise_capacities,
 }
 # With three nodes, other kinds already cover these.
 OF_SEVERAL: Final = {"several fail": troubles.fail_several, "split": troubles.split}

@@ -18,9 +18,10 @@ import zmq
 from oms.admin.genesis import ADMIN_SESSION_ID
 from oms.admin.trading_day import trading_day
 from oms.messages import link, views
-from oms.messages.admin_commands import AdminCommand, EndDay, SetPhase, StartDay
+from oms.messages.admin_commands import AdminCommand, EndDay, SetCapacity, SetPhase, StartDay
+from oms.messages.capacities import CAPACITIES, key_of
 from oms.messages.commands import Login
-from oms.messages.enums import EventKind, Phase
+from oms.messages.enums import EventKind, Phase, Table
 from oms.messages.event_records import unpack_event
 from oms.messages.link import ANSWER
 from oms.transport.sockets import NOW
@@ -158,13 +159,21 @@ class Reader(Asker):
 
 
 class Administrator(Asker):
-    """Ends a day and begins the next one at each `roll`."""
+    """Ends a day and begins the next one at each `roll`, and raises capacities on request."""
 
     def __init__(self, seams: Seams, routers: Mapping[str, str]) -> None:
         super().__init__(seams, "administrator", routers)
         self._days = 0  # rolled, the one under way included
         self.is_rolling = False
         self._nodes = list(routers)
+        self._increases: dict[Table, int] = {}
+
+    def enlarge(self, draw: random.Random) -> None:
+        """Raise some capacities. A simulation cannot fork, so the nodes rehearse nothing."""
+        if not self.is_idle:
+            tables = draw.sample(list(Table), draw.randint(1, 8))
+            self._increases = {table: draw.randint(1, 300) for table in tables}
+            self.wake()
 
     def roll(self) -> None:
         """The next day is wanted, unless one is being begun."""
@@ -177,20 +186,32 @@ class Administrator(Asker):
         """Look, do the next step, look again."""
         while True:
             yield from self.rest(_LOOK_NS)
-            if not self.is_rolling:
+            if not (self.is_rolling or self._increases):
                 continue
             node = self._nodes[0]
             body = yield from self.ask(node, link.GetDirectory(linearizable=True))
             if not body:
                 self._nodes.append(self._nodes.pop(0))  # another one leads, or is there
                 continue
-            command = self._next_step(msgspec.msgpack.decode(body, type=views.Directory))
+            directory = msgspec.msgpack.decode(body, type=views.Directory)
+            if self._increases:
+                yield from self._submit(node, self._raise(directory.capacities))
+                continue
+            command = self._next_step(directory)
             if command is None:
                 self.is_rolling = False
                 self.world.seen["day rolled"] += 1
                 self.world.note("day rolled", self._days)
                 continue
             yield from self._submit(node, command)
+
+    def _raise(self, present: Mapping[str, int]) -> SetCapacity:
+        increases, self._increases = self._increases, {}
+        sizes = {
+            key_of(table): min(present[key_of(table)] + more, CAPACITIES[table].ceiling)
+            for table, more in increases.items()
+        }
+        return SetCapacity(*_OWN, **sizes)
 
     def _next_step(self, directory: views.Directory) -> AdminCommand | None:
         wanted, _ = trading_day(WALL_NS + self._days * _DAY_NS)
@@ -217,4 +238,7 @@ class Administrator(Asker):
                 client_seq=1,
                 not_after_ns=self.world.wall_ns() + _LATE_NS,
             )
-            yield from self.ask(node, link.Submit(signed))
+            body = yield from self.ask(node, link.Submit(signed))
+            if body and isinstance(command, SetCapacity):
+                event = unpack_event(msgspec.msgpack.decode(body, type=link.Outcome).record)
+                self.world.seen["capacity raised"] += event.kind == EventKind.ADMIN_APPLIED

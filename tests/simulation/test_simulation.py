@@ -17,6 +17,7 @@ EVERYDAY = range(1, 17)
 THOROUGH = range(17, 61)
 WITH_FIVE_NODES = range(2, 6)  # The plan of each has a fault that hits several nodes.
 RARE = (
+    "capacity raised",
     "compressed file checked",
     "day_removed",
     "died at an IO",

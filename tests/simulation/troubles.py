@@ -282,6 +282,12 @@ def log_in_twice(venue: Venue, draw: random.Random) -> None:
     venue.later(draw.randrange(1, 1_500) * MS, visitor.kill)
 
 
+def raise_capacities(venue: Venue, draw: random.Random) -> None:
+    """The nodes rebuild their state at one log entry, in the middle of everything."""
+    if venue.administrator is not None:
+        venue.administrator.enlarge(draw)
+
+
 def roll_day(venue: Venue, _draw: random.Random) -> None:
     """The day ends and the next begins, in the middle of everything."""
     if venue.administrator is not None:
