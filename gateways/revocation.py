@@ -9,6 +9,7 @@ Removing permissions revokes nothing: the user stays connected, and the engine r
 from typing import Final
 
 from oms.link.directory import Credentials
+from oms.messages.directory_parts import session_in, user_in
 from oms.messages.views import Directory, UserView
 
 REVOKED: Final = "the password or key of this connection was revoked"
@@ -23,20 +24,26 @@ def valid_verifiers(user: UserView) -> list[bytes]:
     return [one.verifier for one in user.credentials] or [user.key_hash]
 
 
-def disabled_sessions(*, before: Directory, after: Directory) -> set[int]:
-    """The IDs of the sessions whose users were disabled between the two directories."""
-    pairs = zip(before.users, after.users, strict=False)
-    users = {new.user_id for old, new in pairs if old.login_epoch != new.login_epoch}
-    return {one.session_id for one in after.sessions if one.user_id in users}
+def was_disabled(session_id: int, *, before: Directory, after: Directory) -> bool:
+    """Whether the session's user was disabled between the two directories."""
+    if before.users is after.users:
+        return False
+    new = _owner(after, session_id)
+    old = new and user_in(before, new.user_id)
+    return bool(old and new and old.login_epoch != new.login_epoch)
 
 
 class ValidPasswords:
     """The passwords with which sessions may be logged in, according to one directory."""
 
     def __init__(self, directory: Directory) -> None:
-        users = {user.user_id: user for user in directory.users}
-        self._owners = {one.session_id: users.get(one.user_id) for one in directory.sessions}
+        self._directory = directory
 
     def __contains__(self, password: Credentials) -> bool:
-        owner = self._owners.get(password.session_id)
+        owner = _owner(self._directory, password.session_id)
         return owner is not None and password.key_hash in valid_verifiers(owner)
+
+
+def _owner(directory: Directory, session_id: int) -> UserView | None:
+    session = session_in(directory, session_id)
+    return None if session is None else user_in(directory, session.user_id)

@@ -14,6 +14,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.questions import NODE_ANSWERS_S, Questions
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.recovery import Recovery
+from oms.messages.directory_parts import Also, Wanted
 from oms.messages.link import GetDirectory, GetOpenOrders, Orders
 from oms.messages.order import OrderState
 from oms.messages.views import Directory
@@ -38,25 +39,26 @@ class LiveOrders:
             await self._read_live_orders(states, session_id)
         if not _is_owner_missing(states):
             return
-        directory, _ = await self._questions.ask(GetDirectory(), Directory)
-        users = {one.user_id for one in directory.users if states.account_id in one.entitlements}
-        for session in directory.sessions:
-            if session.live_orders and session.user_id in users:
-                await self._read_live_orders(states, session.session_id)
-                if not _is_owner_missing(states):
-                    return
+        for session_id in await self._active_sessions(states.account_id):
+            await self._read_live_orders(states, session_id)
+            if not _is_owner_missing(states):
+                return
 
     async def find_old_orders(self, states: OrderStates) -> None:
         """Read the open orders without recent events from the nodes. Raises: Refusal.
 
         This replaces the query through the log for a user who has no grant on the account.
         """
-        directory, _ = await self._questions.ask(GetDirectory(), Directory)
-        users = {one.user_id for one in directory.users if states.account_id in one.entitlements}
-        for session in directory.sessions:
-            if session.live_orders and session.user_id in users:
-                await self._adopt_orders(states, session.session_id)
+        for session_id in await self._active_sessions(states.account_id):
+            await self._adopt_orders(states, session_id)
         await self.find_owners(states)
+
+    async def _active_sessions(self, account_id: int) -> list[int]:
+        """Return the sessions with open orders whose users have a grant on the account."""
+        wanted = Wanted(account_ids=(account_id,), also=Also.GRANTEES | Also.SESSIONS)
+        part, _ = await self._questions.ask(GetDirectory(wanted=wanted), Directory)
+        users = {one.user_id for one in part.users if account_id in one.entitlements}
+        return [one.session_id for one in part.sessions if one.live_orders and one.user_id in users]
 
     async def _adopt_orders(self, states: OrderStates, session_id: int) -> None:
         while True:

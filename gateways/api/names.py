@@ -4,20 +4,25 @@ Called by the gateways of the API when the directory changes, and with each requ
 """
 
 from collections.abc import Iterable
+from copy import copy
 from difflib import get_close_matches
 from itertools import islice
 from typing import Final, NamedTuple
 
 from oms.gateways.api.problems import wrong_field
 from oms.gateways.api.scale_history import ScaleHistory, scale_at
+from oms.messages.directory_parts import credential_keys, session_in, user_in
 from oms.messages.enums import CredentialKind, Entitlement, Protocol, SessionOption
-from oms.messages.views import Directory, InstrumentView, UserView
+from oms.messages.row_keys import RowKeys
+from oms.messages.views import Directory, FirmView, InstrumentView, SessionView, UserView
 from oms.messages.words import MONEY_DIGITS
 
 _BLANKS: Final = " \0"
 HINTS_MAX: Final = 10  # accounts or instruments that a refusal suggests
 _ANY_RIGHT: Final = ~0
 _READS_ALL: Final = Entitlement.ADMIN | Entitlement.READ  # the roles of administrator and auditor
+_OVERSEES: Final = int(_READS_ALL | Entitlement.RISK)
+_READ: Final = int(Entitlement.READ)
 
 
 class Label(NamedTuple):
@@ -56,58 +61,132 @@ class Names:
         self, directory: Directory, asking: str, scales: ScaleHistory | None = None
     ) -> None:
         self._scales = scales or ScaleHistory()
-        self.directory = directory
-        self.instruments: dict[int, InstrumentView] = {
-            view.instrument_id: view for view in directory.instruments
-        }
-        self._labels = {
+        self._asking = asking
+        self.instruments: dict[int, InstrumentView] = {}
+        self._labels: dict[int, Label] = {}
+        self.symbols: dict[str, InstrumentView] = {}
+        self.accounts: dict[int, str] = {}  # the longer name, where there is one
+        self._firms: dict[str, int] = {}
+        self._account_ids: dict[str, int] = {}
+        self._sessions: RowKeys[int] = RowKeys()  # The key is a user's ID.
+        self._asking_sessions: RowKeys[str] = RowKeys()
+        self._user_ids: RowKeys[str] = RowKeys()
+        self._sharing: RowKeys[int] = RowKeys()  # The key is the owner of the client order IDs.
+        self._key_owners: RowKeys[bytes] = RowKeys()
+        self._askers: dict[int, Asker] = {}
+        self._overseers: frozenset[int] = frozenset()  # These users have a role over accounts.
+        # by key id: its user, and the number of the file that it is made of
+        self.api_keys: dict[str, tuple[Asker, bytes]] = {}
+        self._use(directory, directory, old_users=[], old_sessions=[])
+
+    def patched(self, whole: Directory, changed: Directory) -> "Names":
+        """Return the index of a later directory, given at least the rows that have changed."""
+        before, names = self.directory, copy(self)
+        users = (user_in(before, one.user_id) for one in changed.users)
+        sessions = (session_in(before, one.session_id) for one in changed.sessions)
+        names._use(  # noqa: SLF001 - the copy is not shared yet
+            whole,
+            changed,
+            old_users=[one for one in users if one],
+            old_sessions=[one for one in sessions if one],
+        )
+        return names
+
+    def _use(
+        self, whole: Directory, changed: Directory, *, old_users: list[UserView],
+        old_sessions: list[SessionView],
+    ) -> None:  # fmt: skip
+        """Replace the tables that change. An earlier index shares them, so none is modified."""
+        self.directory = whole
+        self.currencies = {view.currency_id: view.code for view in whole.currencies}
+        self.ticks = {view.table_id: view for view in whole.tick_tables}
+        if changed.instruments:
+            self._use_instruments(changed.instruments)
+        self._sessions = self._sessions.moved(
+            before=_session_owners(old_sessions), after=_session_owners(changed.sessions)
+        )
+        self._asking_sessions = self._asking_sessions.moved(
+            before=_asking_names(old_sessions), after=_asking_names(changed.sessions)
+        )
+        self.asking_session_id = self._asking_sessions.get(self._asking, 0)
+        self._user_ids = self._user_ids.moved(
+            before=_user_names(old_users), after=_user_names(changed.users)
+        )
+        self._sharing = self._sharing.moved(
+            before=_id_owners(old_users), after=_id_owners(changed.users)
+        )
+        self._key_owners = self._key_owners.moved(
+            before=credential_keys(old_users, CredentialKind.API_KEY),
+            after=credential_keys(changed.users, CredentialKind.API_KEY),
+        )
+        askers: dict[int, Asker | None] = {}
+        if added := [one for one in changed.accounts if one.account_id not in self.accounts]:
+            self._add_accounts(added)
+            for user_id in self._overseers:
+                asker = self._askers[user_id]
+                askers[user_id] = asker._replace(rights=_with_role(asker.rights, asker.user, added))
+        rows: list[UserView | SessionView] = [*changed.users, *changed.sessions]
+        askers |= {one: self._make_asker(one) for one in dict.fromkeys(row.user_id for row in rows)}
+        if askers:
+            self._use_askers(askers)
+
+    def _use_instruments(self, changed: list[InstrumentView]) -> None:
+        self.instruments = self.instruments | {view.instrument_id: view for view in changed}
+        self._labels = self._labels | {
             view.instrument_id: Label(
                 view.symbol.strip(_BLANKS), view.price_scale, view.quantity_scale
             )
-            for view in directory.instruments
+            for view in changed
         }
-        self.symbols = {view.symbol.strip(_BLANKS): view for view in directory.instruments}
-        self.accounts = {  # the longer name, where there is one
-            view.account_id: view.name.strip(_BLANKS) or view.firm.strip(_BLANKS)
-            for view in directory.accounts
+        self.symbols = self.symbols.copy()
+        for view in changed:  # Two symbols can differ only in their padding.
+            symbol = view.symbol.strip(_BLANKS)
+            if self.symbols.get(symbol, view).instrument_id <= view.instrument_id:
+                self.symbols[symbol] = view
+
+    def _add_accounts(self, added: list[FirmView]) -> None:
+        """An account keeps its names. A code has precedence over another account's longer name."""
+        firms = {view.firm.strip(_BLANKS): view.account_id for view in added}
+        names = {
+            view.account_id: view.name.strip(_BLANKS) or view.firm.strip(_BLANKS) for view in added
         }
-        self._account_ids = {name: number for number, name in self.accounts.items()} | {
-            view.firm.strip(_BLANKS): view.account_id for view in directory.accounts
-        }
-        self.currencies = {view.currency_id: view.code for view in directory.currencies}
-        self.ticks = {view.table_id: view for view in directory.tick_tables}
-        self.asking_session_id = 0
-        sessions: dict[int, int] = {}
-        for session in directory.sessions:
-            if session.protocol != Protocol.HTTP:
-                continue
-            if session.options & SessionOption.ASKS_FOR_OTHERS:
-                if session.name.strip(_BLANKS) == asking:
-                    self.asking_session_id = session.session_id
-            else:
-                sessions.setdefault(session.user_id, session.session_id)
-        self._askers = {
-            view.user_id: Asker(view, sessions[view.user_id], _rights_of(view, directory))
-            for view in directory.users
-            if view.user_id in sessions
-        }
-        self.api_keys = {  # by key id: its user, and the number of the file that it is made of
-            one.verifier.rstrip(b"\0").decode(): (
-                self._askers[view.user_id],
-                one.salt.rstrip(b"\0"),
-            )
-            for view in directory.users
-            if not view.is_disabled
-            for one in view.credentials
-            if one.kind == CredentialKind.API_KEY and view.user_id in self._askers
-        }
-        owners = {view.user_id: view.names_of or view.user_id for view in directory.users}
-        self._owners = owners  # by user_id: the user that the client order ids belong to
-        self._sharing: dict[int, list[int]] = {}  # by that user: the sessions that use its ids
-        for session in directory.sessions:
-            owner = owners.get(session.user_id, 0)
-            self._sharing.setdefault(owner, []).append(session.session_id)
-        self._user_ids = {one.name.upper().strip(_BLANKS): one.user_id for one in directory.users}
+        self._firms = self._firms | firms
+        self.accounts = self.accounts | names
+        longer = {name: self._firms.get(name, number) for number, name in names.items()}
+        self._account_ids = self._account_ids | (longer | firms)
+
+    def _make_asker(self, user_id: int) -> Asker | None:
+        user = user_in(self.directory, user_id)
+        for session_id in self._sessions.ids(user_id):
+            session = session_in(self.directory, session_id)
+            if user and session and session.protocol == Protocol.HTTP and not _is_asking(session):
+                rights = _with_role(user.entitlements, user, self.directory.accounts)
+                return Asker(user, session_id, rights)
+        return None
+
+    def _use_askers(self, changed: dict[int, Asker | None]) -> None:
+        """Replace these users, and the API keys that they had or have."""
+        present = {user_id: asker for user_id, asker in changed.items() if asker}
+        former = [self._askers[user_id] for user_id in changed if user_id in self._askers]
+        self._askers = self._askers | present
+        for user_id in changed.keys() - present.keys():
+            self._askers.pop(user_id, None)
+        overseers = {user_id for user_id, asker in present.items() if _has_role(asker.user)}
+        self._overseers = self._overseers.difference(changed) | overseers
+        users = [asker.user for asker in (*former, *present.values())]
+        keys = credential_keys(users, CredentialKind.API_KEY)
+        if keys:
+            self.api_keys = self.api_keys.copy()
+        for verifier, _ in keys:
+            self._find_api_key(verifier)
+
+    def _find_api_key(self, verifier: bytes) -> None:
+        key_id = verifier.rstrip(b"\0").decode()
+        self.api_keys.pop(key_id, None)
+        for asker in filter(None, map(self._askers.get, self._key_owners.ids(verifier))):
+            for one in asker.user.credentials:
+                if one.kind == CredentialKind.API_KEY and one.verifier == verifier:
+                    self.api_keys[key_id] = asker, one.salt.rstrip(b"\0")
 
     def asker(self, name: str) -> Asker | None:
         """A user that may use the API, by its name in any case."""
@@ -118,7 +197,13 @@ class Names:
 
     def sharing(self, asker: Asker) -> list[int]:
         """The sessions, of any protocol, that share their client order ids with this user."""
-        return self._sharing[self._owners[asker.user.user_id]]
+        user = user_in(self.directory, asker.user.user_id) or asker.user
+        users = self._sharing.ids(user.names_of or user.user_id)
+        return sorted(number for user_id in users for number in self._sessions.ids(user_id))
+
+    def has_session(self, user_id: int, protocol: Protocol) -> bool:
+        sessions = (session_in(self.directory, one) for one in self._sessions.ids(user_id))
+        return any(one and one.protocol == protocol for one in sessions)
 
     def label(self, instrument_id: int) -> Label:
         """The label of an instrument; NO_INSTRUMENT if it does not exist."""
@@ -167,13 +252,38 @@ class Names:
         return f"symbol {symbol!r} is not listed; {hint}"
 
 
-def _rights_of(user: UserView, directory: Directory) -> dict[int, int]:
-    """A user's grants, with READ added on the accounts that the user's role covers."""
-    role = user.entitlements.get(0, 0)
-    if not role & (_READS_ALL | Entitlement.RISK):
-        return user.entitlements
-    rights = dict(user.entitlements)
-    for account in directory.accounts:
-        if role & _READS_ALL or account.participant_id == user.participant_id:
-            rights[account.account_id] = rights.get(account.account_id, 0) | Entitlement.READ.value
+def _has_role(user: UserView) -> bool:
+    return bool(user.entitlements.get(0, 0) & _OVERSEES)
+
+
+def _with_role(rights: dict[int, int], user: UserView, accounts: list[FirmView]) -> dict[int, int]:
+    """Return the rights, with READ added on those of the accounts that the user's role covers."""
+    if not _has_role(user):
+        return rights
+    rights, reads_all = dict(rights), bool(user.entitlements[0] & _READS_ALL)
+    for account in accounts:
+        if reads_all or account.participant_id == user.participant_id:
+            rights[account.account_id] = rights.get(account.account_id, 0) | _READ
     return rights
+
+
+def _is_asking(session: SessionView) -> bool:
+    return session.protocol == Protocol.HTTP and bool(
+        session.options & SessionOption.ASKS_FOR_OTHERS
+    )
+
+
+def _asking_names(sessions: list[SessionView]) -> list[tuple[str, int]]:
+    return [(one.name.strip(_BLANKS), one.session_id) for one in sessions if _is_asking(one)]
+
+
+def _session_owners(sessions: list[SessionView]) -> list[tuple[int, int]]:
+    return [(one.user_id, one.session_id) for one in sessions]
+
+
+def _user_names(users: list[UserView]) -> list[tuple[str, int]]:
+    return [(one.name.upper().strip(_BLANKS), one.user_id) for one in users]
+
+
+def _id_owners(users: list[UserView]) -> list[tuple[int, int]]:
+    return [(one.names_of or one.user_id, one.user_id) for one in users]

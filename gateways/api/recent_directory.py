@@ -1,15 +1,18 @@
 """Keeps a node's directory for the settings that the gateway's own copy does not follow.
 
-The dialects read fee rates and kill switches through `Venue.recent_directory`. A directory can be
-large, so a node's answer is used until the next administrative command, and for FRESH_MS at most.
+The dialects read fee rates and kill switches through `Venue.recent_directory`. A node's answer is
+used until the next administrative command, and for FRESH_MS at most.
 """
 
 from collections import deque
 from collections.abc import Callable
 from typing import Final
 
+from msgspec.structs import replace
+
 from oms.gateways.api.questions import Questions
 from oms.gateways.api.reader import EventReader
+from oms.messages.directory_parts import Wanted, session_in
 from oms.messages.enums import EventKind
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
@@ -28,8 +31,8 @@ class RecentDirectory:
         self._questions = questions
         self._reader = reader
         self._log_ns = log_ns
-        self._directory: Directory | None = None
-        self._read_seq = self._fresh_until_ns = 0
+        self._parts: dict[int, tuple[Directory, int]] = {}  # by session ID, with their last events
+        self._fresh_until_ns = 0
         # The event numbers and times of the latest administrative commands.
         self.commands: deque[tuple[int, int]] = deque([(0, 0)], maxlen=_COMMANDS_MAX)
         reader.handlers[int(EventKind.ADMIN_APPLIED)] = self._note_change
@@ -37,11 +40,21 @@ class RecentDirectory:
     def _note_change(self, _data: bytes, _offset: int) -> None:
         self.commands.append((self._reader.event_seq, self._reader.time_ns))
 
-    async def read(self, min_seq: int = 0) -> Directory:
-        """The directory. With `min_seq`, it includes at least that event. Raises: Refusal."""
+    async def read(self, min_seq: int = 0, *, session_id: int = 0) -> Directory:
+        """Return the settings, and the session's row as the only row. Raises: Refusal.
+
+        With `min_seq`, the result includes at least that event.
+        """
         now_ns, min_seq = self._log_ns(), max(min_seq, self.commands[-1][0])
-        if self._directory is None or self._read_seq < min_seq or now_ns >= self._fresh_until_ns:
-            found = await self._questions.ask(GetDirectory(), Directory, min_seq)
-            self._directory, self._read_seq = found
-            self._fresh_until_ns = now_ns + FRESH_MS * NS_PER_MS
-        return self._directory
+        if now_ns >= self._fresh_until_ns:
+            self._parts, self._fresh_until_ns = {}, now_ns + FRESH_MS * NS_PER_MS
+        parts = self._parts  # A response that arrives after they have expired is not kept.
+        if session_id not in parts or parts[session_id][1] < min_seq:
+            request = GetDirectory(wanted=Wanted(session_ids=(session_id,)))
+            found, read_seq = await self._questions.ask(request, Directory, min_seq)
+            own = [one] if (one := session_in(found, session_id)) else []
+            part = replace(
+                found, instruments=[], participants=[], accounts=[], users=[], sessions=own
+            )
+            parts[session_id] = part, read_seq
+        return parts[session_id][0]

@@ -53,8 +53,9 @@ class ScaleHistory:
         return self._periods.get(instrument_id, ())
 
     def use_directory(self, directory: Directory) -> None:
-        scales = {one.instrument_id: one.quantity_scale for one in directory.instruments}
-        self._in_directory, self._in_events = scales, scales | self._in_events
+        for one in directory.instruments:
+            self._in_directory[one.instrument_id] = one.quantity_scale
+            self._in_events.setdefault(one.instrument_id, one.quantity_scale)
 
     def note_change(self, event: Event) -> None:
         """Apply the DIRECTORY_CHANGED event of a change of scales."""

@@ -68,9 +68,9 @@ async def account_content(request: DialectRequest, account: str) -> AccountConte
 
 async def is_entry_stopped(request: DialectRequest, account: AccountView) -> bool:
     """Whether a kill switch of the account, the user or the venue is on. Raises: Refusal."""
-    directory = await request.call.venue.recent_directory.read()
     own_id = request.call.asker.session_id
-    is_user_killed = any(one.is_killed for one in directory.sessions if one.session_id == own_id)
+    directory = await request.call.venue.recent_directory.read(session_id=own_id)
+    is_user_killed = any(one.is_killed for one in directory.sessions)
     return account.is_killed or directory.is_killed or is_user_killed
 
 

@@ -14,6 +14,7 @@ from oms.gateways.fix.listing import Listing
 from oms.gateways.fix.senders import Senders
 from oms.gateways.fix.versions import VERSIONS
 from oms.link.directory import DirectoryIndex
+from oms.messages.directory_parts import session_in
 from oms.messages.enums import FixVersion, SessionOption, SessionSetting
 from oms.plane.link import PathCounts
 
@@ -55,11 +56,10 @@ class Terms(NamedTuple):
 
 
 def terms_of(session_id: int, directory: DirectoryIndex) -> Terms:
-    for view in directory.views.sessions:
-        if view.session_id == session_id:
-            version = FixVersion(view.version)
-            return Terms(view.options, view.settings, view.time_digits, version)
-    return Terms()
+    view = session_in(directory.views, session_id)
+    if view is None:
+        return Terms()
+    return Terms(view.options, view.settings, view.time_digits, FixVersion(view.version))
 
 
 class UnnamedOrders:

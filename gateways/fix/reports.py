@@ -27,6 +27,7 @@ from oms.gateways.fix.totals import read_total
 from oms.gateways.fix.translate import UNNAMED
 from oms.gateways.fix.versions import has_value
 from oms.link.directory import DirectoryIndex
+from oms.messages.directory_parts import session_in, user_in
 from oms.messages.enums import CommandKind, EventKind, FixVersion, OrdStatus, StatusFlag
 from oms.messages.event_records import (
     OrderName,
@@ -81,7 +82,7 @@ class Reporter:
 
     def use_names(self, names: DirectoryIndex) -> None:
         self._names = self._executions.names = names
-        self._comp_ids: dict[int, bytes] = {}  # by session_id, filled at the first copy
+        self._comp_ids: dict[int, bytes] = {}  # by session_id, filled at its first copy
 
     def report(self, data: bytes, offset: int) -> Message | None:
         """The message for the numbered event at `offset`; its leading records stand before it."""
@@ -121,13 +122,11 @@ class Reporter:
         return self._executions.write_duplicate(data, offset, first)
 
     def _comp_id_of(self, session_id: int) -> bytes:
-        if not self._comp_ids:
-            views = self._names.views
-            users = {view.user_id: view.name for view in views.users}
-            self._comp_ids = {
-                view.session_id: (view.name or users.get(view.user_id, "")).encode()
-                for view in views.sessions
-            }
+        if session_id not in self._comp_ids:
+            session = session_in(self._names.views, session_id)
+            user = session and user_in(self._names.views, session.user_id)
+            if session and user:
+                self._comp_ids[session_id] = (session.name or user.name).encode()
         return self._comp_ids.get(session_id, b"")
 
     def _news_of_bust(self, data: bytes, offset: int) -> Message:

@@ -50,13 +50,15 @@ class Market:
         self._levels: dict[str, tuple[int, Levels]] = {}  # with the book's last message
         self._tapes: dict[int, dict[str, Tape]] = {}  # by day and symbol
         self._announced = self.number  # `take_changes` has returned the changes up to here.
+        self.instruments: dict[str, Instrument] = {}
+        self._views = directory.views
         self.use_directory(directory)
 
     def use_directory(self, directory: DirectoryIndex) -> None:
-        views = directory.views
+        views, self._views = directory.changed_since(self._views), directory.views
         currencies = {one.currency_id: one.code.strip(" \0") for one in views.currencies}
         tables = {one.table_id: one for one in views.tick_tables}
-        self.instruments: dict[str, Instrument] = {}
+        self.instruments = {} if views is directory.views else self.instruments.copy()
         for view in views.instruments:
             symbol, currency = view.symbol.rstrip(" \0"), currencies.get(view.currency_id, "")
             self.instruments[symbol] = Instrument(

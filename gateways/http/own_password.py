@@ -26,6 +26,7 @@ from oms.gateways.http.admin import refusals
 from oms.gateways.http.admin.performing import PLANS_MAX
 from oms.gateways.http.admin.settings import unpadded
 from oms.messages.commands import Act
+from oms.messages.directory_parts import Also, Wanted
 from oms.messages.enums import Entitlement, Protocol
 from oms.messages.link import GetDirectory
 from oms.messages.reasons import RejectReason
@@ -113,8 +114,9 @@ class OwnPasswords:
 
     async def _apply(self, call: Call, who: Login, prepared: Prepared) -> None:
         assert self._acts is not None, "a route that is served has acts"
+        own_rows = Wanted(user_ids=(who.asker.user.user_id,), also=Also.SESSIONS)
         for _ in range(PLANS_MAX):
-            directory, _ = await call.venue.questions.ask(GetDirectory(), Directory)
+            directory, _ = await call.venue.questions.ask(GetDirectory(wanted=own_rows), Directory)
             names = Names(directory, call.venue.gateway)
             asker = names.asker_by_id(who.asker.user.user_id)
             if asker is None or who.credential.is_revoked(names):
@@ -193,8 +195,6 @@ def _act(asker: Asker, prepared: Prepared, directory: Directory, deadline_ns: in
 
 def _loses_ouch(call: Call, password: str) -> bool:
     user = call.asker.user
-    has_ouch = len(unpadded(user.name)) <= SOUP_USER_BYTES and any(
-        one.user_id == user.user_id and one.protocol == Protocol.OUCH
-        for one in call.venue.names.directory.sessions
-    )
+    is_name_short = len(unpadded(user.name)) <= SOUP_USER_BYTES
+    has_ouch = is_name_short and call.venue.names.has_session(user.user_id, Protocol.OUCH)
     return has_ouch and len(password) > SOUP_PASSWORD_BYTES

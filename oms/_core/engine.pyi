@@ -153,6 +153,9 @@ class Engine:
 
     def topic_seq(self, account_id: int, instrument_id: int) -> int: ...
     def book(self, instrument_id: int, depth: int) -> BookView | None: ...
+    def issued(self, instrument_ids: Iterable[int]) -> tuple[dict[int, int], dict[int, int]]:
+        """Return the issued cash by currency, and the issued shares of these instruments."""
+
     def totals(self) -> Totals: ...
 
 @final

@@ -341,6 +341,15 @@ cdef class Engine:
             asks=_level_views(&self.state, instrument_id, 1, depth),
         )
 
+    def issued(self, instrument_ids):
+        cdef State* state = &self.state
+        cdef uint32_t i
+        chosen = sorted(_existing(instrument_ids, state.numbers.instrument_count, False))
+        return (
+            {i: state.currencies[i].issued for i in range(1, state.currency_count + 1)},
+            {i: state.instruments[i].shares_issued for i in chosen},
+        )
+
     def totals(self):
         """Totals that show that no money and no shares are lost."""
         cdef State* state = &self.state

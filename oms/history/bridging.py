@@ -16,6 +16,7 @@ from oms.history.gaps import GAP
 from oms.history.holdings import Holdings
 from oms.history.names import Names
 from oms.history.store import Progress, Rows, Store, into, once_into
+from oms.messages.directory_parts import SETTINGS
 
 _DAY: Final = into("days", 4)
 _FOR_EVER: Final = (1 << 63) - 1
@@ -42,7 +43,7 @@ def bridge(store: Store, engine: Engine, cluster_id: str) -> None:
         day = _carry_holdings(store, engine, names, now, stored_seq, rows)
         carry_orders(store.db, engine, names, rows, stored_seq=stored_seq, day=day)
     rows[into("state", 3)].append((1, now.log_index, engine.snapshot()))
-    store.commit(before, now, [*rows.items(), *names.rows()])
+    store.commit(before, now, [*rows.items(), *names.rows(directory)])
 
 
 def _first_missing_date(store: Store, before: Progress | None) -> int:
@@ -63,16 +64,17 @@ def _carry_holdings(
     day: int
     day, running_date, first_seq = store.db.execute(_LAST_DAY).fetchone() or (1, 0, 1)
     (last_date,) = store.db.execute(_LAST_DATE).fetchone()
-    accounts = [account.account_id for account in names.directory.accounts]
+    accounts = names.account_ids
     holdings = Holdings(engine, store, rows)
-    holdings.take_factors(names.factors)
+    holdings.take_factors(names.factors, changed=names.factors)
     holdings.begin_entry(now.log_index, now.time_ns)
-    if names.directory.trading_date > last_date:
+    trading_date = engine.directory_part(SETTINGS).trading_date
+    if trading_date > last_date:
         if running_date:
             holdings.end_day_as_stored(running_date)
             rows[_DAY].append((day, running_date, first_seq, stored_seq))
             day, first_seq = day + 1, stored_seq + 1
-        running_date = names.directory.trading_date
+        running_date = trading_date
     holdings.day = day
     for account_id in accounts:
         holdings.write_difference(account_id, GAP)
@@ -82,7 +84,5 @@ def _carry_holdings(
         holdings.end_day(accounts, running_date)
         rows[_DAY].append((day, running_date, first_seq, now.event_seq))
         rows[_DAY].append((day + 1, 0, now.event_seq + 1, _FOR_EVER))
-    for account_id in accounts:
-        holdings.write_balances(account_id, 0)
-    holdings.check()
+    holdings.check(also_write=accounts)
     return day

@@ -3,6 +3,7 @@
 from typing import Final
 
 from oms._core.engine import Engine
+from oms.messages.directory_parts import SETTINGS, counts_of
 from oms.messages.record_fields import CommandText
 
 SET_FEES: Final = "SET_FEES"
@@ -12,13 +13,13 @@ class FeeAccounts:
     """The present receiver of each account's fees."""
 
     def __init__(self, engine: Engine) -> None:
-        directory = engine.directory()
+        directory = engine.directory_part(SETTINGS)
         self._payees = {view.schedule_id: view.fee_account_id for view in directory.fees}
         self._schedules: dict[int, int] = {}  # by account
-        for account in directory.accounts if self._payees else ():
-            view = engine.account(account.account_id)
+        for account_id in range(1, counts_of(directory).accounts + 1) if self._payees else ():
+            view = engine.account(account_id, ())
             if view is not None:
-                self._schedules[account.account_id] = view.fee_schedule
+                self._schedules[account_id] = view.fee_schedule
 
     def of(self, account_id: int) -> int:
         """The receiver of this account's fees; 0: its orders pay none."""

@@ -4,6 +4,7 @@ from typing import Final
 
 from oms.history.standings import factors_of
 from oms.history.store import Row
+from oms.messages.directory_parts import counts_of
 from oms.messages.enums import Protocol
 from oms.messages.views import Directory
 
@@ -12,19 +13,23 @@ _BLANKS: Final = " \0"
 
 
 class Names:
-    """Look-up tables made from one directory."""
+    """Look-up tables made from a directory, and from the parts of it that change later."""
 
     def __init__(self, directory: Directory) -> None:
-        self.directory = directory
-        self.currency_of = {view.instrument_id: view.currency_id for view in directory.instruments}
-        self.scales = {
-            view.instrument_id: (view.price_scale, view.quantity_scale)
-            for view in directory.instruments
-        }
-        self.factors = {number: factors_of(scales) for number, scales in self.scales.items()}
+        self.currency_of: dict[int, int] = {}
+        self.scales: dict[int, tuple[int, int]] = {}
+        self.factors: dict[int, tuple[int, int]] = {}
+        self.update(directory)
 
-    def rows(self) -> list[tuple[str, list[Row]]]:
-        found = self.directory
+    def update(self, part: Directory) -> None:
+        self.account_ids = range(1, counts_of(part).accounts + 1)
+        for view in part.instruments:
+            number, scales = view.instrument_id, (view.price_scale, view.quantity_scale)
+            self.currency_of[number], self.scales[number] = view.currency_id, scales
+            self.factors[number] = factors_of(scales)
+
+    def rows(self, found: Directory) -> list[tuple[str, list[Row]]]:
+        """Return the rows of the current directory or a part, which has its sessions' users."""
         codes = {view.currency_id: view.code for view in found.currencies}
         users = {view.user_id: view.name.strip(_BLANKS) for view in found.users}
         instruments: list[Row] = [

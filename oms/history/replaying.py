@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 
 from oms._core.engine import Engine
 from oms.history.gaps import LogGapError, MissingDays
+from oms.messages.directory_parts import SETTINGS
 
 
 def existing_entries(
@@ -19,8 +20,8 @@ def existing_entries(
         try:
             yield from entries(engine.applied_index + 1)
         except LogGapError as gap:
-            from_date = engine.directory().trading_date if engine.has_genesis else 0
+            from_date = engine.directory_part(SETTINGS).trading_date if engine.has_genesis else 0
             engine.restore(gap.snapshot)
-            missing.append(MissingDays(from_date, engine.directory().trading_date))
+            missing.append(MissingDays(from_date, engine.directory_part(SETTINGS).trading_date))
         else:
             return

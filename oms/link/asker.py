@@ -2,7 +2,7 @@
 
 Called by `events.py`. Pure but for the wires it is handed. A node that is down, refuses or
 lags is passed over; every attempt has its own request id, so a late answer to an earlier one is
-ignored. Asking twice is harmless: requests only read.
+ignored, unless the question accepts it. Asking twice is harmless: requests only read.
 """
 
 from collections.abc import Callable
@@ -14,6 +14,7 @@ from oms.transport.requests import Requests, parse
 
 ATTEMPT_NS: Final = 500_000_000  # no answer for so long: ask the next node
 RETRY_NS: Final = 30_000_000  # refused, or not usable yet: ask again after so long
+LATE_MAX: Final = 120  # So many overdue attempts can still be answered, which covers a minute.
 
 
 class Wires(Protocol):
@@ -51,6 +52,7 @@ class Question:
     node_id: str = ""
     event_seq: int = 0
     is_retried: bool = True
+    accepts_late: bool = False  # The response can be so large that every node needs longer.
 
 
 class Asker:
@@ -70,6 +72,7 @@ class Asker:
         self._requests = Requests()
         self._open: dict[bytes, Question] = {}
         self._waiting: list[Question] = []
+        self._late: dict[bytes, tuple[Question, int]] = {}  # Each has its attempt's `event_seq`.
         self.on_asked: Callable[[], None] = lambda: None
 
     @property
@@ -85,12 +88,13 @@ class Asker:
         *,
         is_for_followers: bool = False,
         min_seq: int = 0,
+        accepts_late: bool = False,
     ) -> Question:
         """Ask until answered or canceled. The leader is asked first, or last where the question is
         for followers: it has the most to do. Before them all comes who is known to have the event
         `min_seq`.
         """
-        question = Question(request, use, is_for_followers=is_for_followers, min_seq=min_seq)
+        question = Question(request, use, is_for_followers, min_seq, accepts_late=accepts_late)
         self._send(question, now_ns)
         self.on_asked()
         return question
@@ -110,6 +114,7 @@ class Asker:
         """Nobody wants the answer any more."""
         self._open = {key: value for key, value in self._open.items() if value is not question}
         self._waiting = [waiting for waiting in self._waiting if waiting is not question]
+        self._late = {key: late for key, late in self._late.items() if late[0] is not question}
 
     def _send(self, question: Question, now_ns: int) -> None:
         node_id = self._next_node(question)
@@ -140,6 +145,11 @@ class Asker:
     def answered(self, frames: list[bytes], now_ns: int) -> None:
         """A reply from a node: request id, code, body."""
         reply = parse(frames)
+        if reply and reply.request_id in self._late:
+            overdue, event_seq = self._late.pop(reply.request_id)
+            if reply.code == ANSWER and overdue.use(reply.body, event_seq):
+                self.cancel(overdue)
+            return
         question = self._open.pop(reply.request_id, None) if reply else None
         if reply is None or question is None:
             return
@@ -149,6 +159,8 @@ class Asker:
         finally:  # an unreadable answer raises: the caller logs it, another node is asked
             if not is_used and question.is_retried:
                 self._ask_later(question, now_ns)
+        if is_used and question.accepts_late:
+            self.cancel(question)
 
     def tick(self, now_ns: int) -> None:
         """Ask the next node for what has no answer."""
@@ -156,6 +168,10 @@ class Asker:
         for request_id, question in list(self._open.items()):
             if question.asked_ns <= late and question.is_retried:
                 del self._open[request_id]
+                if question.accepts_late:
+                    self._late[request_id] = question, question.event_seq
+                    if len(self._late) > LATE_MAX:
+                        del self._late[next(iter(self._late))]
                 self._send(question, now_ns)
         due = [question for question in self._waiting if question.retry_ns <= now_ns]
         if due:

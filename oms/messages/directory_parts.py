@@ -106,6 +106,17 @@ def session_in(directory: Directory, session_id: int) -> SessionView | None:
     return _row_in(directory.sessions, "session_id", session_id)
 
 
+def credential_keys(users: Iterable[UserView], kind: int) -> list[tuple[bytes, int]]:
+    """Return the verifier and the user's ID for each credential of this kind that is valid."""
+    return [
+        (one.verifier, user.user_id)
+        for user in users
+        if not user.is_disabled
+        for one in user.credentials
+        if one.kind == kind
+    ]
+
+
 def _row_in(rows: Sequence[_Row], field: str, row_id: int) -> _Row | None:
     id_of = attrgetter(field)
     place = bisect_left(rows, row_id, key=id_of)

@@ -179,12 +179,14 @@ class GetStatus(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=1):
 class GetDirectory(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=2):
     """-> Directory, with the applied index it was read at (at least `min_index`).
 
-    With `wanted`, the response is a part. Releases up to 0.35.0 return the whole directory instead.
+    With `wanted`, the response is a part. With `changed_after_seq` instead, it has at least the
+    rows that changed after that event, or is whole. Releases up to 0.35.0 always return the whole.
     """
 
     min_index: int = 0
     linearizable: bool = False
     wanted: Wanted | None = None
+    changed_after_seq: int | None = None
 
 
 class ReplayEvents(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=3):

@@ -5,6 +5,7 @@ login_requests.py calls it after checking the permission. A subscriber that appl
 Other changes have no event with an amount, so the holdings are restated (README.md explains why).
 """
 
+from collections.abc import Iterator
 from typing import Final
 
 import msgspec
@@ -12,6 +13,7 @@ import msgspec
 from oms.bounds import FEE_CHECK_NS, SNAPSHOT_ORDERS_MAX
 from oms.messages import link, words
 from oms.messages.account_feed import AccountEvent, AccountUpdate, Holdings, OpenOrder, Snapshot
+from oms.messages.directory_parts import Also, Wanted
 from oms.messages.views import AccountView, Directory, OrderView
 from oms.node.account_cursor import Cursor, checksum_after, checksum_of
 from oms.node.queries import FETCHING, CannotAnswer, Queries
@@ -30,26 +32,35 @@ class SnapshotMustWait(Exception):
 class _Venue:
     """The parts of the directory that the feed uses."""
 
-    def __init__(self, directory: Directory) -> None:
-        instruments = directory.instruments
-        self.history = directory.cluster_id ^ directory.restored_ns
-        self.trading_date = directory.trading_date
-        self.codes = {one.currency_id: one.code for one in directory.currencies}
-        self.currencies = {one.symbol: self.codes[one.currency_id] for one in instruments}
-        self.scales = {one.symbol: one.quantity_scale for one in instruments if one.quantity_scale}
-        self.fee_accounts = {one.fee_account_id for one in directory.fees}
+    def __init__(self) -> None:
+        self.history = self.trading_date = 0
+        self.codes: dict[int, str] = {}
+        self.currencies: dict[str, str] = {}
+        self.scales: dict[str, int] = {}
+        self.fee_accounts: set[int] = set()
+
+    def update(self, part: Directory) -> None:
+        self.history = part.cluster_id ^ part.restored_ns
+        self.trading_date = part.trading_date
+        self.codes = {one.currency_id: one.code for one in part.currencies}
+        self.fee_accounts = {one.fee_account_id for one in part.fees}
+        for one in part.instruments:
+            self.currencies[one.symbol] = self.codes[one.currency_id]
+            if one.quantity_scale:
+                self.scales[one.symbol] = one.quantity_scale
+            else:
+                self.scales.pop(one.symbol, None)
 
 
 class AccountFeed:
     """The feeds of all accounts. Each public method raises CannotAnswer."""
 
-    _venue: _Venue  # `_refresh` sets it.
-
     def __init__(self, queries: Queries) -> None:
         self._queries = queries
         self._engine = queries.engine
         self._marks = queries.index.admin_marks
-        self._read_at = (-1, -1)
+        self._venue = _Venue()
+        self._read_at, self._read_seq = (-1, -1), -1
         self.state_reads = 0  # These are slow, so the caller limits them.
 
     def has_news(self, request: link.FollowAccount) -> bool:
@@ -93,8 +104,15 @@ class AccountFeed:
         if index.lag:
             raise CannotAnswer("this node cannot write its event log; use another node")
         version = index.reader_changes, self._marks.last_seq
-        if version != self._read_at:
-            self._read_at, self._venue = version, _Venue(self._engine.directory())
+        if version == self._read_at:
+            return
+        last_seq = self._engine.event_seq
+        wanted = index.directory_changes.between(after_seq=self._read_seq, last_seq=last_seq)
+        self._read_at, self._read_seq = version, last_seq
+        if wanted is None:
+            self._venue, wanted = _Venue(), Wanted(also=Also.ALL_INSTRUMENTS)
+        instruments = Wanted(instrument_ids=wanted.instrument_ids, also=wanted.also)
+        self._venue.update(self._engine.directory_part(instruments))
 
     # ---- changes
 
@@ -155,23 +173,30 @@ class AccountFeed:
         venue, symbol = self._venue, self._queries.symbols.symbol
         cash = {venue.codes[one.currency_id]: one.cash for one in account.balances if one.cash}
         positions = {symbol(one.instrument_id): one.qty for one in account.positions if one.qty}
-        return Holdings(causes, venue.trading_date, cash, positions, venue.scales)
+        return Holdings(causes, venue.trading_date, cash, positions, venue.scales.copy())
 
     def _orders(self, account: AccountView) -> list[OpenOrder]:
         """The engine lists orders by session, so the likely sessions are searched first."""
         if not account.live_orders:
             return []
-        directory, wanted = self._engine.directory(), account.account_id
-        users = {user.user_id for user in directory.users if wanted in user.entitlements}
-        sessions = [one for one in directory.sessions if one.live_orders]
-        sessions.sort(key=lambda one: (one.default_account_id != wanted, one.user_id not in users))
         found: list[OrderView] = []
-        for session in sessions:
-            views = self._engine.session_orders(session.session_id)
-            found += [view for view in views if view.account_id == wanted]
+        for session_id in self._active_sessions(account.account_id):
+            views = self._engine.session_orders(session_id)
+            found += [view for view in views if view.account_id == account.account_id]
             if len(found) == account.live_orders:
                 break
         return [self._order(view) for view in sorted(found, key=lambda view: view.order_id)]
+
+    def _active_sessions(self, account_id: int) -> Iterator[int]:
+        """Other users' sessions come last, because an order can outlive its user's grant."""
+        granted = Wanted(account_ids=(account_id,), also=Also.GRANTEES | Also.SESSIONS)
+        seen: set[int] = set()
+        for wanted in (granted, Wanted(also=Also.ACTIVE_SESSIONS)):
+            sessions = self._engine.directory_part(wanted).sessions
+            for one in sorted(sessions, key=lambda one: one.default_account_id != account_id):
+                if one.live_orders and one.session_id not in seen:
+                    seen.add(one.session_id)
+                    yield one.session_id
 
     def _order(self, view: OrderView) -> OpenOrder:
         return OpenOrder(

@@ -7,7 +7,9 @@ behind the end of his right to it. It reads the directory only when that may hav
 
 from typing import Final
 
+from oms.messages.directory_parts import Also, Wanted, credential_keys
 from oms.messages.enums import CredentialKind, Entitlement
+from oms.messages.row_keys import RowKeys
 from oms.messages.views import UserView
 from oms.node.engine import Engine
 from oms.node.event_index import EventIndex
@@ -16,6 +18,7 @@ from oms.transport.keys import Role
 from oms.transport.topics import Executions, MarketData
 
 NOT_ANY_MORE: Final = "this key no longer belongs to a user; request a new key from the operator"
+_EVERYTHING: Final = Wanted(also=Also.ALL_INSTRUMENTS | Also.ALL_ACCOUNTS | Also.ALL_USERS)
 
 
 class Logins:
@@ -25,28 +28,44 @@ class Logins:
         self._engine = engine
         self._index = index
         self._changes = -1  # the index' `reader_changes` at the last reading
-        self._users: dict[bytes, UserView] = {}
-        self._backup_keys: dict[bytes, UserView] = {}
-        self._symbols: frozenset[str] = frozenset()
+        self._read_seq = -1  # The engine's last event at that reading.
+        self._forget()
+
+    def _forget(self) -> None:
+        self._users: dict[int, UserView] = {}
+        self._feed_keys: RowKeys[bytes] = RowKeys()
+        self._backup_keys: RowKeys[bytes] = RowKeys()
+        self._symbols: set[str] = set()
         self._participants: dict[int, int] = {}  # by account ID
 
     def refresh(self) -> None:
-        """Read the directory again if it may have changed."""
+        """Read the rows of the directory that may have changed."""
         self._index.catch_up()
         if self._index.reader_changes == self._changes:
             return
-        self._changes = self._index.reader_changes
-        directory = self._engine.directory()
-        self._symbols = frozenset(item.symbol for item in directory.instruments)
-        self._participants = {one.account_id: one.participant_id for one in directory.accounts}
-        self._users = _owners(directory.users, CredentialKind.FEED_KEY)
-        self._backup_keys = _owners(directory.users, CredentialKind.BACKUP_KEY)
+        self._changes, last_seq = self._index.reader_changes, self._engine.event_seq
+        wanted = self._index.directory_changes.between(after_seq=self._read_seq, last_seq=last_seq)
+        self._read_seq = last_seq
+        if wanted is None:
+            self._forget()
+        part = self._engine.directory_part(_EVERYTHING if wanted is None else wanted)
+        self._symbols.update(item.symbol for item in part.instruments)
+        self._participants.update((one.account_id, one.participant_id) for one in part.accounts)
+        old = [self._users[one.user_id] for one in part.users if one.user_id in self._users]
+        self._users.update((one.user_id, one) for one in part.users)
+        self._feed_keys, self._backup_keys = (
+            keys.moved(before=credential_keys(old, kind), after=credential_keys(part.users, kind))
+            for keys, kind in (
+                (self._feed_keys, CredentialKind.FEED_KEY),
+                (self._backup_keys, CredentialKind.BACKUP_KEY),
+            )
+        )
 
     def name_of(self, key: bytes) -> str | None:
         """The key's owner as the name of a peer; None: it is no login's key."""
         self.refresh()
-        user = self._users.get(key) or self._backup_keys.get(key)
-        return None if user is None else f"{Role.LOGIN}-{user.user_id}"
+        user_id = self._feed_keys.get(key) or self._backup_keys.get(key)
+        return None if user_id is None else f"{Role.LOGIN}-{user_id}"
 
     def may_read_log(self, key: bytes) -> bool:
         self.refresh()
@@ -54,7 +73,7 @@ class Logins:
 
     def why_not(self, key: bytes, topic: str) -> str:
         """Why the owner of the key may not read the topic; empty: it may. As of `refresh`."""
-        user = self._users.get(key)
+        user = self._users.get(self._feed_keys.get(key, 0))
         if user is None:
             return (
                 "a backup key can only read the log" if key in self._backup_keys else NOT_ANY_MORE
@@ -73,7 +92,7 @@ class Logins:
 
     def why_not_account(self, key: bytes, account_id: int) -> str:
         """Like `why_not`. As in the REST API, another participant's holdings require READ."""
-        user = self._users.get(key)
+        user = self._users.get(self._feed_keys.get(key, 0))
         if user is None:
             return self.why_not(key, "")
         rights = user.entitlements.get(account_id, 0) if account_id else 0  # 0 is the venue.
@@ -81,8 +100,3 @@ class Logins:
         if topics.may_read(rights) and (is_own or rights & Entitlement.READ):
             return ""
         return f"user {user.name} does not have permission to read account {account_id}"
-
-
-def _owners(users: list[UserView], kind: CredentialKind) -> dict[bytes, UserView]:
-    active = (user for user in users if not user.is_disabled)
-    return {one.verifier: user for user in active for one in user.credentials if one.kind == kind}

@@ -1,9 +1,10 @@
 """instrument_id <-> symbol and which accounts there are, as the engine has them.
 
 Called by egress and requests. Instruments are only added and keep their symbol, so what was read
-once stays true; a miss reads the directory again.
+once stays true; a miss reads the instruments that were added since.
 """
 
+from oms.messages.directory_parts import SETTINGS, Wanted, counts_of
 from oms.node.engine import Engine
 
 
@@ -21,7 +22,9 @@ class Symbols:
         if self._engine.applied_index == self._read_at:
             return
         self._read_at = self._engine.applied_index
-        for instrument in self._engine.directory().instruments:
+        count = counts_of(self._engine.directory_part(SETTINGS)).instruments
+        added = Wanted(instrument_ids=tuple(range(len(self._symbols) + 1, count + 1)))
+        for instrument in self._engine.directory_part(added).instruments:
             self._symbols[instrument.instrument_id] = instrument.symbol
             self._ids[instrument.symbol] = instrument.instrument_id
 

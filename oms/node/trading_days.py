@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from oms.bounds import EVENT_BYTES
+from oms.messages.directory_parts import SETTINGS
 from oms.messages.enums import EventKind
 from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
@@ -64,7 +65,9 @@ class TradingDays:
         self._index = index
         self._snapshots = snapshots
         self._say = say
-        self.trading_date = engine.directory().trading_date if engine.has_genesis else 0
+        self.trading_date = (
+            engine.directory_part(SETTINGS).trading_date if engine.has_genesis else 0
+        )
         self._ended: Path | None = None  # folder of the day that ended last, in this process
         self._is_archived = False
         self._kept_index = 0  # The last day-end snapshot that was put in the archive.
@@ -86,7 +89,9 @@ class TradingDays:
 
     def day_end(self) -> DayEnd | None:
         """The state before an entry that may start a day; None before the first day ever."""
-        trading_date = self._engine.directory().trading_date if self._engine.has_genesis else 0
+        trading_date = (
+            self._engine.directory_part(SETTINGS).trading_date if self._engine.has_genesis else 0
+        )
         return DayEnd(trading_date, self._snapshots.copy()) if trading_date else None
 
     def after(self, day_end: DayEnd | None, events: bytes) -> None:
@@ -95,7 +100,7 @@ class TradingDays:
             if day_end is not None:
                 day_end.taken.drop()
             return
-        self.trading_date = self._engine.directory().trading_date
+        self.trading_date = self._engine.directory_part(SETTINGS).trading_date
         if day_end is None:
             return
         base = day_end.taken.snapshot.event_seq

@@ -16,6 +16,7 @@ from oms.admin.session import Asks, leading
 from oms.admin.trading_day import NS
 from oms.config import SettingsError
 from oms.messages import link, views
+from oms.messages.directory_parts import Also, Wanted
 from oms.messages.enums import Phase
 from oms.messages.views import Directory
 from oms.metrics.sheet import Sheet
@@ -101,7 +102,8 @@ class Follower:
         self._market_until_ns = now_ns + MARKET_NS
         asked = next((one for one in self._asks.node_ids if one != leader_id), leader_id)
         with contextlib.suppress(NoAnswer, RequestRefused):
-            found = self._asks.ask(asked, link.GetDirectory(), views.Directory, ANSWER_S)
+            request = link.GetDirectory(wanted=Wanted(also=Also.ALL_INSTRUMENTS))
+            found = self._asks.ask(asked, request, views.Directory, ANSWER_S)
             self._market = market(found)
 
     def _doubling_pause_s(self) -> float:

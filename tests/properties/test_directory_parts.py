@@ -63,6 +63,10 @@ def test_both_engines_select_the_same_rows(number):
             for engine in (core, reference):
                 found = engine.account(account.account_id, wanted.instrument_ids)
                 assert found == msgspec.structs.replace(all_of_it, positions=chosen)
+        totals, ids = core.totals(), wanted.instrument_ids
+        cash = {one.currency_id: one.cash_issued for one in totals.currencies}
+        shares = {number: qty for number, qty in totals.shares_issued.items() if number in ids}
+        assert core.issued(ids) == reference.issued(ids) == (cash, shares)
         entry = pack(generator.next_step(reference._venue), reference._venue)
         core.apply(log_index, entry)
         reference.apply(log_index, entry)

@@ -12,8 +12,9 @@ from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import NS, write_decimal, write_time
 from oms.gateways.api.ticks import tick_at
 from oms.gateways.dialects.alpaca.market_times import read_date
-from oms.gateways.dialects.alpaca.words import asset_id
+from oms.gateways.dialects.alpaca.words import asset_id, symbol_of_asset
 from oms.gateways.dialects.table import DialectRequest, Operation
+from oms.messages.directory_parts import Also, Wanted
 from oms.messages.enums import Restriction
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory, InstrumentView
@@ -45,23 +46,25 @@ async def _list_assets(request: DialectRequest) -> object:
     }
     if request.parameters.get("attributes"):  # No asset has any.
         return []
-    assets = (_describe(request, view) for view in await _current_instruments(request))
+    views = await _current_instruments(request, Wanted(also=Also.ALL_INSTRUMENTS))
+    assets = (_describe(request, view) for view in views)
     return [asset for asset in assets if wanted.items() <= asset.items()]
 
 
 async def _find_asset(request: DialectRequest) -> object:
     names, wanted = request.call.venue.names, request.parameters["asset"]
-    for view in await _current_instruments(request):
-        symbol = names.label(view.instrument_id).symbol
-        if wanted in {symbol, asset_id(symbol)}:
-            return _describe(request, view)
+    if known := names.symbols.get(wanted) or names.symbols.get(symbol_of_asset(wanted)):
+        number = known.instrument_id
+        for view in await _current_instruments(request, Wanted(instrument_ids=(number,))):
+            if view.instrument_id == number:
+                return _describe(request, view)
     raise Refusal("NOT_FOUND", names.no_instrument(wanted))
 
 
-async def _current_instruments(request: DialectRequest) -> list[InstrumentView]:
+async def _current_instruments(request: DialectRequest, wanted: Wanted) -> list[InstrumentView]:
     """Ask a node, because the gateway's directory does not follow restrictions and kills."""
     venue = request.call.venue
-    directory, _ = await venue.questions.ask(GetDirectory(), Directory)
+    directory, _ = await venue.questions.ask(GetDirectory(wanted=wanted), Directory)
     return [one for one in directory.instruments if one.instrument_id in venue.names.instruments]
 
 

@@ -64,6 +64,16 @@ def asset_id(symbol: str) -> str:
     return uuid_of(IdKind.ASSET, int.from_bytes(symbol.encode()))
 
 
+def symbol_of_asset(text: str) -> str:
+    """Return the symbol that has this asset ID, or the text itself if it is no asset ID."""
+    try:
+        number = UUID(text).int % (1 << _NUMBER_BITS)
+        symbol = number.to_bytes((number.bit_length() + 7) // 8).decode()
+    except ValueError:
+        return text
+    return symbol if asset_id(symbol) == text else text
+
+
 def in_microseconds(time: str) -> str:
     """Shorten a time of the REST API, so that an SDK can send it back exactly as a list's bound."""
     return time[:_MICROSECONDS] + "Z"

@@ -44,7 +44,7 @@ async def exchange_info(request: DialectRequest) -> object:
     )
     permission_sets = {"permissionSets": [[_PERMISSION]] if shows_sets else []}
     venue = request.call.venue
-    directory = await market.current_directory(venue)
+    directory = await market.current_directory(venue, symbols)
     statuses = market.statuses(venue.names, directory)
     return {
         "timezone": "UTC",

@@ -12,6 +12,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.queries import CURRENCY
 from oms.gateways.dialects.table import DialectRequest, ServiceRefusal, number, read_words
+from oms.messages.directory_parts import Wanted
 from oms.messages.enums import Phase
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
@@ -44,12 +45,13 @@ def assets(names: Names, symbol: str) -> tuple[str, str]:
     return symbol.removesuffix(quote) or symbol, quote
 
 
-async def current_directory(venue: Venue) -> Directory:
+async def current_directory(venue: Venue, symbols: list[str]) -> Directory:
     """Ask a node, because the gateway's directory does not follow kill switches.
 
     Raises: Refusal.
     """
-    directory, _ = await venue.questions.ask(GetDirectory(), Directory, venue.seq)
+    wanted = Wanted(instrument_ids=tuple(venue.instrument(one).instrument_id for one in symbols))
+    directory, _ = await venue.questions.ask(GetDirectory(wanted=wanted), Directory, venue.seq)
     return directory
 
 
@@ -130,7 +132,7 @@ async def symbols_asked_for(request: DialectRequest) -> list[str]:
     if status not in _STATUS_FILTERS:
         detail = f"symbolStatus must be one of {', '.join(_STATUS_FILTERS)}"
         raise ServiceRefusal("MALFORMED", detail, number=-1122, text="Invalid symbolStatus.")
-    found = statuses(venue.names, await current_directory(venue))
+    found = statuses(venue.names, await current_directory(venue, symbols))
     matching = [symbol for symbol in symbols if found[symbol] == status]
     if "symbol" in parameters and not matching:
         detail = f"the status of {symbols[0]} is {found[symbols[0]]}"

@@ -62,8 +62,9 @@ def read_log(log: LogFile, folder: Path, on_progress: OnProgress) -> History:
             on_progress(replay.position, max(replay.position, size))
         history.orders.add(orders.live)
         history.dates, history.busted_fills = orders.dates, orders.busted_fills
-        names = Names(replay.engine.directory())
-        instruments, accounts, sessions, _ = (rows for _, rows in names.rows())
+        directory = replay.engine.directory()
+        names = Names(directory)
+        instruments, accounts, sessions, _ = (rows for _, rows in names.rows(directory))
         history.accounts, history.users = _by_id(accounts, 1), _by_id(sessions, 1)
         history.symbols, history.currencies = _by_id(instruments, 1), _by_id(instruments, 2)
         on_failure.pop_all()

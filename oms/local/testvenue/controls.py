@@ -18,6 +18,7 @@ from oms.errors import OutcomeUnknown, QuorateError
 from oms.local.testvenue.counterparty_controls import BODIES, CounterpartyControls
 from oms.local.testvenue.path_controls import PATH_CONTROLS, control_path
 from oms.local.venue import LocalVenue
+from oms.messages.directory_parts import SETTINGS
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
 from oms.testvenue.controls import LEADER, InjectedFault, Process, Processes, Reply, Request
@@ -81,7 +82,8 @@ class Controls:
         provoke.cancel_all(venue.folder)
         venue.reset()
         seqs = [status.event_seq for status in venue.statuses().values() if status is not None]
-        directory = AdminSession(venue.requests()).read(GetDirectory(linearizable=True), Directory)
+        settings = GetDirectory(linearizable=True, wanted=SETTINGS)
+        directory = AdminSession(venue.requests()).read(settings, Directory)
         return msgspec.structs.replace(
             _list(venue, request),
             event_seq=max(seqs, default=0),

@@ -77,7 +77,8 @@ class PathServer:
             await asyncio.sleep(OBSERVE_EVERY_S)
             if running := self._director.running_ids():
                 with contextlib.suppress(QuorateError):  # The paths have their own time limit.
-                    directory = await self._read(link.GetDirectory(), Directory)
+                    request = link.GetDirectory(wanted=self._director.wanted_rows())
+                    directory = await self._read(request, Directory)
                     self._director.observe(directory, running)
                     self._has_work.set()
 
@@ -120,7 +121,8 @@ class PathServer:
 
     async def _start(self, request: Start) -> int:
         director = self._director
-        directory = await self._read(link.GetDirectory(linearizable=True), Directory)
+        wanted = director.wanted_rows()
+        directory = await self._read(link.GetDirectory(linearizable=True, wanted=wanted), Directory)
         if directory.is_day_open:
             with contextlib.suppress(TimeoutError):  # The path then fails with the cause.
                 await asyncio.wait_for(self._until(self._are_trading), LOGIN_WITHIN_S)

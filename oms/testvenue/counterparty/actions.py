@@ -22,6 +22,7 @@ from oms.errors import CommandRejected, OutcomeUnknown
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.commands import NewOrder
+from oms.messages.directory_parts import SETTINGS
 from oms.messages.enums import EventKind, OrdType
 from oms.messages.event_records import unpack_event
 from oms.messages.reasons import RejectReason
@@ -219,7 +220,7 @@ class Actions:
 
     def refresh(self) -> views.Directory:
         """Read everything that was committed before the call, and return the directory."""
-        self._session.read(link.GetDirectory(linearizable=True), views.Directory)
+        self._session.read(link.GetDirectory(linearizable=True, wanted=SETTINGS), views.Directory)
         self.catch_up()
         return self.directory()
 
@@ -231,7 +232,7 @@ class Actions:
         return directory
 
     def last_event_seq(self) -> int:
-        self._session.read(link.GetDirectory(linearizable=True), views.Directory)
+        self._session.read(link.GetDirectory(linearizable=True, wanted=SETTINGS), views.Directory)
         return self._session.read(link.GetStatus(), link.Status).event_seq
 
     def catch_up(self) -> bytes:

@@ -12,7 +12,7 @@ PATHS = ("/v1/instruments", "/v1/instruments/OAK", "/v1/instruments/OAK/trades")
 
 
 class Administrator:
-    """Gives commands of its own login, and has gateways read the directory again."""
+    """Gives commands of its own login."""
 
     def __init__(self, api: ServedApi) -> None:
         self.venue = api.venue
@@ -67,8 +67,9 @@ def test_instruments_are_told_as_they_stand() -> None:
 
         async def seen() -> tuple[object, ...]:
             told = [(await api.call("GET", path)).body for path in PATHS]
-            Administrator(api).grant(next(rights))  # a process that begins reads the directory, too
-            await api.call("GET", PATHS[0])
+            Administrator(api).grant(next(rights))  # This change does not concern the instrument.
+            assert [(await api.call("GET", path)).body for path in PATHS] == told
+            api.venue.reload_directory()
             await api.restart()
             assert [(await api.call("GET", path)).body for path in PATHS] == told
             one = told[1]

@@ -1,9 +1,11 @@
 """Which node is asked: one known to have what is wanted comes first, then one after another."""
 
+from types import SimpleNamespace
+
 import pytest
 
 from oms.link.asker import ATTEMPT_NS, Asker
-from oms.messages.link import GetTotals
+from oms.messages.link import ANSWER, GetTotals
 
 NODES = ["n1", "n2", "n3"]
 
@@ -36,3 +38,17 @@ def test_who_has_the_event_comes_first(min_seq: int, order: str, *, is_for_follo
     for attempt in range(1, 4):
         asker.tick(attempt * ATTEMPT_NS)
     assert " ".join(wires.asked) == order
+
+
+@pytest.mark.parametrize("accepts_late", [False, True])
+def test_a_late_response_is_used_once_and_only_if_the_question_accepts_it(accepts_late):
+    sent, used, seqs = [], [], {"n1": 8, "n2": 9}
+    wires = SimpleNamespace(ask=lambda _node, request_id, _body: not sent.append(request_id))
+    asker = Asker(wires, NODES, lambda: "n1", seqs)
+    asker.ask(GetTotals(), lambda *reply: not used.append(reply), 0, accepts_late=accepts_late)
+    asker.tick(ATTEMPT_NS)
+    asker.tick(2 * ATTEMPT_NS)
+    for request_id, body in zip(sent, (b"first", b"second", b"third"), strict=True):
+        asker.answered([request_id, ANSWER, body], 2 * ATTEMPT_NS)
+    assert used == [(b"first", 8) if accepts_late else (b"third", 0)]
+    assert not asker.is_waiting

@@ -11,6 +11,8 @@ from oms.link.directory import DirectoryIndex
 from oms.link.events import VenueEvents
 from oms.messages.admin_commands import AddInstrument, EndDay
 from oms.messages.commands import Login
+from oms.messages.directory_changes import RecentChanges
+from oms.messages.directory_parts import SETTINGS
 from oms.messages.enums import EventKind, Phase
 from oms.messages.event_records import unpack_events
 from oms.runtime.process_log import Log
@@ -110,3 +112,23 @@ def test_trading_date_is_that_of_the_events_read(venue: LinkVenue, reader: Reade
     venue.apply([start_day(1, 1, 2, date + 1)])
     assert reader.events.trading_date == date + 1
     assert reader.events.midnight_ns > 0
+
+
+@pytest.mark.parametrize("has_old_release", [False, True])
+def test_only_changed_rows_are_read_unless_the_node_is_older(venue, reader, has_old_release):
+    venue.has_old_release = has_old_release
+    venue.apply([Login(1, 4711, 1), add(3, 1)])
+    venue.run()
+    before, after = reader.told.directories
+    changed = after.changed_since(before.views)
+    assert after.instruments == before.instruments | {b"NEW3": 3}
+    assert len(changed.instruments) == (3 if has_old_release else 1)
+    assert changed.users == (before.views.users if has_old_release else [])
+
+
+def test_rows_that_do_not_fit_cause_a_full_reload(venue, reader, monkeypatch):
+    monkeypatch.setattr(RecentChanges, "between", lambda *_, **__: SETTINGS)
+    venue.apply([Login(1, 4711, 1), add(3, 1)])
+    venue.run()
+    assert reader.told.directories[-1].views == venue.engine.directory()
+    assert reader.events.has_delivered(venue.engine.event_seq)
