@@ -1,7 +1,7 @@
 """Selects rows of the directory, so that a request costs what it returns. Pure.
 
 A part is a `Directory` with all settings, but only some rows of the five large tables. Its rows are
-sorted by ID, but a row's position says nothing about its ID. `select` defines the selection. The
+sorted by ID, but a row's ID does not give its position. `select` defines the selection. The
 compiled engine has its own implementation, which does not build the other rows.
 """
 
