@@ -71,16 +71,8 @@ cdef inline void apply_entry(
     if header.count and UNLIKELY(commands[0].kind == LATER_RESTORE):
         apply_restore(state, <const RestoreRecord*>commands)
     state.moving.steps_left = WORK_STEPS_MAX
-    if UNLIKELY(state.moving.command != 0):
-        move_step(state)
-    if UNLIKELY(state.numbers.sweep_slot != 0):
-        sweep_step(state)
-    if UNLIKELY(state.restating.up_to != 0):
-        restate_step(state)
-    if UNLIKELY(state.timers.count != 0):
-        expire_due(state)
-    if UNLIKELY(state.calls.timers.count != 0):
-        end_due_calls(state)
+    if UNLIKELY(has_timed_work(state)):
+        do_timed_work(state)
     settle_calls(state)
     work_start(state)
     state.triggers.events_seen = 0
@@ -109,6 +101,29 @@ cdef inline void apply_entry(
     INVARIANT(are_counts_right(state))
     if UNLIKELY(state.is_raised):
         apply_raised(state)
+
+
+cdef inline bint has_timed_work(const State* state) noexcept nogil:
+    """One test for all of them saves a plain order an instruction or two."""
+    cdef uint32_t counts = (
+        state.moving.command | state.numbers.sweep_slot | state.timers.count
+        | state.calls.timers.count
+    )
+    return (counts | state.restating.up_to) != 0
+
+
+cdef inline void do_timed_work(State* state) noexcept nogil:
+    """Continue a change of phases or days, and end the orders and auctions that are due."""
+    if state.moving.command:
+        move_step(state)
+    if state.numbers.sweep_slot:
+        sweep_step(state)
+    if state.restating.up_to:
+        restate_step(state)
+    if state.timers.count:
+        expire_due(state)
+    if state.calls.timers.count:
+        end_due_calls(state)
 
 
 cdef inline bint is_entry(const uint8_t* data, uint64_t size) noexcept nogil:

@@ -34,7 +34,7 @@ cdef list _usage(State* state):
     ]
 
 
-cdef uint64_t _used(State* state, uint32_t table):
+cdef int64_t _used(State* state, uint32_t table) except? -1:
     if table == TABLE_ORDERS:
         return state.pool.live
     if table == TABLE_INSTRUMENTS:
@@ -64,7 +64,7 @@ cdef uint64_t _used(State* state, uint32_t table):
     return _most_in_an_instrument(state, table)
 
 
-cdef uint32_t _most_in_an_instrument(const State* state, uint32_t table):
+cdef uint32_t _most_in_an_instrument(const State* state, uint32_t table) noexcept nogil:
     cdef uint32_t most = 0
     cdef uint32_t i
     for i in range(1, state.numbers.instrument_count + 1):
@@ -77,7 +77,7 @@ cdef uint32_t _most_in_an_instrument(const State* state, uint32_t table):
     return most
 
 
-cdef uint32_t _most_recent_orders(const State* state):
+cdef uint32_t _most_recent_orders(const State* state) noexcept nogil:
     """Return the most orders that any account has within its window for duplicates."""
     cdef const Limits* limits
     cdef uint32_t most = 0
@@ -95,7 +95,7 @@ cdef uint32_t _most_recent_orders(const State* state):
     return most
 
 
-cdef uint64_t _used_ids(State* state):
+cdef int64_t _used_ids(State* state) except? -1:
     """Estimate the IDs that have not expired, because expired ones are only removed gradually."""
     cdef uint32_t stride = state.order_names.highest // USAGE_SAMPLE + 1
     cdef uint32_t* by_owner = <uint32_t*>calloc(state.numbers.user_count + 1, sizeof(uint32_t))

@@ -40,7 +40,9 @@ def restated(record, order, event):
         return
     market, price = record.market, order.link.entry_price
     if order.ord_type == OrdType.LIMIT:
-        if market.is_beyond_collar(order.sign, price=event.price, center=price):
+        # After a large dividend, the collar of a purchase can lie below the lowest valid price.
+        is_empty = market.is_beyond_collar(1, price=market.tick, center=price) and order.sign > 0
+        if market.is_beyond_collar(order.sign, price=event.price, center=price) and not is_empty:
             detail = f"{order}: {event.price}, entry price {price}"
             yield Violation("entry price: a leg beyond the collar is released", detail)
     elif order.ord_type in TRAILING and _has_known_terms(record, order):
