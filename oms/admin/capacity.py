@@ -13,6 +13,7 @@ from oms.admin.session import AdminRejected
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.capacities import key_of
+from oms.messages.directory_parts import counts_of
 from oms.messages.enums import Table
 from oms.messages.full_tables import CONTENTS
 from oms.messages.reasons import RejectReason
@@ -37,15 +38,15 @@ def shortages(facts: Facts, commands: Sequence[ac.AdminCommand]) -> list[str]:
     Each deposit of shares counts as a new position. If there is one, `facts` must contain the
     responses to `position_reads`.
     """
-    directory = facts.directory
+    directory, counts = facts.directory, counts_of(facts.directory)
     needed = Counter(TABLES.get(type(command)) for command in commands)
     positions = {one.account_id: len(one.positions) for one in facts.views(views.AccountView)}
     used = {
-        Table.INSTRUMENTS: len(directory.instruments),
-        Table.PARTICIPANTS: len(directory.participants),
-        Table.ACCOUNTS: len(directory.accounts),
-        Table.USERS: len(directory.users),
-        Table.SESSIONS: len(directory.sessions),
+        Table.INSTRUMENTS: counts.instruments,
+        Table.PARTICIPANTS: counts.participants,
+        Table.ACCOUNTS: counts.accounts,
+        Table.USERS: counts.users,
+        Table.SESSIONS: counts.sessions,
         Table.POSITIONS: sum(positions.values()),
     }
     found = []
@@ -61,11 +62,11 @@ def shortages(facts: Facts, commands: Sequence[ac.AdminCommand]) -> list[str]:
 
 def position_reads(directory: views.Directory, needed: int) -> list[Read]:
     """Return the requests that count the positions, unless `needed` more are certain to fit."""
-    size = directory.capacities.get("positions_max")
-    possible = len(directory.accounts) * len(directory.instruments)
+    size, counts = directory.capacities.get("positions_max"), counts_of(directory)
+    possible = counts.accounts * counts.instruments
     if not needed or size is None or possible + needed <= size:
         return []
     return [
-        Read(link.GetAccount(one.account_id, directory.applied_index), views.AccountView)
-        for one in directory.accounts
+        Read(link.GetAccount(account_id, directory.applied_index), views.AccountView)
+        for account_id in range(1, counts.accounts + 1)
     ]

@@ -1,5 +1,6 @@
 """Converts the names and decimal numbers of an operation to the IDs and units of commands."""
 
+import functools
 from collections.abc import Mapping
 from typing import Final, TypeVar
 
@@ -8,6 +9,7 @@ from oms.admin.suggestions import there_are
 from oms.errors import CommandRejected
 from oms.messages import views
 from oms.messages.decimals import to_price, to_quantity, to_text, to_units
+from oms.messages.directory_parts import counts_of, instrument_in
 from oms.messages.second_symbol import second_id
 
 BLANKS: Final = "\0 "
@@ -35,11 +37,15 @@ class Names:
         return longer.get(name) or _known(found, name, "account", field)
 
     def instrument(self, symbol: str, field: str = "symbol") -> views.InstrumentView:
-        found = {item.symbol.strip(BLANKS): item for item in self.directory.instruments}
+        found = self._instruments
         users = (user.name for user in self.directory.users)
-        if symbol not in found and (number := second_id(symbol, users)):
-            return self.directory.instruments[number - 1]
+        if symbol not in found and (one := instrument_in(self.directory, second_id(symbol, users))):
+            return one
         return _known(found, symbol, "instrument", field)
+
+    @functools.cached_property
+    def _instruments(self) -> dict[str, views.InstrumentView]:
+        return {item.symbol.strip(BLANKS): item for item in self.directory.instruments}
 
     def currency(self, code: str | None, field: str = "currency") -> views.CurrencyView:
         """Find a currency. Without a code, return the venue's first currency."""
@@ -66,7 +72,7 @@ class Names:
 
     def participants(self) -> dict[int, str]:
         """Return the participants' names by number."""
-        if not self.directory.participants:
+        if not self._participant_count():
             raise CommandRejected(
                 what="the venue does not report the names of its participants",
                 why="the leader runs an older release than this command",
@@ -78,13 +84,13 @@ class Names:
     def participant_id(self, text: str) -> int:
         """Find a participant by its name, or else by its number."""
         is_number = text.isascii() and text.isdigit() and len(text) <= _DIGITS_MAX
-        if is_number and not self.directory.participants:
+        if is_number and not self._participant_count():
             return int(text)
         known = self.participants()
         found = [one for one in known if known[one] == text]
         if is_number and not found:
             if int(text) not in known:
-                why = f"the participants have the numbers 1 to {max(known)}"
+                why = f"the participants have the numbers 1 to {self._participant_count()}"
                 raise wrong(f"there is no participant {text}", why, "participant")
             return int(text)
         if len(found) > 1:
@@ -97,8 +103,12 @@ class Names:
 
     def participant_label(self, number: int) -> str:
         """Describe a participant in a result. An older leader reports only the number."""
-        name = self.participants().get(number) if self.directory.participants else None
+        name = self.participants().get(number) if self._participant_count() else None
         return f"participant number {number}" if name is None else f"participant {name}"
+
+    def _participant_count(self) -> int:
+        """Return the highest number of a participant, or 0 if the leader reports none."""
+        return counts_of(self.directory).participants
 
     def require_rules(self, version: int) -> None:
         """Raises: CommandRejected if the rule version is older, which would ignore the command."""

@@ -22,6 +22,7 @@ _RESERVED: Final = {
     "account": {DEFAULT: "the default limits", VENUE: "the whole venue"},
     "user": {DEFAULT.upper(): "the default limits"},
 }
+_LIKELY_ACCOUNTS: Final = 10
 _IN_URLS: Final = ("instrument", "account")
 # A spreadsheet converts a month with a number, such as MAR2, to a date.
 LIKE_A_DATE: Final = re.compile(
@@ -53,8 +54,16 @@ def account_names(accounts: Iterable[FirmView]) -> set[str]:
 
 def default_account_name(user: str, taken: Container[str]) -> str:
     """Return the first name for a user's account that is not taken."""
-    candidates = itertools.chain(preferred_accounts(user), numbered_accounts(user))
-    return next(name for name in candidates if name not in taken)
+    return next(name for name in _default_accounts(user) if name not in taken)
+
+
+def likely_accounts(user: str) -> list[str]:
+    """Return the names that `default_account_name` tries first."""
+    return list(itertools.islice(_default_accounts(user), _LIKELY_ACCOUNTS))
+
+
+def _default_accounts(user: str) -> Iterator[str]:
+    return itertools.chain(preferred_accounts(user), numbered_accounts(user))
 
 
 def preferred_accounts(user: str) -> list[str]:

@@ -5,11 +5,13 @@ forms are derived from that definition. Whoever performs an operation takes thes
 
 1. `fields.parse` validates the input and returns the operation.
 2. `prepare` does the slow and random work, such as hashing a password. It needs no venue.
-3. `reads` lists the views that are needed besides the directory, and the caller fetches them.
-4. `plan` turns these `Facts` into commands and a result. It is pure, so it can be repeated.
-5. The caller sends the commands in order, and stops at the first one that is rejected.
+3. `wanted` selects the rows of the directory that are needed, and the caller fetches them.
+4. `reads` lists the views that are needed besides the directory, and the caller fetches them.
+5. `plan` turns these `Facts` into commands and a result. It is pure, so it can be repeated.
+6. The caller sends the commands in order, and stops at the first one that is rejected.
 
-A query has the steps 1 and 3, and then `answer`.
+If step 4 or 5 raises InvalidField, the caller repeats both with the whole directory, so that the
+error can suggest other names. A query has the steps 1, 3 and 4, and then `answer`.
 """
 
 import enum
@@ -23,8 +25,10 @@ from msgspec import Meta
 from oms.admin.invalid import wrong
 from oms.admin.names import Names
 from oms.admin.refused_commands import field_of, unfit
+from oms.admin.wanted import rows_named_by
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand
+from oms.messages.directory_parts import Wanted
 
 
 class Role(enum.IntEnum):
@@ -165,7 +169,7 @@ class Facts:
     """Everything that a plan or an answer depends on.
 
     Attributes:
-        directory: The venue's directory.
+        directory: The venue's directory, with at least the rows that `wanted` selects.
         answers: The responses to the requests of `reads`, in the same order.
         prepared: The outcome of `prepare`.
         now_ns: The present time. Only `start-day` uses it.
@@ -197,6 +201,10 @@ class Definition(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_onl
     def __repr__(self) -> str:
         """Show the fields without their values, one of which may be a secret."""
         return f"<{type(self).__name__} with {', '.join(self.__struct_fields__) or 'no fields'}>"
+
+    def wanted(self) -> Wanted | None:
+        """Select the rows of the directory that are needed. None selects the whole directory."""
+        return rows_named_by(self)
 
     def reads(self, names: Names) -> Sequence[Read]:
         """Return the requests that are needed besides the directory. Raises: InvalidField."""

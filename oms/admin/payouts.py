@@ -4,7 +4,7 @@ An amount per share is for a whole share, in 10^-6 of the instrument's currency.
 """
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from oms.admin.invalid import usable, wrong
@@ -45,15 +45,20 @@ def payout_of(
     accounts: Iterable[views.AccountView], instrument: views.InstrumentView, per_share: int
 ) -> Payout:
     """Return what the accounts receive and pay for their present positions."""
-    positions = [
+    quantities = [
         position.qty
         for account in accounts
         for position in account.positions
         if position.instrument_id == instrument.instrument_id
     ]
     scale = instrument.quantity_scale
-    to_long = [payment_for(qty, per_share, scale) for qty in positions if qty > 0]
-    from_short = [-payment_for(qty, per_share, scale) for qty in positions if qty < 0]
+    return sum_of_payments([(qty, payment_for(qty, per_share, scale)) for qty in quantities])
+
+
+def sum_of_payments(payments: Sequence[tuple[int, int]]) -> Payout:
+    """Add up pairs of a position and what it receives. Both are negative for a short position."""
+    to_long = [payment for position, payment in payments if position > 0]
+    from_short = [-payment for position, payment in payments if position < 0]
     return Payout(len(to_long), len(from_short), sum(to_long), sum(from_short))
 
 

@@ -16,6 +16,7 @@ from typing import Final, Protocol, TypeVar, runtime_checkable
 import msgspec
 
 from oms.admin.genesis import ADMIN_SESSION_ID
+from oms.admin.invalid import InvalidField
 from oms.admin.refused_commands import (
     CAPACITY_PAGE,
     explain,
@@ -32,6 +33,7 @@ from oms.errors import CommandRejected, OutcomeUnknown
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand, SetCapacity
 from oms.messages.commands import Login
+from oms.messages.directory_parts import Wanted
 from oms.messages.enums import EventKind
 from oms.messages.event_records import Event, unpack_event, unpack_stream
 from oms.messages.reasons import RejectReason
@@ -47,6 +49,7 @@ ADMIN_GATEWAY_ID: Final = 0  # not a gateway's: without a lease the session is n
 _READ: Final = "docs/administration.md, Admin commands"
 
 _T = TypeVar("_T", bound=msgspec.Struct)
+_Result = TypeVar("_Result")
 
 
 class AdminRejected(CommandRejected):
@@ -201,6 +204,27 @@ class AdminSession:
             f"complete the query {type(request).__name__}", "nothing was changed"
         )
 
+    def directory(self, wanted: Wanted | None, *, linearizable: bool = False) -> views.Directory:
+        """Read at least the wanted rows, or with None the whole directory. Raises: as `read`."""
+        request = link.GetDirectory(linearizable=linearizable, wanted=wanted)
+        return self.read(request, views.Directory)
+
+    def with_directory(
+        self,
+        wanted: Wanted | None,
+        use: Callable[[views.Directory], _Result],
+        *,
+        linearizable: bool = False,
+    ) -> _Result:
+        """Call `use` with the wanted rows, and after an InvalidField with the whole directory."""
+        directory = self.directory(wanted, linearizable=linearizable)
+        try:
+            return use(directory)
+        except InvalidField:
+            if directory.counts is None:
+                raise
+        return use(self.directory(None, linearizable=linearizable))
+
     def log_time_ns(self) -> int:
         """The log's time now, estimated from the last event. Raises: as `execute`."""
         if self._epoch == 0:
@@ -306,7 +330,8 @@ class AdminSession:
         if node_id is None:
             return None
         try:
-            directory = self._asks.ask(node_id, link.GetDirectory(), views.Directory, ATTEMPT_MAX_S)
+            request = link.GetDirectory(wanted=Wanted(session_ids=(self._session_id,)))
+            directory = self._asks.ask(node_id, request, views.Directory, ATTEMPT_MAX_S)
             session = next(s for s in directory.sessions if s.session_id == self._session_id)
             is_superseded = session.conn_epoch > self._epoch
             if session.conn_epoch < self._epoch or (not is_superseded and session.is_logged_in):

@@ -12,8 +12,10 @@ from oms.admin.invalid import wrong
 from oms.admin.limits_and_fees import SELF_TRADE_MODES
 from oms.admin.names import Names
 from oms.admin.operation import About, Facts, Operation, Plan, Read, Result, Role, one_step
+from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
 from oms.messages import views
+from oms.messages.directory_parts import Wanted
 from oms.messages.enums import KillScope, LimitOption, Restriction
 
 _SCOPES: Final = ("venue", "user", "account", "instrument")
@@ -43,6 +45,9 @@ class Kill(Operation[Result], frozen=True, kw_only=True):
     scope: Scope
     name: Name = ""
 
+    def wanted(self) -> Wanted | None:
+        return _killed_rows(self)
+
     def plan(self, facts: Facts) -> Plan[Result]:
         return _set_kill(facts.names, self.scope, self.name, is_killed=True)
 
@@ -61,6 +66,9 @@ class Unkill(Operation[Result], frozen=True, kw_only=True):
     scope: Scope
     name: Name = ""
 
+    def wanted(self) -> Wanted | None:
+        return _killed_rows(self)
+
     def reads(self, names: Names) -> Sequence[Read]:
         if self.scope != "account" or not self.name:
             return []
@@ -70,6 +78,11 @@ class Unkill(Operation[Result], frozen=True, kw_only=True):
         is_tripped = any(one.day_limits.tripped_by for one in facts.views(views.AccountView))
         note = "the account's trip by a daily limit is cleared too" if is_tripped else ""
         return _set_kill(facts.names, self.scope, self.name, is_killed=False, note=note)
+
+
+def _killed_rows(operation: Kill | Unkill) -> Wanted | None:
+    name = [operation.name]
+    return rows_named_by(operation, symbols=name, accounts=name, users=name)
 
 
 def _set_kill(

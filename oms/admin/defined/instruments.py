@@ -19,6 +19,7 @@ from oms.bounds import PRICE_MAX
 from oms.config import InstrumentConfig
 from oms.messages import admin_commands as ac
 from oms.messages.decimals import SCALE
+from oms.messages.directory_parts import Also, Wanted, counts_of
 from oms.messages.enums import Phase
 from oms.messages.views import Directory
 
@@ -132,6 +133,9 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
     currency: Currency | None = None
     decimals: Decimals = 0
 
+    def wanted(self) -> Wanted | None:
+        return Wanted(also=Also.ALL_INSTRUMENTS) if self.phase is None else super().wanted()
+
     def plan(self, facts: Facts) -> Plan[InstrumentAdded]:
         directory, defaults = facts.directory, InstrumentConfig(self.symbol)
         symbols = (one.symbol for one in directory.instruments)
@@ -149,7 +153,7 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
             quantity_scale=self.decimals,
             phase=phase.name,
         )
-        number = len(directory.instruments) + 1
+        number = counts_of(directory).instruments + 1
         currency_id = facts.names.currency(self.currency).currency_id
         try:
             command = add_instrument(config, number, currency_id=currency_id)

@@ -25,7 +25,9 @@ from oms.admin.passwords import (
 from oms.errors import CommandRejected
 from oms.messages import admin_commands as ac
 from oms.messages import rule_versions, views
+from oms.messages.directory_parts import SETTINGS, Wanted
 from oms.messages.enums import CredentialKind, Protocol
+from oms.messages.passwords import KEY_BYTES
 
 _API_KEY_RULES: Final = rule_versions.RULES_KNOW_API_KEYS
 _API_KEY_PREFIX: Final = "PK"  # Some programs treat keys with another prefix as live-trading keys.
@@ -220,6 +222,11 @@ class RevokeApiKey(Operation[Result], frozen=True, kw_only=True):
     )
 
     key_id: Annotated[str, described("The API key's ID.")]
+
+    def wanted(self) -> Wanted | None:
+        if not self.key_id.isascii() or len(self.key_id) > KEY_BYTES:
+            return SETTINGS
+        return Wanted(verifiers=(self.key_id.encode().ljust(KEY_BYTES, b"\0"),))
 
     def plan(self, facts: Facts) -> Plan[Result]:
         for user in facts.directory.users:

@@ -23,14 +23,16 @@ from oms.admin.genesis import add_account
 from oms.admin.instruments import UNSIGNED, ascii_name
 from oms.admin.invalid import of_item, usable, wrong
 from oms.admin.names import Names, quantity_of
-from oms.admin.new_names import account_names, check_new_name, default_account_name
+from oms.admin.new_names import account_names, check_new_name, default_account_name, likely_accounts
 from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Read, Result, Step
 from oms.admin.passwords import prepare_password
+from oms.admin.wanted import rows_named_by
 from oms.bounds import FIRM_BYTES, MONEY_MAX, USER_NAME_BYTES_MAX
 from oms.config import AccountConfig
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.decimals import quantity_text, to_money, to_text
+from oms.messages.directory_parts import Also, Wanted, counts_of
 from oms.messages.enums import RiskScope
 
 _TOTALS: Final = Read(link.GetTotals(), views.Totals)
@@ -65,6 +67,9 @@ class AddParticipant(Operation[ParticipantAdded], frozen=True, kw_only=True):
 
     name: Annotated[str, described("The participant's name, up to 16 characters.")]
 
+    def wanted(self) -> Wanted | None:
+        return rows_named_by(self, participants=[self.name])
+
     def plan(self, facts: Facts) -> Plan[ParticipantAdded]:
         number, step, notes = _participant_step(facts.names, self.name, "name")
         return Plan([step], ParticipantAdded(participant_id=number, notes=notes))
@@ -77,7 +82,7 @@ def _participant_step(names: Names, name: str, field: str) -> tuple[int, Step, t
         encoded = ascii_name(name, "participant", USER_NAME_BYTES_MAX)
         if name.isdigit():
             raise ValueError(f"the name {name} must not consist only of digits")
-    number = max(known) + 1
+    number = counts_of(names.directory).participants + 1
     command = ac.AddParticipant(*UNSIGNED, number, encoded)
     return number, Step([command], f"added participant {number} {name}"), notes
 
@@ -119,6 +124,14 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         str, described("A name of up to 32 characters, for FIX and administration (default: none).")
     ] = ""
 
+    def wanted(self) -> Wanted | None:
+        return rows_named_by(
+            self,
+            participants=[self.participant],
+            accounts=[self.name],
+            also=Also.UNUSUAL_INSTRUMENTS,
+        )
+
     def reads(self, names: Names) -> Sequence[Read]:
         del names
         return [] if self.cash == "0" else [_TOTALS]
@@ -137,7 +150,7 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
             cash = to_money(self.cash, "cash")
         for totals in facts.views(views.Totals):
             _check_total(totals.cash_issued + cash, "cash", "cash")
-        number = len(directory.accounts) + 1
+        number = counts_of(directory).accounts + 1
         followed = {
             name: value
             for name, value in default_sizes(directory).items()
@@ -236,6 +249,16 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
     def prepare(self) -> Prepared:
         return prepare_password(self.password)
 
+    def wanted(self) -> Wanted | None:
+        return rows_named_by(
+            self,
+            symbols=self.shares,
+            participants=[self.name if self.participant is None else self.participant],
+            accounts=likely_accounts(self.name) if self.account is None else (),
+            users=[self.name],
+            also=Also.UNUSUAL_INSTRUMENTS | Also.FIRST_SESSIONS,
+        )
+
     def reads(self, names: Names) -> Sequence[Read]:
         if self.cash == "0" and not self.shares:
             return []
@@ -244,9 +267,7 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
     def plan(self, facts: Facts) -> Plan[TraderAdded]:
         names, user = facts.names, self.name.upper()
         check_new_user(facts, self.name)  # The other names are derived from this one.
-        firm = self.account
-        if firm is None:
-            firm = default_account_name(user, account_names(facts.directory.accounts))
+        firm = self._default_account(facts.directory) if self.account is None else self.account
         participant = user if self.participant is None else self.participant
         steps: list[Step] = []
         notes: tuple[str, ...] = ()
@@ -257,7 +278,7 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             participant_id, step, notes = _participant_step(names, participant, "participant")
             steps.append(step)
             owner = f"participant {participant}"
-        account = views.FirmView(len(facts.directory.accounts) + 1, participant_id, firm)
+        account = views.FirmView(counts_of(facts.directory).accounts + 1, participant_id, firm)
         of_account = AddAccount(
             account=firm, participant=participant, cash=self.cash, short_limit=self.short_limit
         ).plan_for(facts, participant_id, owner)
@@ -267,7 +288,7 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             cancel_on_disconnect=self.cancel_on_disconnect,
         )  # fmt: skip
         added = TraderAdded(
-            user_id=len(facts.directory.users) + 1,
+            user_id=counts_of(facts.directory).users + 1,
             user=user,
             password=facts.prepared.secret if self.password is None else None,
             account=firm,
@@ -276,6 +297,13 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             notes=notes + of_account.details.notes,
         )
         return Plan(steps, added)
+
+    def _default_account(self, directory: views.Directory) -> str:
+        firm = default_account_name(self.name, account_names(directory.accounts))
+        if directory.counts is not None and firm not in likely_accounts(self.name):
+            # The caller then plans again with the whole directory.
+            raise wrong("cannot choose a name for the account", "too many are taken", "account")
+        return firm
 
     def _share_steps(self, facts: Facts, account: views.FirmView) -> list[Step]:
         if len(self.shares) > _SYMBOLS_MAX:

@@ -11,7 +11,9 @@ from oms.admin.defined.limits import account_read
 from oms.admin.fields import described
 from oms.admin.names import Names
 from oms.admin.operation import About, Facts, Query, Read, Role
+from oms.admin.wanted import rows_named_by
 from oms.messages import link, views
+from oms.messages.directory_parts import Also, Wanted
 from oms.messages.enums import CredentialKind
 from oms.messages.queue_places import quantity_ahead
 from oms.messages.trails import percent_of
@@ -36,6 +38,9 @@ class GetDirectory(Query[views.Directory], frozen=True, kw_only=True):
     """List the instruments, accounts, users and sessions."""
 
     about = _about("directory")
+
+    def wanted(self) -> Wanted | None:
+        return None
 
     def answer(self, facts: Facts) -> views.Directory:
         users = [
@@ -78,6 +83,9 @@ class GetRisk(Query[RiskState], frozen=True, kw_only=True):
     """Show kill switches, restrictions, risk limits and trips."""
 
     about = _about("risk")
+
+    def wanted(self) -> Wanted | None:
+        return None
 
     def reads(self, names: Names) -> Sequence[Read]:
         return [account_read(names, one.account_id) for one in names.directory.accounts]
@@ -132,8 +140,12 @@ class GetOrders(Query[OpenOrders], frozen=True, kw_only=True):
 
     user: User
 
+    def wanted(self) -> Wanted | None:
+        return rows_named_by(self, also=Also.ACTIVE_SESSIONS)
+
     def reads(self, names: Names) -> Sequence[Read]:
         own = [one.session_id for one in names.sessions(self.user)]
+        # No view has the orders of one price level, so the queues need the orders of all sessions.
         others = [one.session_id for one in names.directory.sessions if one.live_orders]
         return [
             Read(link.GetOpenOrders(session_id, names.directory.applied_index), link.Orders)

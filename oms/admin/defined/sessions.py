@@ -10,9 +10,11 @@ from oms.admin.instruments import UNSIGNED, ascii_name
 from oms.admin.invalid import usable, wrong
 from oms.admin.names import BLANKS, Names
 from oms.admin.operation import About, Definition, Facts, Operation, Plan, Result, Step, one_step
+from oms.admin.wanted import rows_named_by
 from oms.bounds import SOUP_USER_BYTES
 from oms.messages import admin_commands as ac
 from oms.messages import views
+from oms.messages.directory_parts import Also, Wanted, counts_of
 from oms.messages.enums import Protocol, SessionOption, SessionSetting
 from oms.messages.fix_versions import VERSION_NAMES, parse_version
 
@@ -154,6 +156,9 @@ class AddSession(_Settings, Operation[SessionAdded], frozen=True, kw_only=True):
         str, described("The session's protocol: fix or ouch.", choices=tuple(_PROTOCOLS))
     ] = "fix"
 
+    def wanted(self) -> Wanted | None:
+        return rows_named_by(self, users=[self.name], sessions=[self.name])
+
     def plan(self, facts: Facts) -> Plan[SessionAdded]:
         protocol = _PROTOCOLS.get(self.protocol.lower())
         if protocol is None:
@@ -162,7 +167,7 @@ class AddSession(_Settings, Operation[SessionAdded], frozen=True, kw_only=True):
         user_id, known = facts.names.user(self.user).user_id, facts.directory.sessions
         default = next((one.default_account_id for one in known if one.user_id == user_id), 0)
         new = views.SessionView(
-            session_id=len(known) + 1, user_id=user_id, protocol=protocol,
+            session_id=counts_of(facts.directory).sessions + 1, user_id=user_id, protocol=protocol,
             default_account_id=default, conn_epoch=0, is_logged_in=False, client_seq=0, out_seq=0,
             last_user_ref_num=0,
             options=SessionOption.NUMBERS_LOGINS if protocol is Protocol.FIX else 0,
@@ -202,6 +207,10 @@ class SetSession(_Settings, Operation[Result], frozen=True, kw_only=True):
     ]
     name: Name | None = None
 
+    def wanted(self) -> Wanted | None:
+        names = [self.session, self.name]
+        return rows_named_by(self, users=names, sessions=names, also=Also.OWNERS)
+
     def plan(self, facts: Facts) -> Plan[Result]:
         if self == SetSession(session=self.session):
             raise nothing_named(self)
@@ -210,7 +219,8 @@ class SetSession(_Settings, Operation[Result], frozen=True, kw_only=True):
         note = ""
         if self.session.isdigit() and self.session.lstrip("0") != str(found.session_id):
             note = f"{self.session} was taken as a name, which selects session {found.session_id}"
-        user = facts.directory.users[found.user_id - 1].name.strip(BLANKS)
+        owners = (one for one in facts.directory.users if one.user_id == found.user_id)
+        user = next(owners).name.strip(BLANKS)
         return one_step(f"changed session {self.session} of {user}", command, notes=[note])
 
 

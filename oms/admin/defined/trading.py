@@ -13,7 +13,9 @@ from oms.admin.names import BLANKS
 from oms.admin.new_names import ALL
 from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, Step, one_step
 from oms.admin.trading_day import next_trading_day, parse_date
+from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
+from oms.messages.directory_parts import Also, Wanted
 from oms.messages.enums import Phase, Side
 from oms.messages.records import RULES_OF_ACTS, RULES_OF_GUARANTEES
 
@@ -58,6 +60,11 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             flags=("--for",),
         ),
     ] = 0.0
+
+    def wanted(self) -> Wanted | None:
+        if self.symbol == ALL:
+            return Wanted(also=Also.ALL_INSTRUMENTS)
+        return rows_named_by(self, symbols=[ALL] if self.symbol == _SYMBOL_ALL else ())
 
     def plan(self, facts: Facts) -> Plan[Result]:
         phase = phase_named(self.phase)
@@ -140,6 +147,9 @@ class StartDay(Operation[DayStarted], frozen=True, kw_only=True):
         ]
         | None
     ) = None
+
+    def wanted(self) -> Wanted | None:
+        return Wanted(also=Also.ALL_INSTRUMENTS)
 
     def plan(self, facts: Facts) -> Plan[DayStarted]:
         with usable(f"{self.date!r} is not a valid date", "date"):

@@ -15,8 +15,10 @@ from oms.admin.names import BLANKS, Names
 from oms.admin.new_names import VENUE, check_new_name
 from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Result, Step, one_step
 from oms.admin.passwords import NOT_FOR_OUCH, check_login, password_commands, prepare_password
+from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
 from oms.messages import views
+from oms.messages.directory_parts import Also, Wanted, counts_of
 from oms.messages.enums import CredentialKind, Entitlement, Protocol, SessionOption
 from oms.messages.records import RULES_OF_ACTS
 
@@ -100,6 +102,14 @@ class AddUser(Operation[UserAdded], frozen=True, kw_only=True):
     def prepare(self) -> Prepared:
         return prepare_password(self.password)
 
+    def wanted(self) -> Wanted | None:
+        return rows_named_by(
+            self,
+            participants=[self.participant, str(_OPERATOR_ID)],
+            users=[self.name],
+            also=Also.PARTICIPANTS | Also.FIRST_SESSIONS,
+        )
+
     def plan(self, facts: Facts) -> Plan[UserAdded]:
         names = facts.names
         accounts = [names.account(firm, "accounts") for firm in self.accounts]
@@ -108,7 +118,7 @@ class AddUser(Operation[UserAdded], frozen=True, kw_only=True):
             facts, self.name, number, accounts, owner=names.participant_label(number),
             cancel_on_disconnect=self.cancel_on_disconnect,
         )  # fmt: skip
-        user_id, name = len(facts.directory.users) + 1, self.name.upper()
+        user_id, name = counts_of(facts.directory).users + 1, self.name.upper()
         if self.role is not None:
             if self.role not in ROLES:
                 why = f"the roles are {', '.join(ROLES)}"
@@ -165,7 +175,7 @@ def user_steps(
     """Return the steps that add a user, with a session for each protocol of the venue."""
     directory, prepared = facts.directory, facts.prepared
     by_ouch, others = check_new_user(facts, name), _other_protocols(directory)
-    name, user_id = name.upper(), len(directory.users) + 1
+    name, user_id = name.upper(), counts_of(directory).users + 1
     first = views.CredentialView(0, CredentialKind.OUCH_PASSWORD, *prepared.ouch_hash)
     commands: list[ac.AdminCommand] = [
         ac.AddUser(*UNSIGNED, user_id, participant_id, name.encode(), *prepared.ouch_hash),
@@ -181,7 +191,7 @@ def user_steps(
     ouch = ac.OpenSession(*UNSIGNED, 0, user_id, default_id, Protocol.OUCH, int(options))
     opened = [ouch] if by_ouch else []
     opened += [client_session(ouch, protocol) for protocol in others]
-    for number, one in enumerate(opened, len(directory.sessions) + 1):
+    for number, one in enumerate(opened, counts_of(directory).sessions + 1):
         protocol = "" if one is ouch else f" for {Protocol(one.protocol).name}"
         command = msgspec.structs.replace(one, opened_session_id=number)
         steps.append(Step([command], f"added session {number} of {name}{protocol}"))

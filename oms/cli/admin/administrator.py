@@ -14,10 +14,12 @@ from oms.admin.names import Names
 from oms.admin.operation import Operation, Query, Result
 from oms.admin.performer import Host, Performer
 from oms.admin.session import AdminSession
+from oms.admin.wanted import rows_named_by
 from oms.errors import InvalidArgument
 from oms.local.venue import LocalVenue
 from oms.local.venue_host import VenueHost
-from oms.messages import link, views
+from oms.messages import views
+from oms.messages.directory_parts import Also, Wanted
 
 _R = TypeVar("_R", bound=Result)
 _A = TypeVar("_A")
@@ -96,8 +98,20 @@ def ask(data: Path, query: Query[_A], *, linearizable: bool = False) -> _A:
         return Performer(host).ask(query, linearizable=linearizable)
 
 
-def names_of(session: AdminSession) -> Names:
-    return Names(session.read(link.GetDirectory(), views.Directory))
+def directory_of(data: Path, wanted: Wanted) -> views.Directory:
+    with administrator(data) as session:
+        return session.directory(wanted)
+
+
+def names_of(session: AdminSession, user: str) -> Names:
+    """Read at least a user and the user's accounts. Raises: InvalidField for an unknown user."""
+
+    def checked(directory: views.Directory) -> Names:
+        names = Names(directory)
+        names.user(user)
+        return names
+
+    return session.with_directory(rows_named_by(None, users=[user], also=Also.ACCOUNTS), checked)
 
 
 def applied(event_seq: int, text: str) -> None:

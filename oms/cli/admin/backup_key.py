@@ -38,7 +38,7 @@ def backup_key(
     """
     venue = LocalVenue.open(data)
     with administrator(data) as session:
-        names = names_of(session)
+        names = names_of(session, ADMIN_NAME)
         names.require_rules(ac.RULES_OF_BACKUP_KEYS)
         admin = names.user(ADMIN_NAME)
         free = credentials.free_places(admin.credentials)

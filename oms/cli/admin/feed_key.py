@@ -50,7 +50,7 @@ def feed_key(
     """
     venue = LocalVenue.open(data)
     with administrator(data) as session:
-        names = names_of(session)
+        names = names_of(session, user)
         login = names.user(user)
         readable = {
             account.firm.strip(): account.account_id

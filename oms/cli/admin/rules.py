@@ -21,7 +21,7 @@ from oms.local.releases import ANSWER_S, Releases
 from oms.local.venue import LocalVenue
 from oms.local.venue_host import check_majority
 from oms.messages import admin_commands as ac
-from oms.messages import link, views
+from oms.messages.directory_parts import SETTINGS
 from oms.messages.records import RULES_KNOWN
 
 POLL_S: Final = 0.2
@@ -45,7 +45,7 @@ def rules(
     with contextlib.closing(LocalVenue.open(data)) as venue:
         check_majority(venue)
         session = AdminSession(venue.requests())
-        current = session.read(link.GetDirectory(), views.Directory).rule_version
+        current = session.directory(SETTINGS).rule_version
         if version is None:
             print(f"the venue has rule version {current}")
             for name, release in _releases(venue).by_name.items():

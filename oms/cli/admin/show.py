@@ -1,7 +1,7 @@
 """`oms admin show`: the leader's state as tables, or as JSON with the integers (10^-4 units)."""
 
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
@@ -18,7 +18,7 @@ from oms.admin.defined import queries
 from oms.admin.defined.limits import trip_line, unit_notes
 from oms.admin.defined.queries import plain, plain_fields
 from oms.admin.operation import Query
-from oms.cli.admin.administrator import ask
+from oms.cli.admin.administrator import ask, directory_of
 from oms.cli.admin.directory_tables import currency_names, directory_tables
 from oms.cli.admin.generated import Values, command_function
 from oms.cli.admin.risk_tables import day_limit_rows, limits_rows, risk_tables
@@ -27,6 +27,7 @@ from oms.cli.tables import print_tables, table
 from oms.history.amount_texts import AmountTexts
 from oms.history.log_header import ScaledUnits
 from oms.messages import views
+from oms.messages.directory_parts import Also, Wanted
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
 from oms.messages.queue_places import PEGS
 from oms.messages.trails import percent_of
@@ -108,7 +109,8 @@ def _show_account(asked: _Asked[queries.GetAccount], found: views.AccountView) -
     if asked.as_json:
         _print_json(found)
         return
-    directory = ask(asked.data, queries.GetDirectory())
+    held = tuple(one.instrument_id for one in found.positions)
+    directory = directory_of(asked.data, Wanted(instrument_ids=held, also=Also.UNUSUAL_INSTRUMENTS))
     symbols = {i.instrument_id: i.symbol.strip("\0 ") for i in directory.instruments}
     scales = {i.instrument_id: i.quantity_scale for i in directory.instruments}
     codes = currency_names(directory)
@@ -170,7 +172,7 @@ def _show_book(asked: _Asked[queries.GetBook], found: views.BookView) -> None:
     if asked.as_json:
         _print_json(found)
         return
-    one = ask(asked.data, queries.GetDirectory()).instruments[found.instrument_id - 1]
+    one = _instruments(asked.data, [found.instrument_id])[found.instrument_id]
     made = table(
         f"{asked.query.symbol} at log index {found.applied_index}",
         ("orders", "bid size", "bid", "offer", "offer size", "orders"),
@@ -197,8 +199,7 @@ def _show_orders(asked: _Asked[queries.GetOrders], found: queries.OpenOrders) ->
         shown = {"applied_index": found.applied_index, "orders": listed, "session": None}
         print(json.dumps(shown, indent=2))
         return
-    directory = ask(asked.data, queries.GetDirectory())
-    instruments = {one.instrument_id: one for one in directory.instruments}
+    instruments = _instruments(asked.data, {order.instrument_id for order in found.orders})
     made = table(
         f"open orders of {asked.query.user} at log index {found.applied_index}",
         ("order", "UserRefNum", "instrument", "side", "type", "price", "open", "executed", "ahead"),
@@ -223,7 +224,7 @@ def _show_orders(asked: _Asked[queries.GetOrders], found: queries.OpenOrders) ->
 
 @_shows(queries.GetTotals, "The command exits with code 1 if they differ.")
 def _show_totals(asked: _Asked[queries.GetTotals], found: views.Totals) -> None:
-    directory = ask(asked.data, queries.GetDirectory())
+    directory = directory_of(asked.data, Wanted(also=Also.ALL_INSTRUMENTS))
     instruments = {one.instrument_id: one for one in directory.instruments}
     codes = currency_names(directory)
     rows: list[tuple[str, int, int]] = []
@@ -253,6 +254,11 @@ def _show_totals(asked: _Asked[queries.GetTotals], found: views.Totals) -> None:
             made.add_row(one.symbol.strip("\0 "), *texts)
         print_tables(made)
     raise typer.Exit(int(not found.is_balanced))
+
+
+def _instruments(data: Path, ids: Iterable[int]) -> dict[int, views.InstrumentView]:
+    found = directory_of(data, Wanted(instrument_ids=tuple(ids))).instruments
+    return {one.instrument_id: one for one in found}
 
 
 def _limits_table(found: views.AccountView) -> Table:

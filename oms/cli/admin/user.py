@@ -74,7 +74,7 @@ def api_key(data: Path, name: str) -> tuple[str, str]:
     """Return the ID and secret of a user's API key, which is created if the user has none."""
     secrets = api_secrets_in(open_folder(data).keys)
     with administrator(data) as session:
-        user = names_of(session).user(name)
+        user = names_of(session, name).user(name)
     for view in user.credentials:
         if view.kind == CredentialKind.API_KEY and view.salt.rstrip(b"\0") == secrets.number:
             key_id = credentials.public_text(view)

@@ -88,8 +88,10 @@ class FakeVenue:
                 own = [event for event in self.stream if event.session_id == session_id]
                 data = b"".join(EVENT.pack(*event) for event in own[from_out_seq - 1 :])
                 reply = link.Records(data, self.engine.applied_index, 1, is_end=True)
-            case link.GetDirectory():
+            case link.GetDirectory(wanted=None):
                 reply = self.engine.directory()
+            case link.GetDirectory(wanted=wanted):
+                reply = self.engine.directory_part(wanted)
             case link.GetAccount(account_id):
                 reply = self.engine.account(account_id)
             case link.GetTotals():
