@@ -78,8 +78,8 @@ def _read_directory(session: AdminSession) -> views.Directory:
 def _send(session: AdminSession, group: Sequence[Work]) -> None:
     """Take each step for several traders at once.
 
-    Every process of the venue reads the whole directory after a change, so this is much faster
-    than one command at a time. A step begins only when the previous step has succeeded for all.
+    The commands then share log entries and disk syncs, so this is much faster than one command at
+    a time. A step begins only when the previous step has succeeded for all.
     """
     steps: dict[type, list[ac.AdminCommand]] = {kind: [] for kind in COMMAND_ORDER}
     for work in group:
