@@ -1,8 +1,9 @@
 """Performs an administrative operation for a user of the REST API, exactly once for each key.
 
 The log is first asked whether it knows the key. Its answer also proves that the gateway has seen
-every earlier revocation. The operation is then planned with a fresh directory and sent as one act.
-If the directory changes in between, the engine rejects the act and these steps are repeated.
+every earlier revocation. The operation is then planned with fresh rows of the directory, and sent
+as one act. If the directory changes in between, the engine rejects the act and these steps are
+repeated. Only errors, and repeats that another process has applied, read the whole directory.
 """
 
 import asyncio
@@ -22,6 +23,7 @@ from oms.admin.defined.money import as_repeat
 from oms.admin.invalid import InvalidField
 from oms.admin.names import Names as AdminNames
 from oms.admin.operation import ApiSecrets, Facts, Operation, Plan, Prepared, Result
+from oms.admin.wanted import with_user
 from oms.bounds import ACT_COMMANDS_MAX, ACT_KEYS_MAX
 from oms.errors import QuorateError
 from oms.gateways.api.acts import ActAnswer, Acts
@@ -123,13 +125,14 @@ class Performer:
     async def _attempt(self, request: _Request) -> Performed | None:
         """Return None if the operation must be planned again."""
         answer = await self._ask_for_key(request)
-        directory, _ = await self._venue.questions.ask(GetDirectory(), Directory)
-        asker = self._authorize(request, directory)
+        wanted = with_user(request.operation.wanted(), request.call.asker.user.user_id)
+        directory, _ = await self._venue.questions.ask(GetDirectory(wanted=wanted), Directory)
+        self._authorize(request, directory)
         if answer.is_repeat or answer.reason != RejectReason.UNKNOWN_ID:
             answer = await continue_act(self._acts, request.probe, answer, key=request.key)
             return await self._conclude(request, answer, directory)
         try:
-            plan = await self._plan_for(asker, request, directory)
+            plan, directory = await self._plan_for(request, directory)
         except QuorateError:
             # Another gateway may have applied the same request since the question above.
             if (await self._ask_for_key(request)).is_repeat:
@@ -163,10 +166,22 @@ class Performer:
         require_role(asker, *ROLES_FOR[request.operation.about.role])
         return asker
 
-    async def _plan_for(self, asker: Asker, request: _Request, whole: Directory) -> Plan[Result]:
-        """Plan the operation. An error shows a risk officer nothing of other participants."""
+    async def _whole(self, directory: Directory) -> Directory:
+        if directory.counts is None:
+            return directory
+        return (await self._venue.questions.ask(GetDirectory(), Directory))[0]
+
+    async def _plan_for(
+        self, request: _Request, directory: Directory
+    ) -> tuple[Plan[Result], Directory]:
+        """Return the plan and its directory. An error shows a risk officer no other participant."""
+        if directory.counts is not None:
+            with contextlib.suppress(QuorateError):
+                return await self._plan(request, directory), directory
+        whole = await self._whole(directory)
+        asker = self._authorize(request, whole)
         try:
-            return await self._plan(request, whole)
+            return await self._plan(request, whole), whole
         except QuorateError:
             if oversees_all(asker):
                 raise
@@ -225,7 +240,10 @@ class Performer:
         if answer.reason:
             answer = answer._replace(bad_field=first.bad_field)
             account = await self._account_concerned(plan, answer)
-            known = None if answer.is_repeat else directory
+            known = None
+            if not answer.is_repeat:
+                with contextlib.suppress(Refusal):
+                    known = await self._whole(directory)
             is_officer = Role.ADMINISTRATOR not in roles_of(request.call.asker)
             raise refusals.rejected(
                 request.operation, answer, plan, known, account, is_officer=is_officer
@@ -255,7 +273,7 @@ class Performer:
     ) -> Result | None:
         """Derive the result of an operation that another process has applied."""
         with contextlib.suppress(QuorateError, Refusal):
-            for before in directories_before(request.operation, directory):
+            for before in directories_before(request.operation, await self._whole(directory)):
                 plan = await self._plan(request, before)
                 if len(plan.commands) == answer.applied:
                     result = plan.result(answer.event_seq)

@@ -8,7 +8,8 @@ import asyncio
 import heapq
 from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable
-from typing import Annotated, Final, TypeVar
+from functools import partial
+from typing import Annotated, Final, NamedTuple, TypeVar
 
 from msgspec import Meta
 from msgspec.structs import asdict
@@ -18,6 +19,7 @@ from oms.admin.defined.capacities import capacities_of
 from oms.admin.invalid import InvalidField
 from oms.admin.names import Names as AdminNames
 from oms.admin.payouts import payout_of, per_share_of
+from oms.admin.wanted import rows_named_by
 from oms.gateways.api.calls import Answer, Call, NoParameters, Route
 from oms.gateways.api.fields import Name, SeqText
 from oms.gateways.api.names import Asker, Names
@@ -25,6 +27,7 @@ from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.roles import (
     Role,
     overseen_accounts,
+    oversees,
     require_administration,
     require_role,
     roles_of,
@@ -35,6 +38,7 @@ from oms.gateways.http.admin import refusals, settings
 from oms.gateways.http.admin.scope import visible_directory
 from oms.gateways.http.admin.settings import unless_0, unpadded
 from oms.messages import link, views, words
+from oms.messages.directory_parts import Also, Wanted, account_in, participant_in
 from oms.messages.enums import CredentialKind, Entitlement
 from oms.messages.records import RULES_OF_ACTS
 from oms.messages.words import MONEY_DIGITS
@@ -42,6 +46,7 @@ from oms.messages.words import MONEY_DIGITS
 ROWS_MAX: Final = 200
 ORDERS_MAX: Final = 5_000  # Every page reads all open orders, so few large pages cost the least.
 _OF_VENUE: Final = (Role.ADMINISTRATOR, Role.AUDITOR)
+_ACTIVE_SESSIONS: Final = Wanted(also=Also.ACTIVE_SESSIONS | Also.OWNERS)
 _READS_AT_ONCE: Final = 16  # This saves round trips, and lets orders pass between two batches.
 
 _T = TypeVar("_T")
@@ -75,6 +80,12 @@ class PayoutWanted(NoParameters, frozen=True, kw_only=True):
     per_share: Annotated[str, Meta(max_length=64)]
 
 
+class _FoundOrders(NamedTuple):
+    directory: views.Directory  # It has the sessions that were read, and their users.
+    orders: list[views.OrderView]  # These are the first orders after the cursor.
+    total: int  # This also counts the orders of other pages.
+
+
 async def _me(call: Call) -> Answer:
     """Get the user's name, participant, roles and permissions."""
     asker, names = call.asker, call.venue.names
@@ -88,7 +99,7 @@ async def _me(call: Call) -> Answer:
     return Answer(
         a.Me(
             user=unpadded(asker.user.name),
-            participant=_participants(names.directory)[asker.user.participant_id],
+            participant=_participant(names.directory, asker.user.participant_id),
             roles=list(roles_of(asker)),
             accounts=_permissions(asker.user, names),
             administration=obstacle,
@@ -138,7 +149,7 @@ async def _credentials(call: Call) -> Answer:
     """List the numbers and kinds of a user's passwords and keys, so that one can be revoked."""
     _admit(call, Role.ADMINISTRATOR)
     name = call.expect(UserWanted).user
-    users = call.venue.names.directory.users
+    users = (await _read_rows(call, rows_named_by(None, users=[name]))).users
     user = next((one for one in users if unpadded(one.name) == name.upper()), None)
     if user is None:
         raise Refusal("NOT_FOUND", f"user {name!r} does not exist")
@@ -170,17 +181,8 @@ async def _limits(call: Call) -> Answer:
 async def _orders(call: Call) -> Answer:
     """List the open orders of the accounts that the user's role covers."""
     account_ids, wanted = set(_wanted_accounts(call)), call.expect(RowsWanted)
-    ask, after = call.venue.questions.ask, int(wanted.cursor or 0)
-    directory, _ = await ask(link.GetDirectory(), views.Directory)
-    orders: list[views.OrderView] = []
-    active = [one.session_id for one in directory.sessions if one.live_orders]
-    async for found, _ in _read_each(active, lambda one: ask(link.GetOpenOrders(one), link.Orders)):
-        orders += (
-            one for one in found.orders if one.account_id in account_ids and one.order_id > after
-        )
-        if len(orders) > 2 * wanted.limit:
-            orders = heapq.nsmallest(wanted.limit + 1, orders, key=lambda one: one.order_id)
-    orders.sort(key=lambda one: one.order_id)
+    found = None if wanted.account is None else await _orders_of_grantees(call, *account_ids)
+    directory, orders, _ = found or await _read_orders(call, _ACTIVE_SESSIONS, account_ids)
     visible = visible_directory(call.asker, directory)
     users = {one.user_id: unpadded(one.name) for one in visible.users}
     owners = {one.session_id: users[one.user_id] for one in visible.sessions}
@@ -189,6 +191,33 @@ async def _orders(call: Call) -> Answer:
     ]
     cursor = rows[-1].order_id if len(orders) > wanted.limit else None
     return Answer(a.OpenOrderPage(orders=rows, next=cursor))
+
+
+async def _orders_of_grantees(call: Call, account_id: int) -> _FoundOrders | None:
+    """Read an account's orders from its users' sessions. Return None if they are not all there.
+
+    An order stays open when its user loses the permission on the account.
+    """
+    rows = Wanted(account_ids=(account_id,), also=Also.GRANTEES | Also.SESSIONS)
+    found = await _read_orders(call, rows, {account_id})
+    request = link.GetAccount(account_id, instrument_ids=())
+    account, _ = await call.venue.questions.ask(request, views.AccountView)
+    return found if found.total == account.live_orders else None
+
+
+async def _read_orders(call: Call, rows: Wanted, account_ids: set[int]) -> _FoundOrders:
+    """Read the orders that the selected sessions have for these accounts."""
+    wanted, ask = call.expect(RowsWanted), call.venue.questions.ask
+    directory, after, total = await _read_rows(call, rows), int(wanted.cursor or 0), 0
+    orders: list[views.OrderView] = []
+    active = [one.session_id for one in directory.sessions if one.live_orders]
+    async for found, _ in _read_each(active, lambda one: ask(link.GetOpenOrders(one), link.Orders)):
+        own = [one for one in found.orders if one.account_id in account_ids]
+        total += len(own)
+        orders += (one for one in own if one.order_id > after)
+        if len(orders) > 2 * wanted.limit:
+            orders = heapq.nsmallest(wanted.limit + 1, orders, key=lambda one: one.order_id)
+    return _FoundOrders(directory, sorted(orders, key=lambda one: one.order_id), total)
 
 
 async def _totals(call: Call) -> Answer:
@@ -223,7 +252,7 @@ async def _payout(call: Call) -> Answer:
     """Count an instrument's holders, and add up what a dividend or delisting would pay them."""
     _admit(call, *_OF_VENUE)
     wanted, questions = call.expect(PayoutWanted), call.venue.questions
-    directory, _ = await questions.ask(link.GetDirectory(), views.Directory)
+    directory = await _read_rows(call, rows_named_by(wanted, also=Also.HOLDERS))
     try:
         instrument = AdminNames(directory).instrument(wanted.symbol)
     except InvalidField:
@@ -233,7 +262,11 @@ async def _payout(call: Call) -> Answer:
         per_share = per_share_of(wanted.per_share, currency, "per_share")
     except InvalidField as error:
         raise wrong_field("per_share", f"is invalid: {error.why}") from None
-    found = _read_each([one.account_id for one in directory.accounts], questions.account)
+    position = partial(link.GetAccount, instrument_ids=(instrument.instrument_id,))
+    found = _read_each(
+        [one.account_id for one in directory.accounts],
+        lambda account_id: questions.ask(position(account_id), views.AccountView),
+    )
     payout = payout_of([one async for one, _ in found], instrument, per_share)
     return Answer(
         a.Payout(
@@ -243,6 +276,10 @@ async def _payout(call: Call) -> Answer:
             net=write_decimal(payout.net, MONEY_DIGITS),
         )
     )  # fmt: skip
+
+
+async def _read_rows(call: Call, rows: Wanted | None) -> views.Directory:
+    return (await call.venue.questions.ask(link.GetDirectory(wanted=rows), views.Directory))[0]
 
 
 async def _read_each(ids: list[int], read: Callable[[int], Awaitable[_T]]) -> AsyncIterator[_T]:
@@ -260,12 +297,12 @@ def _admit(call: Call, *roles: Role) -> None:
 def _wanted_accounts(call: Call) -> list[int]:
     _admit(call)
     names, name = call.venue.names, call.expect(RowsWanted).account
-    overseen = overseen_accounts(call.asker, names)
     if name is None:
-        return overseen
-    if names.account_id(name) not in overseen:
+        return overseen_accounts(call.asker, names)
+    account = account_in(names.directory, names.account_id(name))
+    if account is None or not oversees(call.asker, account.participant_id):
         raise Refusal("NOT_FOUND", f"account {name!r} does not exist, or the user may not read it")
-    return [names.account_id(name)]
+    return [account.account_id]
 
 
 def _page_of_accounts(call: Call) -> tuple[list[int], str | None]:
@@ -273,6 +310,11 @@ def _page_of_accounts(call: Call) -> tuple[list[int], str | None]:
     rest = [number for number in _wanted_accounts(call) if number > int(wanted.cursor or 0)]
     page = rest[: wanted.limit]
     return page, str(page[-1]) if len(rest) > len(page) else None
+
+
+def _participant(directory: views.Directory, participant_id: int) -> str:
+    found = participant_in(directory, participant_id)
+    return str(participant_id) if found is None else unpadded(found.name)
 
 
 def _participants(directory: views.Directory) -> dict[int, str]:

@@ -32,3 +32,24 @@ def test_pages_of_any_size_contain_every_row_once(monkeypatch):
             assert await read_all(world, name, "account", 200) == [*ACCOUNTS.values()]
 
     play_administered(scenario)
+
+
+def test_an_account_lists_the_order_of_a_user_who_has_lost_the_permission():
+    async def scenario(world):
+        async def listed():
+            page = (await world.get("ADA", "orders?account=A1")).body
+            return [(row["order_id"], row["user"]) for row in page["orders"]]
+
+        world.own("grant", user="U2", account="A1", rights="enter,cancel,read")
+        await world.caught_up()
+        entered = []
+        for user in ("U1", "U2"):
+            response = await world.call(user, "POST", "/v1/orders", order(user, account="A1"))
+            entered.append((response.body["order_id"], user))
+        await world.call("U2", "POST", "/v1/orders", order("other", account="A2"))
+        assert await listed() == entered
+        world.own("grant", user="U2", account="A1", rights="none")
+        await world.caught_up()
+        assert await listed() == entered
+
+    play_administered(scenario)
