@@ -254,10 +254,15 @@ class Submit(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=9):
 
 
 class GetTotals(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=10):
-    """-> Totals, which show that no money and no shares are lost."""
+    """-> Totals, which show that no money and no shares are lost.
+
+    With `issued_of`, the response has only `cash_issued` and these instruments' `shares_issued`,
+    and the node does not add up the accounts. Releases up to 0.35.0 always return all totals.
+    """
 
     min_index: int = 0
     linearizable: bool = False
+    issued_of: tuple[U32, ...] | None = None
 
 
 class CreateSnapshot(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=11):

@@ -1,6 +1,6 @@
 """The operations that add participants, accounts and traders."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
 import msgspec
@@ -22,7 +22,7 @@ from oms.admin.fields import I64_MAX, described
 from oms.admin.genesis import add_account
 from oms.admin.instruments import UNSIGNED, ascii_name
 from oms.admin.invalid import of_item, usable, wrong
-from oms.admin.names import Names, quantity_of
+from oms.admin.names import BLANKS, Names, quantity_of
 from oms.admin.new_names import account_names, check_new_name, default_account_name, likely_accounts
 from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Read, Result, Step
 from oms.admin.passwords import prepare_password
@@ -35,7 +35,6 @@ from oms.messages.decimals import quantity_text, to_money, to_text
 from oms.messages.directory_parts import Also, Wanted, counts_of
 from oms.messages.enums import RiskScope
 
-_TOTALS: Final = Read(link.GetTotals(), views.Totals)
 _SYMBOLS_MAX: Final = 20  # With the other commands of a trader, they fit into one act.
 
 Cash = Annotated[
@@ -134,7 +133,7 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
 
     def reads(self, names: Names) -> Sequence[Read]:
         del names
-        return [] if self.cash == "0" else [_TOTALS]
+        return [] if self.cash == "0" else [_issued_read(())]
 
     def plan(self, facts: Facts) -> Plan[AccountAdded]:
         number = facts.names.participant_id(self.participant)
@@ -182,6 +181,10 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         config = AccountConfig(self.account, self.participant, name=self.name, **given)
         with usable(what, "name"):  # The other fields have been checked.
             return add_account(config, number, participant_id)
+
+
+def _issued_read(instrument_ids: Iterable[int]) -> Read:
+    return Read(link.GetTotals(issued_of=tuple(instrument_ids)), views.Totals)
 
 
 def _check_total(total: int, what: str, field: str) -> None:
@@ -262,7 +265,11 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
     def reads(self, names: Names) -> Sequence[Read]:
         if self.cash == "0" and not self.shares:
             return []
-        return [_TOTALS, *position_reads(names.directory, len(self.shares))]
+        instruments = names.directory.instruments
+        named = (
+            one.instrument_id for one in instruments if one.symbol.strip(BLANKS) in self.shares
+        )
+        return [_issued_read(named), *position_reads(names.directory, len(self.shares))]
 
     def plan(self, facts: Facts) -> Plan[TraderAdded]:
         names, user = facts.names, self.name.upper()

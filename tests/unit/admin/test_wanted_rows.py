@@ -9,10 +9,12 @@ from oms.admin.names import Names
 from oms.admin.operation import ApiSecrets, Facts, Hash, Prepared, Query
 from oms.admin.operations import OPERATIONS, QUERIES
 from oms.admin.payouts import payout_of
+from oms.bounds import MONEY_MAX
 from oms.errors import QuorateError
 from oms.lab import Market
 from oms.lab.administrator import InMemory
 from oms.messages import link
+from oms.messages.decimals import to_text
 from oms.messages.directory_parts import counts_of
 from tests.unit.admin.import_venue import ImportVenue, quick_hashes  # noqa: F401
 from tests.unit.admin.test_session import NOW_NS
@@ -233,6 +235,20 @@ def test_a_default_account_name_is_free_although_the_likely_ones_are_taken(marke
     for name in ("NORA", *(f"NOR{digit}" for digit in range(2, 10)), "NO10", "NO11"):
         admin.add_account(name, participant="NORTH")
     assert admin.add_trader("NORA").account == "NO12"
+
+
+@pytest.mark.parametrize("field", ["cash", "shares"])
+def test_a_trader_may_get_exactly_what_can_still_be_issued(market, field):
+    def add(name, more):
+        cash = to_text(MONEY_MAX - totals.cash_issued + more).replace(",", "")
+        shares = {"OAK": MONEY_MAX - totals.shares_issued[oak] + more}
+        admin.add_trader(name, **{field: cash if field == "cash" else shares})
+
+    admin = market.administrator
+    totals, oak = admin.totals(), Names(admin.directory()).instrument("OAK").instrument_id
+    with pytest.raises(InvalidField, match="exceed what the venue can hold"):
+        add("NORA", 1)
+    add("NORA", 0)
 
 
 def test_a_dividend_reports_its_holders_without_reading_an_account(market):
