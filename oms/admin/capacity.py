@@ -17,6 +17,7 @@ from oms.messages.directory_parts import counts_of
 from oms.messages.enums import Table
 from oms.messages.full_tables import CONTENTS
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_GROWTH
 
 
 def check_capacity(facts: Facts, commands: Sequence[ac.AdminCommand]) -> None:
@@ -40,14 +41,13 @@ def shortages(facts: Facts, commands: Sequence[ac.AdminCommand]) -> list[str]:
     """
     directory, counts = facts.directory, counts_of(facts.directory)
     needed = Counter(TABLES.get(type(command)) for command in commands)
-    positions = {one.account_id: len(one.positions) for one in facts.views(views.AccountView)}
     used = {
         Table.INSTRUMENTS: counts.instruments,
         Table.PARTICIPANTS: counts.participants,
         Table.ACCOUNTS: counts.accounts,
         Table.USERS: counts.users,
         Table.SESSIONS: counts.sessions,
-        Table.POSITIONS: sum(positions.values()),
+        Table.POSITIONS: _used_positions(facts),
     }
     found = []
     for table, count in used.items():
@@ -60,12 +60,21 @@ def shortages(facts: Facts, commands: Sequence[ac.AdminCommand]) -> list[str]:
     return found
 
 
+def _used_positions(facts: Facts) -> int:
+    for usage in facts.views(link.Usage):
+        return next(one.used for one in usage.tables if one.table == Table.POSITIONS)
+    by_account = {one.account_id: len(one.positions) for one in facts.views(views.AccountView)}
+    return sum(by_account.values())
+
+
 def position_reads(directory: views.Directory, needed: int) -> list[Read]:
     """Return the requests that count the positions, unless `needed` more are certain to fit."""
     size, counts = directory.capacities.get("positions_max"), counts_of(directory)
     possible = counts.accounts * counts.instruments
     if not needed or size is None or possible + needed <= size:
         return []
+    if directory.rule_version >= RULES_GROWTH:  # Before it, a node may not know this request.
+        return [Read(link.GetUsage(directory.applied_index), link.Usage)]
     return [
         Read(link.GetAccount(account_id, directory.applied_index), views.AccountView)
         for account_id in range(1, counts.accounts + 1)

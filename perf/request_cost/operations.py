@@ -91,7 +91,7 @@ FIELDS: Final[dict[str, Callable[[SizedVenue, int], Values]]] = {
     "delist": lambda venue, n: {
         "symbol": _halted(venue, held(20 + n)), "price": "10.00", "key": 1 + NUMBERS_MAX + n,
     },
-    "set-capacity": lambda _, n: {"client_order_ids": 4_000_000 + n},
+    "set-capacity": lambda _, n: {"orders": 20_000 + n},
     "add-currency": lambda _, n: {"code": f"QQ{string.ascii_uppercase[n]}", "rate": "1"},
     "add-participant": lambda _, n: {"name": f"FIRM{n}"},
     "add-account": lambda _, n: {"account": f"A{n}", "participant": TRADER, "cash": "1000"},
@@ -104,7 +104,7 @@ FIELDS: Final[dict[str, Callable[[SizedVenue, int], Values]]] = {
 def operation_cases() -> Iterator[Case]:
     yield Case("REST POST /v1/me/password", _own_password)
     for names in (*((name,) for name in FIELDS), _DAY):
-        label, concerns_all = " ".join(names), names == _DAY
+        label, concerns_all = " ".join(names), names in {_DAY, ("set-capacity",)}
         yield Case(f"Python {label}", partial(_request, _in_python, names, 0), concerns_all)
         if all(name in OFFERED for name in names):
             prepare = partial(_request, _by_rest, names, NUMBERS_MAX // 2)

@@ -94,6 +94,8 @@ class FakeVenue:
                 reply = self.engine.directory_part(wanted)
             case link.GetAccount(account_id):
                 reply = self.engine.account(account_id)
+            case link.GetUsage():
+                reply = link.Usage(self.engine.applied_index, self.engine.usage())
             case link.GetTotals():
                 reply = self.engine.totals()
             case _:

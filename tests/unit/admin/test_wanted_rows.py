@@ -76,11 +76,13 @@ EXAMPLES = {
     "book": {"symbol": "OAK"},
     "orders": {"user": "GUEST"},
     "totals": {},
+    "capacity": {},
     "credentials": {"user": "GUEST"},
 }
 FURTHER_EXAMPLES = [
     ("add-user", {"name": "ZOE", "accounts": ["GST"]}),
     ("add-instrument", {"symbol": "NEW", "phase": "HALTED"}),
+    ("set-capacity", {"accounts": 2_000}),
     ("kill", {"scope": "instrument", "name": "OAK"}),
     ("kill", {"scope": "account", "name": "GST"}),
     ("unkill", {"scope": "user", "name": "GUEST"}),
@@ -141,6 +143,8 @@ class Venue(ImportVenue):
                 return link.Orders(0, self.engine.session_orders(session_id))
             case link.GetAccount(account_id):
                 return self.engine.account(account_id)
+            case link.GetUsage():
+                return link.Usage(0, self.engine.usage())
         return self.engine.totals()
 
 
@@ -148,8 +152,8 @@ def variations(kind, example):
     for field in fields.fields_of(kind):
         if field.kind is str:
             yield from (example | {field.name: text} for text in TEXTS)
-        elif field.name == "accounts":
-            yield from (example | {"accounts": [text]} for text in TEXTS)
+        elif field.kind == list[str]:
+            yield from (example | {field.name: [text]} for text in TEXTS)
         elif field.name == "shares":
             yield from (example | {"shares": {text: "1"}} for text in TEXTS)
 
