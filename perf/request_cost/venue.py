@@ -98,21 +98,21 @@ class SizedVenue:
     def applied_index(self) -> int:
         return max(one.applied_index for one in self.local.statuses(WAIT_S).values() if one)
 
-    def await_history(self) -> None:
-        """Wait until the reporting database has every entry of the log."""
+    def await_history(self, *, with_state: bool = False) -> None:
+        """Wait until the reporting database has every entry, and perhaps the engine's state."""
         wanted, deadline = self.applied_index(), time.monotonic() + WAIT_S
-        while self._stored_index() < wanted:
+        while self._stored_index("state" if with_state else "progress") < wanted:
             if time.monotonic() > deadline:
                 raise SystemExit(f"no figure: `history` did not reach log index {wanted}")
             time.sleep(_POLL_S)
 
-    def _stored_index(self) -> int:
+    def _stored_index(self, table: str) -> int:
         path = path_of(ReportPaths(self.local.folder.path, None, None))
         with (
             contextlib.suppress(sqlite3.OperationalError),  # The database does not exist yet.
             contextlib.closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as db,
         ):
-            return int(db.execute("SELECT coalesce(max(log_index), 0) FROM progress").fetchone()[0])
+            return int(db.execute(f"SELECT coalesce(max(log_index), 0) FROM {table}").fetchone()[0])
         return 0
 
     def reconnect(self) -> None:
