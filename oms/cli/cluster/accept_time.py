@@ -22,7 +22,7 @@ app = typer.Typer()
 
 @app.command()
 def accept_time(data: Data) -> None:
-    """Adopt a forward step of the hosts' clocks that the nodes have refused.
+    """Adopt a forward clock step that the nodes have refused.
 
     Check first that the new time is correct, because the log's time can never go back. Orders that
     expire before the new time expire at once, and a trading schedule continues at the new time.

@@ -15,11 +15,7 @@ add_later(
         ("status", "health", "Show each node's role, lag, digest, clock and disk space."),
         ("health", "health", "Check the health of the cluster, and suggest a remedy."),
         ("transfer", "transfer", "Transfer leadership to another node (planned failover)."),
-        (
-            "accept-time",
-            "accept_time",
-            "Adopt a forward step of the hosts' clocks that the nodes have refused.",
-        ),
+        ("accept-time", "accept_time", "Adopt a forward clock step that the nodes have refused."),
         ("replace", "replace", "Replace a lost node with a new, empty node."),
         ("resize", "resize", "Change a stopped venue to one, three or five nodes."),
         ("restart", "restart", "Restart every process, one at a time, while the venue trades."),
