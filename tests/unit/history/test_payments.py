@@ -194,3 +194,22 @@ def test_a_new_venue_forgets_its_keys_at_a_reset(tmp_path, days):
     days.administer(deposit, deposit, (ac.ForgetNames, 0, 1), deposit)
     update(tmp_path, days)
     assert ("CLOSING", "102") in report(tmp_path, "what balance", "statement", "--account", "FEE")
+
+
+def test_the_history_of_a_stop_order_has_each_new_stop_price(tmp_path, days):
+    days.order("NRTH", BUY, 10, "9.90")
+    days.say(
+        c.NewOrder(
+            *days._sign(STH + 1), OUCH_POLICY, 99, STH, ALDER, SELL, OrdType.STOP_LIMIT,
+            TimeInForce.DAY, 7, 9_4000, b"stop", b"", *b"YANN", stop_price=9_5000,
+        )
+    )  # fmt: skip
+    days.administer(HALT, (ac.PayDividend, ALDER, 500_000, 1), (ac.SplitShares, ALDER, 2, 1))
+    assert update(tmp_path, days) == update(tmp_path / "general", days, has_fast_path=False)
+    rows = report(tmp_path, "reason explanation", "order", "stop")
+    assert [(reason, text.partition(",")[0]) for reason, text in rows] == [
+        ("", "stop price 9.5"),
+        ("DIVIDEND", "stop price 9"),
+        ("SPLIT", "stop price 4.5"),
+    ]
+    assert report(tmp_path, "explanation", "order", 1) == [("",)] * 3
