@@ -80,6 +80,7 @@ class Refusal(Exception):
     is_replayed: bool = False
     reason: str | None = None  # the venue's reason, where there are no figures
     applied: int | None = None  # the commands of an administrative operation that took effect
+    is_delisted: bool = False  # Whether a delisting is the cause of MARKET_CLOSED.
 
     def __str__(self) -> str:
         return self.detail

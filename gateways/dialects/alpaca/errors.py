@@ -30,6 +30,6 @@ def translate_error(
     body["quorate"]["code"] = refusal.code
     if operation.startswith("PATCH"):  # A replace calls `trail_price` by another name.
         body["message"] = body["message"].replace("trail_price", "trail")
-    if meaning in _PHRASES:
+    if meaning in _PHRASES and not refusal.is_delisted:
         body["message"] = f"{_PHRASES[meaning]}: {body['message']}"
     return status, body

@@ -53,7 +53,10 @@ def translate_error(
     elif operation.startswith("DELETE") and number == _NEW_ORDER_REJECTED:
         number = _CANCEL_REJECTED
     own = {"code": refusal.code, "detail": detail}
-    return error.status, {"code": number, "msg": error.text.format(name) or detail, "quorate": own}
+    text = error.text.format(name) or detail
+    if refusal.is_delisted:
+        text += " The symbol was delisted."
+    return error.status, {"code": number, "msg": text, "quorate": own}
 
 
 def _cause(refusal: Refusal, name: str, parameters: Mapping[str, str]) -> str:

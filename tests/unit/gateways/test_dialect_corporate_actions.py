@@ -8,14 +8,14 @@ import pytest
 from oms.gateways.api import past_days
 from oms.gateways.dialects import history
 from oms.messages import admin_commands as ac
-from oms.messages.enums import KillScope
+from oms.messages.enums import KillScope, Phase
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, column, values
-from tests.unit.gateways.binance_client import call, other_enters, user_stream
-from tests.unit.gateways.served_api import play
+from tests.unit.gateways.binance_client import call, error, other_enters, user_stream
+from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_alpaca import ask
 from tests.unit.gateways.test_alpaca_account import fill, profit_of_the_day, without_shares
 from tests.unit.gateways.test_binance import give_key
-from tests.unit.gateways.test_binance_orders import limit
+from tests.unit.gateways.test_binance_orders import LIMIT, limit
 from tests.unit.gateways.test_binance_user_events import letters
 from tests.unit.gateways.traded_market import with_api_key
 
@@ -219,5 +219,30 @@ def test_binance_follows_a_partly_filled_order_and_the_balances():
             served.venue.run()
             info = await served.call("GET", "/binance/api/v3/exchangeInfo?symbol=OAK")
             assert column(info.body["symbols"], "status") == ["BREAK"]
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("is_delisted", [True, False])
+def test_a_rejected_order_names_the_delisting_and_keeps_its_codes(is_delisted):
+    async def scenario(served):
+        market = with_api_key(served)
+        market.set_phase("OAK", Phase.CLOSED)
+        if is_delisted:
+            market.delist("OAK", "55", key=1)
+        served.venue.run()
+        give_key(served)
+        terms = {"side": "buy", "type": "limit", "time_in_force": "day", "limit_price": "99"}
+        alpaca = await ask(served, "POST", "/orders", symbol="OAK", qty="1", **terms)
+        binance = await error(served, "POST", "order", **LIMIT)
+        await served.log_in()
+        rest = await served.call("POST", "/v1/orders", order("late"))
+        assert (rest.status, rest.body["code"]) == (422, "MARKET_CLOSED")
+        assert (alpaca.status, alpaca.body["quorate"]["code"]) == (422, "MARKET_CLOSED")
+        assert binance["code"] == -2010
+        assert binance["msg"].startswith("Market is closed.")
+        for text in (rest.body["detail"], alpaca.body["message"], binance["msg"]):
+            assert ("was delisted" in text) == is_delisted, text
+        assert ("does not queue" in alpaca.body["message"]) != is_delisted
 
     play(scenario)
