@@ -1283,6 +1283,13 @@ class Administrator(Performer):
         positions pay it. The last price falls by the amount, as do the orders that wait for a lower
         price.
 
+        This cannot be undone. Preview the payments in the console, or with `GET /v1/admin/payout`.
+        A wrong payment can only be offset with withdrawals and deposits. A short holder whom the
+        payment overdraws cannot buy until cash is deposited.
+
+        Start the trading day first. Otherwise, FIX and OUCH clients that are logged out receive no
+        report of their lowered orders.
+
         The equivalent command is `oms admin dividend`.
 
         Args:
@@ -1307,11 +1314,19 @@ class Administrator(Performer):
         price: str | int | Decimal,
         key: int,
         currency: str | None = None,
+        force: bool = False,
     ) -> Posted:
         """Delist an instrument, and close its positions for cash.
 
         The instrument must be halted or closed. Its open orders are canceled. Long positions
         receive the price, and short positions pay it. The instrument then stays closed permanently.
+
+        This cannot be undone. Preview the payments in the console, or with `GET /v1/admin/payout`.
+        A wrong payment can only be offset with withdrawals and deposits. A short holder whom the
+        payment overdraws cannot buy until cash is deposited.
+
+        Start the trading day first. Otherwise, FIX and OUCH clients that are logged out receive no
+        report of their canceled orders.
 
         The equivalent command is `oms admin delist`.
 
@@ -1323,11 +1338,19 @@ class Administrator(Performer):
                 key within seven days pays nothing again.
             currency: The expected currency code. The command is rejected if the instrument has
                 another one.
+            force: Accept a price above 10 times the last price, or the reference price if the
+                instrument has not traded.
 
         Returns:
             The `Posted`.
         """
-        values = {"symbol": symbol, "price": price, "key": key, "currency": currency}
+        values = {
+            "symbol": symbol,
+            "price": price,
+            "key": key,
+            "currency": currency,
+            "force": force,
+        }
         return self._perform(Delist, values)
 
     def set_capacity(

@@ -1,11 +1,13 @@
 """Explains in words why the venue refused an administrator's command. Pure."""
 
 import functools
+import shlex
 from collections.abc import Iterator
 from typing import Final
 
 import msgspec
 
+from oms.admin.new_names import ALL
 from oms.admin.trading_day import next_trading_day
 from oms.bounds import FEE_SCHEDULES_MAX, MATCHES_MAX, TICK_TABLES_MAX
 from oms.messages import admin_commands as ac
@@ -50,8 +52,8 @@ _GENERAL: Final = {
     RejectReason.DELISTED: "the instrument was delisted, so it stays closed and has no shares",
     RejectReason.ALREADY_BUSTED: "the trade is already busted",
     RejectReason.NOT_IN_PHASE: (
-        "halt the instrument first with `oms admin phase SYMBOL HALTED`, or end the day; if it has"
-        " auction orders, cancel them too"
+        "halt the instrument first with `oms admin phase SYMBOL HALTED`; if it has auction orders,"
+        " cancel them too"
     ),
     RejectReason.NO_REFERENCE_PRICE: (
         "a last price is required to pay for fractional shares; set one with `oms admin"
@@ -151,7 +153,18 @@ def explain(
         said = [_free(command, directory, account)]
     elif directory is not None:
         said = list(_other_complaints(command, reason, directory))
-    return f"{reason.name}: {'; '.join(said) or _GENERAL.get(reason, 'no further detail')}"
+    text = "; ".join(said) or _GENERAL.get(reason, "no further detail")
+    return f"{reason.name}: {_with_symbol(text, command, directory)}"
+
+
+def _with_symbol(text: str, command: ac.AdminCommand, directory: views.Directory | None) -> str:
+    """Put the instrument's symbol into a suggested command, if it can be typed as it is."""
+    number = getattr(command, "instrument_id", 0)
+    for one in directory.instruments if directory else ():
+        symbol = one.symbol.strip(_BLANKS)
+        if one.instrument_id == number and symbol != ALL and shlex.quote(symbol) == symbol:
+            return text.replace(" SYMBOL ", f" {symbol} ")
+    return text
 
 
 def full_table_of(command: ac.AdminCommand, reason: RejectReason) -> Table | None:
@@ -212,8 +225,8 @@ def _corporate_complaint(
     """Explain the codes that have a meaning of their own for a dividend or delisting."""
     if reason is RejectReason.NOT_IN_PHASE:
         return (
-            "halt the instrument first with `oms admin phase SYMBOL HALTED`, or end the day; if an"
-            " auction or a change of phase is still being completed, repeat the command"
+            "halt the instrument first with `oms admin phase SYMBOL HALTED`; if an auction or a"
+            " change of phase is still being completed, repeat the command"
         )
     if reason is RejectReason.NO_REFERENCE_PRICE:
         return (

@@ -377,7 +377,7 @@ def a_delisting_first_shows_its_holders_and_total(console):
     console.page.open(f"{console.url}#token={console.world.token('ADA')}")
     console.page.wait(lambda: console.rows("#overview"))
     console.page.run(HELPERS)
-    submit(console, "delist", symbol="YEW", price="1,055.50", key="18")
+    submit(console, "delist", symbol="YEW", price="1,055.50", key="18", force="on")
     console.expect("#confirmPayout", "YEW has 2 holders, and the total payment is 108,716.50 USD.")
     console.press("#confirm [value=yes]")
     console.expect("#outcome", "delisted YEW at 1,055.50 USD per share")

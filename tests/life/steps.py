@@ -142,7 +142,7 @@ class Life:
     def delist(self):
         symbol = self.random.choice(list(self.record.prices))
         price = Decimal(self.random.randint(0, 900_000_000)).scaleb(-6)
-        self._pay_twice("delist", symbol, "--price", price)
+        self._pay_twice("delist", symbol, "--price", price, "--force")
         self.record.delist(symbol, price)
 
     def _pay_twice(self, verb, symbol, *words):

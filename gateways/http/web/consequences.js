@@ -123,7 +123,7 @@ export const CONSEQUENCES = {
   }),
   dividend: ({symbol, amount}) => ({
     action: `Pay a dividend of ${amount} per share of ${symbol}`,
-    effect: "The last price falls by this amount, as do the orders that wait for a lower price. Earlier trades can no longer be busted.",
+    effect: "The last price falls by this amount, as do the orders that wait for a lower price. Earlier trades can no longer be busted. This cannot be undone.",
     payout: {symbol, perShare: amount},
     orders: {symbol},
   }),

@@ -5,6 +5,7 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
+from oms.admin.closed_day import closed_day_notes
 from oms.admin.common_fields import Symbol
 from oms.admin.fields import U32_MAX, described
 from oms.admin.instruments import UNSIGNED
@@ -210,7 +211,9 @@ class Split(Operation[Result], frozen=True, kw_only=True):
         facts.names.require_rules(ac.RULES_OF_SPLIT)
         one = facts.names.instrument(self.symbol).instrument_id
         return one_step(
-            f"split {self.symbol} {new}:{old}", ac.SplitShares(*UNSIGNED, one, new, old)
+            f"split {self.symbol} {new}:{old}",
+            ac.SplitShares(*UNSIGNED, one, new, old),
+            notes=closed_day_notes(facts.directory),
         )
 
 

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from oms.admin import AdminRejected, InvalidField
 from oms.admin.defined.corporate_actions import Delist, Dividend
+from oms.admin.fields import description
 from oms.admin.operation import Facts
 from oms.client import Terms
 from oms.errors import CommandRejected, InvalidArgument
@@ -100,7 +101,10 @@ def test_the_shell_reports_the_holders_and_their_payments():
     desk.halt()
     paid = desk.market.admin("dividend", SYMBOL, "0.485", "--key", 17).splitlines()
     assert paid[0].endswith("): paid a dividend of 0.485 USD per share of XYZ")
-    assert paid[1:] == ["1 long position received 499.55 USD, and 1 short position paid 14.55 USD"]
+    assert paid[1:] == [
+        "1 long position received 499.55 USD, and 1 short position paid 14.55 USD",
+        "0 orders were lowered, and 0 orders were canceled",
+    ]
     ended = desk.market.admin("delist", SYMBOL, "--price", "0", "--key", 18, "--currency", "usd")
     assert "): delisted XYZ at 0.00 USD per share\n" in ended
     assert "(delisted)" in desk.market.admin("show", "directory")
@@ -154,7 +158,10 @@ def test_a_rejection_by_the_venue_is_explained(halted):
     admin, before = halted.admin, halted.state()
     for attempt, cause in (
         (lambda: admin.dividend(SYMBOL, "50", key=1), "reference price of XYZ, which is 50.00"),
-        (lambda: admin.delist(SYMBOL, price="200000.01", key=1), "price: must not be above"),
+        (
+            lambda: admin.delist(SYMBOL, price="200000.01", key=1, force=True),
+            "price: must not be above",
+        ),
         (lambda: admin.dividend("ALDER", "1", key=1), "NOT_IN_PHASE: halt the instrument"),
         (lambda: admin.delist("ALDER", price="1", key=1), "NOT_IN_PHASE: halt the instrument"),
         (lambda: admin.dividend(SYMBOL, "1", key=5), "WRONG_KEY: .* use a new key"),
@@ -220,3 +227,79 @@ def test_why_explains_the_lowered_and_canceled_orders():
         (line,) = (one for one in text.splitlines() if "lowered for a dividend" in one)
         assert all(price in line for price in prices)
         assert "delisted" in text
+
+
+def test_a_delisting_price_above_ten_times_the_last_price_requires_force():
+    desk = Desk(shares=100)
+    desk.halt()
+    with pytest.raises(InvalidField, match=r"reference price of XYZ, which is 50\.00 USD"):
+        desk.admin.delist(SYMBOL, price="500.000001", key=1)
+    desk.admin.set_last_price(SYMBOL, "19.88")
+    before, words = desk.state(), ("delist", SYMBOL, "--price", "198.81", "--key", 1)
+    with pytest.raises(InvalidArgument, match=r"last price of XYZ, which is 19\.88.*--force"):
+        desk.market.admin(*words)
+    assert desk.state() == before
+    desk.market.admin(*words, "--force")
+    assert desk.market.admin(*words).startswith("already applied with key 1")
+    assert desk.admin.account("ME").cash == (1_000_000 + 19_881) * UNIT
+
+
+def test_ten_times_the_price_is_accepted_also_with_fractional_quantities():
+    admin = Market().administrator
+    admin.add_instrument("COIN", reference_price="20", decimals=2, phase="HALTED")
+    with pytest.raises(InvalidField, match="more than 10 times"):
+        admin.delist("COIN", price="200.01", key=1)
+    assert admin.delist("COIN", price="200", key=1).is_repeat is False
+
+
+def test_the_result_counts_the_lowered_and_canceled_orders():
+    desk = Desk(shares=100)
+    for side, price in (("BUY", "49.00"), ("BUY", "48.00"), ("BUY", "0.40"), ("SELL", "51.00")):
+        desk.enter(desk.me, side, 10, price)
+    desk.halt()
+    paid = desk.admin.dividend(SYMBOL, "0.485", key=1)
+    assert paid.notes[1:] == ("2 orders were lowered, and 1 order was canceled",)
+    assert desk.admin.delist(SYMBOL, price="55", key=2).notes[1:] == ("3 orders were canceled",)
+
+
+@pytest.mark.parametrize(
+    ("has_order", "is_day_open"), [(True, False), (False, False), (True, True)]
+)
+def test_only_a_change_of_orders_between_two_days_prints_a_warning(has_order, is_day_open):
+    desk = Desk(shares=100)
+    if has_order:
+        desk.enter(desk.me, "BUY", 10, "49.00", lives_s=30 * 86_400)
+    desk.admin.end_day()
+    if is_day_open:
+        desk.admin.start_day()
+        desk.halt()
+    dividend = "dividend", SYMBOL, "1", "--key", 1
+    for words in dividend, ("split", SYMBOL, "2:1"), ("delist", SYMBOL, "--price", 9, "--key", 2):
+        has_warning = "warning: no trading day is open" in desk.market.admin(*words)
+        assert has_warning == (has_order and not is_day_open), words
+    assert "warning" not in desk.market.admin(*dividend)
+
+
+def test_an_instrument_that_is_halted_between_two_days_starts_the_day_halted():
+    desk = Desk()
+    desk.admin.end_day()
+    desk.halt()
+    desk.admin.start_day()
+    assert desk.admin.dividend(SYMBOL, "1", key=1).is_repeat is False
+
+
+def test_the_error_for_a_wrong_phase_names_the_symbol(halted):
+    for words in (
+        ("dividend", "ALDER", "1", "--key", 1),
+        ("delist", "ALDER", "--price", "1", "--key", 1),
+        ("split", "ALDER", "2:1"),
+    ):
+        with pytest.raises(CommandRejected, match="`oms admin phase ALDER HALTED`"):
+            halted.market.admin(*words)
+
+
+@pytest.mark.parametrize("kind", [Dividend, Delist])
+def test_the_help_warns_of_mistakes(kind):
+    text = " ".join(description(kind).split())
+    for words in ("cannot be undone", "/v1/admin/payout", "withdrawals and deposits", "cannot buy"):
+        assert words in text

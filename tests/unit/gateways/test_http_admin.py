@@ -410,10 +410,16 @@ def test_a_dividend_is_previewed_and_paid_once_for_its_key():
             assert (repeat.status, repeat.body["is_repeat"]) == (200, True)
             assert repeat.body["message"].startswith("already applied with key 17")
         assert world.cash("B1") == before + 485
-        too_high = await world.post("ADA", "delist", symbol="YEW", price="300000", key=18)
+        mistyped = await world.post("ADA", "delist", symbol="YEW", price="5500", key=18)
+        assert (mistyped.status, mistyped.body["errors"][0]["pointer"]) == (400, "/price")
+        assert "if the price is correct, use force" in mistyped.body["detail"]
+        forced = {"symbol": "YEW", "key": 18, "force": True}
+        too_high = await world.post("ADA", "delist", price="300000", **forced)
         assert (too_high.status, too_high.body["errors"][0]["pointer"]) == (422, "/price")
-        delisted = await world.post("ADA", "delist", symbol="YEW", price=55, key=18)
+        delisted = await world.post("ADA", "delist", price=5500, **forced)
         assert (delisted.status, delisted.body["is_repeat"]) == (200, False)
+        repeat = await world.post("ADA", "delist", symbol="YEW", price=5500, key=18)
+        assert (repeat.status, repeat.body["is_repeat"]) == (200, True)
         assert (await world.get("ADA", "directory")).body["instruments"][-1]["is_delisted"]
 
     play_administered(scenario)

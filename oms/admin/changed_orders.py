@@ -1,0 +1,95 @@
+"""Tells the administrator which orders a split, dividend or delisting has changed."""
+
+from collections.abc import Callable, Iterator
+from typing import Final, NamedTuple, TypeVar
+
+import msgspec
+
+from oms.admin.closed_day import CLOSED_DAY_WARNING
+from oms.admin.defined.money import Posted
+from oms.admin.operation import Plan, Result
+from oms.admin.session import AdminRejected, AdminSession, AdminUnavailable
+from oms.bounds import EVENT_BYTES
+from oms.messages import admin_commands as ac
+from oms.messages import link
+from oms.messages.enums import EventKind
+from oms.messages.event_records import Event, unpack_event
+from oms.messages.reasons import CancelReason, RestatedReason
+
+_ORDER_CHANGES: Final = frozenset({EventKind.ORDER_RESTATED, EventKind.ORDER_CANCELED})
+_RESTATEMENTS: Final = frozenset({RestatedReason.SPLIT, RestatedReason.DIVIDEND})
+_CANCELS: Final = frozenset({CancelReason.SPLIT, CancelReason.DIVIDEND, CancelReason.DELISTED})
+
+_R = TypeVar("_R", bound=Result)
+
+
+class _Counts(NamedTuple):
+    restated: int
+    canceled: int
+
+
+def send_and_count(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_R]], _R]) -> _R:
+    """Send a plan, and complete the notes of a corporate action from its events.
+
+    A dividend or delisting gets the number of changed orders. The warning about a closed day is
+    removed if no order has changed.
+    """
+    command = plan.commands[-1] if plan.commands else None
+    is_payment = isinstance(command, ac.PayDividend | ac.Delist)
+    if not is_payment and CLOSED_DAY_WARNING not in plan.details.notes:
+        return send(plan)
+    assert isinstance(command, ac.PayDividend | ac.Delist | ac.SplitShares)
+    before = session.read(link.GetStatus(), link.Status).event_seq
+    result = send(plan)
+    if isinstance(result, Posted) and result.is_repeat:
+        return result
+    counts = _count(session, command.instrument_id, range(before + 1, result.event_seq))
+    notes = [note for note in result.notes if note != CLOSED_DAY_WARNING]
+    if is_payment:
+        notes.append(_text(counts, is_dividend=isinstance(command, ac.PayDividend)))
+    if CLOSED_DAY_WARNING in result.notes and (counts is None or any(counts)):
+        notes.append(CLOSED_DAY_WARNING)
+    return msgspec.structs.replace(result, notes=tuple(notes))
+
+
+def _count(session: AdminSession, instrument_id: int, seqs: range) -> _Counts | None:
+    """Return None if the events cannot be read. An error would hide that the command is applied."""
+    restated = canceled = 0
+    try:
+        for event in _order_changes(session, seqs):
+            if event.instrument_id != instrument_id:
+                continue
+            if event.kind == EventKind.ORDER_RESTATED:
+                restated += event.reason in _RESTATEMENTS
+            elif event.reason in _CANCELS:
+                canceled += 1
+            elif canceled and event.reason == CancelReason.LINKED:  # It follows from such a cancel.
+                canceled += not event.leaves_qty
+    except (AdminRejected, AdminUnavailable, EOFError):
+        return None
+    return _Counts(restated, canceled)
+
+
+def _order_changes(session: AdminSession, seqs: range) -> Iterator[Event]:
+    seq = seqs.start
+    while seq < seqs.stop:
+        data = session.read(link.ReplayEvents(seq), link.Records).data
+        if not data:
+            raise EOFError(f"the leader does not have event {seq}")
+        for offset in range(0, len(data), EVENT_BYTES):
+            if data[offset] in _ORDER_CHANGES:
+                event = unpack_event(data, offset)
+                if event.event_seq in seqs:
+                    yield event
+        seq = unpack_event(data, len(data) - EVENT_BYTES).event_seq + 1
+
+
+def _text(counts: _Counts | None, *, is_dividend: bool) -> str:
+    if counts is None:
+        return "the number of changed orders could not be read"
+    canceled = f"{_orders(counts.canceled)} canceled"
+    return f"{_orders(counts.restated)} lowered, and {canceled}" if is_dividend else canceled
+
+
+def _orders(count: int) -> str:
+    return "1 order was" if count == 1 else f"{count:,} orders were"
