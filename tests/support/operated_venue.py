@@ -41,7 +41,7 @@ class OperatedVenue:
     def __init__(self, folder: Path, *, node_module: str = "oms.node.main") -> None:
         self.data = folder / "venue"
         self._config = demo_config(1)
-        self._password = next(u.password for u in self._config.users if u.name == GUEST)
+        self.password = next(u.password for u in self._config.users if u.name == GUEST)
         reference = next(i.reference_price for i in self._config.instruments if i.symbol == SYMBOL)
         self.low_price = f"{Decimal(reference) * 9 / 10:.2f}"  # within the collar, below all others
         self.terminal = Terminal(folder, self.data, node_module=node_module)
@@ -77,7 +77,7 @@ class OperatedVenue:
 
     def client(self) -> Client:
         """The guest, logged in."""
-        return Client.connect(self.open().gateway_addresses, GUEST, self._password)
+        return Client.connect(self.open().gateway_addresses, GUEST, self.password)
 
     def facts(self) -> Facts:
         """Read from the leader, once a majority has confirmed that it leads."""
