@@ -79,6 +79,9 @@ BENCHMARKS: Final = {
     ],
     "size": [Command("bench_size.py", has_target=True)],
     "growth": [Command("bench_growth.py", has_target=True)],
+    "request-cost": [
+        Command("bench_request_cost.py", has_target=True, modules=("grpc",), limit_s=2_400)
+    ],
     "fix": [Command("bench_fix.py --rounds 3", has_target=True)],
     "http": [Command("bench_http.py --rounds 3", has_target=True)],
     "grpc": [Command("bench_grpc.py --rounds 3", has_target=True, modules=("grpc",))],

@@ -14,7 +14,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.questions import NODE_ANSWERS_S, Questions
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.recovery import Recovery
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.link import GetDirectory, GetOpenOrders, Orders
 from oms.messages.order import OrderState
 from oms.messages.views import Directory
@@ -55,7 +55,7 @@ class LiveOrders:
 
     async def _active_sessions(self, account_id: int) -> list[int]:
         """Return the sessions with open orders whose users have a grant on the account."""
-        wanted = Wanted(account_ids=(account_id,), also=Also.GRANTEES | Also.SESSIONS)
+        wanted = RowSelection(account_ids=(account_id,), also=Also.GRANTEES | Also.SESSIONS)
         part, _ = await self._questions.ask(GetDirectory(wanted=wanted), Directory)
         users = {one.user_id for one in part.users if account_id in one.entitlements}
         return [one.session_id for one in part.sessions if one.live_orders and one.user_id in users]

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from oms.gateways.api.questions import Questions
 from oms.gateways.api.reader import EventReader
-from oms.messages.directory_parts import Wanted, session_in
+from oms.messages.directory_parts import RowSelection, session_in
 from oms.messages.enums import EventKind
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
@@ -50,7 +50,7 @@ class RecentDirectory:
             self._parts, self._fresh_until_ns = {}, now_ns + FRESH_MS * NS_PER_MS
         parts = self._parts  # A response that arrives after they have expired is not kept.
         if session_id not in parts or parts[session_id][1] < min_seq:
-            request = GetDirectory(wanted=Wanted(session_ids=(session_id,)))
+            request = GetDirectory(wanted=RowSelection(session_ids=(session_id,)))
             found, read_seq = await self._questions.ask(request, Directory, min_seq)
             own = [one] if (one := session_in(found, session_id)) else []
             part = replace(

@@ -26,7 +26,7 @@ from oms.gateways.http.admin import refusals
 from oms.gateways.http.admin.performing import PLANS_MAX
 from oms.gateways.http.admin.settings import unpadded
 from oms.messages.commands import Act
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Entitlement, Protocol
 from oms.messages.link import GetDirectory
 from oms.messages.reasons import RejectReason
@@ -114,7 +114,7 @@ class OwnPasswords:
 
     async def _apply(self, call: Call, who: Login, prepared: Prepared) -> None:
         assert self._acts is not None, "a route that is served has acts"
-        own_rows = Wanted(user_ids=(who.asker.user.user_id,), also=Also.SESSIONS)
+        own_rows = RowSelection(user_ids=(who.asker.user.user_id,), also=Also.SESSIONS)
         for _ in range(PLANS_MAX):
             directory, _ = await call.venue.questions.ask(GetDirectory(wanted=own_rows), Directory)
             names = Names(directory, call.venue.gateway)

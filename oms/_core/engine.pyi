@@ -10,7 +10,7 @@ from typing import Final, SupportsIndex, final
 import numpy as np
 import numpy.typing as npt
 
-from oms.messages.directory_parts import Wanted
+from oms.messages.directory_parts import RowSelection
 from oms.messages.views import (
     AccountView,
     BookView,
@@ -126,7 +126,7 @@ class Engine:
         """
 
     def directory(self) -> Directory: ...
-    def directory_part(self, wanted: Wanted) -> Directory:
+    def directory_part(self, wanted: RowSelection) -> Directory:
         """Return all settings, the wanted rows, and the number of rows in each table."""
 
     def account(

@@ -28,7 +28,7 @@ from oms.admin.refused_commands import field_of, unfit
 from oms.admin.wanted import rows_named_by
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand
-from oms.messages.directory_parts import Wanted
+from oms.messages.directory_parts import RowSelection
 
 
 class Role(enum.IntEnum):
@@ -202,7 +202,7 @@ class Definition(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_onl
         """Show the fields without their values, one of which may be a secret."""
         return f"<{type(self).__name__} with {', '.join(self.__struct_fields__) or 'no fields'}>"
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         """Select the rows of the directory that are needed. None selects the whole directory."""
         return rows_named_by(self)
 

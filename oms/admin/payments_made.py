@@ -8,7 +8,7 @@ from oms.bounds import EVENT_BYTES
 from oms.messages import admin_commands as ac
 from oms.messages import link
 from oms.messages.corporate_actions import Payment, payment_at
-from oms.messages.directory_parts import Wanted, instrument_in
+from oms.messages.directory_parts import RowSelection, instrument_in
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 
@@ -16,7 +16,7 @@ from oms.messages.event_records import unpack_event
 def payout_note(session: AdminSession, command: ac.PayDividend | ac.Delist, seqs: range) -> str:
     """Describe the payments of an applied command, whose events are among these numbers."""
     try:
-        directory = session.directory(Wanted(instrument_ids=(command.instrument_id,)))
+        directory = session.directory(RowSelection(instrument_ids=(command.instrument_id,)))
         own = [
             (one.position, one.payment)
             for one in _payments(session, seqs)

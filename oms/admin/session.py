@@ -33,7 +33,7 @@ from oms.errors import CommandRejected, OutcomeUnknown
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand, SetCapacity
 from oms.messages.commands import Login
-from oms.messages.directory_parts import Wanted
+from oms.messages.directory_parts import RowSelection
 from oms.messages.enums import EventKind
 from oms.messages.event_records import Event, unpack_event, unpack_stream
 from oms.messages.reasons import RejectReason
@@ -204,14 +204,16 @@ class AdminSession:
             f"complete the query {type(request).__name__}", "nothing was changed"
         )
 
-    def directory(self, wanted: Wanted | None, *, linearizable: bool = False) -> views.Directory:
+    def directory(
+        self, wanted: RowSelection | None, *, linearizable: bool = False
+    ) -> views.Directory:
         """Read at least the wanted rows, or with None the whole directory. Raises: as `read`."""
         request = link.GetDirectory(linearizable=linearizable, wanted=wanted)
         return self.read(request, views.Directory)
 
     def with_directory(
         self,
-        wanted: Wanted | None,
+        wanted: RowSelection | None,
         use: Callable[[views.Directory], _Result],
         *,
         linearizable: bool = False,
@@ -330,7 +332,7 @@ class AdminSession:
         if node_id is None:
             return None
         try:
-            request = link.GetDirectory(wanted=Wanted(session_ids=(self._session_id,)))
+            request = link.GetDirectory(wanted=RowSelection(session_ids=(self._session_id,)))
             directory = self._asks.ask(node_id, request, views.Directory, ATTEMPT_MAX_S)
             session = next(s for s in directory.sessions if s.session_id == self._session_id)
             is_superseded = session.conn_epoch > self._epoch

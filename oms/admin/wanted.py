@@ -5,7 +5,7 @@ from typing import Final
 
 import msgspec
 
-from oms.messages.directory_parts import NAMES_MAX, Also, Wanted
+from oms.messages.directory_parts import NAMES_MAX, Also, RowSelection
 
 # A field with one of these names selects its rows without further code.
 _ACCOUNT_FIELDS: Final = ("account", "accounts", "source", "target", "to")
@@ -24,7 +24,7 @@ def rows_named_by(
     users: Iterable[str | None] = (),
     sessions: Iterable[str | None] = (),
     also: Also = _NO_MORE,
-) -> Wanted | None:
+) -> RowSelection | None:
     """Select what the usual fields and the arguments name, with the sessions of the users.
 
     A participant or a session can also be given by its number. The result is None, which stands for
@@ -40,7 +40,7 @@ def rows_named_by(
     )
     if any(len(names) > NAMES_MAX for names in tables):
         return None
-    return Wanted(
+    return RowSelection(
         participant_ids=_numbers(participants),
         session_ids=_numbers(sessions),
         symbols=tables[0],
@@ -52,7 +52,7 @@ def rows_named_by(
     )
 
 
-def with_user(wanted: Wanted | None, user_id: int) -> Wanted | None:
+def with_user(wanted: RowSelection | None, user_id: int) -> RowSelection | None:
     """Add a user and the user's sessions to a selection."""
     if wanted is None:
         return None

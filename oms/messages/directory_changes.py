@@ -13,7 +13,7 @@ from typing import Final, NamedTuple, TypeVar
 from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES
-from oms.messages.directory_parts import Also, Wanted, counts_of
+from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.enums import CommandKind as K
 from oms.messages.enums import EventKind
 from oms.messages.enums import LaterKind as L
@@ -96,7 +96,7 @@ class RecentChanges:
         if day_place >= 0:
             self._after_seq = max(self._after_seq, first_seq + day_place)
 
-    def between(self, *, after_seq: int, last_seq: int) -> Wanted | None:
+    def between(self, *, after_seq: int, last_seq: int) -> RowSelection | None:
         """Return the rows that changed after one event, up to the engine's last event.
 
         Returns None if the whole directory must be read.
@@ -118,14 +118,14 @@ def changes_in(data: bytes) -> Iterator[Change]:
         yield Change(event_seq, ROWS.get(command, Rows.ALL), row_id)
 
 
-def changed_rows(changes: Iterable[Change]) -> Wanted | None:
+def changed_rows(changes: Iterable[Change]) -> RowSelection | None:
     """Return the rows to read again, or None for the whole directory."""
     ids: dict[Rows, set[int]] = {}
     for _, rows, row_id in changes:
         ids.setdefault(rows, set()).add(row_id)
     if Rows.ALL in ids:
         return None
-    return Wanted(
+    return RowSelection(
         instrument_ids=tuple(ids.get(Rows.INSTRUMENT, ())),
         participant_ids=tuple(ids.get(Rows.PARTICIPANT, ())),
         account_ids=tuple(ids.get(Rows.ACCOUNT, ())),

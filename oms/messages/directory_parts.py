@@ -50,7 +50,7 @@ class Also(IntFlag):
     FIRST_SESSIONS = 1 << 14  # The first session of each protocol.
 
 
-class Wanted(msgspec.Struct, frozen=True, array_like=True):
+class RowSelection(msgspec.Struct, frozen=True, array_like=True):
     """The rows that a reader needs. An unknown ID or name selects nothing.
 
     Names are compared without surrounding blanks, and without the case of ASCII letters. A name
@@ -72,7 +72,7 @@ class Wanted(msgspec.Struct, frozen=True, array_like=True):
     also: U32 = 0  # These are bits of `Also`.
 
 
-SETTINGS: Final = Wanted()  # It selects no rows.
+SETTINGS: Final = RowSelection()  # It selects no rows.
 
 
 def counts_of(directory: Directory) -> RowCounts:
@@ -131,7 +131,9 @@ def name_key(name: str) -> bytes:
         return b""
 
 
-def select(whole: Directory, wanted: Wanted, positions: Iterable[tuple[int, int]]) -> Directory:
+def select(
+    whole: Directory, wanted: RowSelection, positions: Iterable[tuple[int, int]]
+) -> Directory:
     """Return a part of a whole directory. Each position is an account and an instrument."""
     also = Also(wanted.also)
     instruments = {*wanted.instrument_ids, *_named(whole.instruments, wanted.symbols, "symbol")}

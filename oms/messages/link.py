@@ -10,7 +10,7 @@ import msgspec
 
 from oms.messages.admin_commands import AdminCommand, SetCapacity
 from oms.messages.commands import Command, Login, NewOrder
-from oms.messages.directory_parts import Wanted
+from oms.messages.directory_parts import RowSelection
 from oms.messages.signed import U32, U64
 from oms.messages.views import OrderView, SessionView, TableUsage
 
@@ -185,7 +185,7 @@ class GetDirectory(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=2
 
     min_index: int = 0
     linearizable: bool = False
-    wanted: Wanted | None = None
+    wanted: RowSelection | None = None
     changed_after_seq: int | None = None
 
 

@@ -13,7 +13,7 @@ import msgspec
 from oms.bounds import FEE_CHECK_NS, SNAPSHOT_ORDERS_MAX
 from oms.messages import link, words
 from oms.messages.account_feed import AccountEvent, AccountUpdate, Holdings, OpenOrder, Snapshot
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.views import AccountView, Directory, OrderView
 from oms.node.account_cursor import Cursor, checksum_after, checksum_of
 from oms.node.queries import FETCHING, CannotAnswer, Queries
@@ -110,8 +110,8 @@ class AccountFeed:
         wanted = index.directory_changes.between(after_seq=self._read_seq, last_seq=last_seq)
         self._read_at, self._read_seq = version, last_seq
         if wanted is None:
-            self._venue, wanted = _Venue(), Wanted(also=Also.ALL_INSTRUMENTS)
-        instruments = Wanted(instrument_ids=wanted.instrument_ids, also=wanted.also)
+            self._venue, wanted = _Venue(), RowSelection(also=Also.ALL_INSTRUMENTS)
+        instruments = RowSelection(instrument_ids=wanted.instrument_ids, also=wanted.also)
         self._venue.update(self._engine.directory_part(instruments))
 
     # ---- changes
@@ -189,9 +189,9 @@ class AccountFeed:
 
     def _active_sessions(self, account_id: int) -> Iterator[int]:
         """Other users' sessions come last, because an order can outlive its user's grant."""
-        granted = Wanted(account_ids=(account_id,), also=Also.GRANTEES | Also.SESSIONS)
+        granted = RowSelection(account_ids=(account_id,), also=Also.GRANTEES | Also.SESSIONS)
         seen: set[int] = set()
-        for wanted in (granted, Wanted(also=Also.ACTIVE_SESSIONS)):
+        for wanted in (granted, RowSelection(also=Also.ACTIVE_SESSIONS)):
             sessions = self._engine.directory_part(wanted).sessions
             for one in sorted(sessions, key=lambda one: one.default_account_id != account_id):
                 if one.live_orders and one.session_id not in seen:

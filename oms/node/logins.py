@@ -7,7 +7,7 @@ behind the end of his right to it. It reads the directory only when that may hav
 
 from typing import Final
 
-from oms.messages.directory_parts import Also, Wanted, credential_keys
+from oms.messages.directory_parts import Also, RowSelection, credential_keys
 from oms.messages.enums import CredentialKind, Entitlement
 from oms.messages.row_keys import RowKeys
 from oms.messages.views import UserView
@@ -18,7 +18,7 @@ from oms.transport.keys import Role
 from oms.transport.topics import Executions, MarketData
 
 NOT_ANY_MORE: Final = "this key no longer belongs to a user; request a new key from the operator"
-_EVERYTHING: Final = Wanted(also=Also.ALL_INSTRUMENTS | Also.ALL_ACCOUNTS | Also.ALL_USERS)
+_EVERYTHING: Final = RowSelection(also=Also.ALL_INSTRUMENTS | Also.ALL_ACCOUNTS | Also.ALL_USERS)
 
 
 class Logins:

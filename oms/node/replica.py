@@ -7,7 +7,7 @@ once, in order, and nothing else ever touches the engine; nothing is done per ev
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.node.clock import Clock
 from oms.node.digests import DigestWatch, Scrub
 from oms.node.egress import Egress
@@ -58,5 +58,5 @@ class Replica(ReplicaBase):
 
         Number 0 is an administrator at a node's ROUTER: nobody's heartbeat, hence no lease.
         """
-        sessions = self.engine.directory_part(Wanted(also=Also.ALL_SESSIONS)).sessions
+        sessions = self.engine.directory_part(RowSelection(also=Also.ALL_SESSIONS)).sessions
         return sorted({item.gateway_id for item in sessions if item.is_logged_in} - {0})

@@ -4,7 +4,7 @@ Called by egress and requests. Instruments are only added and keep their symbol,
 once stays true; a miss reads the instruments that were added since.
 """
 
-from oms.messages.directory_parts import SETTINGS, Wanted, counts_of
+from oms.messages.directory_parts import SETTINGS, RowSelection, counts_of
 from oms.node.engine import Engine
 
 
@@ -23,7 +23,7 @@ class Symbols:
             return
         self._read_at = self._engine.applied_index
         count = counts_of(self._engine.directory_part(SETTINGS)).instruments
-        added = Wanted(instrument_ids=tuple(range(len(self._symbols) + 1, count + 1)))
+        added = RowSelection(instrument_ids=tuple(range(len(self._symbols) + 1, count + 1)))
         for instrument in self._engine.directory_part(added).instruments:
             self._symbols[instrument.instrument_id] = instrument.symbol
             self._ids[instrument.symbol] = instrument.instrument_id

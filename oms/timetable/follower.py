@@ -16,7 +16,7 @@ from oms.admin.session import Asks, leading
 from oms.admin.trading_day import NS
 from oms.config import SettingsError
 from oms.messages import link, views
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Phase
 from oms.messages.views import Directory
 from oms.metrics.sheet import Sheet
@@ -102,7 +102,7 @@ class Follower:
         self._market_until_ns = now_ns + MARKET_NS
         asked = next((one for one in self._asks.node_ids if one != leader_id), leader_id)
         with contextlib.suppress(NoAnswer, RequestRefused):
-            request = link.GetDirectory(wanted=Wanted(also=Also.ALL_INSTRUMENTS))
+            request = link.GetDirectory(wanted=RowSelection(also=Also.ALL_INSTRUMENTS))
             found = self._asks.ask(asked, request, views.Directory, ANSWER_S)
             self._market = market(found)
 

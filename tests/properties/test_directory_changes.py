@@ -19,7 +19,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import directory_changes
 from oms.messages.admin_kinds import Changes, changing
 from oms.messages.directory_changes import ROWS, RecentChanges, changes_in
-from oms.messages.directory_parts import SETTINGS, Wanted
+from oms.messages.directory_parts import SETTINGS, RowSelection
 from oms.messages.enums import CredentialKind, LaterKind, Protocol
 from oms.messages.records import RULES_KNOWN
 from oms.messages.row_keys import RowKeys
@@ -224,13 +224,13 @@ def test_a_node_lists_changes_only_if_it_has_all_of_them(monkeypatch):
     first, second, third = [do(ac.SetUser(*venue.sign(), user_id, 0)) for user_id in (1, 2, 1)]
     assert since(first) is None
     assert sorted(since(second).user_ids) == [1, 2]
-    assert since(third) == Wanted(user_ids=(1,))
+    assert since(third) == RowSelection(user_ids=(1,))
     assert since(venue.engine.event_seq) == SETTINGS
     assert since(venue.engine.event_seq + 1) is None
     missed = do(ac.SetUser(*venue.sign(), 1, 0), is_noted=False)
     assert since(missed) is None
     later = do(ac.SetUser(*venue.sign(), 2, 0))
-    assert (since(missed), since(later)) == (None, Wanted(user_ids=(2,)))
+    assert (since(missed), since(later)) == (None, RowSelection(user_ids=(2,)))
     do(ac.EndDay(*venue.sign()))
     assert since(do(ac.StartDay(*venue.sign(), 20260106, 0))) is None
 

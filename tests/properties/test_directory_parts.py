@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from oms._core.engine import Engine
-from oms.messages.directory_parts import SETTINGS, Also, Wanted, counts_of, user_in
+from oms.messages.directory_parts import SETTINGS, Also, RowSelection, counts_of, user_in
 from oms.reference.engine import Engine as Reference
 from tests.properties.generator import Generator
 from tests.properties.signing_venue import SigningVenue
@@ -29,7 +29,7 @@ def random_wanted(rng, whole):
         spellings = (str, str.lower, " {} ".format, "{}X".format, "{}€".format, lambda x: x[:-1])
         return tuple(rng.choice(spellings)(name) for name in some(known))
 
-    return Wanted(
+    return RowSelection(
         ids(whole.instruments),
         ids(whole.participants),
         ids(whole.accounts),
@@ -76,7 +76,7 @@ def test_a_part_has_only_the_named_user_and_its_sessions():
     engine = SigningVenue("oms._core.engine").engine
     whole = engine.directory()
     user = whole.users[-1]
-    part = engine.directory_part(Wanted(user_names=(user.name.lower(),), also=Also.SESSIONS))
+    part = engine.directory_part(RowSelection(user_names=(user.name.lower(),), also=Also.SESSIONS))
     sessions = [one for one in whole.sessions if one.user_id == user.user_id]
     empty = engine.directory_part(SETTINGS)
     assert part == msgspec.structs.replace(empty, users=[user], sessions=sessions)

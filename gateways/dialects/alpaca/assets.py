@@ -14,7 +14,7 @@ from oms.gateways.api.ticks import tick_at
 from oms.gateways.dialects.alpaca.market_times import read_date
 from oms.gateways.dialects.alpaca.words import asset_id, symbol_of_asset
 from oms.gateways.dialects.table import DialectRequest, Operation
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Restriction
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory, InstrumentView
@@ -46,7 +46,7 @@ async def _list_assets(request: DialectRequest) -> object:
     }
     if request.parameters.get("attributes"):  # No asset has any.
         return []
-    views = await _current_instruments(request, Wanted(also=Also.ALL_INSTRUMENTS))
+    views = await _current_instruments(request, RowSelection(also=Also.ALL_INSTRUMENTS))
     assets = (_describe(request, view) for view in views)
     return [asset for asset in assets if wanted.items() <= asset.items()]
 
@@ -55,13 +55,15 @@ async def _find_asset(request: DialectRequest) -> object:
     names, wanted = request.call.venue.names, request.parameters["asset"]
     if known := names.symbols.get(wanted) or names.symbols.get(symbol_of_asset(wanted)):
         number = known.instrument_id
-        for view in await _current_instruments(request, Wanted(instrument_ids=(number,))):
+        for view in await _current_instruments(request, RowSelection(instrument_ids=(number,))):
             if view.instrument_id == number:
                 return _describe(request, view)
     raise Refusal("NOT_FOUND", names.no_instrument(wanted))
 
 
-async def _current_instruments(request: DialectRequest, wanted: Wanted) -> list[InstrumentView]:
+async def _current_instruments(
+    request: DialectRequest, wanted: RowSelection
+) -> list[InstrumentView]:
     """Ask a node, because the gateway's directory does not follow restrictions and kills."""
     venue = request.call.venue
     directory, _ = await venue.questions.ask(GetDirectory(wanted=wanted), Directory)

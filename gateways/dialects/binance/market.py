@@ -12,7 +12,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.queries import CURRENCY
 from oms.gateways.dialects.table import DialectRequest, ServiceRefusal, number, read_words
-from oms.messages.directory_parts import Wanted
+from oms.messages.directory_parts import RowSelection
 from oms.messages.enums import Phase
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
@@ -50,7 +50,9 @@ async def current_directory(venue: Venue, symbols: list[str]) -> Directory:
 
     Raises: Refusal.
     """
-    wanted = Wanted(instrument_ids=tuple(venue.instrument(one).instrument_id for one in symbols))
+    wanted = RowSelection(
+        instrument_ids=tuple(venue.instrument(one).instrument_id for one in symbols)
+    )
     directory, _ = await venue.questions.ask(GetDirectory(wanted=wanted), Directory, venue.seq)
     return directory
 

@@ -38,7 +38,7 @@ from oms.gateways.http.admin import refusals, settings
 from oms.gateways.http.admin.scope import visible_directory
 from oms.gateways.http.admin.settings import unless_0, unpadded
 from oms.messages import link, views, words
-from oms.messages.directory_parts import Also, Wanted, account_in, participant_in
+from oms.messages.directory_parts import Also, RowSelection, account_in, participant_in
 from oms.messages.enums import CredentialKind, Entitlement
 from oms.messages.records import RULES_OF_ACTS
 from oms.messages.words import MONEY_DIGITS
@@ -46,7 +46,7 @@ from oms.messages.words import MONEY_DIGITS
 ROWS_MAX: Final = 200
 ORDERS_MAX: Final = 5_000  # Every page reads all open orders, so few large pages cost the least.
 _OF_VENUE: Final = (Role.ADMINISTRATOR, Role.AUDITOR)
-_ACTIVE_SESSIONS: Final = Wanted(also=Also.ACTIVE_SESSIONS | Also.OWNERS)
+_ACTIVE_SESSIONS: Final = RowSelection(also=Also.ACTIVE_SESSIONS | Also.OWNERS)
 _READS_AT_ONCE: Final = 16  # This saves round trips, and lets orders pass between two batches.
 
 _T = TypeVar("_T")
@@ -198,14 +198,14 @@ async def _orders_of_grantees(call: Call, account_id: int) -> _FoundOrders | Non
 
     An order stays open when its user loses the permission on the account.
     """
-    rows = Wanted(account_ids=(account_id,), also=Also.GRANTEES | Also.SESSIONS)
+    rows = RowSelection(account_ids=(account_id,), also=Also.GRANTEES | Also.SESSIONS)
     found = await _read_orders(call, rows, {account_id})
     request = link.GetAccount(account_id, instrument_ids=())
     account, _ = await call.venue.questions.ask(request, views.AccountView)
     return found if found.total == account.live_orders else None
 
 
-async def _read_orders(call: Call, rows: Wanted, account_ids: set[int]) -> _FoundOrders:
+async def _read_orders(call: Call, rows: RowSelection, account_ids: set[int]) -> _FoundOrders:
     """Read the orders that the selected sessions have for these accounts."""
     wanted, ask = call.expect(RowsWanted), call.venue.questions.ask
     directory, after, total = await _read_rows(call, rows), int(wanted.cursor or 0), 0
@@ -278,7 +278,7 @@ async def _payout(call: Call) -> Answer:
     )  # fmt: skip
 
 
-async def _read_rows(call: Call, rows: Wanted | None) -> views.Directory:
+async def _read_rows(call: Call, rows: RowSelection | None) -> views.Directory:
     return (await call.venue.questions.ask(link.GetDirectory(wanted=rows), views.Directory))[0]
 
 

@@ -15,7 +15,7 @@ from oms.admin.operation import About, Facts, Operation, Plan, Read, Result, Rol
 from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
 from oms.messages import views
-from oms.messages.directory_parts import Wanted
+from oms.messages.directory_parts import RowSelection
 from oms.messages.enums import KillScope, LimitOption, Restriction
 
 _SCOPES: Final = ("venue", "user", "account", "instrument")
@@ -45,7 +45,7 @@ class Kill(Operation[Result], frozen=True, kw_only=True):
     scope: Scope
     name: Name = ""
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return _killed_rows(self)
 
     def plan(self, facts: Facts) -> Plan[Result]:
@@ -66,7 +66,7 @@ class Unkill(Operation[Result], frozen=True, kw_only=True):
     scope: Scope
     name: Name = ""
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return _killed_rows(self)
 
     def reads(self, names: Names) -> Sequence[Read]:
@@ -80,7 +80,7 @@ class Unkill(Operation[Result], frozen=True, kw_only=True):
         return _set_kill(facts.names, self.scope, self.name, is_killed=False, note=note)
 
 
-def _killed_rows(operation: Kill | Unkill) -> Wanted | None:
+def _killed_rows(operation: Kill | Unkill) -> RowSelection | None:
     name = [operation.name]
     return rows_named_by(operation, symbols=name, accounts=name, users=name)
 

@@ -19,7 +19,7 @@ from oms.bounds import PRICE_MAX
 from oms.config import InstrumentConfig
 from oms.messages import admin_commands as ac
 from oms.messages.decimals import SCALE
-from oms.messages.directory_parts import Also, Wanted, counts_of
+from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.enums import Phase
 from oms.messages.views import Directory
 
@@ -133,8 +133,8 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
     currency: Currency | None = None
     decimals: Decimals = 0
 
-    def wanted(self) -> Wanted | None:
-        return Wanted(also=Also.ALL_INSTRUMENTS) if self.phase is None else super().wanted()
+    def wanted(self) -> RowSelection | None:
+        return RowSelection(also=Also.ALL_INSTRUMENTS) if self.phase is None else super().wanted()
 
     def plan(self, facts: Facts) -> Plan[InstrumentAdded]:
         directory, defaults = facts.directory, InstrumentConfig(self.symbol)

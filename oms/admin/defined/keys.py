@@ -25,7 +25,7 @@ from oms.admin.passwords import (
 from oms.errors import CommandRejected
 from oms.messages import admin_commands as ac
 from oms.messages import rule_versions, views
-from oms.messages.directory_parts import SETTINGS, Wanted
+from oms.messages.directory_parts import SETTINGS, RowSelection
 from oms.messages.enums import CredentialKind, Protocol
 from oms.messages.passwords import KEY_BYTES
 
@@ -223,10 +223,10 @@ class RevokeApiKey(Operation[Result], frozen=True, kw_only=True):
 
     key_id: Annotated[str, described("The API key's ID.")]
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         if not self.key_id.isascii() or len(self.key_id) > KEY_BYTES:
             return SETTINGS
-        return Wanted(verifiers=(self.key_id.encode().ljust(KEY_BYTES, b"\0"),))
+        return RowSelection(verifiers=(self.key_id.encode().ljust(KEY_BYTES, b"\0"),))
 
     def plan(self, facts: Facts) -> Plan[Result]:
         for user in facts.directory.users:

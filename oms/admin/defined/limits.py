@@ -27,7 +27,7 @@ from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.decimals import quantity_text, to_money
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import DayLimit, DaySetting, LimitOption, RiskField, RiskScope, ShortSale
 from oms.messages.records import RULES_OF_GUARANTEES, RULES_OF_LINKS
 from oms.messages.trips import trip_of
@@ -142,7 +142,7 @@ class _Sizes(Definition, frozen=True, kw_only=True):
     long_limit: LongLimit | None = None
     short_limit: ShortLimit | None = None
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return rows_named_by(self, also=Also.UNUSUAL_INSTRUMENTS)
 
     def _unit_notes(self, directory: views.Directory) -> tuple[str, ...]:
@@ -219,7 +219,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
     follow: Follow = ""
     cancel: Cancel = False
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return None if DEFAULT in {self.account, self.user} else super().wanted()
 
     def reads(self, names: Names) -> Sequence[Read]:

@@ -32,7 +32,7 @@ from oms.config import AccountConfig
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.decimals import quantity_text, to_money, to_text
-from oms.messages.directory_parts import Also, Wanted, counts_of
+from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.enums import RiskScope
 
 _SYMBOLS_MAX: Final = 20  # With the other commands of a trader, they fit into one act.
@@ -66,7 +66,7 @@ class AddParticipant(Operation[ParticipantAdded], frozen=True, kw_only=True):
 
     name: Annotated[str, described("The participant's name, up to 16 characters.")]
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return rows_named_by(self, participants=[self.name])
 
     def plan(self, facts: Facts) -> Plan[ParticipantAdded]:
@@ -123,7 +123,7 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         str, described("A name of up to 32 characters, for FIX and administration (default: none).")
     ] = ""
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return rows_named_by(
             self,
             participants=[self.participant],
@@ -252,7 +252,7 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
     def prepare(self) -> Prepared:
         return prepare_password(self.password)
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return rows_named_by(
             self,
             symbols=self.shares,

@@ -13,7 +13,7 @@ from oms.admin.names import Names
 from oms.admin.operation import About, Facts, Query, Read, Role
 from oms.admin.wanted import rows_named_by
 from oms.messages import link, views
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import CredentialKind
 from oms.messages.queue_places import quantity_ahead
 from oms.messages.trails import percent_of
@@ -39,7 +39,7 @@ class GetDirectory(Query[views.Directory], frozen=True, kw_only=True):
 
     about = _about("directory")
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return None
 
     def answer(self, facts: Facts) -> views.Directory:
@@ -84,7 +84,7 @@ class GetRisk(Query[RiskState], frozen=True, kw_only=True):
 
     about = _about("risk")
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return None
 
     def reads(self, names: Names) -> Sequence[Read]:
@@ -140,7 +140,7 @@ class GetOrders(Query[OpenOrders], frozen=True, kw_only=True):
 
     user: User
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return rows_named_by(self, also=Also.ACTIVE_SESSIONS)
 
     def reads(self, names: Names) -> Sequence[Read]:

@@ -14,7 +14,7 @@ from oms.admin.wanted import rows_named_by
 from oms.bounds import SOUP_USER_BYTES
 from oms.messages import admin_commands as ac
 from oms.messages import views
-from oms.messages.directory_parts import Also, Wanted, counts_of
+from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.enums import Protocol, SessionOption, SessionSetting
 from oms.messages.fix_versions import VERSION_NAMES, parse_version
 
@@ -156,7 +156,7 @@ class AddSession(_Settings, Operation[SessionAdded], frozen=True, kw_only=True):
         str, described("The session's protocol: fix or ouch.", choices=tuple(_PROTOCOLS))
     ] = "fix"
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return rows_named_by(self, users=[self.name], sessions=[self.name])
 
     def plan(self, facts: Facts) -> Plan[SessionAdded]:
@@ -207,7 +207,7 @@ class SetSession(_Settings, Operation[Result], frozen=True, kw_only=True):
     ]
     name: Name | None = None
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         names = [self.session, self.name]
         return rows_named_by(self, users=names, sessions=names, also=Also.OWNERS)
 

@@ -16,7 +16,7 @@ from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, Ste
 from oms.admin.trading_day import next_trading_day, parse_date
 from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Phase, Side
 from oms.messages.records import RULES_OF_ACTS, RULES_OF_GUARANTEES
 
@@ -62,9 +62,9 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
         ),
     ] = 0.0
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         if self.symbol == ALL:
-            return Wanted(also=Also.ALL_INSTRUMENTS)
+            return RowSelection(also=Also.ALL_INSTRUMENTS)
         return rows_named_by(self, symbols=[ALL] if self.symbol == _SYMBOL_ALL else ())
 
     def plan(self, facts: Facts) -> Plan[Result]:
@@ -149,8 +149,8 @@ class StartDay(Operation[DayStarted], frozen=True, kw_only=True):
         | None
     ) = None
 
-    def wanted(self) -> Wanted | None:
-        return Wanted(also=Also.ALL_INSTRUMENTS)
+    def wanted(self) -> RowSelection | None:
+        return RowSelection(also=Also.ALL_INSTRUMENTS)
 
     def plan(self, facts: Facts) -> Plan[DayStarted]:
         with usable(f"{self.date!r} is not a valid date", "date"):

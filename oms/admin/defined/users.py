@@ -18,7 +18,7 @@ from oms.admin.passwords import NOT_FOR_OUCH, check_login, password_commands, pr
 from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
 from oms.messages import views
-from oms.messages.directory_parts import Also, Wanted, counts_of
+from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.enums import CredentialKind, Entitlement, Protocol, SessionOption
 from oms.messages.records import RULES_OF_ACTS
 
@@ -102,7 +102,7 @@ class AddUser(Operation[UserAdded], frozen=True, kw_only=True):
     def prepare(self) -> Prepared:
         return prepare_password(self.password)
 
-    def wanted(self) -> Wanted | None:
+    def wanted(self) -> RowSelection | None:
         return rows_named_by(
             self,
             participants=[self.participant, str(_OPERATOR_ID)],

@@ -19,7 +19,7 @@ from oms.errors import InvalidArgument
 from oms.local.venue import LocalVenue
 from oms.local.venue_host import VenueHost
 from oms.messages import views
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 
 _R = TypeVar("_R", bound=Result)
 _A = TypeVar("_A")
@@ -98,7 +98,7 @@ def ask(data: Path, query: Query[_A], *, linearizable: bool = False) -> _A:
         return Performer(host).ask(query, linearizable=linearizable)
 
 
-def directory_of(data: Path, wanted: Wanted) -> views.Directory:
+def directory_of(data: Path, wanted: RowSelection) -> views.Directory:
     with administrator(data) as session:
         return session.directory(wanted)
 

@@ -27,7 +27,7 @@ from oms.cli.tables import print_tables, table
 from oms.history.amount_texts import AmountTexts
 from oms.history.log_header import ScaledUnits
 from oms.messages import views
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
 from oms.messages.queue_places import PEGS
 from oms.messages.trails import percent_of
@@ -110,7 +110,9 @@ def _show_account(asked: _Asked[queries.GetAccount], found: views.AccountView) -
         _print_json(found)
         return
     held = tuple(one.instrument_id for one in found.positions)
-    directory = directory_of(asked.data, Wanted(instrument_ids=held, also=Also.UNUSUAL_INSTRUMENTS))
+    directory = directory_of(
+        asked.data, RowSelection(instrument_ids=held, also=Also.UNUSUAL_INSTRUMENTS)
+    )
     symbols = {i.instrument_id: i.symbol.strip("\0 ") for i in directory.instruments}
     scales = {i.instrument_id: i.quantity_scale for i in directory.instruments}
     codes = currency_names(directory)
@@ -224,7 +226,7 @@ def _show_orders(asked: _Asked[queries.GetOrders], found: queries.OpenOrders) ->
 
 @_shows(queries.GetTotals, "The command exits with code 1 if they differ.")
 def _show_totals(asked: _Asked[queries.GetTotals], found: views.Totals) -> None:
-    directory = directory_of(asked.data, Wanted(also=Also.ALL_INSTRUMENTS))
+    directory = directory_of(asked.data, RowSelection(also=Also.ALL_INSTRUMENTS))
     instruments = {one.instrument_id: one for one in directory.instruments}
     codes = currency_names(directory)
     rows: list[tuple[str, int, int]] = []
@@ -257,7 +259,7 @@ def _show_totals(asked: _Asked[queries.GetTotals], found: views.Totals) -> None:
 
 
 def _instruments(data: Path, ids: Iterable[int]) -> dict[int, views.InstrumentView]:
-    found = directory_of(data, Wanted(instrument_ids=tuple(ids))).instruments
+    found = directory_of(data, RowSelection(instrument_ids=tuple(ids))).instruments
     return {one.instrument_id: one for one in found}
 
 

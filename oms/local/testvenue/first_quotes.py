@@ -10,7 +10,7 @@ from typing import Final
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.config import RobotsConfig, load
 from oms.datadir.folder import DataFolder
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory
 from oms.messages.views import BookView, Directory
@@ -32,7 +32,7 @@ class FirstQuotes:
         """Whether each open instrument has had both sides. A price path may keep a book empty."""
         wanted = self._unquoted - path_host.running_symbols(self._folder)
         try:
-            request = GetDirectory(wanted=Wanted(also=Also.ALL_INSTRUMENTS))
+            request = GetDirectory(wanted=RowSelection(also=Also.ALL_INSTRUMENTS))
             for view in asks.ask(leader, request, Directory, _READ_WITHIN_S).instruments:
                 symbol = view.symbol.strip("\0 ")
                 if view.phase != Phase.CONTINUOUS or symbol not in wanted:

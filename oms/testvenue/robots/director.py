@@ -9,7 +9,7 @@ from functools import partial
 from typing import Final
 
 from oms.client.orders import OrderState
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.views import AccountView, Directory
 from oms.testvenue.price_paths import plan
 from oms.testvenue.price_paths.messages import SavedState, Start
@@ -46,9 +46,11 @@ class Director:
         """When the next turn is needed, or None if no path is running."""
         return min((follower.due_ns for follower in self._running.values()), default=None)
 
-    def wanted_rows(self) -> Wanted:
+    def wanted_rows(self) -> RowSelection:
         """Return the rows that the other methods need in a directory."""
-        return Wanted(user_names=(self._trader.name,), also=Also.ALL_INSTRUMENTS | Also.SESSIONS)
+        return RowSelection(
+            user_names=(self._trader.name,), also=Also.ALL_INSTRUMENTS | Also.SESSIONS
+        )
 
     def account_id(self, directory: Directory) -> int:
         """Return the account with which paths are traded."""

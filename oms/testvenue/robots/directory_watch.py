@@ -12,14 +12,14 @@ from typing import Final
 from oms.admin.requests import NodeRequests
 from oms.admin.session import AdminSession
 from oms.errors import QuorateError
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
 from oms.testvenue.robots.crowd import Crowd
 
 READ_EVERY_S: Final = 0.25
 READ_WITHIN_S: Final = 1.0  # The process cannot exit during a read.
-_REQUEST: Final = GetDirectory(wanted=Wanted(also=Also.ALL_INSTRUMENTS))
+_REQUEST: Final = GetDirectory(wanted=RowSelection(also=Also.ALL_INSTRUMENTS))
 
 
 async def watch_directory(crowd: Crowd, requests: NodeRequests) -> None:

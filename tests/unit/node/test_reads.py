@@ -7,7 +7,7 @@ from oms.bounds import REQUEST_WAIT_NS
 from oms.messages import link, views
 from oms.messages.admin_commands import DepositCash
 from oms.messages.commands import Login
-from oms.messages.directory_parts import Also, Wanted
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.link import ANSWER, NOT_LEADER, REFUSAL
 from oms.messages.records import BATCH_HEADER
 from oms.node import requests
@@ -221,10 +221,10 @@ def test_a_node_returns_the_rows_that_changed_after_an_event(leader):
 
 def test_a_feed_key_finds_neither_credentials_nor_holders(one):
     user = one.engine.directory().users[0]
-    for wanted in (Wanted(verifiers=(user.key_hash,)), Wanted(also=Also.HOLDERS)):
+    for wanted in (RowSelection(verifiers=(user.key_hash,)), RowSelection(also=Also.HOLDERS)):
         ask(one, link.GetDirectory(wanted=wanted), role="feed")
         assert [code for code, _ in answers(one)] == [REFUSAL]
-    ask(one, link.GetDirectory(wanted=Wanted(user_ids=(user.user_id,))), role="feed")
+    ask(one, link.GetDirectory(wanted=RowSelection(user_ids=(user.user_id,))), role="feed")
     [(_, body)] = answers(one)
     [found] = msgspec.msgpack.decode(body, type=views.Directory).users
     assert (found.name, found.salt, found.key_hash, found.credentials) == (user.name, b"", b"", [])
