@@ -9,7 +9,9 @@ from typing import Annotated, Final
 
 import typer
 
-from oms.cli.admin.administrator import administrator, names_of
+from oms.admin.names import Names
+from oms.admin.wanted import rows_named_by
+from oms.cli.admin.administrator import administrator
 from oms.cli.options import Data, JsonLines
 from oms.client.errors import ClientError
 from oms.client.market_data import Book, MarketData, Records
@@ -46,7 +48,10 @@ def book(
     Example: oms book ALDER
     """
     with administrator(data) as session:
-        scale = names_of(session).instrument(symbol).quantity_scale
+        scale = session.with_directory(
+            rows_named_by(None, symbols=[symbol]),
+            lambda directory: Names(directory).instrument(symbol).quantity_scale,
+        )
     venue, picture = LocalVenue.open(data), _as_json if as_json else _ladder
     publishers = venue.addresses_of("itch")
     if not publishers:

@@ -89,7 +89,7 @@ class DirectoryIndex:
     def _change(self, whole: Directory, part: Directory) -> None:
         """Replace the tables that change. An earlier index shares them, so none is modified."""
         users = [old for one in part.users if (old := user_in(self.views, one.user_id))]
-        sessions = [old for one in part.sessions if (old := session_in(self.views, one.session_id))]
+        sessions = [was for one in part.sessions if (was := session_in(self.views, one.session_id))]
         self._patch = self.views, part
         self._users = self._users.moved(before=_user_names(users), after=_user_names(part.users))
         self.readers = self.readers.moved(

@@ -136,7 +136,9 @@ class SizedVenue:
             self._tokens[user] = json.loads(self.send("POST", "/v1/tokens", {}, login))["token"]
         return {"authorization": f"Bearer {self._tokens[user]}"}
 
-    def rest(self, user: str, method: str, target: str, body: object = None) -> Any:
+    def rest(  # type: ignore[explicit-any]  # The caller knows the form of the JSON.
+        self, user: str, method: str, target: str, body: object = None
+    ) -> Any:
         return json.loads(self.send(method, target, self.bearer(user), body))
 
     def enter(self, user: str, symbol: str, side: str, price: str) -> int:

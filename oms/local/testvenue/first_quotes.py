@@ -37,8 +37,8 @@ class FirstQuotes:
                 symbol = view.symbol.strip("\0 ")
                 if view.phase != Phase.CONTINUOUS or symbol not in wanted:
                     continue
-                request = GetBook(view.instrument_id, _DEPTH)
-                book = asks.ask(leader, request, BookView, _READ_WITHIN_S)
+                of_book = GetBook(view.instrument_id, _DEPTH)
+                book = asks.ask(leader, of_book, BookView, _READ_WITHIN_S)
                 if any(sum(at.qty for at in side) < MARKET_QTY for side in (book.bids, book.asks)):
                     return False
                 self._unquoted.remove(symbol)
