@@ -20,6 +20,10 @@ from oms.messages.event_records import unpack_event
 from oms.messages.views import Directory
 
 RETRY_S: Final = 0.2  # A database that is behind is read at most this often.
+_SETS_LAST_PRICE: Final = frozenset((
+    CommandKind.SET_SCALES, LaterKind.SET_LAST_PRICE, LaterKind.SPLIT_SHARES,
+    LaterKind.PAY_DIVIDEND,
+))  # fmt: skip
 
 
 class Recovery:
@@ -56,6 +60,8 @@ class Recovery:
 
     def _note_change(self, data: bytes, offset: int) -> None:
         event = unpack_event(data, offset)
+        if event.qty in _SETS_LAST_PRICE:  # The directory may have arrived before earlier trades.
+            self._reader.last_prices.pop(event.order_id, None)
         if event.qty == CommandKind.SET_SCALES:
             self.scales.note_change(event)
         elif event.qty == LaterKind.SPLIT_SHARES:

@@ -52,9 +52,10 @@ def shortages(facts: Facts, commands: Sequence[ac.AdminCommand]) -> list[str]:
     found = []
     for table, count in used.items():
         size = directory.capacities.get(key_of(table))
-        if size is not None and count + needed[table] > size:
+        # Restrictions can leave more positions than the capacity.
+        if size is not None and needed[table] > (free := max(size - count, 0)):
             found.append(
-                f"too many {CONTENTS[table]} ({needed[table]:,} needed, {size - count:,} free):"
+                f"too many {CONTENTS[table]} ({needed[table]:,} needed, {free:,} free):"
                 f" {capacity_text(table, directory)}"
             )
     return found

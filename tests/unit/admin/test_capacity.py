@@ -3,11 +3,13 @@
 import contextlib
 
 import pytest
+from msgspec import convert
 from msgspec.structs import replace
 
 from oms.admin import AdminRejected
 from oms.admin.samples import demo_config
 from oms.cli.gateway_add import open_sessions
+from oms.config import VenueConfig
 from oms.lab import Market
 from oms.messages.enums import EventKind
 from oms.messages.event_records import EVENT, unpack_event
@@ -56,6 +58,20 @@ def test_an_operation_fits_exactly_or_changes_nothing(name, table, needed):
     OPERATIONS[name](exact.admin)
     with rejected(table, small.members):
         OPERATIONS[name](small.admin)
+
+
+def test_limits_can_be_set_after_a_restriction_has_overfilled_the_positions():
+    document = {
+        "participants": ["P"],
+        "instruments": [{"symbol": name, "reference_price": "10"} for name in ("OAK", "ELM")],
+        "accounts": [{"firm": "A", "participant": "P", "cash": "1000", "shares": {"OAK": 5}}],
+        "users": [{"name": "U", "participant": "P", "password": "PW", "accounts": ["A"]}],
+        "capacity": {"positions_max": 1},
+    }
+    venue = ImportVenue(convert(document, VenueConfig))
+    venue.admin.restrict("ELM", account="A", no_buy=True)
+    venue.admin.set_risk(account="default", max_order_qty=10, max_day_loss="100")
+    assert venue.engine.directory().default_limits[0] == 10
 
 
 def test_a_new_gateway_gets_all_of_its_sessions_or_none():

@@ -126,6 +126,7 @@ def test_a_node_that_died_of_a_raised_capacity_asks_for_memory(tmp_path, monkeyp
     with pytest.raises(SettingsError, match="give the node more memory") as refused:
         start(tmp_path)
     assert "skip" not in refused.value.do
+    assert skip_orders.hash_of(entry) in refused.value.what
     (tmp_path / poison.FILE_NAME).unlink()
     start(tmp_path).close()
 
