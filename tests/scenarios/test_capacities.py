@@ -144,12 +144,14 @@ def test_orders_each_at_its_own_price(
 
 @pytest.mark.scenario
 def test_positions(make_engine: Callable[[], Engine]) -> None:
-    """A new pair of account and instrument is refused in orders, deposits and restrictions."""
+    """A new pair of account and instrument is refused in orders and deposits, but can be
+    restricted.
+    """
     venue = Venue(make_engine, positions_max=3)  # each account has one in AAPL
     assert venue.apply(venue.order(instrument=2)) == [CAPACITY]
     shares = ac.DepositShares(*venue.sign(ADMIN), 1, 2, 5)
     assert venue.apply(shares) == [CAPACITY]
-    assert venue.apply(ac.SetRestriction(*venue.sign(ADMIN), 2, 1, 1)) == [CAPACITY]
+    assert venue.apply(ac.SetRestriction(*venue.sign(ADMIN), 2, 1, 1)) == []
     assert venue.apply(ac.SetRestriction(*venue.sign(ADMIN), 1, 1, 0)) == []
     assert venue.apply(venue.order()) == []
 

@@ -112,5 +112,6 @@ class Checker:
         if event.kind == EventKind.ORDER_ACCEPTED:
             return bookkeeping.new_order(self.record, event)
         if event.kind == EventKind.ORDER_REPLACED:
+            self.record.note_target()
             return bookkeeping.replaced_order(self.record, event)
         return None

@@ -99,6 +99,8 @@ def restated(record, order, event):
         return
     expected = record.action and record.action.prices.get(order)
     stop_price = record.stop_price_in(event) if _has_stop_price(order) else 0
+    if record.action and _is_lowered_in_the_queue(record, order, stop_price, event):
+        return
     if not expected:
         yield Violation("dividend: the wrong order is lowered", str(order))
     elif event.leaves_qty != order.leaves:
@@ -109,6 +111,31 @@ def restated(record, order, event):
     elif (stop_price, event.price) != expected:
         detail = f"{order}: {stop_price, event.price} instead of {expected}"
         yield Violation("dividend: an order gets the wrong prices", detail)
+
+
+def _is_lowered_in_the_queue(record, order, stop_price, event):
+    """Whether a stop order has fallen like one that was triggered, but has not entered the book.
+
+    No event shows that state, so it is accepted for any stop price that the market has reached.
+    """
+    if not _has_stop_price(order) or not _has_been_reached(record, order):
+        return False
+    tick_below, fall = record.market.tick_below, record.action.fall
+    falls = waits_for_lower_price(order)
+    price = tick_below(order.price - fall)
+    is_protected = order.ord_type in (OrdType.STOP, OrdType.TRAILING_STOP)
+    return (
+        event.leaves_qty == order.leaves
+        and stop_price == (tick_below(order.stop_price - fall) if falls else order.stop_price)
+        and (falls or (order.sign > 0 and not is_protected))
+        and (event.price == price or (is_protected and event.price <= order.price))
+    )
+
+
+def _has_been_reached(record, order):
+    is_on_best = order.trigger == Trigger.BEST_PRICE
+    followed = _best_bid(record) if is_on_best and order.sign < 0 else record.market.last_trade
+    return order.is_reached or bool(followed and reaches(followed, order))
 
 
 def canceled(record, order, event):
@@ -192,8 +219,7 @@ def _lowered(record, order, fall):
     if not _has_stop_price(order):
         return 0, price
     stop_price = market.tick_below(order.stop_price - fall)
-    followed = _best_bid(record) if order.trigger == Trigger.BEST_PRICE else market.last_trade
-    if order.is_reached or (followed and reaches(followed, order)):
+    if _has_been_reached(record, order):
         stop_price = -market.tick_below(fall - order.stop_price)
     if order.ord_type in (OrdType.STOP, OrdType.TRAILING_STOP):
         edge = order.sign * stop_price * (BPS + order.sign * market.market_collar_bps)

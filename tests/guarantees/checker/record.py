@@ -57,9 +57,7 @@ class Record:
         self.command = command
         self.request = command.request if isinstance(command, c.Named) else command
         self.target = self._target()  # The order that the request cancels or replaces.
-        if self.target and isinstance(self.request, c.ReplaceOrder):
-            self.target_before = copy(self.target)
-            self.request = self._completed(self.request, self.target)
+        self.note_target()
         self.data = data
         self.events = events
         self.offset = 0  # Where the current event is in `data`.
@@ -80,6 +78,12 @@ class Record:
         is_cancel = isinstance(request, c.CancelOrder)
         number = request.user_ref_num if is_cancel else request.orig_user_ref_num
         return next((o for o in own if o.number == number), None)
+
+    def note_target(self):
+        """Keep a replace's order as it is now. An auction can fill it earlier in the same entry."""
+        if self.target and isinstance(self.request, c.ReplaceOrder):
+            self.target_before = copy(self.target)
+            self.request = self._completed(self.request, self.target)
 
     def _completed(self, request, order):
         """The replace with the order's values in the fields that it leaves unchanged."""

@@ -62,13 +62,19 @@ def test_identities_are_bounded() -> None:
         (0, 1, 1, 1, 1, 1, 1),
         (HARD_ORDERS_MAX + 1, 1, 1, 1, 1, 1, 1),
         (1, 8192 * 16 + 1, 1, 1, 1, 1, 1),
-        (1, 1, 1, 1, 1, 1, (1 << 20) + 1),
+        (1, 1, 1, 1, 1, 1, (1 << 24) + 1),
     ],
 )
 def test_an_impossible_genesis_is_ignored(capacities: tuple[int, ...]) -> None:
     """One that would need more memory than allowed."""
     engine = Engine()
     engine.apply(1, pack_batch(1, [c.Genesis(1, RULES_KNOWN, 0, *capacities)]))
+    assert not engine.has_genesis
+
+
+def test_rule_version_10_keeps_its_ceiling_of_positions() -> None:
+    engine = Engine()
+    engine.apply(1, pack_batch(1, [c.Genesis(1, 10, 0, 1, 1, 1, 1, 1, 1, (1 << 20) + 1)]))
     assert not engine.has_genesis
 
 
