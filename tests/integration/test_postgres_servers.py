@@ -103,10 +103,15 @@ def test_the_hint_names_a_server_of_the_wrong_kind(standby, dsn, log):
         assert "set target_session_attrs to read-write" in printed
 
 
-@pytest.mark.parametrize("string", ["postgresql://", "postgres:///", "postgresql://?", ""])
+@pytest.mark.parametrize("string", ["postgresql://", "postgres:///", "postgresql://?"])
 @pytest.mark.usefixtures("dsn", "configure")
 def test_every_parameter_may_come_from_the_environment(log, string):
     assert "copied 2 fills" in export(string, *log.store())
+
+
+@pytest.mark.usefixtures("dsn", "configure")
+def test_an_empty_string_is_taken_for_a_variable_that_was_not_set(log):
+    assert "the connection string is not valid" in export("", *log.store(), code=1)
 
 
 @pytest.mark.usefixtures("dsn")

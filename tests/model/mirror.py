@@ -248,6 +248,8 @@ class Mirror:
     def _pass_time(self, label: Label, before: State, after: State) -> None:
         del label, before, after
         self._log_time_ns += 2 * COMMAND_TTL_NS
+        for gateway in self.gateways:
+            gateway.hear_time()
 
     # ---- comparing
 

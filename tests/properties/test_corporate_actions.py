@@ -21,8 +21,14 @@ from tests.support.seeds import seed_of_this_run
 
 SIGNATURE = (1, 0, 0, I64_MAX)  # It is the administrator's.
 SHARE = 0.06
-VENUES = 3
+VENUES_MAX = 100
 COMMANDS = 800
+CASES_MIN = {
+    "ORDER_RESTATED DIVIDEND": 10,
+    "ORDER_CANCELED DELISTED": 4,
+    "PAYMENT": 30,
+    "modeled": 30,
+}
 
 
 class Paying(Generator):
@@ -93,13 +99,18 @@ class Modeled(Comparison):
             self.mix["modeled"] += 1
 
 
+def _uncovered(mix):
+    """Some random venues accept few orders, so the test goes on until each case has occurred."""
+    return [case for case, least in CASES_MIN.items() if mix[case] < least]
+
+
 @pytest.mark.property
 def test_both_engines_pay_and_lower_alike(monkeypatch):
     """Totals are compared with the sums over all accounts and orders, too."""
     monkeypatch.setattr(venues, "RULES_OLDEST", RULES_KNOWN)
     seed, mix = seed_of_this_run(), Mix()
     print(f"seed {seed}")
-    for number in range(VENUES):
+    for number in range(VENUES_MAX):
         mix += compare_one_venue(
             f"paying.{seed}.{number}",
             COMMANDS,
@@ -107,7 +118,6 @@ def test_both_engines_pay_and_lower_alike(monkeypatch):
             make_generator=Paying,
             make_comparison=Modeled,
         )
-    assert mix["ORDER_RESTATED DIVIDEND"] > VENUES
-    assert mix["ORDER_CANCELED DELISTED"] + mix["ORDER_CANCELED DIVIDEND"] > 0
-    assert mix["PAYMENT"] > VENUES
-    assert mix["modeled"] > VENUES
+        if not _uncovered(mix):
+            break
+    assert _uncovered(mix) == []

@@ -21,9 +21,7 @@ AFTER_NEW_STEPS = {  # The operator has changed the tick size or the lot size un
     Reason.PRICE_OFF_TICK, Reason.STOP_OFF_TICK, Reason.QUANTITY_OFF_LOT, Reason.DISPLAY_OFF_LOT,
     Reason.MIN_QTY_OFF_LOT, Reason.BAD_PEG_OFFSET,
 }  # fmt: skip
-KEPT = (
-    "ord_type", "price", "leaves_qty", "stop_price", "trail", "trigger", "peg_offset", "is_hidden",
-)  # fmt: skip
+KEPT = ("ord_type", "leaves_qty", "stop_price", "trail", "trigger", "peg_offset", "is_hidden")
 
 
 @contextmanager
@@ -31,6 +29,7 @@ def replacing(reader, truth, order_id):
     """Check the replace that the body of the `with` statement sends for an order."""
     truth.look()
     before, start = truth.live.get(order_id), len(truth.events)
+    limit_before = None if before is None else _limit(truth, before)
     yield
     if before is None:
         return
@@ -53,7 +52,15 @@ def replacing(reader, truth, order_id):
             what = "a replace with its own terms changes the time in force"
             agree(reader, what, after.time_in_force, before.time_in_force, f"order {order_id}")
         for name in KEPT:
-            if name == "price" and before.ord_type in WITHOUT_LIMIT:
-                continue  # The venue computes the collar price again.
             what = f"a replace with its own terms changes the {name} of a {kind} order"
             agree(reader, what, getattr(after, name), getattr(before, name), f"order {order_id}")
+        if before.ord_type not in WITHOUT_LIMIT:  # Otherwise the venue computes the collar again.
+            what = f"a replace with its own terms changes the price of a {kind} order"
+            agree(reader, what, _limit(truth, after), limit_before, f"order {order_id}")
+
+
+def _limit(truth, order):
+    """A trailing stop's stored price belongs to a stop price that a replace can set again."""
+    if order.ord_type == OrdType.TRAILING_STOP_LIMIT:
+        return truth.limit_when_triggered(order.order_id)
+    return truth.price(order.price, order.instrument_id)

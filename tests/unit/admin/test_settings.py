@@ -89,7 +89,8 @@ def test_a_name_that_differs_only_in_case_is_pointed_out(admin):
 
 
 def test_errors_and_notes_name_methods_and_arguments(admin):
-    with pytest.raises(AdminRejected, match=r"`set_phase` \(phase: HALTED\)") as rejection:
+    remedy = r"`set_phase` \(symbol: ALDER, phase: HALTED\)"
+    with pytest.raises(AdminRejected, match=remedy) as rejection:
         admin.split("ALDER", "2:1")
     assert rejection.value.reason.name == "NOT_IN_PHASE"
     admin.deposit("GST", 1, key=1)

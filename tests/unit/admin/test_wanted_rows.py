@@ -263,6 +263,9 @@ def test_a_dividend_reports_its_holders_without_reading_an_account(market):
     expected = payout_of(accounts, Names(directory).instrument("OAK"), 10_000)
     assert expected.long_holders == counts_of(directory).accounts
     market.requests.clear()
-    assert admin.dividend("OAK", "0.01", key=1).notes == (expected.text(directory.currencies[0]),)
+    assert admin.dividend("OAK", "0.01", key=1).notes == (
+        expected.text(directory.currencies[0]),
+        "0 orders were lowered, and 0 orders were canceled",
+    )
     assert not any(isinstance(one, link.GetAccount) for one in market.requests)
     assert whole_reads(market) == []

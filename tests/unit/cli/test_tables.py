@@ -128,9 +128,8 @@ def test_cluster_status_for_programs_has_names(capsys: pytest.CaptureFixture[str
     first = json.loads(capsys.readouterr().out)["nodes"][0]
     named, status = first["status_by_name"], first["status"]
     assert named["commit_index"] == 123_456_789
-    assert (named.pop("pinned_cpu"), status.pop()) == (None, None)
-    assert (named.pop("is_fetching_archive"), status.pop()) == (False, False)
-    assert (named.pop("replaced"), status.pop()) == ([], None)
+    position = list(named).index("replaced")
+    assert (named.pop("replaced"), status.pop(position)) == ([], None)
     assert list(named.values()) == status
 
 

@@ -124,9 +124,11 @@ def test_a_risk_officer_learns_the_field_and_its_present_value():
 
 
 def test_errors_name_routes_and_permissions():
+    halt = "/v1/admin/set-phase` (symbol: OAK, phase: HALTED)"
+
     async def scenario(world):
         for operation, body, text in (
-            ("split", {"symbol": "OAK", "ratio": "2:1"}, "/v1/admin/set-phase` (phase: HALTED)"),
+            ("split", {"symbol": "OAK", "ratio": "2:1"}, halt),
             ("bust", {"match_id": "9"}, "`GET /v1/reports/fills`"),
             ("set-session", {"session": "NONE", "name": "X"}, "`GET /v1/admin/directory`"),
             ("revoke-api-key", {"key_id": "NONE"}, "`GET /v1/admin/credentials`"),
