@@ -61,7 +61,7 @@ class NodeRequests:
         self._pair = keys.KeyFolder(key_folder).pair(asks_as)
         # This precedes the context, so that there is nothing to close if a key is missing.
         self._routers = self._routers_of(nodes)
-        self._context = sockets.context()
+        self._context = sockets.context_of(self)
         self._identity_bytes = len(identity)
         self._sockets = {node_id: self._connect(node_id, identity) for node_id in self._routers}
         self._watchdogs = {node_id: Watchdog() for node_id in self._routers}

@@ -149,7 +149,7 @@ class FeedReader:
             raise ValueError(msg)
         self._streams = {name: TopicStream(name, from_seq) for name in names}
         self._ready: deque[bytes] = deque()
-        self._context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
+        self._context = sockets.context_of(self)
         self._poller = zmq.Poller()
         follows = is_login or not self._asks_nodes
         self._pair = pair
