@@ -12,19 +12,13 @@ from typing import Final
 from oms.admin.requests import NoAnswer, RequestRefused
 from oms.messages import admin_commands as ac
 from oms.messages import link
-from oms.messages.capacities import key_of
-from oms.messages.enums import Table
+from oms.messages.capacities import raises_only_client_order_ids
 
 ANSWER_S: Final = 5.0
 PATIENCE_S: Final = 120.0
 POLL_S: Final = 0.02
 
 Ask = Callable[[str, link.RehearseCapacity, type[link.Rehearsal], float], link.Rehearsal]
-
-
-def needs_rehearsal(command: ac.SetCapacity) -> bool:
-    """The table of client order IDs grows as it fills, so raising it allocates nothing."""
-    return any(getattr(command, key_of(one)) for one in Table if one is not Table.CLIENT_ORDER_IDS)
 
 
 def rehearse(ask: Ask, node_ids: Sequence[str], command: ac.SetCapacity) -> list[str]:
@@ -52,6 +46,9 @@ def _progress(ask: Ask, node_id: str, request: link.RehearseCapacity) -> link.Re
     try:
         return ask(node_id, request, link.Rehearsal, ANSWER_S)
     except NoAnswer:
-        return link.Rehearsal(is_done=True, obstacle="does not respond")
+        obstacle = "does not respond"
     except RequestRefused as error:
-        return link.Rehearsal(is_done=True, obstacle=f"rejected the rehearsal ({error})")
+        obstacle = f"rejected the rehearsal ({error})"
+    # This raise needs only a majority, and works with nodes of 0.35.0, which cannot rehearse.
+    is_optional = raises_only_client_order_ids(request.command)
+    return link.Rehearsal(is_done=True, obstacle="" if is_optional else obstacle)

@@ -26,7 +26,7 @@ from oms.admin.refused_commands import (
     raising_hint,
     unfit,
 )
-from oms.admin.rehearsal import needs_rehearsal, rehearse
+from oms.admin.rehearsal import rehearse
 from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.bounds import COMMAND_TTL_NS, REPLIES_HWM
 from oms.errors import CommandRejected, OutcomeUnknown
@@ -144,7 +144,7 @@ class AdminSession:
                 do="correct the command; nothing was sent to the venue",
                 read=_READ,
             )
-        if isinstance(command, SetCapacity) and needs_rehearsal(command):
+        if isinstance(command, SetCapacity):
             self._rehearse(command)
         if self._epoch == 0:
             self.login()
@@ -240,8 +240,8 @@ class AdminSession:
             raise AdminRejected(
                 what="no capacity was raised",
                 why="; ".join(obstacles),
-                do="start every node, and give it more memory or choose a smaller size; nothing was"
-                " sent to the log",
+                do="start any stopped node; if a node lacks memory, give it more or choose a"
+                " smaller size; nothing was sent to the log",
                 read=CAPACITY_PAGE,
             )
 

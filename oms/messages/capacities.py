@@ -4,11 +4,14 @@ From rule version 11 on, SET_CAPACITY raises any of them, and the figure `needed
 CAPACITY rejection is the full `Table`. So is that of a RATE_LIMIT for the table DUPLICATES.
 """
 
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from oms import bounds
 from oms.messages.enums import Table
 from oms.messages.rule_versions import RULES_GROWTH
+
+if TYPE_CHECKING:
+    from oms.messages.admin_commands import SetCapacity
 
 _FACTOR: Final = 16  # Most ceilings are this multiple of the default.
 _CLIENT_ORDER_IDS_MAX: Final = 1_000_000
@@ -45,6 +48,12 @@ CAPACITIES: Final[dict[Table, Capacity]] = {
 def key_of(table: Table) -> str:
     """Return the configuration key, which is also the field of GENESIS and SET_CAPACITY."""
     return f"{table.name.lower()}_max"
+
+
+def raises_only_client_order_ids(command: "SetCapacity") -> bool:
+    """Every rule version can apply such a command, and it needs no rebuild of the state."""
+    others = (table for table in Table if table is not Table.CLIENT_ORDER_IDS)
+    return not any(getattr(command, key_of(table)) for table in others)
 
 
 def ceiling_of(table: Table, rule_version: int) -> int:

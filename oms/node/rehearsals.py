@@ -13,6 +13,7 @@ from typing import Final, Protocol, runtime_checkable
 
 from oms.bounds import BATCH_HEADER_BYTES
 from oms.messages import link
+from oms.messages.capacities import raises_only_client_order_ids
 from oms.messages.packing import pack_batch
 from oms.messages.reasons import RejectReason
 from oms.node.engine import Engine
@@ -82,7 +83,7 @@ class Rehearsals:
         self, engine: RehearsingEngine, request: link.RehearseCapacity
     ) -> None:
         needed, available = FURTHER_STATES * self._state_bytes(), memory.available_bytes()
-        if needed > available:
+        if needed > available and self._rebuilds():
             self._end(
                 f"needs {needed // _MB:,} MB of free memory to rebuild its state, but has"
                 f" {available // _MB:,} MB"
@@ -109,10 +110,14 @@ class Rehearsals:
         engine.join_pages()
         if not written:
             self._end("cannot allocate the memory for these sizes")
-        elif reason := RejectReason(written[0]):
+        elif (reason := RejectReason(written[0])) and self._rebuilds():
             self._end(f"would reject the command with {reason.name}")
         else:
-            self._end("")
+            self._end("")  # The engine explains a wrong number of client order IDs itself.
+
+    def _rebuilds(self) -> bool:
+        assert self._request is not None
+        return not raises_only_client_order_ids(self._request.command)
 
     def _end(self, obstacle: str) -> None:
         self._result = link.Rehearsal(is_done=True, obstacle=obstacle)

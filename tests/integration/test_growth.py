@@ -73,8 +73,8 @@ def test_a_cluster_with_a_full_table_is_enlarged_while_it_trades(oms, tmp_path):
 
         if sys.platform == "linux":
             limit_address_space(venue.pids()["n2"])
-            error = oms("admin", "capacity", "--orders", 60_000_000, code=1)
-            assert "n2 cannot allocate the memory" in error
+            for size in (("--orders", 60_000_000), ("--client-order-ids", 16_000_000)):
+                assert "n2 cannot allocate the memory" in oms("admin", "capacity", *size, code=1)
         venue.stop(names=["n2"])
         assert "n2 does not respond" in oms("admin", "capacity", "--positions", 8, code=1)
         venue.start()

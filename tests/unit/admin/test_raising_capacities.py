@@ -138,6 +138,19 @@ def test_every_node_must_pass_its_rehearsal():
     ]  # fmt: skip
 
 
+def test_client_order_ids_are_rehearsed_by_the_nodes_that_can():
+    responses = {"n1": NoAnswer(), "n2": RequestRefused("unknown request")}
+
+    def ask(node_id, *_):
+        if node_id in responses:
+            raise responses[node_id]
+        return link.Rehearsal(is_done=True, obstacle="is small")
+
+    command = ac.SetCapacity(0, 0, 0, 0, client_order_ids_max=2_000_000)
+    assert rehearse(ask, ["n1", "n2"], command) == []
+    assert rehearse(ask, ["n1", "n2", "n3"], command) == ["n3 is small"]
+
+
 @pytest.mark.parametrize(("available", "passes"), [(2_000_000, True), (1_999_999, False)])
 def test_a_node_needs_free_memory_for_two_further_states(monkeypatch, available, passes):
     assert memory.available_bytes() > 0 < memory.private_bytes()
