@@ -7,7 +7,8 @@ from libc.string cimport memset
 
 from oms._core.admin.commands cimport answer_admin, apply_admin, is_admin_kind
 from oms._core.admin.payment_keys cimport (
-    add_paying_act, are_keys_lasting, find_paying_act, lacks_key_room,
+    add_paying_act, are_keys_lasting, find_paying_act, is_key_recent, key_of_payment, keyed_find,
+    lacks_key_room,
 )
 from oms._core.admin.roles cimport account_concerned, check_role
 from oms._core.checks.officer_limits cimport own_mask, remember_officer
@@ -85,31 +86,37 @@ cdef inline bint find_act(
     return find_paying_act(state, user_id, key, outcome)
 
 
-cdef inline uint32_t lasting_payments(
+cdef inline uint32_t places_needed(
     const State* state, const ActRecord* act, uint32_t user_id
 ) noexcept nogil:
-    """Return the number of the act's payments, or 0 if its key need not be kept with theirs."""
+    """Return how many lasting keys the act can add, with its own. It is 0 unless the act pays."""
     cdef const CommandRecord* commands = <const CommandRecord*>act - act.command_count
-    cdef uint32_t count = 0
+    cdef bint pays = False
+    cdef uint32_t count = 1
+    cdef uint64_t key
     cdef uint32_t i
     if act.key and are_keys_lasting(state) and grant_of(state, user_id, 0)[0] & ENTITLED_ADMIN:
         for i in range(act.command_count):
-            count += is_payment(commands[i].kind)
-    return count
+            if is_payment(commands[i].kind):
+                key = key_of_payment(&commands[i])
+                pays |= keyed_find(state, key) == NULL
+                # An earlier payment of this act can push out a key that is no longer recent.
+                count += key != 0 and not is_key_recent(state, key)
+    return count if pays else 0
 
 
 cdef inline void decide_act(
     State* state, const ActRecord* act, uint32_t user_id, ActOutcome* outcome
 ) noexcept nogil:
     """Decide an act whose key is new."""
-    cdef uint32_t payments = lasting_payments(state, act, user_id)
+    cdef uint32_t places = places_needed(state, act, user_id)
     if act.command_count == 0:
         outcome.reason = REJECT_UNKNOWN_ID
     elif act.enter_before_ns < state.numbers.last_timestamp:
         outcome.reason = NAME_REJECT_TOO_LATE
     elif act.directory_version and act.directory_version != state.directory_changes + 1:
         outcome.reason = REJECT_DIRECTORY_CHANGED
-    elif payments and lacks_key_room(state, payments + 1):
+    elif places and lacks_key_room(state, places):
         outcome.reason = REJECT_KEYS_FULL
     if outcome.reason:
         return
@@ -118,7 +125,7 @@ cdef inline void decide_act(
     outcome.first_event = state.numbers.event_seq + state.buffer.count + 1
     outcome.user_id = user_id
     carry_out_act(state, act, outcome)
-    if payments and outcome.applied:
+    if places and outcome.applied:
         add_paying_act(state, outcome)
         return
     # A user without a role must not be able to push the keys of others out.

@@ -66,7 +66,6 @@ cdef inline void apply_entry(
     mix_header(state, log_index, state.numbers.last_timestamp, header.count)
     state.other_commands = 0
     state.first_command = records
-    state.names_ahead.record_count = header.count
     calls_start(state)
     if header.count and UNLIKELY(commands[0].kind == LATER_RESTORE):
         apply_restore(state, <const RestoreRecord*>commands)

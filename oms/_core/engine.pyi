@@ -135,6 +135,12 @@ class Engine:
         """Return an account with all its positions, or only with those in these instruments."""
 
     def session_orders(self, session_id: int) -> list[OrderView]: ...
+    def quantities_ahead(self, session_id: int) -> list[int | None]:
+        """Return the quantity that has priority over each order of `session_orders`.
+
+        It is None for an order that has no place in the book.
+        """
+
     @property
     def is_day_ending(self) -> bool:
         """Whether the day has been closed, but its orders are still expiring."""

@@ -47,6 +47,7 @@ from oms.messages.views import (
 
 include "views.pxi"
 include "usage.pxi"
+include "queue_places.pxi"
 include "directory_part.pxi"
 include "backtest/steps.pxi"
 include "backtest/play.pxi"
@@ -288,18 +289,10 @@ cdef class Engine:
 
     def session_orders(self, uint32_t session_id):
         """Live orders of a session, in order of entry."""
-        cdef const Order* order
-        cdef const Session* session = session_of(&self.state, session_id)
-        cdef uint32_t left = 0 if session == NULL else session.live_orders
-        cdef uint32_t slot = 0
-        found = []
-        while left:
-            slot += 1
-            order = &self.state.pool.orders[slot]
-            if order.leaves and order.session_id == session_id:
-                left -= 1
-                found.append((order.order_id, slot))
-        return [_order_view(&self.state, slot) for _order_id, slot in sorted(found)]
+        return [_order_view(&self.state, slot) for slot in _session_slots(&self.state, session_id)]
+
+    def quantities_ahead(self, uint32_t session_id):
+        return _quantities_ahead(&self.state, session_id)
 
     @property
     def is_day_ending(self):

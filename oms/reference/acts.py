@@ -9,7 +9,8 @@ themselves. The first of these cases that applies decides, and ANSWERED has its 
 3. UNKNOWN_ID: the act has no commands, and so has only asked whether its key is known.
 4. TOO_LATE: its deadline has passed.
 5. DIRECTORY_CHANGED: it was planned with another version of the directory.
-6. KEYS_FULL: it has a key and a payment, and the table of payment_keys.py has no room for both.
+6. KEYS_FULL: it has a key and a payment that is no repeat, and the table of payment_keys.py has no
+   room for the new keys.
 7. The role does not allow one of the commands (roles.py). That one is rejected, and none applied.
 8. The commands are applied in order, up to the first that is rejected.
 
@@ -47,6 +48,7 @@ class _Act(NamedTuple):
 
 
 _FIELDS = records.pick(LaterKind.ACT, *_Act._fields)
+_KEYS = {int(kind): records.pick(kind, "key") for kind in PAYMENTS}
 
 
 class Acting(NamedTuple):
@@ -108,14 +110,16 @@ def _decide(acting: Acting, act: _Act, asker: Session) -> ActOutcome:
         return ActOutcome(reason=RejectReason.DIRECTORY_CHANGED)
     last = len(acting.entry) - 1
     places = range(last - act.command_count, last)
-    payments = sum(acting.entry[place][0] in PAYMENTS for place in places)
+    commands = [acting.entry[place] for place in places]
+    keys = [_KEYS[one[0]].unpack(one)[0] for one in commands if one[0] in _KEYS]
     is_admin = venue.entitlements(asker.user_id, 0) & Entitlement.ADMIN
-    is_lasting = act.key and payments and is_admin and payment_keys.are_lasting(venue)
-    if is_lasting and not payment_keys.has_room(venue, payments + 1):
+    is_lasting = act.key and is_admin and payment_keys.are_lasting(venue)
+    needed = payment_keys.places_for_act(venue, keys) if is_lasting else 0
+    if needed and not payment_keys.has_room(venue, needed):
         return ActOutcome(reason=RejectReason.KEYS_FULL)
     outcome = ActOutcome(act.key, act.fingerprint, numbers.event_seq + 1, asker.user_id)
     _carry_out(acting, asker, places, outcome)
-    if is_lasting and outcome.applied:
+    if needed and outcome.applied:
         payment_keys.add_act(venue, outcome)
         return outcome
     # A user without a role must not be able to push the keys of others out.

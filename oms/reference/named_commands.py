@@ -34,6 +34,7 @@ from oms.messages.enums import (
     Protocol,
     StatusFlag,
 )
+from oms.messages.event_records import Figures
 from oms.messages.reasons import NameReject, RejectReason
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
 from oms.reference import changes, hashing, mass_cancel, matcher, numbering
@@ -44,6 +45,7 @@ from oms.reference.first_orders import FirstOrderRecord, first_order
 from oms.reference.order import Order, OrderSummary
 from oms.reference.order_events import Events
 from oms.reference.records import NOTHING_MEANT, OrderName, OrderRecord, read_name
+from oms.reference.refusals import full_table_of_ids
 from oms.reference.state import Session, Venue
 
 _HAVE_NO_GATEWAY = frozenset((Protocol.OUCH, Protocol.ADMIN))
@@ -219,15 +221,18 @@ class Request:
             called=self._meant_id if is_called_else else b"", order=order, first=first,
         )  # fmt: skip
 
-    def refuse(self, reason: int, first: FirstOrderRecord | None = None) -> Outcome:
+    def refuse(
+        self, reason: int, first: FirstOrderRecord | None = None, figures: Figures | None = None
+    ) -> Outcome:
         if self._kind == CommandKind.ORDER_STATUS_QUERY:
             return self._report_state(OrderSummary(reason=reason))
         self._ask(is_refused=True, first=first)
         record, events = self._record, self._events
         if self._kind in (CommandKind.NAMED_NEW_ORDER, CommandKind.NAMED_MASS_CANCEL):
-            events.order_rejected(record, reason)
+            events.order_rejected(record, reason, figures=figures)
         else:
-            events.cancel_rejected(record, reason, account_id=self._known.account_id)
+            account_id = self._known.account_id
+            events.cancel_rejected(record, reason, account_id=account_id, figures=figures)
         return Outcome(reason, self._known.order_id)
 
     def _report_state(
@@ -268,7 +273,7 @@ class Request:
         assert self._venue.capacities is not None, "no session exists before genesis"
         ids_max, now = self._venue.capacities.client_order_ids_max, self._venue.now()
         if not self._ids.make_room(self._owner, ids_max, now):
-            return self.refuse(RejectReason.CAPACITY)
+            return self.refuse(RejectReason.CAPACITY, figures=full_table_of_ids(self._venue))
         slot = self._ids.add(
             self._owner, key_of(own.client_order_id), now, fingerprint=self._fingerprint,
             enter_before_ns=own.enter_before_ns,

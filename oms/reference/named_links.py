@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from oms.bounds import LINK_ORDERS_MAX
 from oms.messages.enums import CommandKind, NameOption, NameRole, OrdStatus, StatusFlag
+from oms.messages.event_records import Figures
 from oms.messages.links import HAS_ENTRY, PROTECTS, REDUCES
 from oms.messages.reasons import NameReject, RejectReason
 from oms.reference import first_orders, link_entry, named_commands, numbering
@@ -21,7 +22,7 @@ from oms.reference.named_commands import Names, Outcome, key_of
 from oms.reference.order import OrderSummary
 from oms.reference.order_events import Events
 from oms.reference.records import OrderRecord, read, read_name
-from oms.reference.refusals import Refusal
+from oms.reference.refusals import Refusal, full_table_of_ids
 from oms.reference.state import Session, Venue
 
 _U32_MAX = 0xFFFF_FFFF
@@ -125,8 +126,9 @@ class _Request:
             self._venue.capacities.client_order_ids_max,
             numbering.following(self._asker),
         )
-        has_room = self._ids.make_room(self._owner, ids_max, now, count)
-        if not has_room or not 0 < number <= _U32_MAX - count + 1:
+        if not self._ids.make_room(self._owner, ids_max, now, count):
+            return self.refuse(0, RejectReason.CAPACITY, full_table_of_ids(self._venue))
+        if not 0 < number <= _U32_MAX - count + 1:
             return self.refuse(0, RejectReason.CAPACITY)
         return self._enter(number)
 
@@ -134,11 +136,11 @@ class _Request:
         now = self._venue.now()
         return [self._ids.find(self._owner, key_of(text), now) for text in self._texts]
 
-    def refuse(self, place: int, reason: int) -> Outcome:
+    def refuse(self, place: int, reason: int, figures: Figures | None = None) -> Outcome:
         """Reject the link before any of its IDs is stored."""
         if first_orders.are_reported(self._venue):
             self._used = self._find_slots()
-        refused = LinkRefusal(place, Refusal(reason))
+        refused = LinkRefusal(place, Refusal(reason, *figures or ()))
         link_entry.reject(self._events, self._records, refused, self._ask)
         return Outcome(reason, 0)
 

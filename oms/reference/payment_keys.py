@@ -5,11 +5,11 @@ is a queue, oldest first. A key leaves it only if its place is needed and it is 
 PAYMENT_KEY_NS. The queue also has the outcomes of the acts that have made a payment.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
-from oms.bounds import PAYMENT_KEY_NS, PAYMENT_KEYS_MAX, POSTING_KEYS_MAX
+from oms.bounds import ACT_KEYS_MAX, PAYMENT_KEY_NS, PAYMENT_KEYS_MAX, POSTING_KEYS_MAX
 from oms.messages.enums import LaterKind
 from oms.messages.reasons import RejectReason
 from oms.messages.rule_versions import RULES_LASTING_KEYS, RULES_REPEATED_KEYS
@@ -47,6 +47,19 @@ def has_room(venue: Venue, count: int) -> bool:
     return not are_lasting(venue) or recent_count(venue) + count <= _capacity(venue)
 
 
+def places_for_act(venue: Venue, keys: Sequence[int]) -> int:
+    """Return how many keys an act can add, with its own, given those of its payments.
+
+    It needs no place if every payment is a repeat. Otherwise, a known key that is no longer recent
+    counts too, because an earlier payment of the act can push it out.
+    """
+    known = [_find(venue, key, user_id=0) for key in keys]
+    if None not in known:
+        return 0
+    recent = venue.keyed[len(venue.keyed) - recent_count(venue) :]
+    return 1 + sum(key != 0 and kept not in recent for key, kept in zip(keys, known, strict=True))
+
+
 def find_act(venue: Venue, user_id: int, key: int) -> ActOutcome | None:
     kept = _find(venue, key, user_id=user_id)
     if kept is None:
@@ -55,8 +68,12 @@ def find_act(venue: Venue, user_id: int, key: int) -> ActOutcome | None:
 
 
 def add_act(venue: Venue, act: ActOutcome) -> None:
+    _add(venue, _as_posting(act))
+
+
+def _as_posting(act: ActOutcome) -> KeyedPosting:
     """Keep an act's outcome in the fields of a posting."""
-    kept = KeyedPosting(
+    return KeyedPosting(
         key=act.key,
         kind=LaterKind.ACT,
         account_id=act.user_id,
@@ -66,15 +83,20 @@ def add_act(venue: Venue, act: ActOutcome) -> None:
         cost=act.first_event,
         currency_id=0,
     )
-    _add(venue, kept)
 
 
 def begin_lasting(venue: Venue) -> None:
-    """Turn the ring of rule version 10 into the queue. Its keys count as new."""
+    """Turn the ring of rule version 10 into the queue. Its keys count as new.
+
+    The ring of acts does not show which of them have paid, so every applied one is copied.
+    """
     assert venue.capacities is not None, "admin records are ignored before genesis"
     venue.capacities = replace(venue.capacities, payment_keys_max=PAYMENT_KEYS_MAX)
     oldest = venue.numbers.keys_taken % POSTING_KEYS_MAX
     venue.keyed = [*venue.keyed[oldest:], *venue.keyed[:oldest]]
+    oldest = venue.numbers.acts_taken % ACT_KEYS_MAX
+    acts = (*venue.acts[oldest:], *venue.acts[:oldest])
+    venue.keyed += [_as_posting(act) for act in acts if act.applied]
     venue.key_times = [venue.numbers.last_timestamp] * len(venue.keyed)
     venue.numbers.keys_taken = 0
 

@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from oms.bounds import PRICE_MAX
 from oms.messages import rule_versions
+from oms.messages.enums import Table
 from oms.messages.event_records import Figures
 from oms.messages.reasons import RejectReason, earlier
 from oms.reference import ticks
@@ -34,6 +35,13 @@ class Refusal(NamedTuple):
         if venue.numbers.rule_version < _RULES_WITH_FIGURES:
             return earlier(self.reason), None
         return self.reason, Figures(*self[1:])
+
+
+def full_table_of_ids(venue: Venue) -> Figures | None:
+    """Return the figures that name the table of client order IDs, from rule version 11 on."""
+    assert venue.capacities is not None, "no session exists before genesis"
+    table = venue.table_code(Table.CLIENT_ORDER_IDS)
+    return Figures(table, 0, venue.capacities.client_order_ids_max) if table else None
 
 
 def check_price(

@@ -95,6 +95,8 @@ class Comparison:
         for session_id in range(len(directory.sessions) + 2):
             orders = oracle.session_orders(session_id), engine.session_orders(session_id)
             self._same("session_orders()", *orders)
+            ahead = oracle.quantities_ahead(session_id), engine.quantities_ahead(session_id)
+            self._same("quantities_ahead()", *ahead)
         for instrument_id in range(len(directory.instruments) + 2):
             books = oracle.book(instrument_id, 3), engine.book(instrument_id, 3)
             self._same("book()", *books)

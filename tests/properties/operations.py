@@ -165,7 +165,12 @@ def split_shares(dice: Dice, venue: Venue) -> c.Command:
     if rng.random() < 0.3:
         return ac.SetPhase(*dice.sign(venue, 1), number, Phase.CONTINUOUS)
     ratio = rng.choice(SPLITS)
-    return ac.SplitShares(*dice.admin_sign(venue), number, *ratio)
+    return ac.SplitShares(*dice.admin_sign(venue), number, *ratio, _key_of_split(number, ratio))
+
+
+def _key_of_split(number: int, ratio: tuple[int, int]) -> int:
+    """Two ratios have a key, which is often repeated, or was used for the other ratio."""
+    return 1_000 + number if ratio in {(2, 3), (7, 9)} else 0
 
 
 def set_capacity(dice: Dice, venue: Venue) -> c.Command:

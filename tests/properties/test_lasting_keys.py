@@ -54,8 +54,8 @@ def deposit(key, sign=ADMIN):
     return ac.DepositCash(*sign, ALICE, 1, key)
 
 
-def act(key, command):
-    return c.Act(*GATEWAY, (command,), BOB_SESSION, key, (1 << 64) - key, NEVER)
+def act(key, *commands):
+    return c.Act(*GATEWAY, commands, BOB_SESSION, key, (1 << 64) - key, NEVER)
 
 
 def test_a_repeated_run_of_4097_payments_pays_once():
@@ -90,10 +90,11 @@ def test_an_old_key_is_kept_while_its_place_is_not_needed():
         ac.Transfer(*ADMIN, 2, ALICE, 0, 1, 2),
         ac.PayDividend(*ADMIN, 1, 1_000_000, 2),
         ac.Delist(*ADMIN, 1, 1_000_000, 2),
+        ac.SplitShares(*ADMIN, 1, 2, 1, 2),
         act(2, deposit(0, UNSIGNED)),
         act(2, ac.SplitShares(*UNSIGNED, 1, 2, 1)),
     ],
-    ids=["shares", "transfer", "dividend", "delisting", "act", "split"],
+    ids=["shares", "transfer", "dividend", "delisting", "split", "act", "split by act"],
 )
 def test_every_payment_needs_room_and_gets_it_from_a_raised_capacity(payment):
     venue = Venue(payment_keys_max=1)
@@ -115,6 +116,51 @@ def test_no_other_command_needs_room_for_its_key():
     assert venue.apply(act(5, ac.SetPhase(*UNSIGNED, 1, Phase.HALTED)), deposit(0)) == 0
     assert venue.both.oracle.directory().instruments[0].phase == Phase.HALTED
     assert venue.cash == 2
+
+
+def test_an_act_takes_a_place_only_for_each_new_key():
+    venue = Venue(payment_keys_max=4)
+    venue.apply(deposit(1))
+    assert venue.apply(act(7, *[deposit(0, UNSIGNED)] * 5)) == 0
+    assert (venue.cash, venue.keys_used) == (6, 2)
+    too_many = act(8, *(deposit(key, UNSIGNED) for key in (1, 2, 3)))
+    assert (venue.apply(too_many), venue.cash) == (RejectReason.KEYS_FULL, 6)
+    assert venue.apply(act(8, deposit(1, UNSIGNED), deposit(2, UNSIGNED))) == 0
+    assert (venue.cash, venue.keys_used) == (7, 4)
+
+
+def test_a_full_table_recognizes_a_repeated_payment_in_a_new_act():
+    venue = Venue(payment_keys_max=1)
+    venue.apply(deposit(1))
+    assert (venue.apply(act(7, deposit(1, UNSIGNED))), venue.cash) == (0, 1)
+    assert venue.apply(act(8, ac.DepositCash(*UNSIGNED, ALICE, 5, 1))) == RejectReason.WRONG_KEY
+
+
+def test_an_act_that_can_push_out_its_own_old_key_never_forgets_a_recent_one():
+    venue = Venue(payment_keys_max=3)
+    venue.apply(deposit(1), deposit(2))
+    venue.apply(deposit(3), after_ns=WEEK_NS)
+    paying = act(7, deposit(4, UNSIGNED), deposit(1, UNSIGNED))
+    assert venue.apply(paying) == RejectReason.KEYS_FULL
+    assert (venue.apply(deposit(3)), venue.cash) == (0, 3)
+
+
+@pytest.mark.parametrize(("version", "shares", "reason"), [(10, 4, 0), (11, 2, "WRONG_KEY")])
+def test_a_split_has_a_key_from_rule_version_11_on(version, shares, reason):
+    venue = Venue(rule_version=version)
+    venue.apply(ac.SetPhase(*ADMIN, 1, Phase.HALTED))
+    for _attempt in range(2):
+        assert venue.apply(ac.SplitShares(*ADMIN, 1, 2, 1, 9)) == 0
+    assert venue.both.oracle.directory().instruments[0].new_shares == shares
+    assert venue.apply(ac.SplitShares(*ADMIN, 1, 2, 3, 9)) == (reason and RejectReason[reason])
+
+
+def test_the_acts_of_rule_version_10_are_kept():
+    venue = Venue(rule_version=10)
+    paying = act(1, deposit(0, UNSIGNED))
+    venue.apply(paying, ac.SetRules(*ADMIN, 11))
+    venue.apply(*(act(key, ac.SetSelfTrade(*UNSIGNED, ALICE, 0, 0)) for key in range(2, 4100)))
+    assert (venue.apply(paying), venue.cash, venue.keys_used) == (0, 1, 1)
 
 
 def test_other_requests_do_not_push_out_the_key_of_a_paying_request():

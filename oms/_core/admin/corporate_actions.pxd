@@ -1,4 +1,4 @@
-"""Pays a cash dividend, or delists an instrument and closes its positions for cash.
+"""Pays a cash dividend or delists an instrument, and checks the key of a split.
 
 oms/reference/corporate_actions.py has the rule. The work of a command grows with the number of
 accounts and with the instrument's orders, but not with the positions in other instruments.
@@ -9,8 +9,11 @@ from libc.string cimport memset
 
 from oms._core.admin.dividend_orders cimport Dividend, lower_orders
 from oms._core.admin.order_list cimport Listed, list_orders
-from oms._core.admin.payment_keys cimport answer_repeat, keyed_add, keyed_find, lacks_key_room
+from oms._core.admin.payment_keys cimport (
+    answer_repeat, are_keys_lasting, keyed_add, keyed_find, lacks_key_room,
+)
 from oms._core.admin.scale_admin cimport is_shut, position_of
+from oms._core.admin.split cimport apply_split_shares
 from oms._core.books.calls cimport Call
 from oms._core.books.order_pool cimport Order
 from oms._core.books.triggers cimport Watch
@@ -47,6 +50,29 @@ cdef inline uint8_t apply_corporate_action(
     reason = check_action(state, record)
     if reason == REJECT_NONE:
         reason = carry_out_action(state, record)
+    if reason == REJECT_NONE:
+        keyed_add(state, &action)
+    return reason
+
+
+cdef inline uint8_t apply_split(State* state, const SplitRecord* record) noexcept nogil:
+    """Apply SPLIT_SHARES, once for each key from rule version 11 on."""
+    cdef const KeyedPosting* known = keyed_find(state, record.key)
+    cdef KeyedPosting action
+    cdef uint8_t reason
+    if record.key == 0 or not are_keys_lasting(state):
+        return apply_split_shares(state, record)
+    memset(&action, 0, sizeof(KeyedPosting))
+    action.key = record.key
+    action.kind = record.kind
+    action.instrument_id = record.instrument_id
+    action.amount = record.new_shares
+    action.cost = record.old_shares
+    if known != NULL:
+        return answer_repeat(state, known, &action)
+    if lacks_key_room(state, 1):
+        return REJECT_KEYS_FULL
+    reason = apply_split_shares(state, record)
     if reason == REJECT_NONE:
         keyed_add(state, &action)
     return reason

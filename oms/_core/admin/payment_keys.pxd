@@ -7,8 +7,10 @@ Up to rule version 10, the keys are in the ring `state.keyed`. From version 11 o
 from libc.string cimport memcmp
 
 from oms._core.layout.types cimport *
-from oms._core.state.key_table cimport has_room_for_keys, key_add, key_find, key_table_open
-from oms._core.state.state cimport State, keyed_count
+from oms._core.state.key_table cimport (
+    KeptKey, has_room_for_keys, key_add, key_find, key_table_open,
+)
+from oms._core.state.state cimport State, acts_count, keyed_count
 from oms._core.state.state_parts cimport ActOutcome, KeyedPosting
 
 
@@ -25,6 +27,20 @@ cdef inline const KeyedPosting* keyed_find(const State* state, uint64_t key) noe
         if state.keyed[i].key == key:
             return &state.keyed[i]
     return key_find(&state.payment_keys, key, 0)
+
+
+cdef inline bint is_key_recent(const State* state, uint64_t key) noexcept nogil:
+    """Return whether the table has a command with that key, and must still keep it."""
+    cdef const KeptKey* kept = <const KeptKey*>key_find(&state.payment_keys, key, 0)
+    return kept != NULL and state.numbers.last_timestamp - kept.time_ns < PAYMENT_KEY_NS
+
+
+cdef inline uint64_t key_of_payment(const CommandRecord* command) noexcept nogil:
+    if command.kind == LATER_SPLIT_SHARES:
+        return (<const SplitRecord*>command).key
+    if command.kind == LATER_PAY_DIVIDEND or command.kind == LATER_DELIST:
+        return (<const CorporateRecord*>command).key
+    return (<const DepositRecord*>command).key
 
 
 cdef inline uint8_t answer_repeat(
@@ -77,11 +93,14 @@ cdef inline void add_paying_act(State* state, const ActOutcome* outcome) noexcep
     kept.to_account_id = outcome.reason
     kept.kind = LATER_ACT
     kept.currency_id = 0
-    keyed_add(state, &kept)
+    key_add(&state.payment_keys, &kept, state.numbers.last_timestamp)
 
 
 cdef inline void begin_lasting_keys(State* state) noexcept nogil:
-    """Move the ring of rule version 10 into the table. Its keys count as new."""
+    """Move the ring of rule version 10 into the table. Its keys count as new.
+
+    The ring of acts does not show which of them have paid, so every applied one is copied.
+    """
     cdef uint64_t nth
     state.capacities.payment_keys_max = PAYMENT_KEYS_MAX
     key_table_open(&state.payment_keys, PAYMENT_KEYS_MAX)
@@ -91,3 +110,6 @@ cdef inline void begin_lasting_keys(State* state) noexcept nogil:
             state.numbers.last_timestamp,
         )
     state.keys_taken = 0
+    for nth in range(state.acts_taken - acts_count(state), state.acts_taken):
+        if state.acts[nth % ACT_KEYS_MAX].applied:
+            add_paying_act(state, &state.acts[nth % ACT_KEYS_MAX])

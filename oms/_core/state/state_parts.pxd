@@ -107,7 +107,6 @@ cdef enum:
 
 # What look_ahead_names.pxd keeps from one record to the next. It is not part of the state.
 cdef struct NamesAhead:
-    uint32_t record_count  # The number of records in this entry.
     uint32_t chains[CHAINS_AHEAD]  # The chains of the next IDs, by their record's number.
 
 # Counts of this entry's events, for sessions that read copies of accounts' events. Derived from the

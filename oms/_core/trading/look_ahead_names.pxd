@@ -24,7 +24,7 @@ cdef inline void look_ahead_names(State* state, const CommandRecord* command) no
     cdef const OrderNames* names = &state.order_names
     cdef const OrderNameRecord* record = <const OrderNameRecord*>command
     cdef size_t at = <size_t>(<const OrderRecord*>command - state.first_command)
-    cdef size_t left = state.names_ahead.record_count - at
+    cdef size_t left = record_count(state) - at
     cdef uint32_t chain
     if names.index.count < NAMES_LOOK_AHEAD_FROM:
         return
@@ -36,6 +36,11 @@ cdef inline void look_ahead_names(State* state, const CommandRecord* command) no
         prefetch_name(names, first_in_chain(state, at + ENTRY_DISTANCE))
     if left > ROOT_DISTANCE and is_looked_up(&record[ROOT_DISTANCE]):
         prefetch_name(names, names.names[first_in_chain(state, at + ROOT_DISTANCE)].root)
+
+
+cdef inline uint32_t record_count(const State* state) noexcept nogil:
+    """Return the number of records in this entry, whose header precedes the first of them."""
+    return (<const BatchHeader*>(<const uint8_t*>state.first_command - BATCH_HEADER_BYTES)).count
 
 
 cdef inline uint32_t first_in_chain(const State* state, size_t at) noexcept nogil:

@@ -7,8 +7,9 @@ is known from the same link. oms/reference/named_links.py has the rule.
 from libc.string cimport memset
 
 from oms._core.books.link_table cimport Link, link_bits_at
-from oms._core.checks.link_checks cimport NewLink, is_link_refused, refuses
+from oms._core.checks.link_checks cimport NewLink, is_link_refused
 from oms._core.checks.numbering cimport next_number, use_number
+from oms._core.checks.refusals cimport Refusal
 from oms._core.events.first_orders cimport lead_by_first_order
 from oms._core.events.known_names cimport (
     are_same_ids, find_name, fingerprint_of, has_id, is_id_visible, key_of, make_room_for, new_name,
@@ -24,7 +25,7 @@ from oms._core.state.sessions cimport Session, hear
 from oms._core.state.state cimport State
 from oms._core.trading.link_entry cimport accept_member, add_link, reason_at, reject_member
 from oms._core.trading.named_request cimport (
-    Request, find_asker, find_echo, may, name_before, owner_of, write_answered,
+    Request, find_asker, find_echo, may, name_before, no_room_for_ids, owner_of, write_answered,
 )
 from oms._core.trading.naming cimport keep_refused_order, keep_sent
 
@@ -156,6 +157,13 @@ cdef inline void reject_link(State* state, LinkRequest* asked) noexcept nogil:
 cdef inline void refuse_at(
     State* state, LinkRequest* asked, uint32_t place, uint8_t reason
 ) noexcept nogil:
+    """Reject a link for a reason that has no figures."""
+    refuse_with(state, asked, place, Refusal(0, 0, 0, reason))
+
+
+cdef inline void refuse_with(
+    State* state, LinkRequest* asked, uint32_t place, Refusal refusal
+) noexcept nogil:
     """Reject a link before any of its IDs is stored."""
     cdef uint32_t owner = owner_of(state, &asked.request)
     cdef uint32_t member
@@ -163,7 +171,7 @@ cdef inline void refuse_at(
         for member in range(asked.link.count):
             asked.used[member] = find_name(state, owner, asked.names[member].client_order_id)
     asked.link.refused = place
-    refuses(&asked.link.refusal, reason, 0, 0, 0)
+    asked.link.refusal = refusal
     reject_link(state, asked)
 
 
@@ -241,7 +249,9 @@ cdef inline void decide_link(State* state, LinkRequest* asked) noexcept nogil:
         answer_link_again(state, asked)
     elif 0 < asked.request.own.enter_before_ns < state.numbers.last_timestamp:
         refuse_at(state, asked, 0, NAME_REJECT_TOO_LATE)
-    elif not make_room_for(state, owner, count) or number == 0 or number + count - 1 < number:
+    elif not make_room_for(state, owner, count):
+        refuse_with(state, asked, 0, no_room_for_ids(state))
+    elif number == 0 or number + count - 1 < number:
         refuse_at(state, asked, 0, REJECT_CAPACITY)
     else:
         enter_named_link(state, asked, owner, number)

@@ -10,15 +10,19 @@ from libc.string cimport memcpy, memset
 
 from oms._core.books.order_index cimport index_find
 from oms._core.books.order_pool cimport ORDER_NAMED
+from oms._core.checks.refusals cimport Refusal
 from oms._core.events.known_names cimport find_name, has_id, standing_at, standing_of
 from oms._core.events.name_events cimport asked_echo, lead_answer
 from oms._core.events.order_events cimport cancel_rejected, number_in_account, order_rejected
 from oms._core.events.order_terms cimport make_room
+from oms._core.events.refusal_events cimport lead_refusal
 from oms._core.events.standing_events cimport ask_with, write_standing
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport Echo, Standing
 from oms._core.state.sessions cimport Session
-from oms._core.state.state cimport State, add_event, grant_of, has_account, may_enter, session_of
+from oms._core.state.state cimport (
+    State, add_event, grant_of, has_account, may_enter, session_of, table_code,
+)
 
 cdef enum:
     ABOVE_PLAIN = COMMAND_NAMED_NEW_ORDER - COMMAND_NEW_ORDER  # named kinds are so much higher
@@ -39,6 +43,7 @@ cdef struct Request:
     bint is_in_force  # it was found by an id that the request may use
     bint is_for_another  # the asker is not the session that has sent it
     uint8_t reason  # why it was refused, or NONE
+    bint names_full_table  # Its rejection has the figures of the table of client order IDs.
     uint64_t order_id  # the order concerned; 0: none
 
 
@@ -173,11 +178,11 @@ cdef inline void say_asked(State* state, const Request* request) noexcept nogil:
     cdef OrderNameEvent* name
     if request.is_in_force or state.numbers.rule_version < RULES_SAY_TERMS:
         return
-    event = make_room(state, state.buffer.count - 1, 1)
+    event = make_room(state, state.buffer.count - 1 - request.names_full_table, 1)
     name = <OrderNameEvent*>event
     name.role = NAME_ROLE_ASKED
     memcpy(name.client_order_id, request.meant.client_order_id, sizeof(name.client_order_id))
-    event[1].lead_count += 1
+    state.buffer.events[state.buffer.count - 1].lead_count += 1
 
 
 cdef inline void refuse(State* state, Request* request, uint8_t reason) noexcept nogil:
@@ -185,6 +190,7 @@ cdef inline void refuse(State* state, Request* request, uint8_t reason) noexcept
     cdef uint8_t kind = request.record.kind
     cdef EventRecord* event
     cdef Standing nothing
+    cdef Refusal refusal
     request.reason = reason
     request.order_id = request.known.order_id
     if kind == COMMAND_ORDER_STATUS_QUERY:
@@ -202,8 +208,17 @@ cdef inline void refuse(State* state, Request* request, uint8_t reason) noexcept
         write_refused(event, request)
         if may_enter(state, request.asker, event.account_id):
             number_in_account(state, event, event.account_id)
+    if request.names_full_table:
+        refusal = no_room_for_ids(state)
+        lead_refusal(state, &refusal, &request.plain if kind == COMMAND_NAMED_NEW_ORDER else NULL)
     lead_answer(state, state.buffer.count - 1, &request.known, asked_echo(state))
     say_asked(state, request)
+
+
+cdef inline Refusal no_room_for_ids(const State* state) noexcept nogil:
+    """Return the rejection for the table of client order IDs, with figures from version 11 on."""
+    cdef uint32_t table = table_code(state, TABLE_CLIENT_ORDER_IDS)
+    return Refusal(table, 0, state.order_names.names_max if table else 0, REJECT_CAPACITY)
 
 
 cdef inline void write_status(

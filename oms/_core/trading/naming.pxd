@@ -106,6 +106,7 @@ cdef inline void apply_or_refuse(State* state, Request* request) noexcept nogil:
     elif not has_id(own.client_order_id):
         change_order(state, request, 0)
     elif not make_room_for(state, owner, 1):
+        request.names_full_table = state.numbers.rule_version >= RULES_GROWTH
         refuse(state, request, REJECT_CAPACITY)
     else:
         place = new_name(state, owner, own, request.key, request.fingerprint)

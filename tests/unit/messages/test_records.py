@@ -61,7 +61,9 @@ SAMPLES: dict[CommandKind | LaterKind, c.Command] = {
     LaterKind.SET_LAST_PRICE: ac.SetLastPrice(*SIGN, 0x21222324, 0x0102030405060708),
     LaterKind.FORGET_NAMES: ac.ForgetNames(*SIGN),
     LaterKind.RESTORE: c.Restore(0x21222324, 0x3132333435363738, 0x41),
-    LaterKind.SPLIT_SHARES: ac.SplitShares(*SIGN, 0x21222324, 0x31323334, 0x41424344),
+    LaterKind.SPLIT_SHARES: ac.SplitShares(
+        *SIGN, 0x21222324, 0x31323334, 0x41424344, 0x5152535455565758
+    ),
     LaterKind.SET_USER: ac.SetUser(*SIGN, 10, 0x21222324),
     LaterKind.SET_CREDENTIAL: ac.SetCredential(*SIGN, 10, 3, 2, b"S" * 16, b"V" * 32),
     LaterKind.SET_SESSION: ac.SetSession(*SIGN, 11, 9, 1, 44, 3, 0x21222324, b"DESK-1"),
