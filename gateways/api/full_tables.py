@@ -9,8 +9,6 @@ from typing import Final
 
 from oms.gateways.api.problems import Refusal
 from oms.messages.capacities import CAPACITIES
-from oms.messages.enums import Table
-from oms.messages.full_tables import rejection_text
 from oms.messages.rule_versions import RULES_GROWTH
 
 TABLE_FULL: Final = "TABLE_FULL"
@@ -21,11 +19,11 @@ _STORED: Final = (
 )
 
 
-def with_table(refusal: Refusal, rule_version: int, *, is_stored: bool, has_id: bool) -> Refusal:
+def with_table(refusal: Refusal, rule_version: int, *, is_stored: bool) -> Refusal:
     """Return the error to send, which is `refusal` itself for any other reason.
 
     `is_stored` means that the engine has repeated the outcome of an earlier request, for which it
-    keeps no figures. `has_id` means that the request has a client order ID of its own.
+    keeps no figures.
     """
     if refusal.code != _CAPACITY or rule_version < RULES_GROWTH:
         return refusal
@@ -34,6 +32,4 @@ def with_table(refusal: Refusal, rule_version: int, *, is_stored: bool, has_id: 
         return refusal if CAPACITIES[table].is_freed else replace(refusal, code=TABLE_FULL)
     if is_stored:
         return replace(refusal, code=TABLE_FULL, detail=_STORED, reason=_CAPACITY)
-    if has_id:
-        return replace(refusal, detail=rejection_text(Table.CLIENT_ORDER_IDS))
     return refusal

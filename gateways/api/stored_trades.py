@@ -61,6 +61,7 @@ WHERE t.pair > 0 AND t.match_id >= ? AND t.match_id < ? AND NOT EXISTS (
 _SPLITS: Final = """
 SELECT time_ns, json_extract(fields, '$.new_shares'), json_extract(fields, '$.old_shares')
 FROM admin WHERE command = 'SPLIT_SHARES' AND result = 'APPLIED'
+  AND json_extract(fields, '$.is_repeated') IS NULL
   AND json_extract(fields, '$.instrument_id') = ?
 ORDER BY log_index, place
 """

@@ -1251,7 +1251,7 @@ class Administrator(Performer):
         values = {"symbol": symbol, "static": static, "dynamic": dynamic, "seconds": seconds}
         return self._perform(SetBands, values)
 
-    def split(self, symbol: str, ratio: str) -> Result:
+    def split(self, symbol: str, ratio: str, *, key: int = 0) -> Posted:
         """Apply a stock split or reverse split to an instrument.
 
         The instrument must be halted or closed. Positions, open orders and prices are adjusted.
@@ -1262,11 +1262,13 @@ class Administrator(Performer):
         Args:
             symbol: The instrument's symbol.
             ratio: The ratio NEW:OLD. 3:1 turns one share into three, and 1:3 is a reverse split.
+            key: An idempotency key. Repeating the command with the same key within seven days has
+                no effect (0: no key).
 
         Returns:
-            The `Result`.
+            The `Posted`.
         """
-        values = {"symbol": symbol, "ratio": ratio}
+        values = {"symbol": symbol, "ratio": ratio, "key": key}
         return self._perform(Split, values)
 
     def dividend(

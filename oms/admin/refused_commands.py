@@ -48,7 +48,7 @@ _GENERAL: Final = {
         "an operation on all instruments or on many orders is in progress; repeat the command"
     ),
     RejectReason.WRONG_KEY: "the --key was already used for a different deposit, transfer,"
-    " dividend or delisting; use a new key",
+    " split, dividend or delisting; use a new key",
     RejectReason.DELISTED: "the instrument was delisted, so it stays closed and has no shares",
     RejectReason.ALREADY_BUSTED: "the trade is already busted",
     RejectReason.NOT_IN_PHASE: (

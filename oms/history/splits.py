@@ -14,7 +14,9 @@ from oms.messages.order import read_standing
 _RATIOS: Final = """
 SELECT log_index, json_extract(fields, '$.instrument_id'), json_extract(fields, '$.new_shares'),
   json_extract(fields, '$.old_shares')
-FROM admin WHERE command = 'SPLIT_SHARES' AND result = 'APPLIED' ORDER BY log_index, place
+FROM admin WHERE command = 'SPLIT_SHARES' AND result = 'APPLIED'
+  AND json_extract(fields, '$.is_repeated') IS NULL
+ORDER BY log_index, place
 """
 _SPLIT_ORDERS: Final = """
 SELECT first_seq, instrument_id, standing FROM orders WHERE first_seq IN (

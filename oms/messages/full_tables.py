@@ -50,13 +50,13 @@ def full_table(reason: int, figures: Figures | None) -> Table | None:
     return Table(figures.needed)
 
 
-def rejection_text(table: Table, capacity: int | None = None) -> str:
+def rejection_text(table: Table, capacity: int) -> str:
     """Describe the rejection of an order because the table is full."""
-    maximum = "" if capacity is None else f" (maximum {capacity:,})"
+    share = ", and half of that for one user" if table is Table.CLIENT_ORDER_IDS else ""
     remedy = f"ask the operator to run {raising_command(table)}"
     if CAPACITIES[table].is_freed:
         remedy = f"try again later, or {remedy}"
-    return f"the table of {CONTENTS[table]} is full{maximum}; {remedy}"
+    return f"the table of {CONTENTS[table]} is full (maximum {capacity:,}{share}); {remedy}"
 
 
 def percent_used(usage: TableUsage) -> int:

@@ -236,6 +236,7 @@ class GetOpenOrders(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=
     min_index: int = 0
     linearizable: bool = False
     with_session: bool = False
+    with_ahead: bool = False
 
 
 class GetBook(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=8):
@@ -483,6 +484,8 @@ class Orders(msgspec.Struct, frozen=True, array_like=True):
     applied_index: int
     orders: list[OrderView]
     session: SessionView | None = None  # if it was requested, and the node's release supports it
+    # The quantity that has priority over each order, likewise. None stands for no place in a book.
+    ahead: list[int | None] | None = None
 
 
 class Entry(msgspec.Struct, frozen=True, array_like=True, gc=False):

@@ -56,6 +56,8 @@ def translate_error(
     text = error.text.format(name) or detail
     if refusal.is_delisted:
         text += " The symbol was delisted."
+    if error.text and refusal.measured is not None and refusal.measured.table is not None:
+        text += f" {detail[0].upper()}{detail[1:]}."
     return error.status, {"code": number, "msg": text, "quorate": own}
 
 

@@ -7,6 +7,7 @@ from msgspec import Meta
 
 from oms.admin.closed_day import closed_day_notes
 from oms.admin.common_fields import Symbol
+from oms.admin.defined.money import Key, Posted
 from oms.admin.fields import U32_MAX, described
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import usable, wrong
@@ -19,6 +20,7 @@ from oms.messages import admin_commands as ac
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Phase, Side
 from oms.messages.records import RULES_OF_ACTS, RULES_OF_GUARANTEES
+from oms.messages.rule_versions import RULES_LASTING_KEYS
 
 _NS_PER_S: Final = 1_000_000_000
 _SECONDS_MAX: Final = 9e9  # As nanoseconds, this still fits a command.
@@ -179,7 +181,7 @@ class EndDay(Operation[Result], frozen=True, kw_only=True):
         return one_step("ended the trading day; DAY orders expire", ac.EndDay(*UNSIGNED))
 
 
-class Split(Operation[Result], frozen=True, kw_only=True):
+class Split(Operation[Posted], frozen=True, kw_only=True):
     """Apply a stock split or reverse split to an instrument.
 
     The instrument must be halted or closed. Positions, open orders and prices are adjusted.
@@ -201,20 +203,19 @@ class Split(Operation[Result], frozen=True, kw_only=True):
         str,
         described("The ratio NEW:OLD. 3:1 turns one share into three, and 1:3 is a reverse split."),
     ]
+    key: Key = 0
 
-    def plan(self, facts: Facts) -> Plan[Result]:
+    def plan(self, facts: Facts) -> Plan[Posted]:
         match = _RATIO.fullmatch(self.ratio)
         if match is None:
             why = "the ratio must have the form NEW:OLD, such as 3:1 or 1:3"
             raise wrong(f"{self.ratio!r} is not a valid split ratio", why, "ratio")
         new, old = map(int, match.groups())
-        facts.names.require_rules(ac.RULES_OF_SPLIT)
+        facts.names.require_rules(RULES_LASTING_KEYS if self.key else ac.RULES_OF_SPLIT)
         one = facts.names.instrument(self.symbol).instrument_id
-        return one_step(
-            f"split {self.symbol} {new}:{old}",
-            ac.SplitShares(*UNSIGNED, one, new, old),
-            notes=closed_day_notes(facts.directory),
-        )
+        command = ac.SplitShares(*UNSIGNED, one, new, old, self.key)
+        step = Step([command], f"split {self.symbol} {new}:{old}")
+        return Plan([step], Posted(notes=closed_day_notes(facts.directory)))
 
 
 class SetBands(Operation[Result], frozen=True, kw_only=True):

@@ -109,6 +109,16 @@ def test_a_payment_without_room_for_its_key_names_the_remedy():
     assert [admin.deposit("A", 1, key=key).is_repeat for key in (1, 2)] == [True, False]
 
 
+def test_a_split_with_a_key_is_applied_once(monkeypatch):
+    admin = market().administrator
+    admin.set_phase("OAK", "HALTED")
+    assert [admin.split("OAK", "3:1", key=5).is_repeat for _ in range(2)] == [False, True]
+    assert admin.account("A").positions[0].qty == 15
+    monkeypatch.setattr(genesis, "RULE_VERSION", 10)
+    with pytest.raises(CommandRejected, match="requires rule version 11"):
+        market().administrator.split("OAK", "3:1", key=5)
+
+
 def test_an_ouch_client_learns_which_table_is_full_and_trades_after_the_raise():
     lab = market()
     client = lab.client("U")

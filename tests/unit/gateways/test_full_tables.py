@@ -81,7 +81,7 @@ def test_grpc_and_the_dialects_mark_only_a_table_that_is_freed_as_temporary():
     def error(table):
         measured = refusal_of(RejectReason.CAPACITY, Figures(table, 0, 1), (4, 0))
         refusal = Refusal("CAPACITY", measured.text, measured=measured)
-        return with_table(refusal, 11, is_stored=False, has_id=True)
+        return with_table(refusal, 11, is_stored=False)
 
     full, busy = error(Table.POSITIONS), error(Table.ORDERS)
     assert status_of(full.code) == StatusCode.FAILED_PRECONDITION
@@ -91,11 +91,6 @@ def test_grpc_and_the_dialects_mark_only_a_table_that_is_freed_as_temporary():
     assert (response.status, response.body["message"]) == (422, TEXT)
     assert CODES[busy.code].status == 503
     assert "open orders is full (maximum 1); try again later" in busy.detail
-
-
-def test_a_rejection_without_figures_concerns_the_client_order_ids():
-    found = with_table(Refusal("CAPACITY", ""), 11, is_stored=False, has_id=True)
-    assert (found.code, "--client-order-ids" in found.detail) == ("CAPACITY", True)
 
 
 def test_an_auditor_reads_the_usage_and_a_risk_officer_does_not():

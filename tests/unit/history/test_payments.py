@@ -8,7 +8,8 @@ import pyarrow.parquet as pq
 import pytest
 
 from oms.admin import genesis
-from oms.history import pages, reports
+from oms.gateways.api import stored_trades
+from oms.history import pages, reports, splits
 from oms.history.following import follow, open_projector
 from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
@@ -91,6 +92,18 @@ def test_long_and_short_positions_are_paid_once_across_restarts(tmp_path, days):
     oms("statement", "--account", "STH", "--store", tmp_path, "--out", tmp_path / "a.parquet")
     stored = pq.read_table(tmp_path / "a.parquet", columns=["per_share", "amount"]).to_pylist()
     assert {"per_share": Decimal("0.485001"), "amount": Decimal("-14.55")} in stored
+
+
+def test_a_repeated_split_converts_nothing(tmp_path, days):
+    days.order("NRTH", BUY, 10, "9.90")
+    split = ac.SplitShares, ALDER, 2, 1, LARGE_KEY
+    days.administer(HALT, split, split)
+    days.administer(split)
+    update(tmp_path, days)
+    assert report(tmp_path, "reason", "order", 1) == [("",), ("SPLIT",)]
+    with closing(Store(tmp_path / FILE)) as store:
+        assert len(store.db.execute(splits._RATIOS).fetchall()) == 1
+        assert len(store.db.execute(stored_trades._SPLITS, (ALDER,)).fetchall()) == 1
 
 
 def test_trades_a_split_and_several_payments_in_one_entry(tmp_path, days):
