@@ -8,7 +8,8 @@ from tests.mutants.planting import Change
 CORPORATE_ACTIONS: Final = [
     Change(
         "dividend paid twice", "the key of a dividend or delisting is not kept",
-        "corporate_actions.pxd", "keyed_add(state, &action)", "pass",
+        "corporate_actions.pxd", "reason = carry_out_action(state, record)",
+        "return carry_out_action(state, record)",
     ),
     Change(
         "short receives a dividend", "a short position is paid instead of charged",

@@ -140,7 +140,8 @@ class Venue(ImportVenue):
             case link.GetBook(instrument_id, depth):
                 return self.engine.book(instrument_id, depth)
             case link.GetOpenOrders(session_id):
-                return link.Orders(0, self.engine.session_orders(session_id))
+                ahead = self.engine.quantities_ahead(session_id)
+                return link.Orders(0, self.engine.session_orders(session_id), None, ahead)
             case link.GetAccount(account_id):
                 return self.engine.account(account_id)
             case link.GetUsage():
