@@ -12,8 +12,7 @@ from google.rpc.status_pb2 import Status
 from msgspec.structs import replace
 
 from oms.admin import AdminRejected
-from oms.gateways.api import venue as api_venue
-from oms.gateways.api.full_tables import with_table
+from oms.gateways.api.full_tables import FullTables
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.errors import translate_error
 from oms.gateways.grpc.refusals import details_of
@@ -141,13 +140,13 @@ def test_fix_cancels_replaces_and_lists_name_the_table_of_client_order_ids(monke
 @tables(ORDER_TABLES)
 def test_rest_grpc_binance_and_alpaca(monkeypatch, table):
     shrink(monkeypatch, table)
-    raised = []
+    raised, explain = [], FullTables.explain
 
     def noting(*arguments, **keywords):
-        raised.append(with_table(*arguments, **keywords))
+        raised.append(explain(*arguments, **keywords))
         return raised[-1]
 
-    monkeypatch.setattr(api_venue, "with_table", noting)
+    monkeypatch.setattr(FullTables, "explain", noting)
 
     async def scenario(served):
         await served.log_in()

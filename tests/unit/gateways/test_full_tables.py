@@ -5,7 +5,7 @@ from grpc import StatusCode
 from msgspec.structs import replace
 
 from oms.admin import genesis
-from oms.gateways.api.full_tables import with_table
+from oms.gateways.api.full_tables import FullTables, with_table
 from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.errors import translate_error
@@ -81,7 +81,7 @@ def test_grpc_and_the_dialects_mark_only_a_table_that_is_freed_as_temporary():
     def error(table):
         measured = refusal_of(RejectReason.CAPACITY, Figures(table, 0, 1), (4, 0))
         refusal = Refusal("CAPACITY", measured.text, measured=measured)
-        return with_table(refusal, 11, is_stored=False)
+        return with_table(refusal)
 
     full, busy = error(Table.POSITIONS), error(Table.ORDERS)
     assert status_of(full.code) == StatusCode.FAILED_PRECONDITION
@@ -91,6 +91,20 @@ def test_grpc_and_the_dialects_mark_only_a_table_that_is_freed_as_temporary():
     assert (response.status, response.body["message"]) == (422, TEXT)
     assert CODES[busy.code].status == 503
     assert "open orders is full (maximum 1); try again later" in busy.detail
+
+
+def test_a_repeat_is_as_temporary_as_the_first_rejection():
+    """The engine decides the request again after its deadline, so a retry can succeed."""
+    tables, stored = FullTables(), Refusal("CAPACITY", "rejected")
+    for name, table in (("a", Table.ORDERS), ("b", Table.POSITIONS)):
+        measured = refusal_of(RejectReason.CAPACITY, Figures(table, 0, 1), (4, 0))
+        refusal = Refusal("CAPACITY", measured.text, measured=measured)
+        first = tables.explain(refusal, 11, 1, name, is_stored=False)
+        again = tables.explain(stored, 11, 1, name, is_stored=True)
+        assert (again.code, again.detail) == (first.code, measured.text)
+        assert (again.code == "CAPACITY") == (table is Table.ORDERS)
+    of_another_user = tables.explain(stored, 11, 2, "b", is_stored=True)
+    assert (of_another_user.code, "try again" in of_another_user.detail) == ("CAPACITY", True)
 
 
 def test_an_auditor_reads_the_usage_and_a_risk_officer_does_not():
