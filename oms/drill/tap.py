@@ -1,15 +1,17 @@
-"""Records the messages between the program and the venue, and holds, drops or repeats one.
+"""Records the messages between the program and the venue, and causes the faults between them.
 
 The tap is the relay of the bot launcher, and runs in the forwarder's thread. A scenario controls it
 from the main thread through its public attributes. Only the chosen request and later changes of
-orders are ever held, because a signed request expires while it waits.
+orders are ever held, because a signed request expires while it waits. The faults depend only on the
+`Kind` of a message, and the conversation supplies any bytes that replace the venue's.
 """
 
 import asyncio
 import contextlib
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Final, Literal
+from math import inf
+from typing import Final, Literal, NamedTuple
 
 from oms.drill.verdict.record import Kind, Message, Note, Run
 from oms.drill.wire.conversation import FixConversation, HttpConversation, Piece
@@ -20,8 +22,11 @@ HTTP_PORT: Final = 9002
 MESSAGES_MAX: Final = 50_000
 HOLD_S_MAX: Final = 4.0  # Binance's default recvWindow is 5 s.
 STALL_S_MAX: Final = 2.0
+DELAY_S: Final = 3
+STALE_S: Final = 2
 TOO_SLOW: Final = "the host was too slow"
 _HEAD_START_S: Final = 0.3  # The held request meets the injected fault before the next one does.
+_LATE_RESPONSE_S: Final = 10.0
 _POLL_S: Final = 0.01
 _PULSE_S: Final = 0.1
 _READ_BYTES: Final = 1 << 16
@@ -31,12 +36,23 @@ _Conversation = FixConversation | HttpConversation
 
 @dataclass(slots=True)
 class Trap:
-    """Holds one request until the scenario has decided its fate."""
+    """Holds one request until the scenario has decided its fate.
+
+    Both "lose" and "delay" close the program's connection. A delayed request still reaches the
+    venue, `DELAY_S` after the program has sent it.
+    """
 
     kind: Kind
     skipped: int = 0  # This many matching requests pass first.
     caught: Message | None = None
-    fate: Literal["forward", "lose"] | None = None
+    fate: Literal["forward", "lose", "delay"] | None = None
+
+
+class Denial(NamedTuple):
+    """The order that queries deny, and the time of the first such query."""
+
+    order_id: int
+    t: float
 
 
 class Tap:
@@ -47,9 +63,26 @@ class Tap:
         self.event_fault: EventFault | None = None  # It is cleared when it has happened.
         self.blocks_subscriptions = False
         self.is_muted = False  # The program receives no message.
+        self.is_down = False  # No request over HTTP or a WebSocket reaches the venue.
+        self.has_stale_queries = False  # Queries deny one order for `STALE_S` after its response.
+        self.denied: Denial | None = None
         self.error: Exception | None = None
         self._run, self._now = run, now
         self._changes_wait_until = 0.0
+        self._acknowledged_t: dict[int, float] = {}
+        self._open: set[_Conversation] = set()
+        self._silent: set[_Conversation] = set()
+        self._delayed: _Conversation | None = None
+
+    def silence_streams(self) -> bool:
+        """Let the open streams deliver nothing but responses. Return whether there are any."""
+        self._silent = {
+            one for one in self._open.copy() if isinstance(one, HttpConversation) and one.is_stream
+        }
+        return bool(self._silent)
+
+    def response_to(self, request: Message) -> Message | None:
+        return next((one for one in reversed(self._run.received) if one.request is request), None)
 
     async def serve(self, launched: Launched) -> None:
         """Forward the program's connections until its namespace has no process left."""
@@ -72,6 +105,7 @@ class Tap:
     async def _relay(self, program: Connection, venue: Connection) -> None:
         is_fix = program[1].get_extra_info("sockname")[1] == FIX_PORT
         conversation = FixConversation() if is_fix else HttpConversation()
+        self._open.add(conversation)
         try:
             await asyncio.gather(
                 self._to_venue(conversation, program, venue),
@@ -79,6 +113,8 @@ class Tap:
             )
         except Exception as error:  # noqa: BLE001 - the main thread raises it
             self.error = error
+        finally:
+            self._open.discard(conversation)
 
     async def _to_venue(
         self, conversation: _Conversation, program: Connection, venue: Connection
@@ -87,7 +123,17 @@ class Tap:
             while True:
                 data = await _read(program[0])
                 for raw, message in conversation.from_program(data):
-                    if message is not None and not await self._admit(message):
+                    if message is None:
+                        pass
+                    elif self.is_down and isinstance(conversation, HttpConversation):
+                        await _write(program[1], self._turn_away(conversation, message))
+                        return
+                    elif not await self._admit(message):
+                        return
+                    elif self.trap and self.trap.caught is message and self.trap.fate == "delay":
+                        self._delayed = conversation
+                        program[1].close()
+                        await self._deliver_late(raw, message, venue)
                         return
                     await _write(venue[1], raw)
                 if not data:
@@ -99,10 +145,10 @@ class Tap:
         with contextlib.closing(program[1]):
             while True:
                 data = await _read(venue[0])
-                if program[1].is_closing():
+                if program[1].is_closing() and conversation is not self._delayed:
                     return
                 pieces = conversation.from_venue(data)
-                await _write(program[1], b"".join(self._delivered(piece) for piece in pieces))
+                await _write(program[1], b"".join(self._pass(conversation, one) for one in pieces))
                 if not data:
                     return
 
@@ -131,16 +177,56 @@ class Tap:
         self._changes_wait_until = self._now() + _HEAD_START_S
         request.is_lost = trap.fate == "lose"
 
-    def _delivered(self, piece: Piece) -> bytes:
-        """Record a piece from the venue, and return the bytes that the program receives."""
+    async def _deliver_late(self, raw: bytes, request: Message, venue: Connection) -> None:
+        """The venue's connection stays open for the response, which shows the order's ID."""
+        await asyncio.sleep(request.t + DELAY_S - self._now())
+        if self._now() - request.t > HOLD_S_MAX:
+            self._run.disturbance = TOO_SLOW
+        await _write(venue[1], raw)
+        deadline_t = self._now() + _LATE_RESPONSE_S
+        await _until(lambda: self.response_to(request) is not None or self._now() > deadline_t)
+
+    def _turn_away(self, conversation: HttpConversation, request: Message) -> bytes:
+        request.is_lost = True
+        self._record(self._run.sent, request)
+        return self._delivered(conversation.during_outage(request))
+
+    def _pass(self, conversation: _Conversation, piece: Piece) -> bytes:
+        """Apply the faults of one connection to a piece from the venue."""
         message = piece.message
+        is_event = message is None or not message.kind & (Kind.RESPONSE | Kind.CLOSE)
+        if conversation is self._delayed or (is_event and conversation in self._silent):
+            return self._delivered(piece, is_lost=True)
+        if self.has_stale_queries and message is not None and (request := message.request):
+            if request.kind & Kind.ORDER:
+                self._acknowledged_t |= dict.fromkeys(message.filled, self._now())
+            elif isinstance(conversation, HttpConversation) and self._denies(request, message):
+                piece = conversation.denying(piece, request)
+        return self._delivered(piece)
+
+    def _denies(self, request: Message, response: Message) -> bool:
+        """The first order that is queried soon enough is the only one that is denied."""
+        if not request.kind & Kind.QUERY:
+            return False
+        for order_id in response.filled:
+            if self._now() < self._acknowledged_t.get(order_id, -inf) + STALE_S:
+                if self.denied is None:
+                    text = f"queries deny order {order_id} for {STALE_S} s after its acknowledgment"
+                    self._run.faults.append(Note(self._now(), text))
+                    self.denied = Denial(order_id, request.t)
+                return order_id == self.denied.order_id
+        return False
+
+    def _delivered(self, piece: Piece, *, is_lost: bool = False) -> bytes:
+        """Record a piece from the venue, and return the bytes that the program receives."""
+        message, is_lost = piece.message, is_lost or self.is_muted
         if message is None:
-            return b"" if self.is_muted else piece.raw
+            return b"" if is_lost else piece.raw
         fault = self.event_fault if message.kind & Kind.FILL else None
         if fault is not None:
             effect = "never arrives" if fault == "drop" else "arrives twice"
             self._run.faults.append(Note(self._now(), f"the event of this fill {effect}"))
-        message.is_lost = self.is_muted or fault == "drop"
+        message.is_lost = is_lost or fault == "drop"
         self._record(self._run.received, message)
         if fault is not None:
             self.event_fault = None

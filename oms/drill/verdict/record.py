@@ -29,6 +29,8 @@ class Kind(Flag):
     RESPONSE = auto()  # An HTTP response, or a FIX status report.
     FILL = auto()  # An event that reports a fill.
     CLOSE = auto()  # The venue has closed a connection on which the program expected a message.
+    QUERY = auto()  # A request for the state of one order.
+    REJECTION = auto()  # A FIX report that rejects an order. Other APIs have a status instead.
     CHANGE = ORDER | CANCEL | REPLACE
 
 

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from oms.drill.verdict.record import Api, Kind, Message
-from oms.drill.wire import http_messages
+from oms.drill.wire import http_messages, stand_ins
 from oms.drill.wire.fix_messages import as_possible_duplicate, read_fix
 from oms.drill.wire.framing import Frame, Framer
 from oms.wire.fix_masking import Splitter
@@ -89,6 +89,26 @@ class HttpConversation:
                 yield from self._server_sent_events(frame)
         if not data:
             yield Piece(self._responses.rest(), self._closed())
+
+    @property
+    def is_stream(self) -> bool:
+        """Whether the connection has become a WebSocket or an event stream."""
+        return self._is_websocket or self._is_order_stream
+
+    def during_outage(self, request: Message) -> Piece:
+        """Return the last piece of a connection whose request cannot reach the venue."""
+        if self._is_websocket:  # A WebSocket cannot carry a page, so only its next handshake does.
+            return Piece(b"", Message(self._api, Kind.CLOSE, "the WebSocket closes"))
+        page = stand_ins.outage_page()
+        return Piece(page.raw, http_messages.read_response(page, request))
+
+    def denying(self, response: Piece, query: Message) -> Piece:
+        """Return a replacement for the response to a query, in which the order does not exist."""
+        denial = stand_ins.no_such_order(query.api)
+        message = http_messages.read_response(denial, query)
+        if self._is_websocket:
+            return Piece(stand_ins.no_such_order_on_websocket(response.raw), message)
+        return Piece(denial.raw, message)
 
     def _is_head(self) -> bool:
         return bool(self._unanswered) and self._unanswered[0].text.startswith("HEAD ")

@@ -57,6 +57,8 @@ def read_fix(raw: bytes, *, is_from_venue: bool) -> Message | None:
             message.kind = Kind.RESPONSE
         elif tags["150"] in _FILLS:
             message.kind = Kind.FILL
+    if is_from_venue and tags["35"] == "8" and tags.get("150") == "8" and tags.get("20") != "3":
+        message.kind = Kind.REJECTION
     return message
 
 

@@ -28,6 +28,18 @@ class Frame(NamedTuple):
     headers: Mapping[str, str] = {}
 
 
+def text_frame(body: bytes) -> bytes:
+    """Return a WebSocket frame as a server sends it. The body is shorter than 64 KiB."""
+    if len(body) < min(_EXTENDED_LENGTH_BYTES):
+        return bytes([0x81, len(body)]) + body
+    return bytes([0x81, 126]) + len(body).to_bytes(2) + body
+
+
+def unmasked_body(frame: bytes) -> bytes:
+    """Return the body of a WebSocket frame that a server has sent."""
+    return frame[2 + _EXTENDED_LENGTH_BYTES.get(frame[1], 0) :]
+
+
 _Reading = Generator[Frame | None, None, _T]  # It yields None while it needs more bytes.
 
 

@@ -33,6 +33,7 @@ _REQUESTS: Final = [
         (r"GET .*/events/trades", Kind.SUBSCRIPTION),
         (r"GET .*/(account|accounts/.+|positions.*|activities.*|reports/.+)", _OVERVIEW),
         (r"GET .*/(myTrades|openOrders|allOrders|orders|executions)", _OVERVIEW),
+        (r"GET .*/(order|orders[/:][^/]+)", Kind.QUERY | Kind.ROUTINE),
     )
 ]
 _MARKET_STREAM: Final = re.compile(r"/binance/stream(?!/ws-api)|/alpaca/v\d")
@@ -56,6 +57,8 @@ def read_request(frame: Frame) -> Message:
     kind = next((kind for pattern, kind in _REQUESTS if pattern.fullmatch(action)), Kind.ROUTINE)
     if "upgrade" in frame.headers and _MARKET_STREAM.match(path):
         kind |= Kind.MARKET_STREAM
+    if "min_seq=" in query:  # The native API promises that such a response is not stale.
+        kind &= ~Kind.QUERY
     in_body = _object(_decode(frame.body)) or dict(parse_qsl(frame.body.decode("latin-1")))
     given = {
         name: str(value)[:_TEXT_MAX]
