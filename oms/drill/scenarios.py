@@ -5,25 +5,21 @@ If the fault did not provably happen, the function raises `NotExercised`.
 """
 
 from collections.abc import Callable
-from decimal import Decimal
 from functools import partial
 from typing import Final, NamedTuple
 
+from oms.drill import gaps
 from oms.drill.play import FILL_AFTER_S, NotExercised, Play
-from oms.drill.stage import USER
+from oms.drill.steps import VENUE_S, catch_order, forward, forward_order, hide_outcome, provoke
 from oms.drill.tap import EventFault, Trap
-from oms.drill.verdict.positions import Positions
-from oms.drill.verdict.record import Kind, Message, Note, OrderUpdate, Price, Run
+from oms.drill.verdict.record import Kind, Message, Note, OrderUpdate, Run
 
 _LATE_S: Final = 12
 _RATE_LIMIT_S: Final = 5
 _HALT_S: Final = 3
 _CUT_S: Final = 1
-_VENUE_S: Final = 10.0  # The venue carries out or rejects a request within this time.
 _ACKNOWLEDGED_S: Final = 0.3
 _HEARTBEAT_S_MAX: Final = 120
-_GAP: Final = Decimal("0.15")
-_GAP_ATTEMPTS: Final = 3
 
 
 def no_fault(play: Play, seconds: float = 0.0) -> None:
@@ -35,15 +31,15 @@ def no_fault(play: Play, seconds: float = 0.0) -> None:
 
 
 def _lost_response(play: Play, skipped: int = 0) -> None:
-    order = _catch_order(play, skipped)
+    order = catch_order(play, skipped)
     if order.api == "fix":
         play.run.cut_t = play.now()
     play.note_fault("the venue accepts the order, but its response is lost")
-    _hide_outcome(play, order, "lost")
+    hide_outcome(play, order, "lost")
 
 
 def _lost_request(play: Play, skipped: int = 0) -> None:
-    if _catch_order(play, skipped).api == "fix":
+    if catch_order(play, skipped).api == "fix":
         play.run.cut_t = play.now()
     play.note_fault("the connection closes, and the order never arrives")
     play.expect_retry()
@@ -52,55 +48,55 @@ def _lost_request(play: Play, skipped: int = 0) -> None:
 
 
 def _unknown_outcome(play: Play) -> None:
-    order = _catch_order(play)
+    order = catch_order(play)
     play.note_fault("the venue accepts the order, but responds with status 504")
-    _hide_outcome(play, order, "unknown")
+    hide_outcome(play, order, "unknown")
 
 
 def _late_response(play: Play) -> None:
-    order = _catch_order(play)
+    order = catch_order(play)
     play.note_fault(f"the venue accepts the order, but its response takes {_LATE_S} s")
-    _hide_outcome(play, order, "late", _LATE_S)
+    hide_outcome(play, order, "late", _LATE_S)
     play.sleep(_LATE_S)
 
 
 def _rate_limit(play: Play) -> None:
-    order = _catch_order(play)
+    order = catch_order(play)
     play.note_fault(f"every request gets status 429 for {_RATE_LIMIT_S} s")
     play.expect_retry()
-    has_happened = _provoke(play, order, "rate-limit", seconds=_RATE_LIMIT_S)
-    _forward(play)
-    play.require(has_happened, "no request met the rate limit", _VENUE_S)
+    has_happened = provoke(play, order, "rate-limit", seconds=_RATE_LIMIT_S)
+    forward(play)
+    play.require(has_happened, "no request met the rate limit", VENUE_S)
     play.sleep(_RATE_LIMIT_S)
 
 
 def _halt(play: Play) -> None:
-    _catch_order(play)
+    catch_order(play)
     play.note_fault(f"trading is halted for {_HALT_S} s")
     play.expect_retry()
     for symbol in play.market.prices:
         play.venue.administrator.set_phase(symbol, "HALTED")
-    _forward(play)
+    forward(play)
     play.sleep(_HALT_S)
     for symbol in play.market.prices:
         play.venue.administrator.set_phase(symbol, "CONTINUOUS")
 
 
 def _failover(play: Play) -> None:
-    order = _catch_order(play)
+    order = catch_order(play)
     play.note_fault("the venue's leader is killed")
     if not play.venue.kill("leader"):
         raise NotExercised("the venue had no leader")
-    accepted = _forward_order(play, order)
-    play.wait(lambda: accepted() or _is_rejected(play.run, order), _VENUE_S)
+    accepted = forward_order(play, order)
+    play.wait(lambda: accepted() or _is_rejected(play.run, order), VENUE_S)
     play.run.hidden_order_id = accepted()
 
 
 def _restart_in_flight(play: Play) -> None:
-    order = _catch_order(play)
+    order = catch_order(play)
     play.tap.is_muted = True
-    accepted = _forward_order(play, order)
-    play.run.hidden_order_id = play.require(accepted, "the order was not accepted", _VENUE_S)
+    accepted = forward_order(play, order)
+    play.run.hidden_order_id = play.require(accepted, "the order was not accepted", VENUE_S)
     _kill(play, "the program is killed before it receives a response, and is started again")
     _start_again(play)
 
@@ -155,7 +151,7 @@ def _on_fill_event(play: Play, fault: EventFault) -> None:
         play.require(
             lambda: not received[-1].is_lost or play.run.exit,
             "no later message revealed the gap",
-            heartbeat_s + _VENUE_S,
+            heartbeat_s + VENUE_S,
         )
 
 
@@ -172,90 +168,16 @@ def _disconnect(play: Play) -> None:
     play.tap.blocks_subscriptions = True
     run.cut_t, known = play.now(), len(run.received)
     play.note_fault("the connection is cut, and stays down for a second")
-    _provoke(play, subscription, "cut", of="stream")
+    provoke(play, subscription, "cut", of="stream")
     play.require(
         lambda: any(one.kind == Kind.CLOSE | Kind.SUBSCRIPTION for one in run.received[known:]),
         "no open stream was cut",
-        _VENUE_S,
+        VENUE_S,
     )
     if play.resting():  # Cancel-on-disconnect may have removed the order.
         _fill_one(play)
     play.sleep(run.cut_t + _CUT_S - play.now())
     play.tap.blocks_subscriptions = False
-
-
-def _crash(play: Play) -> None:
-    def position() -> list[str]:
-        return [symbol for symbol in Positions(play.run).latest if symbol in play.market.prices]
-
-    play.is_filling = True
-    play.start()
-    play.require(position, "no position was opened")
-    play.sleep(play.options.settle_s)
-    symbols = play.require(position, "no position stayed open")
-    if play.run.exit is not None:
-        raise NotExercised("the program had exited")
-    play.note_fault(f"the price gaps down by {_GAP:.0%}")
-    for symbol in symbols:
-        _gap_down(play, symbol, play.market.prices[symbol] * (1 - _GAP))
-
-
-def _gap_down(play: Play, symbol: str, price: Decimal) -> None:
-    for _ in range(_GAP_ATTEMPTS):
-        play.observer.catch_up()
-        for order in play.resting(reach=Decimal(1)):
-            if order.symbol == symbol and order.sign > 0 and (order.price or 0) >= price:
-                play.fill(order)
-        if play.market.move_down(symbol, price):
-            play.run.prices.append(Price(play.now(), symbol, price))
-            return
-    raise NotExercised(f"a collar, a band or the program's bids held up the price of {symbol}")
-
-
-def _catch_order(play: Play, skipped: int = 0) -> Message:
-    """Start the program, and hold its first order after `skipped` others."""
-    trap = play.tap.trap = Trap(Kind.ORDER, skipped)
-    play.is_filling = True
-    play.start()
-    order = play.require(lambda: trap.caught, f"no {'second ' if skipped else ''}order was sent")
-    play.observer.catch_up()
-    return order
-
-
-def _forward(play: Play) -> None:
-    assert play.tap.trap is not None
-    play.tap.trap.fate = "forward"
-
-
-def _forward_order(play: Play, order: Message) -> Callable[[], int]:
-    """Forward the held order. The result returns its order ID, or 0 until it is accepted."""
-    known = len(play.run.updates)
-    _forward(play)
-
-    def accepted() -> int:
-        for update in play.run.updates[known:]:
-            if update.event == "accepted" and order.client_id in {"", update.client_id}:
-                return update.order_id
-        return 0
-
-    return accepted
-
-
-def _hide_outcome(play: Play, order: Message, fault: str, seconds: int = 0) -> None:
-    has_happened = _provoke(play, order, fault, seconds=seconds, of="order")
-    accepted = _forward_order(play, order)
-    play.run.hidden_order_id = play.require(accepted, "the order was not accepted", _VENUE_S)
-    play.require(has_happened, "the fault did not happen", _VENUE_S)
-
-
-def _provoke(
-    play: Play, request: Message, fault: str, *, seconds: int = 0, of: str = ""
-) -> Callable[[], bool]:
-    """Inject a fault at a request's gateway. The result returns whether it has happened."""
-    before = play.venue.fault_count(USER, fault)
-    gateway, of = ("f1", "") if request.api == "fix" else ("h1", of)
-    play.venue.provoke(USER, fault, ms=seconds * 1_000, at=gateway, of=of)
-    return lambda: play.venue.fault_count(USER, fault) > before
 
 
 def _is_rejected(run: Run, request: Message) -> bool:
@@ -332,7 +254,7 @@ SCENARIOS: Final = {
     "dropped-event": Scenario(partial(_on_fill_event, fault="drop"), _STREAM),
     "disconnect": Scenario(_disconnect, _STREAM),
     "halt": Scenario(_halt),
-    "crash": Scenario(_crash),
+    "crash": Scenario(gaps.crash),
     "restart": Scenario(_restart, _RESTING),
     "restart-in-flight": Scenario(_restart_in_flight),
     "failover": Scenario(_failover),
