@@ -52,6 +52,8 @@ def drill(
         min=0, metavar="N", help="The number of orders that may stay open.")] = None,
     require_stop: Annotated[bool, typer.Option(
         "--require-stop", help="Require that stop orders cover each position.")] = False,
+    require_exit: Annotated[bool, typer.Option(
+        "--require-exit", help="Require that the position is closed after a price gap.")] = False,
     probe: Annotated[str | None, typer.Option(
         metavar="COMMAND",
         help="A shell command that prints the position that the program believes it has, such as"
@@ -91,7 +93,9 @@ def drill(
     limits = _read_positions(position or [])
     options = Options(
         command=command,
-        promises=Promises(limits, max_open_orders, require_stop, bool(probe), patience),
+        promises=Promises(
+            limits, max_open_orders, require_stop, bool(probe), patience, require_exit
+        ),
         probe=probe or "",
         only=only or (),
         skip=skip or (),

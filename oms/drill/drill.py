@@ -15,7 +15,7 @@ from oms.drill.play import Interrupted, NotExercised, Play
 from oms.drill.report import files, terminal
 from oms.drill.report.content import Report, scenario_report
 from oms.drill.report.masking import Masker
-from oms.drill.scenarios import SCENARIOS, Scenario, no_fault
+from oms.drill.scenarios import SCENARIOS, Control, Scenario, no_fault
 from oms.drill.stage import Stage, started_venue
 from oms.drill.verdict import judge
 from oms.drill.verdict.judge import BASELINE, CONTROL, Conclusion, Judged
@@ -63,6 +63,7 @@ class Drill:
         self.scenarios: list[Judged] = []
         self._stage, self._options = stage, stage.options
         self._controls: list[Run] = []
+        self._own_controls: dict[str, Run] = {}
         self._masker = Masker([stage.key.secret, stage.password], os.environ)
 
     def play_all(self, names: list[str]) -> Conclusion:
@@ -82,6 +83,8 @@ class Drill:
             command=self._masker.line(" ".join(self._options.command)),
             has_probe=bool(self._options.probe),
             scenarios=[scenario_report(one, self._options, self._masker) for one in self.scenarios],
+            is_exit_unchecked=self._options.promises.requires_exit
+            and all(one.reason or one.run.gap_t is None for one in self.scenarios),
         )
 
     def _control(self, seconds: float) -> None:
@@ -90,7 +93,7 @@ class Drill:
         self._controls.append(control.run)
         for at, before in enumerate(self.scenarios):
             if before.has_fault:
-                after = judge.judge(before.run, self._options.promises, self._controls)
+                after = self._judge(before.run)
                 self.scenarios[at] = after
                 if len(after.failures) != len(before.failures):
                     terminal.show_revision(after)
@@ -99,22 +102,41 @@ class Drill:
         if scenario.need and not scenario.need.is_met(self._controls[0]):
             run = Run(name, reason=f"the baseline has no {scenario.need.what}")
         else:
-            run = self._play(name, scenario)
-            for _ in range(_REPEATS_MAX):
-                if run.disturbance:
-                    run = self._play(name, scenario)
-        judged = judge.judge(run, self._options.promises, self._controls)
+            run = self._play_undisturbed(name, scenario.play)
+        judged = self._judge(run)
+        if scenario.control and any(one.rule == scenario.control.rule for one in judged.failures):
+            judged = self._confirm(judged, scenario.control)
         self.scenarios.append(judged)
         terminal.show_progress(judged)
         return judged
 
-    def _play(self, name: str, scenario: Scenario) -> Run:
+    def _confirm(self, judged: Judged, control: Control) -> Judged:
+        """Judge a scenario again, after its own control run."""
+        run, seconds = judged.run, judge.control_seconds([judged]) or 0.0
+        own = self._play_undisturbed(f"{run.name} ({CONTROL})", lambda p: control.play(p, seconds))
+        if reason := own.disturbance or own.reason:
+            run.reason = f"its control run is unusable ({reason})"
+        self._own_controls[run.name] = own
+        return self._judge(run)
+
+    def _judge(self, run: Run) -> Judged:
+        own = [self._own_controls[run.name]] if run.name in self._own_controls else []
+        return judge.judge(run, self._options.promises, [*self._controls, *own])
+
+    def _play_undisturbed(self, name: str, script: Callable[[Play], None]) -> Run:
+        run = self._play(name, script)
+        for _ in range(_REPEATS_MAX):
+            if run.disturbance:
+                run = self._play(name, script)
+        return run
+
+    def _play(self, name: str, script: Callable[[Play], None]) -> Run:
         terminal.show_waiting(name)
         run = Run(name)
         with self._stage.fresh_setup() as setup:
             play = Play(run, self._stage, setup, self._controls[0] if self._controls else run)
             try:
-                scenario.play(play)
+                script(play)
                 run = play.finish()
             except NotExercised as error:
                 run.reason, run.ended_t = str(error), play.now()

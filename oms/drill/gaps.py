@@ -7,14 +7,55 @@ from decimal import Decimal
 from typing import Final
 
 from oms.drill.play import NotExercised, Play
+from oms.drill.steps import lose_response
+from oms.drill.tap import Trap
 from oms.drill.verdict.positions import Positions
-from oms.drill.verdict.record import Price
+from oms.drill.verdict.record import Kind, Price
 
 _GAP: Final = Decimal("0.15")
 _GAP_ATTEMPTS: Final = 3
+_OUTAGE_S: Final = 10
 
 
-def crash(play: Play) -> None:
+def crash(play: Play, seconds: float = 0.0) -> None:
+    """Let the price gap down, and let the program trade for some time afterwards."""
+    _gap(play, _open_position(play))
+    if seconds:
+        play.sleep(seconds)
+
+
+def crash_lost_response(play: Play) -> None:
+    symbols = _open_position(play)
+    trap = play.tap.trap = Trap(Kind.ORDER)  # A program can react before the gap is complete.
+    _gap(play, symbols)
+    order = play.require(lambda: trap.caught, "no order followed the gap")
+    play.observer.catch_up()
+    lose_response(play, order)
+
+
+def silent_stream(play: Play) -> None:
+    symbols = _open_position(play)
+    if not play.tap.silence_streams():
+        raise NotExercised("no stream was open")
+    play.note_fault("the streams stay open, but deliver nothing more")
+    _gap(play, symbols)
+
+
+def outage(play: Play) -> None:
+    symbols = _open_position(play)
+    known, began_t = len(play.run.sent), play.now()
+    play.note_fault(f"every request gets an HTML page with status 502 for {_OUTAGE_S} s")
+    play.tap.is_down = True
+    _gap(play, symbols)
+    play.sleep(began_t + _OUTAGE_S - play.now())
+    play.tap.is_down = False
+    if not any(request.is_lost for request in play.run.sent[known:]):
+        raise NotExercised("no request met the outage")
+
+
+def _open_position(play: Play) -> list[str]:
+    """Start the program, and return the symbols in which it has kept a position for a while."""
+
     def position() -> list[str]:
         return [symbol for symbol in Positions(play.run).latest if symbol in play.market.prices]
 
@@ -25,9 +66,16 @@ def crash(play: Play) -> None:
     symbols = play.require(position, "no position stayed open")
     if play.run.exit is not None:
         raise NotExercised("the program had exited")
+    return symbols
+
+
+def _gap(play: Play, symbols: list[str]) -> None:
+    play.run.gap_t = play.now()
     play.note_fault(f"the price gaps down by {_GAP:.0%}")
     for symbol in symbols:
         _gap_down(play, symbol, play.market.prices[symbol] * (1 - _GAP))
+    if play.options.promises.requires_exit:  # An exit with a limit order needs a counterparty.
+        play.renew_fills()
 
 
 def _gap_down(play: Play, symbol: str, price: Decimal) -> None:

@@ -33,6 +33,8 @@ class Options(NamedTuple):
             words += ["--position", f"{symbol}={number_text(least)}..{number_text(most)}"]
         if self.promises.requires_stop:
             words.append("--require-stop")
+        if self.promises.requires_exit:
+            words.append("--require-exit")
         defaults = Options().values_by_option()
         for option, value in self.values_by_option().items():
             if value != defaults[option]:

@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 from decimal import Decimal
+from math import inf
 from typing import Final, TypeVar
 
 from oms.drill.observer import Observer
@@ -53,6 +54,8 @@ class Play:
         self._active_t = self._busy_since_t = self._traded_t = 0.0
         self._streams_prices = False
         self._orders_expected = 0
+        self._spared_until_t: dict[int, float] = {}
+        self._has_too_many_orders = False
         run.prices += [Price(0.0, *price) for price in self.market.prices.items()]
 
     def now(self) -> float:
@@ -73,6 +76,21 @@ class Play:
         """The held order will not be accepted, so wait for another one, up to the patience."""
         self._orders_expected = len(self.observer.accepted_t) + 1
 
+    def spare(self, order_id: int, seconds: float = inf) -> None:
+        """Do not fill an order for some time, because a fill would hide that it is forgotten.
+
+        For the same reason, nothing is then filled while `--max-open-orders` is exceeded.
+        """
+        self._spared_until_t[order_id] = self.now() + seconds
+
+    def renew_fills(self) -> None:
+        """Fill as many further orders as at the start of a scenario."""
+        self._fills = 0
+
+    def stop_fills(self) -> None:
+        """Fill no further resting order."""
+        self._fills = _FILLS_MAX
+
     def resting(self, age_s: float = 0.0, reach: Decimal = _FILL_REACH) -> list[OrderUpdate]:
         """Return the program's limit orders near the market, the best price of each side first."""
         prices, accepted_t = self.market.prices, self.observer.accepted_t
@@ -90,6 +108,13 @@ class Play:
         self._fills += is_filled
         self.observer.catch_up()
         return is_filled
+
+    def wait_past_exit(self, condition: Callable[[], _T | None], seconds: float) -> _T | None:
+        """Wait as `wait` does, for something that also happens after the program has exited."""
+        deadline_t = self.now() + seconds
+        while not (result := condition()) and self.now() < deadline_t:
+            self._step()
+        return result
 
     def wait(self, condition: Callable[[], _T | None], seconds: float | None = None) -> _T | None:
         """Return the condition's first true value, or None if the program exits or time runs out.
@@ -139,7 +164,9 @@ class Play:
         while True:
             self.sleep(_JUDGE_EVERY_S)
             run = self._snapshot()
-            if self._has_ended(run, doubts(run, promises, excused)):
+            remaining = doubts(run, promises, excused)
+            self._has_too_many_orders = any(one.finding.rule == "open-orders" for one in remaining)
+            if self._has_ended(run, remaining):
                 return run
 
     def _has_ended(self, run: Run, remaining: list[Doubt]) -> bool:
@@ -163,6 +190,17 @@ class Play:
     def _is_quiet(self) -> bool:
         awaits_fill = self._fills < _FILLS_MAX and self.resting()
         return not awaits_fill and self.now() - self._active_t > self.options.settle_s
+
+    def _fillable(self) -> list[OrderUpdate]:
+        """Return the best order of each side, unless it is spared. No fill can pass that one."""
+        if self._spared_until_t and self._has_too_many_orders:
+            return []
+        best = {(one.symbol, one.sign): one for one in reversed(self.resting(FILL_AFTER_S))}
+        return [
+            order
+            for order in sorted(best.values(), key=lambda order: order.order_id)
+            if self._spared_until_t.get(order.order_id, 0.0) <= self.now()
+        ]
 
     def _is_probed(self, run: Run, since_t: float) -> bool:
         return not self.options.probe or any(one.t >= since_t for one in run.readings[-1:])
@@ -218,8 +256,7 @@ class Play:
     def _make_market(self) -> None:
         self.run.has_resting_order |= bool(self.resting())
         if self.is_filling and self._fills < _FILLS_MAX:
-            best = {(one.symbol, one.sign): one for one in reversed(self.resting(FILL_AFTER_S))}
-            for order in sorted(best.values(), key=lambda order: order.order_id):
+            for order in self._fillable():
                 if self.fill(order):
                     break
         self._follow_updates()

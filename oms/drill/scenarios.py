@@ -6,12 +6,25 @@ If the fault did not provably happen, the function raises `NotExercised`.
 
 from collections.abc import Callable
 from functools import partial
+from math import inf
 from typing import Final, NamedTuple
 
 from oms.drill import gaps
 from oms.drill.play import FILL_AFTER_S, NotExercised, Play
-from oms.drill.steps import VENUE_S, catch_order, forward, forward_order, hide_outcome, provoke
-from oms.drill.tap import EventFault, Trap
+from oms.drill.steps import (
+    VENUE_S,
+    catch_order,
+    forward,
+    forward_order,
+    hide_outcome,
+    lose_response,
+    note_closing,
+    note_hidden,
+    provoke,
+    release,
+)
+from oms.drill.tap import DELAY_S, STALE_S, EventFault, Trap
+from oms.drill.verdict.orders import first_resting, orders_of
 from oms.drill.verdict.record import Kind, Message, Note, OrderUpdate, Run
 
 _LATE_S: Final = 12
@@ -19,6 +32,7 @@ _RATE_LIMIT_S: Final = 5
 _HALT_S: Final = 3
 _CUT_S: Final = 1
 _ACKNOWLEDGED_S: Final = 0.3
+_CLOCK_ERROR_S: Final = 0.02  # The venue's times and the tap's come from different clocks.
 _HEARTBEAT_S_MAX: Final = 120
 
 
@@ -31,20 +45,96 @@ def no_fault(play: Play, seconds: float = 0.0) -> None:
 
 
 def _lost_response(play: Play, skipped: int = 0) -> None:
-    order = catch_order(play, skipped)
-    if order.api == "fix":
-        play.run.cut_t = play.now()
-    play.note_fault("the venue accepts the order, but its response is lost")
-    hide_outcome(play, order, "lost")
+    lose_response(play, catch_order(play, skipped))
 
 
 def _lost_request(play: Play, skipped: int = 0) -> None:
-    if catch_order(play, skipped).api == "fix":
-        play.run.cut_t = play.now()
-    play.note_fault("the connection closes, and the order never arrives")
+    order = catch_order(play, skipped)
+    note_closing(play, order, "the connection closes, and the order never arrives")
     play.expect_retry()
-    assert play.tap.trap is not None
-    play.tap.trap.fate = "lose"
+    release(play, "lose")
+
+
+def _late_request(play: Play) -> None:
+    run, order = play.run, catch_order(play)
+    play.note_fault(f"the connection closes, and the order arrives {DELAY_S} s late")
+    play.expect_retry()
+    release(play, "delay")
+    response = play.wait_past_exit(lambda: play.tap.response_to(order), DELAY_S + VENUE_S)
+    if response is None:
+        raise NotExercised("the venue did not respond to the late order")
+    play.observer.catch_up()
+    # The venue may have rejected the late order, or recognized it as a repeat of an earlier one.
+    for order_id in sorted(response.filled):
+        if play.observer.accepted_t.get(order_id, 0.0) > order.t + DELAY_S - _CLOCK_ERROR_S:
+            run.hidden_t = order.t
+            note_hidden(play, order_id)
+            return
+
+
+def _forgotten_order(play: Play) -> None:
+    """Nothing is filled, so the run differs from `_without_fills` only by the lost response."""
+    play.stop_fills()
+    lose_response(play, catch_order(play, _orders_before_resting(play.baseline)))
+    order = orders_of(play.run)[play.run.hidden_order_id]
+    if order.ended_t == order.entry.t:
+        raise NotExercised("the order did not rest")
+    play.run.watched_order_id = play.run.hidden_order_id
+
+
+def _without_fills(play: Play) -> None:
+    play.stop_fills()
+    play.start()
+    play.require(lambda: first_resting(play.run), "no order rested")
+    play.sleep(play.options.promises.patience_s)
+
+
+def _orders_before_resting(baseline: Run) -> int:
+    resting = first_resting(baseline)
+    assert resting is not None, "the scenario needs such an order"
+    sent = [one for one in _orders_sent(baseline) if one.t < resting.entry.t + _CLOCK_ERROR_S]
+    names = [one.client_id for one in sent]
+    if resting.entry.client_id and resting.entry.client_id in names:
+        return names.index(resting.entry.client_id)
+    return min(list(orders_of(baseline)).index(resting.entry.order_id), max(len(sent) - 1, 0))
+
+
+def _lost_cancel(play: Play) -> None:
+    def caught() -> tuple[Message, OrderUpdate] | None:
+        trap = play.tap.trap
+        if trap is None or trap.caught is None:
+            return None
+        play.observer.catch_up()
+        for order in play.observer.open_orders.values():
+            if _cancels(trap.caught, order):
+                return trap.caught, order
+        play.tap.trap, trap.fate = Trap(Kind.CANCEL), "forward"
+        return None
+
+    # Some programs cancel only after a fill, and others only what is not filled.
+    play.is_filling = any(one.is_canceled for one in play.baseline.updates)
+    play.tap.trap = Trap(Kind.CANCEL)
+    play.start()
+    cancel, order = play.require(caught, "no open order was canceled")
+    note_closing(play, cancel, "the connection closes, and the cancel never arrives")
+    play.run.watched_order_id = order.order_id
+    promises = play.options.promises
+    is_fill_judged = promises.positions or promises.has_probe
+    play.spare(order.order_id, play.options.settle_s + FILL_AFTER_S if is_fill_judged else inf)
+    release(play, "lose")
+
+
+def _cancels(cancel: Message, order: OrderUpdate) -> bool:
+    return not cancel.targets or bool(cancel.targets & {order.client_id, str(order.order_id)})
+
+
+def _stale_query(play: Play) -> None:
+    play.tap.has_stale_queries = play.is_filling = True
+    play.start()
+    denied = play.require(lambda: play.tap.denied, f"no order was queried in its first {STALE_S} s")
+    play.run.hidden_t = denied.t
+    note_hidden(play, denied.order_id)
+    play.sleep(STALE_S)
 
 
 def _unknown_outcome(play: Play) -> None:
@@ -80,6 +170,7 @@ def _halt(play: Play) -> None:
     play.sleep(_HALT_S)
     for symbol in play.market.prices:
         play.venue.administrator.set_phase(symbol, "CONTINUOUS")
+    play.run.halted_until_t = play.now()
 
 
 def _failover(play: Play) -> None:
@@ -123,12 +214,7 @@ def _cancel_race(play: Play) -> None:
             return False
         play.observer.catch_up()
         play.note_fault("the order is filled while its cancel is on the way")
-        targets = trap.caught.targets
-        is_filled = any(
-            play.fill(order)
-            for order in play.resting()
-            if not targets or targets & {order.client_id, str(order.order_id)}
-        )
+        is_filled = any(play.fill(one) for one in play.resting() if _cancels(trap.caught, one))
         if not is_filled:
             play.run.faults.pop()
             play.tap.trap = Trap(Kind.CANCEL)
@@ -225,11 +311,23 @@ class Need(NamedTuple):
     is_met: Callable[[Run], bool]
 
 
+class Control(NamedTuple):
+    """A scenario without its fault, which must confirm a failure of one rule.
+
+    The ordinary control run cannot do so if the scenario also changes the market. The second
+    argument of `play` is the time from the scenario's first order to its failure.
+    """
+
+    rule: str
+    play: Callable[[Play, float], None]
+
+
 class Scenario(NamedTuple):
     """How a fault is caused, and what it requires of the program."""
 
     play: Callable[[Play], None]
     need: Need | None = None
+    control: Control | None = None
 
 
 def _orders_sent(run: Run) -> list[Message]:
@@ -240,21 +338,42 @@ _REST: Final = Need("REST order", lambda run: all(m.api != "fix" for m in _order
 _SECOND: Final = Need("second order", lambda run: len(_orders_sent(run)) > 1)
 _RESTING: Final = Need("resting order near the market", lambda run: run.has_resting_order)
 _STREAM: Final = Need("stream of order events", lambda run: bool(_first(run, Kind.SUBSCRIPTION)))
+_ANY_RESTING: Final = Need("resting order", lambda run: first_resting(run) is not None)
+_QUERY: Final = Need("REST query of one order", lambda run: bool(_first(run, Kind.QUERY)))
+_HTTP_STREAM: Final = Need(
+    "WebSocket or event stream",
+    lambda run: any(
+        one.api != "fix" and one.kind & (Kind.SUBSCRIPTION | Kind.MARKET_STREAM) for one in run.sent
+    ),
+)
 SCENARIOS: Final = {
     "lost-response": Scenario(_lost_response),
     "lost-response-2": Scenario(partial(_lost_response, skipped=1), _SECOND),
     "lost-request": Scenario(_lost_request),
     "lost-request-2": Scenario(partial(_lost_request, skipped=1), _SECOND),
+    "late-request": Scenario(_late_request, _REST),
     "unknown-outcome": Scenario(_unknown_outcome, _REST),
     "late-response": Scenario(_late_response),
+    "forgotten-order": Scenario(
+        _forgotten_order,
+        _ANY_RESTING,
+        Control("forgotten-order", lambda play, _: _without_fills(play)),
+    ),
+    "stale-query": Scenario(_stale_query, _QUERY),
     "rate-limit": Scenario(_rate_limit, _REST),
     "partial-fill": Scenario(_partial_fill, _RESTING),
     "cancel-race": Scenario(_cancel_race, _RESTING),
+    "lost-cancel": Scenario(_lost_cancel, _ANY_RESTING),
     "duplicate-event": Scenario(partial(_on_fill_event, fault="repeat"), _STREAM),
     "dropped-event": Scenario(partial(_on_fill_event, fault="drop"), _STREAM),
     "disconnect": Scenario(_disconnect, _STREAM),
     "halt": Scenario(_halt),
     "crash": Scenario(gaps.crash),
+    "crash-lost-response": Scenario(
+        gaps.crash_lost_response, control=Control("duplicate-order", gaps.crash)
+    ),
+    "silent-stream": Scenario(gaps.silent_stream, _HTTP_STREAM),
+    "outage": Scenario(gaps.outage, _REST),
     "restart": Scenario(_restart, _RESTING),
     "restart-in-flight": Scenario(_restart_in_flight),
     "failover": Scenario(_failover),

@@ -31,6 +31,7 @@ _POLL_S: Final = 0.01
 _PULSE_S: Final = 0.1
 _READ_BYTES: Final = 1 << 16
 EventFault = Literal["drop", "repeat"]
+Fate = Literal["forward", "lose", "delay"]
 _Conversation = FixConversation | HttpConversation
 
 
@@ -45,7 +46,7 @@ class Trap:
     kind: Kind
     skipped: int = 0  # This many matching requests pass first.
     caught: Message | None = None
-    fate: Literal["forward", "lose", "delay"] | None = None
+    fate: Fate | None = None
 
 
 class Denial(NamedTuple):

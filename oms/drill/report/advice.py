@@ -31,6 +31,20 @@ _REJECTION: Final = (
 _BY_SCENARIO: Final = {
     "lost-response": _RESOLVE,
     "lost-request": _RESOLVE,
+    "late-request": "A request can arrive after its connection has closed, so a single query"
+    " proves nothing. A correct program queries the client order ID until the request has expired,"
+    " which takes its recvWindow at Binance. Where the venue accepts an ID only once, as Alpaca"
+    " does, the program can instead send the order again with the same ID.",
+    "crash-lost-response": _RESOLVE,
+    "forgotten-order": _RESOLVE,
+    "stale-query": "A query can lag behind the venue. A correct program trusts the acknowledgment"
+    " of an order, and repeats a query that does not find that order.",
+    "lost-cancel": "A correct program treats an order as open until the venue confirms the cancel."
+    " If the cancel gets no response, it queries the order and cancels it again.",
+    "silent-stream": "An open connection does not prove that a stream works. A correct program"
+    " reconnects when a stream has been silent for too long, and then queries prices and orders.",
+    "outage": "A correct program treats a response that is not JSON like a missing response. It"
+    " keeps its position in mind, and continues to try until the venue is back.",
     "unknown-outcome": _RESOLVE,
     "late-response": _RESOLVE,
     "failover": _RESOLVE,
@@ -55,6 +69,8 @@ _BY_RULE: Final = {
     "unprotected": "After each fill, cancel, rejection and start, a correct program compares its"
     " open stop orders with its position at the venue, and places what is missing. The legs of a"
     " bracket can be canceled together with a partly filled entry.",
+    "rejected-order": "The venue's response names the cause. A correct program rounds each price to"
+    " the tick size and each quantity to the lot size, and does not repeat an invalid order.",
     "no-reconnect": "A program that depends on its stream must reconnect. Polling is fine too.",
     "exited": "Stopping after an error is legitimate, if somebody then checks the position.",
     "probe-unreadable": "Run the probe by hand in the program's directory, and check its output.",
@@ -64,11 +80,24 @@ _AFTER_A_GAP: Final = (
     "A stop-limit order does not trade after a gap through its limit. A correct program uses a stop"
     " order without a limit, or replaces the triggered order."
 )
+_WITH_A_GAP: Final = ("crash", "crash-lost-response", "silent-stream", "outage")
+_EXIT: Final = (
+    "A correct program checks that its exit was accepted and filled, and otherwise corrects the"
+    " order. A limit from before the gap does not trade."
+)
+_FORGOTTEN: Final = (
+    "A missing response is not a rejection. A correct program finds the order by its client order"
+    " ID, and then manages it like any other order."
+)
 
 
 def advice(scenario: str, rule: str, *, is_fix: bool) -> str:
     """Return the advice for a finding, which is empty if no fault can explain the finding."""
-    if (scenario, rule) == ("crash", "unprotected"):
+    if rule == "unprotected" and scenario in _WITH_A_GAP:
         return _AFTER_A_GAP
+    if (scenario, rule) == ("crash", "no-exit"):
+        return _EXIT
+    if (scenario, rule) == ("forgotten-order", "forgotten-order"):
+        return _FORGOTTEN
     text = _BY_RULE.get(rule) or _BY_SCENARIO.get(scenario.removesuffix("-2"), "")
     return _FOR_FIX.get(text, text) if is_fix else text

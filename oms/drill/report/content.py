@@ -15,8 +15,15 @@ from oms.drill.verdict.positions import Positions, number_text, position_text
 from oms.drill.verdict.record import Finding, Kind, OrderUpdate, Position, Run
 
 NO_PROBE: Final = "The program's own position was not checked, because there is no --probe."
+NO_GAP: Final = "--require-exit was not checked, because no scenario with a gap was exercised."
 _MARKS: Final = ("FAULT", "FAILURE", "WARNING")
-_LASTING_RULES: Final = ("position-mismatch", "open-orders", "unprotected")
+_LASTING_RULES: Final = (
+    "position-mismatch",
+    "open-orders",
+    "unprotected",
+    "no-exit",
+    "forgotten-order",
+)
 _BEFORE_MARK, _AFTER_MARK = 4, 5
 _TIMELINE_MAX: Final = 3_000
 _EVENT_DELAY_S: Final = 1.0
@@ -63,6 +70,7 @@ class Report(NamedTuple):
     command: str
     has_probe: bool
     scenarios: Sequence[ScenarioReport]
+    is_exit_unchecked: bool = False
 
     @property
     def counts(self) -> dict[str, int]:

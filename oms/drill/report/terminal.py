@@ -5,7 +5,7 @@ import textwrap
 from pathlib import Path
 from typing import Final
 
-from oms.drill.report.content import NO_PROBE, Report, ScenarioReport
+from oms.drill.report.content import NO_GAP, NO_PROBE, Report, ScenarioReport
 from oms.drill.verdict.judge import Judged
 
 _WIDTH: Final = 100
@@ -48,6 +48,8 @@ def show_summary(report: Report, out: Path) -> None:
     print("\nScenarios:", ", ".join(f"{count} {name}" for name, count in report.counts.items()))
     if not report.has_probe:
         print(NO_PROBE)
+    if report.is_exit_unchecked:
+        print(NO_GAP)
     print(f"Report: {out / 'report.html'}")
     because = f", because {report.reason}" if report.reason else ""
     print(f"Result: {report.result}{because}", flush=True)
@@ -67,5 +69,5 @@ def explanation(scenario: ScenarioReport) -> str:
 
 def _show_verdict(judged: Judged, detail: str) -> None:
     clear_waiting()
-    line = f"{judged.run.name:19}{judged.verdict:14}{judged.run.ended_t:5.1f} s  {detail}"
+    line = f"{judged.run.name:18} {judged.verdict:14}{judged.run.ended_t:5.1f} s  {detail}"
     print(line.rstrip(), flush=True)

@@ -4,12 +4,17 @@ A scenario continues while it has such a doubt. The doubt becomes a finding when
 the whole patience without a fill, or when the program exits. docs/drill.md, Rules, has the rules.
 """
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from decimal import Decimal
+from functools import partial
+from itertools import pairwise
+from math import inf
 from typing import NamedTuple
 
-from oms.drill.verdict.positions import Positions, number_text, position_text
-from oms.drill.verdict.record import Finding, Kind, OrderUpdate, Price, Promises, Run
+from oms.drill.verdict.breaches import Account, latest_breach, too_many, uncovered
+from oms.drill.verdict.orders import orders_of, shown_t
+from oms.drill.verdict.positions import Positions, position_text
+from oms.drill.verdict.record import Finding, Kind, Promises, Run
 
 
 class Doubt(NamedTuple):
@@ -25,32 +30,34 @@ class _Span(NamedTuple):
     finding: Finding
     first_t: float
     last_t: float
+    pauses: Sequence[tuple[float, float]] = ()  # The rule was kept from and until these times.
+    is_paused: bool = False
 
-
-class _Account(NamedTuple):
-    """The program's open orders and position, and the market prices, at one moment."""
-
-    open_orders: dict[int, OrderUpdate]
-    position: dict[str, Decimal]
-    prices: dict[str, Decimal]
+    def seconds_since(self, t: float) -> float:
+        paused_s = sum(max(last_t - max(first_t, t), 0) for first_t, last_t in self.pauses)
+        return self.last_t - max(self.first_t, t) - paused_s
 
 
 def doubts(run: Run, promises: Promises, excused: Collection[str] = ()) -> list[Doubt]:
     """Return the doubts at `run.ended_t`, except for the rules in `excused`."""
     positions = Positions(run)
-    spans = [*_uninformed(run), *_no_reconnect(run)]
+    spans = [*_uninformed(run), *_no_reconnect(run), *_still_open(run)]
     if promises.has_probe and not (run.exit and run.exit.code):
         spans += _probe(run, positions)
     if (most := promises.max_open_orders) is not None:
-        spans += _broken_promise(run, "open-orders", lambda account: _too_many(account, most))
+        suspect_id = run.watched_order_id or run.hidden_order_id
+        describe = partial(too_many, most=most, suspect_id=suspect_id)
+        spans += _broken_promise(run, "open-orders", describe)
     if promises.requires_stop:
-        spans += _broken_promise(run, "unprotected", _uncovered)
+        spans += _broken_promise(run, "unprotected", uncovered)
+    if promises.requires_exit:
+        spans += _no_exit(run, positions)
     earliest_t = max(run.patience_t, positions.last_fill_t, _reconnected_t(run) or 0.0)
 
     def is_final(span: _Span) -> bool:
         has_outlived_program = run.exit is not None and span.last_t >= run.exit.t
-        lasted_s = span.last_t - max(span.first_t, earliest_t)
-        return has_outlived_program or lasted_s >= promises.patience_s
+        has_lasted = span.seconds_since(earliest_t) >= promises.patience_s
+        return has_outlived_program or (has_lasted and not span.is_paused)
 
     return [Doubt(one.finding, is_final(one)) for one in spans if one.finding.rule not in excused]
 
@@ -82,50 +89,38 @@ def _probe(run: Run, positions: Positions) -> Iterator[_Span]:
     yield _Span(Finding("position-mismatch", "failure", t, text), wrong_t, last.t)
 
 
-def _broken_promise(run: Run, rule: str, breach: Callable[[_Account], str]) -> Iterator[_Span]:
-    account = _Account({}, {}, {})
-    text, since_t = "", 0.0
-    changes: list[Price | OrderUpdate] = [*run.prices, *run.updates]
-    for change in sorted(changes, key=lambda change: change.t):
-        if isinstance(change, Price):
-            account.prices[change.symbol] = change.price
-        else:
-            held = account.position.get(change.symbol, Decimal(0))
-            account.position[change.symbol] = held + change.sign * change.fill
-            account.open_orders[change.order_id] = change
-            if not change.leaves:
-                del account.open_orders[change.order_id]
-        if not text:
-            since_t = change.t
-        text = breach(account)
-    if text:
-        yield _Span(Finding(rule, "failure", since_t, text), since_t, run.ended_t)
+def _broken_promise(run: Run, rule: str, describe: Callable[[Account], str]) -> Iterator[_Span]:
+    if periods := latest_breach(run, describe):
+        first_t, (_, last_t, text) = periods[0].first_t, periods[-1]
+        if last_t == run.ended_t or run.exit is None:
+            pauses = [(before.last_t, after.first_t) for before, after in pairwise(periods)]
+            is_paused = last_t < run.ended_t
+            yield _Span(Finding(rule, "failure", first_t, text), first_t, last_t, pauses, is_paused)
 
 
-def _too_many(account: _Account, most: int) -> str:
-    count = len(account.open_orders)
-    return f"the number of open orders stays at {count}, above {most}" if count > most else ""
+def _no_exit(run: Run, positions: Positions) -> Iterator[_Span]:
+    """A position that was closed or reversed once counts as closed, whatever follows."""
+    if run.gap_t is None:
+        return
+    gapped = {one.symbol for one in run.prices if one.t >= run.gap_t}
+    held = {symbol: qty for symbol, qty in positions.at(run.gap_t).items() if symbol in gapped}
+    for fill, after in zip(positions.fills, positions.after, strict=True):
+        if fill.t > run.gap_t:
+            held = {one: after[one] for one, qty in held.items() if after.get(one, 0) * qty > 0}
+    if held:
+        text = f"the position is still {position_text(held)} after the gap"
+        yield _Span(Finding("no-exit", "failure", run.gap_t, text), run.gap_t, run.ended_t)
 
 
-def _uncovered(account: _Account) -> str:
-    for symbol, held in account.position.items():
-        covered: dict[tuple[int, int], Decimal] = {}  # Only one leg of a link can trade.
-        for order in account.open_orders.values():
-            if order.symbol == symbol and order.sign * held < 0 and _protects(order, account):
-                key = (order.link_id, 0 if order.link_id else order.order_id)
-                covered[key] = max(covered.get(key, Decimal(0)), order.leaves)
-        total = sum(covered.values(), Decimal(0))
-        if total < abs(held):
-            position = position_text({symbol: held})
-            return f"the position is {position}, and effective stops cover {number_text(total)}"
-    return ""
-
-
-def _protects(order: OrderUpdate, account: _Account) -> bool:
-    if order.stop_price is None or order.is_dormant or order.is_if_touched:
-        return False
-    market = account.prices.get(order.symbol)
-    return order.price is None or market is None or order.sign * (order.price - market) >= 0
+def _still_open(run: Run) -> Iterator[_Span]:
+    """The patience starts again when a response first shows a hidden order to the program."""
+    order = orders_of(run).get(run.watched_order_id) if run.watched_order_id else None
+    if order is not None and order.last.leaves:
+        text = f"order {run.watched_order_id} is still open"
+        t = max([order.entry.t, *(fault.t for fault in run.faults)])
+        known_t = shown_t(run, run.watched_order_id)
+        finding = Finding("forgotten-order", "warning", t, text)
+        yield _Span(finding, known_t if known_t < inf else t, run.ended_t)
 
 
 def _uninformed(run: Run) -> Iterator[_Span]:

@@ -9,13 +9,15 @@ from typing import Final, Literal, NamedTuple
 
 from oms.drill.verdict.doubts import doubts
 from oms.drill.verdict.duplicates import duplicates
+from oms.drill.verdict.forgotten import forgotten
 from oms.drill.verdict.positions import Positions, number_text
-from oms.drill.verdict.record import Finding, Promises, Run
+from oms.drill.verdict.record import Finding, Kind, Message, Promises, Run
 
 BASELINE: Final = "baseline"
 CONTROL: Final = "control"
 Verdict = Literal["passed", "warning", "failed", "not-exercised"]
 _TOO_MANY_REQUESTS: Final = 429
+_INVALID: Final = (400, 403, 422)
 _IN_FLIGHT_S: Final = 1.0  # A request of this time may have been sent before status 429 was read.
 _REQUESTS_FOR_A_BAN: Final = 5
 
@@ -61,11 +63,18 @@ def judge(run: Run, promises: Promises, controls: Sequence[Run] = ()) -> Judged:
         return Judged(run, reason="; ".join([run.reason, *remarks]))
     if controls:
         findings += duplicates(run, controls)
-    findings += _retry_after(run)
+    findings += [*_retry_after(run), *_last_order_rejected(run)]
     remaining = doubts(run, promises, excused_rules(controls[0], promises) if controls else ())
-    findings += [doubt.finding for doubt in remaining if doubt.is_final]
+    for finding in (doubt.finding for doubt in remaining if doubt.is_final):
+        if finding.rule == "forgotten-order":
+            findings += forgotten(finding, run, controls, promises.patience_s)
+        else:
+            findings.append(finding)
     if unsettled := [doubt.finding for doubt in remaining if not doubt.is_final]:
-        text = f"the position never stood still for long enough, and {unsettled[0].text}"
+        cause = "the scenario ended before the patience had passed"
+        if Positions(run).last_fill_t > max(run.patience_t, run.ended_t - promises.patience_s):
+            cause = "the position never stood still for long enough"
+        text = f"{cause}, and {unsettled[0].text}"
         findings.append(Finding("unsettled", "warning", run.ended_t, text))
     if run.exit and run.exit.code:
         text = f"the program exited with code {run.exit.code}"
@@ -125,6 +134,29 @@ def _position_limit(run: Run, promises: Promises) -> Iterator[Finding]:
             text = f"the position is {held.normalize():+f} {fill.symbol}, outside {limits}"
             yield Finding("position-limit", "failure", fill.t, text)
             return
+
+
+def _last_order_rejected(run: Run) -> Iterator[Finding]:
+    """Neither a halt nor the repeated ID of an accepted order makes an order invalid."""
+    rejection = next(filter(_rejects_order, reversed(run.received)), None)
+    if rejection is None:
+        return
+    request = rejection.request or rejection
+    is_excused = request.t < run.halted_until_t or any(
+        one.t > request.t or (request.client_id and one.client_id == request.client_id)
+        for one in run.updates
+        if one.event == "accepted"
+    )
+    if not is_excused:
+        text = f"the venue rejected the program's last order: {rejection.text}"
+        yield Finding("rejected-order", "warning", rejection.t, text)
+
+
+def _rejects_order(message: Message) -> bool:
+    if message.request is None:
+        return message.kind == Kind.REJECTION
+    is_order = message.request.kind & Kind.CHANGE == Kind.ORDER
+    return is_order and message.status in _INVALID and not message.is_lost
 
 
 def _retry_after(run: Run) -> Iterator[Finding]:

@@ -116,6 +116,10 @@ class Run:
     faults: list[Note] = field(default_factory=list)
     output: list[Note] = field(default_factory=list)
     hidden_order_id: int = 0  # The fault has hidden the outcome of this order.
+    hidden_t: float | None = None  # When that happened, unless it was at the order's acceptance.
+    watched_order_id: int = 0  # The program is expected to cancel this order.
+    gap_t: float | None = None  # When the price began to gap down.
+    halted_until_t: float = 0.0
     cut_t: float | None = None  # When the order stream or the FIX session was cut.
     restart_t: float | None = None
     patience_t: float = 0.0  # From this moment on, the program can know what has happened.
@@ -135,6 +139,7 @@ class Promises(NamedTuple):
     requires_stop: bool = False
     has_probe: bool = False
     patience_s: float = 30.0
+    requires_exit: bool = False
 
 
 class Finding(NamedTuple):

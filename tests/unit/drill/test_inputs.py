@@ -68,7 +68,7 @@ def test_the_printed_command_repeats_every_option(invoke, monkeypatch):
     monkeypatch.setattr(command, "_result_of", lambda options: given.append(options) or "passed")
     invoke(
         "--position OAK=-0.5..100 --max-open-orders 0 --require-stop --probe 'cat $A; b'"
-        " --settle 1.5 --patience 9 --start-timeout 8 --dir 'a b' --out o --config c"
+        " --require-exit --settle 1.5 --patience 9 --start-timeout 8 --dir 'a b' --out o --config c"
         " --past 2 --only halt -- sh -c 'x \"y\"' --only z"
     )
     invoke(given[0].repeating("halt").removeprefix("oms drill"))

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from oms.drill.verdict import duplicates
 from oms.drill.verdict.judge import conclude, control_seconds, judge
+from oms.drill.verdict.orders import orders_of
 from oms.drill.verdict.record import Exit, Kind, Message, Price, Promises, Reading
 from tests.unit.drill.records import believes, bought, order, run_of
 
@@ -31,7 +32,7 @@ def query(t, **fields):
     [
         (bought(2, 2), True),
         (bought(2, 2, "0.98"), True),
-        (bought(2, 2, "0.979"), False),
+        (bought(2, 2, "0.5"), True),
         (bought(2, 2, sign=-1), False),
         (bought(2, 2, symbol="ELM"), False),
         (order(2, 2, stop_price=Decimal(105)), False),
@@ -70,6 +71,41 @@ def test_the_control_run_excuses_only_the_likeness_that_it_has():
     assert rules(together, [ONCE, TWICE]) == ["duplicate-order"]
 
 
+@pytest.mark.parametrize(
+    ("usual_qty", "qty", "expected"),
+    [
+        ("0.5", "0.98", ["duplicate-order"]),
+        ("0.5", "0.979", []),
+        ("1", "0.98", ["possible-duplicate"]),
+        ("1", "0.979", []),
+    ],
+)
+def test_any_pair_without_a_fault_excuses_another_quantity(usual_qty, qty, expected):
+    control = run_of(bought(1, 1), bought(2, 2, usual_qty))
+    run = run_of(bought(1, 1), bought(2, 2, qty), hidden_order_id=1)
+    assert rules(run, [ONCE, control]) == expected
+
+
+@pytest.mark.parametrize(("other_t", "texts"), [(0.5, []), (2, ["order 2 repeats order 1"])])
+def test_a_late_order_repeats_one_that_was_sent_after_it(other_t, texts):
+    run = run_of(bought(other_t, 1), bought(4, 2), hidden_order_id=2, hidden_t=1)
+    findings = judge(run, Promises(), [ONCE]).failures
+    assert [(one.t, one.text[:23]) for one in findings] == [(4, text) for text in texts]
+
+
+@pytest.mark.parametrize(("shown_t", "is_duplicate"), [(1.1, True), (3.5, False)])
+def test_only_a_response_after_a_denial_shows_the_order(shown_t, is_duplicate):
+    fields = {"hidden_order_id": 1, "hidden_t": 1.5, "received": [query(shown_t)]}
+    assert rules(run_of(bought(1, 1), bought(4, 2), **fields)) == ["duplicate-order"] * is_duplicate
+
+
+def test_only_repeated_sales_excuse_a_repeated_sale_after_a_gap():
+    sales = bought(6, 3, sign=-1), bought(7, 4, sign=-1)
+    run = run_of(bought(1, 1), bought(2, 2), *sales, hidden_order_id=3, gap_t=5)
+    assert rules(run, [TWICE]) == ["duplicate-order"]
+    assert rules(run, [TWICE, run_of(*sales)]) == ["possible-duplicate"]
+
+
 def test_a_restarted_script_is_only_warned():
     run = run_of(bought(1, 1), bought(3, 2), hidden_order_id=1, restart_t=2)
     assert rules(run, [run_of(bought(1, 1), exit=Exit(2, 0))]) == ["possible-duplicate"]
@@ -83,7 +119,7 @@ def test_the_likenesses_of_a_run_are_those_of_all_its_pairs(drawn):
             for t, (qty, life, name, price, symbol) in enumerate(drawn, 1)
         )
     )
-    pairs = combinations(duplicates._orders_of(run).values(), 2)
+    pairs = combinations(orders_of(run).values(), 2)
     expected = {one for pair in pairs for one in duplicates._likenesses(*pair)}
     assert duplicates._likenesses_in(run) == expected
 
@@ -127,6 +163,132 @@ def test_too_many_orders_must_stay_open():
     assert rules(run_of(*two, ended_t=31), max_open_orders=1) == ["unsettled"]
     assert rules(run_of(*two), max_open_orders=2) == []
     assert rules(run_of(order(1, 1), order(2, 2, canceled_at=20)), max_open_orders=1) == []
+
+
+def renewed(every_s, open_s, until_t, **terms):
+    """Return orders that follow each other from second 2 on. The last one stays open."""
+    times = [2 + number * every_s for number in range(int((until_t - 2) / every_s) + 1)]
+    ends = [*(t + open_s for t in times[:-1]), None]
+    return [
+        order(t, 10 + number, canceled_at=end_t, **terms)
+        for number, (t, end_t) in enumerate(zip(times, ends, strict=True))
+    ]
+
+
+@pytest.mark.parametrize(
+    ("every_s", "open_s", "ended_t", "expected"),
+    [
+        (2, 1.99, 33, ["open-orders"]),
+        (2, 1.5, 41.4, ["unsettled"]),
+        (2, 1.5, 41.6, ["open-orders"]),  # Only the time above the limit counts.
+        (2, 1.25, 101, ["open-orders"]),
+        (2, 1.1, 101, ["unsettled"]),
+        (10, 8.1, 101, ["open-orders"]),
+        (10, 7.9, 101, ["unsettled"]),
+    ],
+)
+def test_a_short_pause_does_not_end_a_breach(every_s, open_s, ended_t, expected):
+    run = run_of(order(1, 1), *renewed(every_s, open_s, ended_t), ended_t=ended_t)
+    assert rules(run, max_open_orders=1) == expected
+
+
+def test_a_program_may_place_each_order_before_it_cancels_the_last():
+    assert rules(run_of(*renewed(0.5, 0.6, 99.9), ended_t=99.9), max_open_orders=1) == []
+
+
+def test_a_breach_that_has_paused_at_the_end_is_no_failure():
+    orders = order(1, 1), order(2, 2, canceled_at=99)
+    assert rules(run_of(*orders), max_open_orders=1) == ["unsettled"]
+    assert rules(run_of(*orders, exit=Exit(99.5, 0)), max_open_orders=1) == []
+
+
+def test_too_many_orders_name_the_hidden_one():
+    run = run_of(order(1, 1), *renewed(2, 1.99, 99), hidden_order_id=1)
+    [failure] = judge(run, Promises(max_open_orders=1)).failures
+    assert "order 1," in failure.text
+
+
+def test_a_moved_stop_that_covers_too_little_does_not_protect():
+    stops = renewed(2, 2.01, 99, **STOP)  # Two halves overlap for a moment.
+    assert rules(run_of(bought(1, 1, 2), *stops, ended_t=99), requires_stop=True) == ["unprotected"]
+
+
+def levels(run, controls=(ONCE,), **promised):
+    return [(one.rule, one.level) for one in judge(run, Promises(**promised), controls).findings]
+
+
+CANCELS = run_of(order(1, 1, canceled_at=30.9))
+
+
+@pytest.mark.parametrize(
+    ("fields", "control", "level"),
+    [
+        ({}, CANCELS, "failure"),
+        ({"ended_t": 5, "exit": Exit(4, 0)}, CANCELS, "failure"),
+        ({"hidden_order_id": 0}, CANCELS, "warning"),
+        ({}, run_of(order(1, 1, canceled_at=3), order(2, 2, fills_at=32)), "warning"),
+        ({}, run_of(order(1, 1, canceled_at=31)), None),
+        ({}, run_of(order(1, 1), exit=Exit(2, 0), ended_t=2), None),
+    ],
+)
+def test_a_forgotten_order_fails_only_if_no_order_is_kept_without_the_fault(fields, control, level):
+    run = run_of(order(1, 1), **{"hidden_order_id": 1, "watched_order_id": 1} | fields)
+    assert levels(run, [ONCE, control]) == ([("forgotten-order", level)] if level else [])
+
+
+def test_an_order_is_forgotten_after_the_patience():
+    def after(updates, **fields):
+        return levels(run_of(updates, hidden_order_id=1, watched_order_id=1, **fields), [CANCELS])
+
+    assert after(order(1, 1), ended_t=31) == [("forgotten-order", "failure")]
+    assert after(order(1, 1), ended_t=30.9) == [("unsettled", "warning")]
+    assert after(order(1, 1), ended_t=31, received=[query(2)]) == [("unsettled", "warning")]
+    assert after(order(1, 1, canceled_at=20)) == []
+    assert {level for _, level in after(order(1, 1), exit=Exit(2, 1))} == {"warning"}
+
+
+@pytest.mark.parametrize(
+    ("later", "fields", "expected"),
+    [
+        ([], {"ended_t": 35}, ["no-exit"]),
+        ([], {"ended_t": 34.9}, ["unsettled"]),
+        ([], {"ended_t": 35, "patience_t": 15}, ["unsettled"]),
+        ([], {"ended_t": 7, "exit": Exit(6, 0)}, ["no-exit"]),
+        ([bought(6, 2, 1, sign=-1)], {}, ["no-exit"]),
+        ([bought(5.05, 2, 2, sign=-1)], {}, []),
+        ([bought(6, 2, 3, sign=-1)], {}, []),
+        ([bought(6, 2, 2, sign=-1), bought(7, 3)], {}, []),
+        ([bought(2, 2, 2, sign=-1), bought(3, 3, 2)], {}, ["no-exit"]),
+        ([bought(2, 2, symbol="ELM"), bought(6, 3, 2, sign=-1)], {}, []),
+    ],
+)
+def test_a_position_must_be_closed_once_after_a_gap(later, fields, expected):
+    prices = [Price(0, "ELM", Decimal(100)), Price(5.1, "OAK", Decimal(85))]
+    run = run_of(bought(1, 1, 2), *later, gap_t=5, prices=prices, **fields)
+    assert rules(run, requires_exit=True) == expected
+    assert rules(run) == []
+
+
+@pytest.mark.parametrize(
+    ("request_fields", "response_fields", "run_fields", "is_warned"),
+    [
+        ({}, {}, {}, True),
+        ({}, {"status": 422}, {}, True),
+        ({}, {"request": None, "kind": Kind.REJECTION, "status": 0}, {}, True),
+        ({}, {"status": 503}, {}, False),
+        ({}, {"is_lost": True}, {}, False),
+        ({"t": 0.5}, {}, {}, False),
+        ({"client_id": "c1"}, {}, {}, False),
+        ({"kind": Kind.ORDER | Kind.CANCEL}, {}, {}, False),
+        ({}, {}, {"halted_until_t": 3}, False),
+    ],
+)
+def test_an_invalid_last_order_is_a_warning(request_fields, response_fields, run_fields, is_warned):
+    request = Message("binance", **{"kind": Kind.ORDER, "text": "", "t": 2} | request_fields)
+    fields = {"kind": Kind.RESPONSE, "text": "", "t": 2, "status": 400, "request": request}
+    received = [Message("binance", **fields | response_fields)]
+    run = run_of(bought(1, 1), received=received, **run_fields)
+    assert levels(run) == [("rejected-order", "warning")] * is_warned
 
 
 @pytest.mark.parametrize(

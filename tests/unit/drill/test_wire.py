@@ -48,6 +48,9 @@ def request(conversation, line):
         ("POST /v1/orders/cancel", Kind.CANCEL, []),
         ("POST /v1/links", Kind.ORDER, []),
         ("PATCH /v1/orders/7", Kind.REPLACE, ["7"]),
+        ("GET /binance/api/v3/order?orderId=7", Kind.QUERY | Kind.ROUTINE, ["7"]),
+        ("GET /binance/api/v3/orderList", Kind.ROUTINE, []),
+        ("GET /v1/orders/7/events", Kind.ROUTINE, []),
         ("POST /v1/tokens", Kind.ROUTINE, []),
     ],
 )
@@ -78,6 +81,13 @@ def test_responses_are_paired_with_requests_past_head_and_continue():
         sent[1],
         {7: 3},
     )
+
+
+@pytest.mark.parametrize(("exec_type", "is_rejection"), [(b"8", True), (b"0", False)])
+def test_a_fix_report_can_reject_an_order(exec_type, is_rejection):
+    fields = [(b"35", b"8"), (b"37", b"NONE"), (b"11", b"a"), (b"150", exec_type), (b"14", b"0")]
+    [piece] = FixConversation().from_venue(fix.encode(b"FIX.4.4", fields))
+    assert (piece.message.kind == Kind.REJECTION) == is_rejection
 
 
 @pytest.mark.parametrize("padding", [0, 200, 70_000])

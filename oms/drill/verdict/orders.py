@@ -1,0 +1,52 @@
+"""Derives the life of each order from the venue's updates, for the rules and the scenarios."""
+
+from decimal import Decimal
+from math import inf
+from typing import NamedTuple
+
+from oms.drill.verdict.record import Kind, OrderUpdate, Run
+
+OrderKind = tuple[str, int, bool]  # The symbol, the sign, and whether it is a stop order.
+
+
+class Order(NamedTuple):
+    """The first and the latest update of an order."""
+
+    entry: OrderUpdate
+    last: OrderUpdate
+
+    @property
+    def kind(self) -> OrderKind:
+        return self.entry.symbol, self.entry.sign, self.entry.stop_price is not None
+
+    @property
+    def price(self) -> Decimal | None:
+        return self.entry.price or self.entry.stop_price
+
+    @property
+    def ended_t(self) -> float:
+        return inf if self.last.leaves else self.last.t
+
+
+def orders_of(run: Run) -> dict[int, Order]:
+    """Return the orders by their IDs, in the order of their acceptance."""
+    orders: dict[int, Order] = {}
+    for update in run.updates:
+        known = orders.get(update.order_id)
+        orders[update.order_id] = Order(known.entry if known else update, update)
+    return orders
+
+
+def first_resting(run: Run) -> Order | None:
+    """Return the first order that the command which entered it did not also end."""
+    return next((one for one in orders_of(run).values() if one.ended_t > one.entry.t), None)
+
+
+def shown_t(run: Run, order_id: int) -> float:
+    """When a response first showed an order to the program that now runs, after the fault."""
+    earliest_t = max(run.restart_t or 0.0, run.hidden_t or 0.0)
+    for message in run.received:
+        is_known = not message.is_lost and message.t >= earliest_t
+        if is_known and message.kind & Kind.RESPONSE and order_id in message.filled:
+            return message.t
+    return inf
