@@ -28,15 +28,16 @@ def order_request(method: str, **parameters: str) -> dict[str, str]:
                 method, target, headers={"X-MBX-APIKEY": os.environ["QUORATE_KEY_ID"]}
             )
             response = connection.getresponse()
-            body: dict[str, str] = json.load(response)
+            text = response.read()
         except (OSError, http.client.HTTPException) as error:
             raise NoResponse(error) from error
         finally:
             connection.close()
+        if response.status >= http.client.INTERNAL_SERVER_ERROR:  # The body can be an HTML page.
+            raise NoResponse(f"status {response.status}")
+        body: dict[str, str] = json.loads(text)
         if response.status == http.client.OK:
             return body
-        if response.status >= http.client.INTERNAL_SERVER_ERROR:
-            raise NoResponse(body["msg"])
         if response.status != http.client.TOO_MANY_REQUESTS:
             raise Rejected(body["code"], body["msg"])
         time.sleep(int(response.headers["Retry-After"]))
