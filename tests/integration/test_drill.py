@@ -94,11 +94,11 @@ def drill_of():
     with started_venue(config, node_count=3, past_hours=0, is_interrupted=lambda: False) as venue:
         keys = []
 
-        def prepare(directory, *command, probe="", **promised):
+        def prepare(directory, *command, probe="", settle_s=0.5, **promised):
             while keys:
                 venue.administrator.revoke_api_key(keys.pop())
             promises = Promises(has_probe=bool(probe), **promised)
-            options = Options(command, promises, probe, settle_s=0.5)
+            options = Options(command, promises, probe, settle_s=settle_s)
             stage = Stage(venue, config, options, Workspace(directory, []), lambda: False)
             keys.append(stage.key.key_id)
             return Drill(stage)
@@ -115,7 +115,7 @@ def test_the_corrected_example_passes_every_fault_that_it_can_meet(drill_of):
     passed = {one.run.name for one in drill.scenarios if one.verdict == "passed"}
     assert passed - {"crash"} == {
         "baseline", "lost-response", "lost-request", "unknown-outcome", "late-response",
-        "rate-limit", "halt", "restart-in-flight", "failover",
+        "late-request", "rate-limit", "halt", "restart-in-flight", "failover",
     }  # fmt: skip
     assert {one.verdict for one in drill.scenarios} == {"passed", "not-exercised"}
 
@@ -127,7 +127,11 @@ BOUGHT_BY_SCENARIO = {
 
 
 @pytest.mark.parametrize(
-    ("manner", "bought"), [("patient", BOUGHT_BY_SCENARIO), ("impatient", {"cancel-race": 10})]
+    ("manner", "bought"),
+    [
+        ("patient", BOUGHT_BY_SCENARIO),
+        ("impatient", {"cancel-race": 10, "lost-cancel": 0, "forgotten-order": 0}),
+    ],
 )
 def test_a_careful_fix_program_recovers(drill_of, manner, bought):
     drill = drill_of(BOTS, sys.executable, "fix_bot.py", manner, probe=FILE_PROBE, patience_s=10)
@@ -156,6 +160,71 @@ def test_a_miscounted_position_is_found_on_every_stream(drill_of, program, scena
     assert (baseline.verdict, control.verdict) == ("passed", "passed")
     [failure] = faulty.failures
     assert failure.text == f"the program believes that it has {belief}, but it has +10 OAK"
+
+
+def test_the_bot_of_the_guide_to_failure_tests_survives_late_and_missing_messages(
+    drill_of, tmp_path
+):
+    page = (ROOT / "docs/bot-failures.md").read_text()
+    (tmp_path / "bot.py").write_text(re.search(r"(?s)# bot\.py\n(.*?)```", page)[1])
+    limits = {"SOLUSDT": (Decimal(0), Decimal(1))}
+    drill = drill_of(tmp_path, sys.executable, "bot.py", settle_s=3, positions=limits, **EXIT)
+    drill.play_all(["late-request", "lost-request", "silent-stream", "outage"])
+    assert [one.verdict for one in drill.scenarios] == ["passed"] * 5
+
+
+EXIT = {"requires_exit": True}
+MISTAKES = [
+    ("share_of_cash", "lost-response", {}, "duplicate-order"),
+    ("asks_once", "late-request", {}, "duplicate-order"),
+    ("trusts_query", "stale-query", {}, "duplicate-order"),
+    ("forgets_bid", "forgotten-order", {}, "forgotten-order"),
+    ("forgets_bid", "unknown-outcome", {"max_open_orders": 1}, "open-orders"),
+    ("forgets_bid", "lost-cancel", {"max_open_orders": 1}, "open-orders"),
+    ("exits_twice", "crash-lost-response", {}, "duplicate-order"),
+    ("exits_off_tick", "crash", EXIT, "no-exit"),
+    ("trusts_stream", "silent-stream", EXIT, "no-exit"),
+    ("gives_up", "outage", EXIT, "no-exit"),
+]
+NOT_NATIVE = ("share_of_cash", "trusts_stream")  # The bots' native client lacks their requests.
+
+
+@pytest.mark.parametrize(
+    ("api", "program", "scenario", "promised", "rule"),
+    [
+        pytest.param(api, *mistake, id=f"{api}-{mistake[1]}")
+        for api in ("binance", "alpaca", "native")
+        for mistake in MISTAKES
+        if api != "native" or mistake[0] not in NOT_NATIVE
+    ],
+)
+def test_a_mistake_is_found(drill_of, api, program, scenario, promised, rule):
+    command = (sys.executable, "faulty_bots.py", program, api)
+    drill = drill_of(BOTS, *command, patience_s=5, **promised)
+    assert drill.play_all([scenario]) == ("failed", "")
+    assert [one.rule for one in drill.scenarios[1].failures] == [rule]
+
+
+def test_a_program_that_keeps_its_order_on_purpose_has_not_forgotten_it(drill_of):
+    command = (sys.executable, "correct_bots.py", "patient_buyer", "binance")
+    drill = drill_of(BOTS, *command, patience_s=3)
+    assert drill.play_all(["forgotten-order"]) == ("passed", "")
+    assert [one.verdict for one in drill.scenarios] == ["passed", "passed"]
+
+
+@pytest.mark.timeout(1_800)
+@pytest.mark.parametrize(
+    ("program", "api", "max_open_orders"),
+    [("market_maker", "binance", 2), ("grid", "native", 3), ("tranches", "alpaca", 0)],
+)
+def test_a_correct_program_passes_a_full_drill(drill_of, program, api, max_open_orders):
+    drill = drill_of(
+        BOTS, sys.executable, "correct_bots.py", program, api, probe=FILE_PROBE, settle_s=3,
+        positions={"OAK": (Decimal(0), Decimal(300))}, max_open_orders=max_open_orders, **EXIT,
+    )  # fmt: skip
+    assert drill.play_all(list(SCENARIOS)) == ("passed", "")
+    exercised = {one.run.name for one in drill.scenarios if not one.reason}
+    assert exercised >= {"late-request", "stale-query", "crash-lost-response", "outage"}
 
 
 BUYS_TWICE_AFTER_A_PAUSE = """

@@ -1,0 +1,146 @@
+"""The same few requests for OAK in the Binance, Alpaca and native APIs, without any recovery."""
+
+import hmac
+import http.client
+import json
+import os
+import time
+from typing import NamedTuple
+from urllib.parse import urlencode
+
+VENUE = "127.0.0.1:9002"
+KEY, SECRET = os.environ["QUORATE_KEY_ID"], os.environ["QUORATE_SECRET"]
+
+
+class Rejected(Exception):
+    """The request had no effect."""
+
+
+class Unknown(Exception):
+    """The request may or may not have had its effect."""
+
+
+class State(NamedTuple):
+    filled: int
+    is_open: bool
+
+
+def request(method, target, headers, body=None):
+    """`target` is a function, because a signature expires during a rate limit."""
+    while True:
+        connection = http.client.HTTPConnection(VENUE, timeout=5)
+        try:
+            connection.request(method, target(), body and json.dumps(body), headers)
+            response = connection.getresponse()
+            text = response.read()
+        except (OSError, http.client.HTTPException) as error:
+            raise Unknown(error) from error
+        finally:
+            connection.close()
+        if response.status >= 500:
+            raise Unknown(response.status)
+        if response.status < 400:
+            return json.loads(text or "{}")
+        if response.status != 429:
+            raise Rejected(text)
+        time.sleep(int(response.headers["Retry-After"]))
+
+
+class Binance:
+    def call(self, method, path, *, is_signed=True, **parameters):
+        def target():
+            if not is_signed:
+                return f"/binance/api/v3/{path}?{urlencode(parameters)}"
+            query = urlencode(parameters | {"timestamp": int(time.time() * 1000)})
+            signature = hmac.new(SECRET.encode(), query.encode(), "sha256").hexdigest()
+            return f"/binance/api/v3/{path}?{query}&signature={signature}"
+
+        return request(method, target, {"X-MBX-APIKEY": KEY})
+
+    def send(self, name, side, qty, price=None):
+        terms = {"type": "LIMIT", "price": price, "timeInForce": "GTC"}
+        order = {"symbol": "OAK", "side": side, "quantity": qty, "newClientOrderId": name}
+        self.call("POST", "order", **order, **(terms if price else {"type": "MARKET"}))
+
+    def query(self, name):
+        order = self.call("GET", "order", symbol="OAK", origClientOrderId=name)
+        is_open = order["status"] in {"NEW", "PARTIALLY_FILLED"}
+        return State(int(float(order["executedQty"])), is_open)
+
+    def cancel(self, name):
+        self.call("DELETE", "order", symbol="OAK", origClientOrderId=name)
+
+    def bid(self):
+        ticker = self.call("GET", "ticker/bookTicker", is_signed=False, symbol="OAK")
+        return float(ticker["bidPrice"])
+
+    def cash(self):
+        balances = self.call("GET", "account")["balances"]
+        return max(float(one["free"]) for one in balances)
+
+    def trade_stream(self):
+        """Return the path of a stream of trades, and the messages that subscribe to it."""
+        return "/binance/stream/ws/oak@trade", []
+
+    def price_in(self, event):
+        return event.get("p")
+
+
+class Alpaca:
+    def call(self, method, path, body=None):
+        headers = {"APCA-API-KEY-ID": KEY, "APCA-API-SECRET-KEY": SECRET}
+        return request(method, lambda: f"/alpaca/v2/{path}", headers, body)
+
+    def send(self, name, side, qty, price=None):
+        order = {"symbol": "OAK", "side": side.lower(), "qty": qty, "client_order_id": name}
+        terms = {"type": "limit", "limit_price": price} if price else {"type": "market"}
+        self.call("POST", "orders", order | terms | {"time_in_force": "day"})
+
+    def find(self, name):
+        return self.call("GET", f"orders:by_client_order_id?client_order_id={name}")
+
+    def query(self, name):
+        order = self.find(name)
+        return State(int(order["filled_qty"]), order["status"] in {"new", "partially_filled"})
+
+    def cancel(self, name):
+        self.call("DELETE", f"orders/{self.find(name)['id']}")
+
+    def bid(self):
+        return self.call("GET", "stocks/OAK/quotes/latest")["quote"]["bp"]
+
+    def cash(self):
+        return float(self.call("GET", "account")["cash"])
+
+    def trade_stream(self):
+        login = {"action": "auth", "key": KEY, "secret": SECRET}
+        return "/alpaca/v2/iex", [login, {"action": "subscribe", "trades": ["OAK"]}]
+
+    def price_in(self, events):
+        return events[-1].get("p")
+
+
+class Native:
+    def __init__(self):
+        login = request("POST", lambda: "/v1/tokens", {}, {"user": "BOT", "password": "DRILL"})
+        self.headers = {"Authorization": f"Bearer {login['token']}"}
+
+    def call(self, method, path, body=None):
+        return request(method, lambda: f"/v1/{path}", self.headers, body)
+
+    def send(self, name, side, qty, price=None):
+        order = {"symbol": "OAK", "side": side, "order_qty": str(qty), "client_order_id": name}
+        self.call("POST", "orders", order | ({"price": price} if price else {"ord_type": "MARKET"}))
+
+    def query(self, name):
+        order = self.call("GET", f"orders/by-client-order-id?client_order_id={name}")
+        return State(int(order["cum_qty"]), order["leaves_qty"] != "0")
+
+    def cancel(self, name):
+        self.call("DELETE", f"orders/by-client-order-id?client_order_id={name}")
+
+    def bid(self):
+        return float(self.call("GET", "instruments/OAK/book")["bids"][0]["price"])
+
+
+APIS = {"binance": Binance, "alpaca": Alpaca, "native": Native}
