@@ -34,9 +34,8 @@ def crash_lost_response(play: Play) -> None:
 
 
 def silent_stream(play: Play) -> None:
-    symbols = _open_position(play)
-    if not play.tap.silence_streams():
-        raise NotExercised("no stream was open")
+    symbols = _open_position(play, needs_stream=True)
+    play.require(play.tap.silence_streams, "no stream stayed open")
     play.note_fault("the streams stay open, but deliver nothing more")
     _gap(play, symbols)
 
@@ -53,7 +52,7 @@ def outage(play: Play) -> None:
         raise NotExercised("no request met the outage")
 
 
-def _open_position(play: Play) -> list[str]:
+def _open_position(play: Play, *, needs_stream: bool = False) -> list[str]:
     """Start the program, and return the symbols in which it has kept a position for a while."""
 
     def position() -> list[str]:
@@ -62,6 +61,8 @@ def _open_position(play: Play) -> list[str]:
     play.is_filling = True
     play.start()
     play.require(position, "no position was opened")
+    if needs_stream:
+        play.require(play.tap.open_streams, "no stream was open")
     play.sleep(play.options.settle_s)
     symbols = play.require(position, "no position stayed open")
     if play.run.exit is not None:

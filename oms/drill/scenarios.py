@@ -105,9 +105,10 @@ def _lost_cancel(play: Play) -> None:
         if trap is None or trap.caught is None:
             return None
         play.observer.catch_up()
-        for order in play.observer.open_orders.values():
-            if _cancels(trap.caught, order):
-                return trap.caught, order
+        cancel = trap.caught
+        if orders := [one for one in play.observer.open_orders.values() if _cancels(cancel, one)]:
+            # A cancel that names no order can still be limited to a symbol or to an order list.
+            return cancel, max(orders, key=lambda one: (one.symbol in cancel.text, one.link_id))
         play.tap.trap, trap.fate = Trap(Kind.CANCEL), "forward"
         return None
 
@@ -214,7 +215,8 @@ def _cancel_race(play: Play) -> None:
             return False
         play.observer.catch_up()
         play.note_fault("the order is filled while its cancel is on the way")
-        is_filled = any(play.fill(one) for one in play.resting() if _cancels(trap.caught, one))
+        cancel = trap.caught
+        is_filled = any(play.fill(one) for one in play.resting() if _cancels(cancel, one))
         if not is_filled:
             play.run.faults.pop()
             play.tap.trap = Trap(Kind.CANCEL)

@@ -75,11 +75,14 @@ class Tap:
         self._silent: set[_Conversation] = set()
         self._delayed: _Conversation | None = None
 
-    def silence_streams(self) -> bool:
-        """Let the open streams deliver nothing but responses. Return whether there are any."""
-        self._silent = {
+    def open_streams(self) -> set[_Conversation]:
+        return {
             one for one in self._open.copy() if isinstance(one, HttpConversation) and one.is_stream
         }
+
+    def silence_streams(self) -> bool:
+        """Let the open streams deliver nothing but responses. Return whether there are any."""
+        self._silent = self.open_streams()
         return bool(self._silent)
 
     def response_to(self, request: Message) -> Message | None:

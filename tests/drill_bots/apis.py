@@ -71,8 +71,8 @@ class Binance:
         self.call("DELETE", "order", symbol="OAK", origClientOrderId=name)
 
     def bid(self):
-        ticker = self.call("GET", "ticker/bookTicker", is_signed=False, symbol="OAK")
-        return float(ticker["bidPrice"])
+        best = self.call("GET", "ticker/bookTicker", is_signed=False, symbol="OAK")
+        return float(best["bidPrice"])
 
     def cash(self):
         balances = self.call("GET", "account")["balances"]
