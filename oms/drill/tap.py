@@ -72,10 +72,10 @@ class Tap:
         self._changes_wait_until = 0.0
         self._acknowledged_t: dict[int, float] = {}
         self._open: set[_Conversation] = set()
-        self._silent: set[_Conversation] = set()
+        self._silent: set[HttpConversation] = set()
         self._delayed: _Conversation | None = None
 
-    def open_streams(self) -> set[_Conversation]:
+    def open_streams(self) -> set[HttpConversation]:
         return {
             one for one in self._open.copy() if isinstance(one, HttpConversation) and one.is_stream
         }
@@ -153,7 +153,10 @@ class Tap:
                     return
                 pieces = conversation.from_venue(data)
                 await _write(program[1], b"".join(self._pass(conversation, one) for one in pieces))
-                if not data:
+                if not data:  # A silent stream stays open even if the venue misses its pongs.
+                    await _until(
+                        lambda: not self._is_silent(conversation) or program[1].is_closing()
+                    )
                     return
 
     async def _admit(self, request: Message) -> bool:
@@ -198,8 +201,8 @@ class Tap:
     def _pass(self, conversation: _Conversation, piece: Piece) -> bytes:
         """Apply the faults of one connection to a piece from the venue."""
         message = piece.message
-        is_event = message is None or not message.kind & (Kind.RESPONSE | Kind.CLOSE)
-        if conversation is self._delayed or (is_event and conversation in self._silent):
+        is_event = message is None or not message.kind & Kind.RESPONSE
+        if conversation is self._delayed or (is_event and self._is_silent(conversation)):
             return self._delivered(piece, is_lost=True)
         if self.has_stale_queries and message is not None and (request := message.request):
             if request.kind & Kind.ORDER:
@@ -207,6 +210,9 @@ class Tap:
             elif isinstance(conversation, HttpConversation) and self._denies(request, message):
                 piece = conversation.denying(piece, request)
         return self._delivered(piece)
+
+    def _is_silent(self, conversation: _Conversation) -> bool:
+        return any(one is conversation and not one.is_closing for one in self._silent)
 
     def _denies(self, request: Message, response: Message) -> bool:
         """The first order that is queried soon enough is the only one that is denied."""

@@ -130,7 +130,7 @@ BOUGHT_BY_SCENARIO = {
     ("manner", "bought"),
     [
         ("patient", BOUGHT_BY_SCENARIO),
-        ("impatient", {"cancel-race": 10, "lost-cancel": 0, "forgotten-order": 0}),
+        ("impatient", {"cancel-race": 10, "lost-cancel": 10, "forgotten-order": 0}),
     ],
 )
 def test_a_careful_fix_program_recovers(drill_of, manner, bought):

@@ -7,13 +7,15 @@ data, become pieces without a message.
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from oms.drill.verdict.record import Api, Kind, Message
 from oms.drill.wire import http_messages, stand_ins
 from oms.drill.wire.fix_messages import as_possible_duplicate, read_fix
 from oms.drill.wire.framing import Frame, Framer
 from oms.wire.fix_masking import Splitter
+
+_CLOSE_FRAME: Final = b"\x88"  # The first byte of the frame that closes a WebSocket.
 
 
 class Piece(NamedTuple):
@@ -54,6 +56,7 @@ class HttpConversation:
     """A connection to the HTTP gateway, which can turn into a WebSocket or an event stream."""
 
     def __init__(self) -> None:
+        self.is_closing = False  # The program has begun to close its WebSocket.
         self._api: Api = "rest"
         self._unanswered: deque[Message] = deque()
         self._is_websocket = False
@@ -71,6 +74,7 @@ class HttpConversation:
                 self._unanswered.append(message)
             else:
                 message = http_messages.read_stream_request(self._api, frame.body)
+            self.is_closing |= self._is_websocket and frame.raw.startswith(_CLOSE_FRAME)
             if message and message.kind & Kind.SUBSCRIPTION:
                 self._is_order_stream = True
             yield Piece(frame.raw, message)

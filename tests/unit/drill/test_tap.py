@@ -117,6 +117,11 @@ def test_an_open_stream_falls_silent_and_a_new_one_works(line):
             await venue.send(event)
         assert (old[0].written, old[0].is_closed) == (UPGRADED, False)
         assert new[0].written == UPGRADED + event
+        old[1].reader.feed_eof()
+        await new[1].send(event)
+        assert not old[0].is_closed
+        await old[0].send(Frame(Opcode.CLOSE, b"").serialize(mask=True))
+        await old[0].until(old[0].is_closing)
 
     asyncio.run(talk())
 
