@@ -140,8 +140,11 @@ class DialectEndpoint:
         names, symbol = shared.venue.names, parameters.get("symbol")
         if symbol and symbol not in names.symbols:
             raise Refusal("UNKNOWN_INSTRUMENT", names.no_instrument(symbol))
+        has_safeguards = self.dialect.has_safeguards
+        if not has_safeguards:
+            signed = b""  # An order's generated ID would otherwise follow from this text.
         call = Call(shared.venue, shared.logins, who, {}, NoParameters(), None, signed, peer)
-        return DialectRequest(call, parameters, self._routes, shared.limits)
+        return DialectRequest(call, parameters, self._routes, shared.limits, has_safeguards)
 
     def log_in(
         self, http_request: HttpRequest, parameters: Mapping[str, str], *, is_public: bool

@@ -43,6 +43,7 @@ class DialectRequest(NamedTuple):
     parameters: Mapping[str, str]
     routes: Mapping[str, Route]  # The routes of the venue's own API, by method and path.
     limits: Limits
+    has_safeguards: bool  # See `Dialect`.
 
     async def perform(
         self,
@@ -55,6 +56,8 @@ class DialectRequest(NamedTuple):
         """Call a route of the venue's API whose response has the type `kind`. Raises: Refusal."""
         parts = RequestParts(self.routes[route], *map(dict, (path, query, body)))
         answer = await carry_out(self.call, parts)
+        if answer.is_repeat and not self.has_safeguards:
+            raise Refusal("CLIENT_ORDER_ID_USED", "an earlier request has the same client order ID")
         assert isinstance(answer.said, kind)
         return answer.said
 
@@ -182,6 +185,8 @@ class Dialect(NamedTuple):
     alternatives: Mapping[str, str] = MappingProxyType(
         {}
     )  # What to use instead of an unsupported path.
+    # A test venue can turn off what the service itself lacks (docs/bots.md, Safeguards).
+    has_safeguards: bool = True
 
     def refuse(self, refusal: Refusal, name: str, parameters: Mapping[str, str]) -> Response:
         """The response to a refused request. `name` is empty if the operation is unknown."""

@@ -7,6 +7,7 @@ from typing import Final
 
 from starlette.types import Scope, Send
 
+from oms.config.venue_kind import NO_SAFEGUARDS_FILE
 from oms.datadir import control_on_demand
 from oms.gateways.api.calls import Route
 from oms.gateways.api.problems import CODES, Refusal
@@ -43,7 +44,8 @@ class HttpFaultHooks(FaultHooks):
         return self._requests.in_route(route)
 
     def wrap_dialect(self, dialect: Dialect) -> Dialect:
-        return self._requests.in_dialect(dialect)
+        has_safeguards = not (self._data / NO_SAFEGUARDS_FILE).exists()
+        return self._requests.in_dialect(dialect._replace(has_safeguards=has_safeguards))
 
     def extra_routes(self) -> Sequence[Route]:
         return () if self._controls is None else ControlRoutes(self._controls).routes

@@ -315,6 +315,8 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         election_timeout_ms: The election timeout of the nodes of a venue on one host, in
             milliseconds. The default is 2000 for the `venue` fixture and `LocalVenue.temporary`,
             and otherwise 300.
+        bot_safeguards: Whether the Binance and Alpaca APIs tolerate mistakes that those services
+            do not, such as a repeated request. Only a test venue on one host can turn this off.
     """
 
     instruments: list[InstrumentConfig]
@@ -335,6 +337,7 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     fix: FixConfig = msgspec.field(default_factory=FixConfig)
     counterparty: list[CounterpartyRule] = []
     election_timeout_ms: ElectionTimeout | None = None
+    bot_safeguards: bool = True
 
 
 class RobotsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -4,6 +4,7 @@ from pathlib import Path
 from typing import Final
 
 RESET_FILE: Final = "reset.bin"
+NO_SAFEGUARDS_FILE: Final = "no_bot_safeguards"  # It is empty, and only a test venue reads it.
 
 
 def is_test_venue(data: Path) -> bool:

@@ -8,7 +8,7 @@ from oms.gateways.api import translate
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
-from oms.gateways.dialects.alpaca import amounts, classes, parameters, reports
+from oms.gateways.dialects.alpaca import amounts, classes, parameters, reports, wash_trades
 from oms.gateways.dialects.alpaca.notes import INTENTS, OrderNote, read_note
 from oms.gateways.dialects.alpaca.words import WORDS
 from oms.gateways.dialects.table import DialectRequest
@@ -118,6 +118,8 @@ async def submit(request: DialectRequest, body: JsonObject, order_class: str) ->
     The venue reserves cash for the collar of a market order. If the account has less, the order is
     entered again with the highest limit that it can pay, and is still reported as a market order.
     """
+    if order_class == classes.SIMPLE and not request.has_safeguards:
+        await wash_trades.check(request, body)
     name = body.get("client_order_id")
     second_name = None if name is None else f"{name}{SECOND_ATTEMPT}"
     try:
@@ -127,6 +129,8 @@ async def submit(request: DialectRequest, body: JsonObject, order_class: str) ->
         if not is_market_order_unpaid or len(second_name or "") > CLIENT_ORDER_ID_BYTES_MAX:
             raise
         if refusal.is_replayed and (earlier := await find_by_name(request, second_name or "")):
+            if not request.has_safeguards:
+                raise Refusal("CLIENT_ORDER_ID_USED", f"an earlier order has the ID {name}") from None
             return await _order_json(request, earlier)
         quantity = Decimal(str(body["order_qty"]))
         price = await amounts.affordable_price(request, str(body["symbol"]), quantity)
@@ -142,7 +146,7 @@ async def _enter_once(request: DialectRequest, body: JsonObject, order_class: st
     try:
         return await _enter(request, body, order_class)
     except Refusal as refusal:
-        if refusal.code != "CLIENT_ORDER_ID_USED":
+        if refusal.code != "CLIENT_ORDER_ID_USED" or not request.has_safeguards:
             raise
         # The market or the position may have changed since, and with them the request's terms.
         if refusal.order is not None:

@@ -148,7 +148,8 @@ async def _replace_order(request: DialectRequest) -> object:
         del body["trail"]
         body["trail_percent"] = queries.plain(percent)
         note = note._replace(trail_percent=None)
-    if revision + 1 == note.revision and body.get("client_order_id") == order.client_order_id:
+    has_last_id = body.get("client_order_id") == order.client_order_id
+    if revision + 1 == note.revision and has_last_id and request.has_safeguards:
         return await _change(request, order, body)  # This is a repeat of the last replace.
     _check_current(order, revision)
     _check_changes(request, order)

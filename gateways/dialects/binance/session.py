@@ -170,11 +170,14 @@ class Session:
             detail = f"the connection is already subscribed to account {account}"
             text = "User Data Stream subscription already active."
             raise ServiceRefusal("WRONG_STATE", detail, number=-2035, text=text)
+        events = UserEvents()
+        if not request.has_safeguards:
+            await events.skip_present_balances(request)
         for channel in _CHANNELS:
             await connection.subscribe(channel, account=account)
         subscription_id = next(self._subscription_ids)
         self._subscriptions[account] = _Subscription(
-            subscription_id, request, UserEvents(), ends_at_logout
+            subscription_id, request, events, ends_at_logout
         )
         return {"subscriptionId": subscription_id}
 

@@ -47,6 +47,13 @@ class UserEvents:
         self._balances: dict[str, account.Balance] = {}  # As they were last sent.
         # The ID of the last cancel request. The other orders of its list follow directly.
         self._cancel_ids: dict[str, str] = {}
+        self._start_seq = 0  # Earlier balances are not sent.
+
+    async def skip_present_balances(self, request: DialectRequest) -> None:
+        """Report only later changes of the balances, as Binance does. Raises: Refusal."""
+        state = await queries.held(request)
+        self._balances = account.balances(request.call.venue.names, state)
+        self._start_seq = int(state.seq)
 
     async def translate(self, request: DialectRequest, message: JsonMessage) -> list[JsonMessage]:
         """The events for a change of the account, or of one of its orders. Raises: Refusal."""
@@ -87,7 +94,7 @@ class UserEvents:
             for asset, balance in balances.items()
             if balance != self._balances.get(asset)
         ]
-        if not rows:
+        if not rows or int(state.seq) < self._start_seq:
             return []
         self._balances, changed_ms = balances, await account.update_time(request, state)
         now_ms = max(queries.now_ms(request), changed_ms)
