@@ -130,7 +130,9 @@ async def submit(request: DialectRequest, body: JsonObject, order_class: str) ->
             raise
         if refusal.is_replayed and (earlier := await find_by_name(request, second_name or "")):
             if not request.has_safeguards:
-                raise Refusal("CLIENT_ORDER_ID_USED", f"an earlier order has the ID {name}") from None
+                raise Refusal(
+                    "CLIENT_ORDER_ID_USED", f"an earlier order has the ID {name}"
+                ) from None
             return await _order_json(request, earlier)
         quantity = Decimal(str(body["order_qty"]))
         price = await amounts.affordable_price(request, str(body["symbol"]), quantity)

@@ -93,19 +93,15 @@ def _exceeded_limit(
     if order.order_qty > most_qty:
         return RejectReason.QUANTITY_ABOVE_MAX, Figures(order.order_qty, 0, most_qty)
     reference = _reference_price(venue, order, instrument)
-    has_collar = instrument.price_collar_bps or instrument.price_collar_ticks
-    if order.price and reference and has_collar:
-        distance = (
-            instrument.price_collar_ticks * ticks.tick_at(instrument, venue.names, reference)
-            or reference * instrument.price_collar_bps // _BASIS_POINTS
-        )
+    distance = price_collar(venue, instrument, reference)
+    if order.price and distance is not None:
         direction = 1 if order.side == Side.BUY else -1
         if direction * (order.price - reference) > distance:
             to_tick = ticks.round_down if order.side == Side.BUY else ticks.round_up
             limit = to_tick(instrument, venue.names, reference + direction * distance)
             measured_from = -reference if order.stop_price else reference  # As the engine marks it.
             return RejectReason.PRICE_COLLAR, Figures(order.price, measured_from, limit)
-    price = order.price or _worst_price(venue, order, instrument, reference)
+    price = order.price or worst_price(venue, order.side, instrument, reference)
     if order.side != Side.BUY and venue.names.directory.rule_version >= RULES_OF_GUARANTEES:
         price = max(price, reference, 0 if order.stop_price or order.trail else best_bid)
     value = price * order.order_qty
@@ -125,12 +121,22 @@ def _reference_price(venue: Venue, order: NewOrder, instrument: InstrumentView) 
     return ticks.round_down(instrument, venue.names, market - distance)
 
 
-def _worst_price(venue: Venue, order: NewOrder, instrument: InstrumentView, reference: int) -> int:
+def price_collar(venue: Venue, instrument: InstrumentView, reference: int) -> int | None:
+    """The greatest distance of a limit price from `reference`, or None if any is allowed."""
+    if not (reference and (instrument.price_collar_bps or instrument.price_collar_ticks)):
+        return None
+    return (
+        instrument.price_collar_ticks * ticks.tick_at(instrument, venue.names, reference)
+        or reference * instrument.price_collar_bps // _BASIS_POINTS
+    )
+
+
+def worst_price(venue: Venue, side: int, instrument: InstrumentView, reference: int) -> int:
     """The market collar or protection price of an order without a limit."""
     distance = (
         instrument.market_collar_ticks * ticks.tick_at(instrument, venue.names, reference)
         or reference * instrument.market_collar_bps // _BASIS_POINTS
     )
-    if order.side == Side.BUY:
+    if side == Side.BUY:
         return ticks.round_down(instrument, venue.names, min(reference + distance, PRICE_MAX))
     return ticks.round_up(instrument, venue.names, reference - distance)

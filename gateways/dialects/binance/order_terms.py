@@ -19,7 +19,7 @@ from oms.gateways.dialects.table import DialectRequest, number
 
 BASIS_POINTS: Final = 10_000
 TRAILING_DELTA_MAX: Final = BASIS_POINTS - 1
-_BOOK_LEVELS: Final = 1_000  # A node returns at most so many.
+BOOK_LEVELS: Final = 1_000  # A node returns at most so many.
 _AMOUNT_DECIMALS: Final = 8
 _AMOUNT_MAX: Final = 10**13
 _OF_LIMIT: Final = ("price", "timeInForce", "icebergQty")
@@ -122,12 +122,12 @@ async def _market_quantity(request: DialectRequest) -> JsonObject:
     if amount != round(amount, _AMOUNT_DECIMALS) or amount >= _AMOUNT_MAX:
         detail = f"must have at most {_AMOUNT_DECIMALS} decimals and be below {_AMOUNT_MAX}"
         raise wrong_parameter("quoteOrderQty", detail, "TOO_PRECISE")
-    book = await markets.book(venue, parameters["symbol"], _BOOK_LEVELS, venue.seq)
+    book = await markets.book(venue, parameters["symbol"], BOOK_LEVELS, venue.seq)
     levels = book.asks if parameters["side"] == "BUY" else book.bids
     if not levels:
         raise Refusal("NO_REFERENCE_PRICE", "the book has no order to trade with", reason="NO_BOOK")
     lot = Decimal((await _instrument(request)).lot_size)
-    quantity = quantity_for(amount, levels, lot, is_whole_side=len(levels) < _BOOK_LEVELS)
+    quantity = quantity_for(amount, levels, lot, is_whole_side=len(levels) < BOOK_LEVELS)
     if not quantity:
         raise wrong_parameter("quoteOrderQty", "is too small for one lot", "BELOW_ONE_LOT")
     return {"order_qty": queries.plain(quantity), "note": notes.of_amount(queries.plain(amount))}

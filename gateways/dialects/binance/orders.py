@@ -13,6 +13,7 @@ from oms.gateways.dialects.binance import (
     account,
     client_ids,
     filters,
+    market_buys,
     names,
     order_terms,
     paging,
@@ -45,10 +46,17 @@ async def read_new_order(request: DialectRequest) -> NewOrder:
 
 async def enter(request: DialectRequest, new: NewOrder) -> JsonObject:
     """Enter an order, and return the response. Raises: Refusal."""
+    terms = await market_buys.within_cash(request, new.body)
 
     async def send(stored_names: list[str]) -> c.Order:
-        body = new.body | {"client_order_id": stored_names[0] or None}
-        return await request.perform(c.Order, "POST /v1/orders", body=body)
+        body = terms | {"client_order_id": stored_names[0] or None}
+        try:
+            return await request.perform(c.Order, "POST /v1/orders", body=body)
+        except Refusal as refusal:
+            if refusal.code != "CLIENT_ORDER_ID_USED" or stored_names[0] or refusal.order is None:
+                raise
+            # The generated ID shows that this is a repeat, for which the cash or the book differs.
+            return refusal.order
 
     order = await client_ids.submit(request, [request.parameters.get("newClientOrderId", "")], send)
     check_rested(order)

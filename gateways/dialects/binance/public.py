@@ -46,11 +46,12 @@ MARKET: Final = {
         for_symbols(tickers.rolling_statistics, needs_symbols=True),
         takes=f"{_SYMBOLS} type windowSize",
     ),
-    # ccxt requests these before it trades. The venue has no futures, margin or transfers.
+    # Clients request these before they trade. The venue has no futures, margin or transfers.
     "GET /fapi/v1/exchangeInfo": Operation({"symbols": []}),
     "GET /dapi/v1/exchangeInfo": Operation({"symbols": []}),
     "GET /sapi/v1/margin/allPairs": Operation([]),
     "GET /sapi/v1/margin/isolated/allPairs": Operation([]),
+    "GET /sapi/v1/asset/assetDetail": Operation({}),
     "GET /sapi/v1/capital/config/getall": Operation([]),
     "GET /sapi/v1/system/status": Operation({"status": 0, "msg": "normal"}),
 }

@@ -22,6 +22,7 @@ NONE: Final = -1  # Binance has this in place of an ID or a time.
 _BASIS_POINTS: Final = 10_000
 _FORMS: Final = {one: one for one in ("ACK", "RESULT", "FULL")}
 _ACKNOWLEDGED: Final = ("symbol", "orderId", "orderListId", "clientOrderId")
+_WITH_PROTECTION_PRICE: Final = ("STOP_LOSS", "TAKE_PROFIT")  # That price is not shown.
 _UNFILLED: Final = {"IOC": "UNFILLED_IOC_QUANTITY_EXPIRED", "FOK": "UNFILLED_FOK_ORDER_EXPIRED"}
 _EXPIRY_REASONS: Final = {
     "COLLAR": "EXECUTION_RULE_PRICE_RANGE_EXCEEDED",
@@ -102,9 +103,9 @@ def amended_json(order: c.Order, previous_name: str) -> JsonObject:
 
 
 def _common_fields(order: c.Order, link: c.Link | None) -> JsonObject:
-    noted = notes.read(order)
+    noted = notes.read(order.note)
     kind, status = _type(order, noted), _status(order, link)
-    has_price = kind not in {"STOP_LOSS", "TAKE_PROFIT"}  # The protection price is not shown.
+    has_price = not noted.is_market and kind not in _WITH_PROTECTION_PRICE
     fields: JsonObject = {
         "symbol": order.symbol,
         "orderId": int(order.order_id),
@@ -140,6 +141,8 @@ def _common_fields(order: c.Order, link: c.Link | None) -> JsonObject:
 
 
 def _type(order: c.Order, noted: notes.Noted) -> str:
+    if noted.is_market:
+        return "MARKET"
     kind = WORDS.types_shown[linked.shown_type(order)]
     if order.trigger == "IF_TOUCHED" or noted.is_take_profit:
         return kind.replace("STOP_LOSS", "TAKE_PROFIT")

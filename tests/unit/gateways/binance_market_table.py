@@ -130,6 +130,7 @@ ENDPOINTS = {
     "GET /dapi/v1/exchangeInfo": Endpoint({"symbols": Row()}),
     "GET /sapi/v1/margin/allPairs": Endpoint(Row()),
     "GET /sapi/v1/margin/isolated/allPairs": Endpoint(Row()),
+    "GET /sapi/v1/asset/assetDetail": Endpoint({}, rejected="asset"),
     "GET /sapi/v1/capital/config/getall": Endpoint(Row()),
     "GET /sapi/v1/system/status": Endpoint({"status": int, "msg": str}),
 }
