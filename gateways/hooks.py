@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from grpc.aio import ServicerContext
-    from starlette.types import Scope, Send
+    from starlette.types import Receive, Scope, Send
 
     from oms.gateways.api.calls import Route
     from oms.gateways.api.service import ApiService
@@ -93,9 +93,9 @@ class Hooks:
         del latest
         return transport
 
-    def wrap_send(self, scope: Scope, send: Send) -> Send:
+    def wrap_messages(self, scope: Scope, receive: Receive, send: Send) -> tuple[Receive, Send]:
         del scope
-        return send
+        return receive, send
 
     async def ask_demo(self, control: DemoControl, scope: Scope) -> bytes:
         """Return the JSON response of `/v1/demo`. Raises: Refusal.

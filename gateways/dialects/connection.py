@@ -19,7 +19,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
 from oms.gateways.api.stream_messages import Subscribe
 from oms.gateways.dialects import linked, queries
-from oms.gateways.dialects.endpoint import DialectEndpoint
+from oms.gateways.dialects.endpoint import DialectEndpoint, Sender
 from oms.gateways.dialects.table import DialectRequest
 
 STREAMS_MAX: Final = 1_024  # Bots open a second connection only above Binance's limit.
@@ -72,13 +72,14 @@ class DialectConnection(abc.ABC):
         self.stream.who = who._replace(asker=asker or who.asker)
         return self.endpoint.request(self.stream.who, {}, self.http_request.peer)
 
-    async def log_in(self, http_request: HttpRequest, parameters: Mapping[str, str]) -> None:
+    async def log_in(self, http_request: HttpRequest, parameters: Mapping[str, str]) -> Sender:
         """Log the connection in with a request's key. Raises: Refusal."""
-        who, _ = self.endpoint.log_in(http_request, parameters, is_public=False)
+        who, signed = self.endpoint.log_in(http_request, parameters, is_public=False)
         self._secrets.setdefault(who.api_key_id, (who, self.endpoint.secret_of(who)))
         self.stream.who = who
         self.stream.depend_on(who)
         self.owner = self.endpoint.request(who, {}, http_request.peer)
+        return Sender(who, http_request.peer, signed)
 
     def recheck_secrets(self) -> None:
         """End the stream if the secret of a key that was used on it has changed."""

@@ -37,6 +37,14 @@ _PATH_PARAMETER: Final = re.compile(r"\{\w+}")
 SecretOf = Callable[[bytes, int, str], str]
 
 
+class Sender(NamedTuple):
+    """The authenticated client of a request."""
+
+    who: Login
+    peer: str
+    signed: bytes = b""  # The text that it has signed, if any.
+
+
 class OpenedResponse(NamedTuple):
     """The body of a response that is streamed, with the login that it is for."""
 
@@ -68,35 +76,36 @@ class DialectEndpoint:
         """Carry out a request. The response's body is JSON or an `OpenedResponse`."""
         dialect, name = self.dialect, ""
         parameters: dict[str, str] = {}
-        headers: list[limits.Header] = []
+        usages: list[Usage] = []
         await self.shared.venue.catch_up()
         try:
             name, in_path = self._find_operation(
                 f"{http_request.method} /{http_request.path['rest']}"
             )
             parameters = dialect.read(http_request) | in_path
-            response = await self._carry_out(http_request, name, parameters, headers)
+            who, signed = self.log_in(http_request, parameters, is_public=name in dialect.public)
+            sender = Sender(who, http_request.peer, signed)
+            response = await self.carry_out(name, parameters, sender, usages)
         except Refusal as refusal:
             response = dialect.refuse(refusal, name, parameters)
         except Exception as error:  # noqa: BLE001 - the edge of one request
             response = dialect.refuse(fault(self.shared, name, error), name, parameters)
+        headers = self._rate_headers(usages[0]) if usages else []
         return Response(response.status, response.body, [*headers, *response.headers])
 
-    async def _carry_out(
-        self,
-        http_request: HttpRequest,
-        name: str,
-        parameters: dict[str, str],
-        headers: list[limits.Header],
+    async def carry_out(
+        self, name: str, parameters: Mapping[str, str], sender: Sender, usages: list[Usage]
     ) -> Response:
-        """Log in, count the request and run its operation. `headers` receives the rate limits."""
-        dialect = self.dialect
+        """Count a request and run its operation. Raises: Refusal.
+
+        The state of the rate limits is appended to `usages`, also if the request is refused.
+        """
+        dialect, (who, peer, signed) = self.dialect, sender
         operation = dialect.public.get(name) or dialect.private[name]
-        who, signed = self.log_in(http_request, parameters, is_public=name in dialect.public)
-        kind = operation.counts_as or _LIMITS.get(http_request.method, "reads")
+        kind = operation.counts_as or _LIMITS.get(name.partition(" ")[0], "reads")
         weight = 0 if dialect.weigh is None else dialect.weigh(name, parameters)
-        usage, refusal = self.count(who, kind, http_request.peer, weight)
-        headers += self._rate_headers(usage)
+        usage, refusal = self.count(who, kind, peer, weight)
+        usages.append(usage)
         if refusal is not None:
             raise refusal
         check_parameters(operation, dialect.takes, parameters)
@@ -104,7 +113,7 @@ class DialectEndpoint:
             return Response(200, operation.answer)
         if kind == "reads":
             await self.shared.venue.recovery.before_query()
-        result = await operation.answer(self.request(who, parameters, http_request.peer, signed))
+        result = await operation.answer(self.request(who, parameters, peer, signed))
         if isinstance(result, StreamedResponse):
             return Response(200, OpenedResponse(result, who))
         return result if isinstance(result, Response) else Response(200, result)

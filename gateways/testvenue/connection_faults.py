@@ -10,7 +10,7 @@ from typing import Final, cast
 from urllib.parse import parse_qsl
 from weakref import WeakValueDictionary
 
-from starlette.types import Scope, Send
+from starlette.types import Receive, Scope, Send
 
 from oms.gateways.api.calls import HttpRequest, Shared, identify
 from oms.gateways.api.names import Names
@@ -22,6 +22,7 @@ from oms.gateways.http.protocol import LatestRequest
 from oms.gateways.testvenue.api_faults import request_kind
 from oms.gateways.testvenue.faults import FaultInjector, Outlet
 from oms.gateways.testvenue.stream_faults import DisturbedStream
+from oms.gateways.testvenue.websocket_requests import WebSocketRequests
 from oms.testvenue.faults.anonymous import ANONYMOUS_ID, source_address
 
 _KEY_HEADERS: Final = (BINANCE.key_header, ALPACA.key_header)
@@ -49,12 +50,15 @@ class ConnectionFaults:
         self._outlets[peer] = cast("Outlet", outlet)
         return outlet
 
-    def around_send(self, scope: Scope, send: Send) -> Send:
-        """The function that sends a request's response, or the messages of its stream."""
+    def around_messages(self, scope: Scope, receive: Receive, send: Send) -> tuple[Receive, Send]:
+        """The functions that carry a request and its response, or the messages of its stream."""
         outlet = self._outlets.get(tuple(scope.get("client") or ()))
         if outlet is None:  # The client disconnected before its address was known.
-            return send
-        return DisturbedStream(self._injector, outlet, scope["path"], send)
+            return receive, send
+        requests = WebSocketRequests(receive)
+        if scope["type"] == "websocket" and scope["path"].startswith(f"{BINANCE.prefix}/"):
+            receive = requests.receive
+        return receive, DisturbedStream(self._injector, outlet, scope["path"], send, requests)
 
     def _session_of(self, peer: Peer, request: HttpRequest) -> int:
         """The ID of the connection's session, or 0. Signatures and secrets are not checked."""

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Final
 
-from starlette.types import Scope, Send
+from starlette.types import Receive, Scope, Send
 
 from oms.config.venue_kind import NO_SAFEGUARDS_FILE
 from oms.datadir import control_on_demand
@@ -55,8 +55,8 @@ class HttpFaultHooks(FaultHooks):
     ) -> asyncio.Transport:
         return self._connections.outlet(transport, latest)
 
-    def wrap_send(self, scope: Scope, send: Send) -> Send:
-        return self._connections.around_send(scope, send)
+    def wrap_messages(self, scope: Scope, receive: Receive, send: Send) -> tuple[Receive, Send]:
+        return self._connections.around_messages(scope, receive, send)
 
     async def ask_demo(self, control: DemoControl, scope: Scope) -> bytes:
         """The process of `oms demo` is its venue's control process."""

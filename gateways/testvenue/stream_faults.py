@@ -1,4 +1,4 @@
-"""Injects faults into the events of WebSockets and of server-sent events, in every API.
+"""Injects faults into the events of streams, and into the responses of Binance's WebSocket API.
 
 `connection_faults.py` puts a `DisturbedStream` around the ASGI function `send`. The
 code that produces the events does not notice a fault. A dropped depth update therefore leaves the
@@ -16,7 +16,8 @@ from oms.gateways.testvenue.stream_events import (
     server_sent_event_kind,
     websocket_event_kind,
 )
-from oms.testvenue.faults.kinds import FAULTS, FaultRequest, waits_for
+from oms.gateways.testvenue.websocket_requests import WebSocketRequests
+from oms.testvenue.faults.kinds import FAULTS, FaultRequest, is_aimed_at, waits_for
 from oms.testvenue.faults.responses import Passed
 
 _EVENT_STREAM: Final = b"text/event-stream"
@@ -26,16 +27,29 @@ _DROPPING: Final = ("drop-event", "depth-gap")
 class DisturbedStream:
     """Sends the ASGI messages of one request, which may turn out to be a stream."""
 
-    def __init__(self, injector: FaultInjector, outlet: Outlet, path: str, send: Send) -> None:
+    def __init__(
+        self,
+        injector: FaultInjector,
+        outlet: Outlet,
+        path: str,
+        send: Send,
+        requests: WebSocketRequests,
+    ) -> None:
         self._injector = injector
         self._outlet = outlet
         self._path = path
         self._send = send
+        self._requests = requests
 
     async def __call__(self, message: Message) -> None:
         self._note_start_or_end(message)
-        may_have_fault = self._outlet.is_stream and self._injector.queue
-        request = self._take_fault(message) if may_have_fault else None
+        answered, request = self._requests.answered_by(message), None
+        if self._outlet.is_stream and self._injector.queue:
+            request = (
+                self._take_for_event(message)
+                if answered is None
+                else self._take_for_response(answered)
+            )
         if request is None:
             await self._send(message)
         elif request.fault not in _DROPPING:
@@ -50,7 +64,13 @@ class DisturbedStream:
         elif message["type"] == "http.response.body" and not message.get("more_body"):
             self._outlet.is_stream = False
 
-    def _take_fault(self, message: Message) -> FaultRequest | None:
+    def _take_for_response(self, kind: str) -> FaultRequest | None:
+        return self._injector.take(
+            self._outlet.connected_id,
+            lambda request: waits_for(request) == "response" and is_aimed_at(request, kind),
+        )
+
+    def _take_for_event(self, message: Message) -> FaultRequest | None:
         if message["type"] == "websocket.send":
             kind = websocket_event_kind(self._path, message.get("text"), message.get("bytes"))
         else:
@@ -62,7 +82,7 @@ class DisturbedStream:
         )
 
     async def _send_with_fault(self, message: Message, request: FaultRequest) -> None:
-        """The connection joins the writes of one turn of the loop, so the event gets its own."""
+        """The connection joins the writes of one turn of the loop, so the message gets its own."""
         await asyncio.sleep(0)
         if request.fault == "half":
             self._outlet.close_within_next_write()

@@ -55,7 +55,7 @@ def check(
     if not hmac.compare_digest(expected.hexdigest().encode(), given.encode()):
         text = "signature must be the hex HMAC-SHA256 of the query and body"
         raise Refusal("BAD_SIGNATURE", text)
-    _check_time(parameters, now_ms)
+    check_time(parameters, now_ms)
     return signed
 
 
@@ -69,7 +69,8 @@ def _keyed_hash(secret: str) -> hmac.HMAC:
     return hmac.new(secret.encode(), digestmod="sha256")
 
 
-def _check_time(parameters: Mapping[str, str], now_ms: int) -> None:
+def check_time(parameters: Mapping[str, str], now_ms: int) -> None:
+    """Check `timestamp` and `recvWindow`. Raises: Refusal."""
     if "timestamp" not in parameters:
         raise wrong_field("timestamp", "is required", code="MISSING")
     window_us = _window_us(parameters.get("recvWindow", str(WINDOW_MS)))

@@ -51,8 +51,8 @@ async def exchange_info(request: DialectRequest) -> object:
         "serverTime": server_time_ms(request),
         "rateLimits": [
             weight_limit(request.limits),
-            _bucket_limit("ORDERS", request.limits.size("orders")),
-            _bucket_limit("RAW_REQUESTS", request.limits.size("reads")),
+            bucket_limit("ORDERS", request.limits.size("orders")),
+            bucket_limit("RAW_REQUESTS", request.limits.size("reads")),
         ],
         "exchangeFilters": [],
         "symbols": [
@@ -77,7 +77,7 @@ def weight_limit(limits: Limits) -> dict[str, object]:
     }
 
 
-def _bucket_limit(kind: str, size: int) -> dict[str, object]:
+def bucket_limit(kind: str, size: int) -> dict[str, object]:
     return {"rateLimitType": kind, "interval": "SECOND", "intervalNum": WINDOW_S, "limit": size}
 
 

@@ -1,21 +1,26 @@
-"""The session methods of Binance's WebSocket API, and its subscriptions to user data.
+"""One connection to Binance's WebSocket API: its logon, its requests and its subscriptions.
 
+`stream.py` passes in one request at a time. The REST API's operations serve the trading methods.
 Binance accepts only Ed25519 keys for `session.logon`. The venue's API keys are HMAC keys, so it
 accepts those there too.
 """
 
 from collections.abc import Awaitable, Callable, Mapping
+from http import HTTPStatus
 from itertools import count
 from typing import Final, NamedTuple
 
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.binance import weights
-from oms.gateways.dialects.binance.exchange_info import weight_limit
+from oms.gateways.dialects.binance.dialect import check_time
+from oms.gateways.dialects.binance.exchange_info import bucket_limit, weight_limit
+from oms.gateways.dialects.binance.trading_methods import TRADING_METHODS, endpoint_of
 from oms.gateways.dialects.binance.user_events import UserEvents
 from oms.gateways.dialects.connection import DialectConnection, JsonMessage, encode
-from oms.gateways.dialects.endpoint import ANYBODY, check_parameters
-from oms.gateways.dialects.table import DialectRequest, Operation, ServiceRefusal, number
+from oms.gateways.dialects.endpoint import ANYBODY, Sender, check_parameters
+from oms.gateways.dialects.rate_headers import Usage
+from oms.gateways.dialects.table import DialectRequest, Operation, Response, ServiceRefusal, number
 from oms.messages.words import NS_PER_MS
 
 _CHANNELS: Final = ("orders", "account")
@@ -23,6 +28,7 @@ _BOOLEANS: Final = {"true": True, "false": False}
 _SIGNED: Final = Operation({}, "apiKey timestamp signature", "recvWindow")
 _UNSIGNED: Final = Operation({})
 _EVERY_METHOD_TAKES: Final = "returnRateLimits"
+_OF_CONNECTION: Final = ("apiKey", _EVERY_METHOD_TAKES)  # The REST API has no such parameters.
 Parameters = Mapping[str, str]
 
 
@@ -56,45 +62,79 @@ class Session:
     async def answer(self, request_id: object, method: str, params: object) -> None:
         """Carry out a request, and send its response."""
         parameters = _as_text(params) if isinstance(params, dict) else {}
-        who = ANYBODY if self._logon is None else self._connection.stream.who
-        peer = self._connection.http_request.peer
-        weight = weights.of_method(method.removeprefix("v3/"))
-        usage, above_limit = self._connection.endpoint.count(who, "reads", peer, weight)
-        response: JsonMessage = {"id": request_id}
+        endpoint, usages = endpoint_of(method), list[Usage]()
         try:
-            if above_limit is not None:
-                raise above_limit
+            if not endpoint:
+                self._count(method, usages)
             if params and not isinstance(params, dict):
                 raise wrong_field("params", "must be an object")
-            response |= {"status": 200, "result": await self._execute(method, parameters)}
+            if parameters.get(_EVERY_METHOD_TAKES, "true") not in _BOOLEANS:
+                raise wrong_field(_EVERY_METHOD_TAKES, "must be true or false")
+            if endpoint:
+                status, body, _ = await self._trade(endpoint, parameters, usages)
+            else:
+                status, body = HTTPStatus.OK, await self._execute(method, parameters)
         except Refusal as refusal:
-            response |= self._refuse(refusal, method, parameters)
-        if _BOOLEANS.get(parameters.get("returnRateLimits", ""), self._returns_rate_limits):
-            used = {"count": usage.weight}
-            response["rateLimits"] = [weight_limit(self._shared.limits) | used]
+            status, body = self._refuse(refusal, endpoint, parameters)
+        field = "result" if status == HTTPStatus.OK else "error"
+        response: JsonMessage = {"id": request_id, "status": status, field: body}
+        is_asked = _BOOLEANS.get(parameters.get(_EVERY_METHOD_TAKES, ""), self._returns_rate_limits)
+        if is_asked and usages:  # As in the REST API, a request with an invalid key is not counted.
+            response["rateLimits"] = self._rate_limits(usages[0])
         for text in (encode(response), *self._last_events):
             self._connection.stream.say(text)
         self._last_events.clear()
 
-    def _refuse(self, refusal: Refusal, method: str, parameters: Parameters) -> JsonMessage:
-        status, error, _ = self._connection.endpoint.dialect.refuse(refusal, method, parameters)
+    def _count(self, method: str, usages: list[Usage]) -> None:
+        """Count a request that is not for an endpoint of the REST API. Raises: Refusal."""
+        who = ANYBODY if self._logon is None else self._connection.stream.who
+        peer = self._connection.http_request.peer
+        weight = weights.of_method(method.removeprefix("v3/"))
+        usage, above_limit = self._connection.endpoint.count(who, "reads", peer, weight)
+        usages.append(usage)
+        if above_limit is not None:
+            raise above_limit
+
+    def _rate_limits(self, usage: Usage) -> list[JsonMessage]:
+        weight, bucket = weight_limit(self._shared.limits) | {"count": usage.weight}, usage.counted
+        if bucket.kind != "orders":
+            return [weight]
+        return [bucket_limit("ORDERS", bucket.most) | {"count": bucket.used}, weight]
+
+    def _refuse(
+        self, refusal: Refusal, endpoint: str, parameters: Parameters
+    ) -> tuple[int, object]:
+        status, error, _ = self._connection.endpoint.dialect.refuse(refusal, endpoint, parameters)
         if refusal.retry_after_s and isinstance(error, dict):
             now_ms = self._now_ms()
             times = {"serverTime": now_ms, "retryAfter": now_ms + refusal.retry_after_s * 1_000}
             error |= {"data": times}
-        return {"status": status, "error": error}
+        return status, error
+
+    async def _trade(self, endpoint: str, parameters: Parameters, usages: list[Usage]) -> Response:
+        """Run an operation of the REST API. Raises: Refusal."""
+        connection = self._connection
+        if self._logon is None or "apiKey" in parameters or "signature" in parameters:
+            for name in ("apiKey", "signature"):
+                if not parameters.get(name):
+                    raise wrong_field(name, "is required", code="MISSING")
+            sender = await self._log_in(parameters)
+        else:
+            check_time(parameters, self._now_ms())
+            connection.act_as(self._logon)
+            sender = Sender(connection.stream.who, connection.http_request.peer)
+        terms = {name: text for name, text in parameters.items() if name not in _OF_CONNECTION}
+        return await connection.endpoint.carry_out(endpoint, terms, sender, usages)
 
     async def _execute(self, method: str, parameters: Parameters) -> object:
         found = METHODS.get(method.removeprefix("v3/"))
         if found is None:
             text = (
-                f"{method} is not supported by this venue; use the REST API for orders and"
-                f" queries. The methods are {', '.join(METHODS)}"
+                f"{method} is not supported by this venue; use the REST API for market data. The"
+                f" methods are {', '.join((*METHODS, *TRADING_METHODS))}"
             )
             raise Refusal("NOT_OFFERED", text)
         check_parameters(found.parameters, _EVERY_METHOD_TAKES, parameters)
-        if parameters.get("returnRateLimits", "true") not in _BOOLEANS:
-            raise wrong_field("returnRateLimits", "must be true or false")
         return await found.run(self, parameters)
 
     async def ping(self, _: Parameters) -> object:
@@ -153,14 +193,18 @@ class Session:
         return {}
 
     async def _verify(self, parameters: Parameters) -> DialectRequest:
+        """A request of the key's user, for use in a subscription. Raises: Refusal."""
+        await self._log_in(parameters)
+        assert self._connection.owner is not None
+        return self._connection.owner
+
+    async def _log_in(self, parameters: Parameters) -> Sender:
         """Check a request's key and signature. Raises: Refusal."""
         connection = self._connection
         signed = "&".join(f"{name}={parameters[name]}" for name in sorted(parameters))
         headers = {connection.endpoint.dialect.key_header: parameters["apiKey"].encode()}
         http_request = connection.http_request._replace(query=signed.encode(), headers=headers)
-        await connection.log_in(http_request, parameters)
-        assert connection.owner is not None
-        return connection.owner
+        return await connection.log_in(http_request, parameters)
 
     async def _subscribe(self, request: DialectRequest, *, ends_at_logout: bool) -> object:
         connection = self._connection

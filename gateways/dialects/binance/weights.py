@@ -82,5 +82,5 @@ def of_request(name: str, parameters: Parameters) -> int:
 
 
 def of_method(method: str) -> int:
-    """The weight of a request to the WebSocket API."""
+    """The weight of a request to the WebSocket API that has no counterpart in the REST API."""
     return 2 if method.startswith(("session.", "userDataStream.")) else _DEFAULT

@@ -115,7 +115,7 @@ def test_one_connection_follows_several_accounts_each_with_its_own_rights() -> N
 def test_what_is_not_offered_gets_a_clear_error() -> None:
     async def scenario(served: ServedApi) -> None:
         async with connect(served, "ws-api/v3") as socket:
-            assert "use the REST API" in (await call(socket, "order.place"))["error"]["msg"]
+            assert "use the REST API" in (await call(socket, "depth"))["error"]["msg"]
             assert (await call(socket, "ping", color="red"))["error"]["code"] == -1104
             assert (await call(socket, "session.logon"))["error"]["code"] == -1102
 

@@ -1,0 +1,146 @@
+"""The Binance and Alpaca APIs with and without their safeguards (docs/bots.md, Safeguards)."""
+
+import asyncio
+
+import msgspec
+import pytest
+
+from oms.config import SettingsError
+from oms.config.venue_kind import NO_SAFEGUARDS_FILE
+from oms.drill.stage import read_config
+from oms.local.new_venue import format_folder
+from oms.messages import admin_commands as ac
+from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader
+from tests.unit.gateways.binance_client import call, other_enters, send, user_stream
+from tests.unit.gateways.served_api import play
+from tests.unit.gateways.test_binance_lists import OCO, OLD_OCO, OTO, OTOCO
+from tests.unit.gateways.test_binance_orders import LIMIT, MARKET
+from tests.unit.gateways.test_binance_requests import now_ms
+from tests.unit.gateways.test_binance_trading_methods import OAK, client_of, hooks_in
+
+REPLACE = LIMIT | {"cancelReplaceMode": "ALLOW_FAILURE", "cancelOrderId": 999}
+
+
+@pytest.fixture(params=[True, False], ids=["with safeguards", "without safeguards"])
+def is_safe(request):
+    return request.param
+
+
+@pytest.fixture
+def hooks(tmp_path, is_safe):
+    if not is_safe:
+        (tmp_path / NO_SAFEGUARDS_FILE).touch()
+    return hooks_in(tmp_path)
+
+
+async def order_count(served):
+    return len(await call(served, "GET", "allOrders", **OAK))
+
+
+def test_only_a_test_venue_can_turn_the_safeguards_off(tmp_path):
+    config = msgspec.structs.replace(read_config(None), bot_safeguards=False, test_venue=False)
+    with pytest.raises(SettingsError, match="bot_safeguards: the value false requires"):
+        format_folder(tmp_path / "real", config)
+
+
+def test_the_same_signed_request_enters_its_orders_again(hooks, is_safe):
+    async def scenario(served):
+        times = 1 if is_safe else 2
+        for path, terms, size in (
+            ("order", LIMIT, 1),
+            ("order", MARKET | {"quantity": 1}, 1),
+            ("order/cancelReplace", REPLACE, 1),
+            ("order/oco", OLD_OCO, 2),
+            ("orderList/oco", OCO, 2),
+            ("orderList/oto", OTO, 2),
+            ("orderList/otoco", OTOCO, 3),
+        ):
+            before, timestamp = await order_count(served), now_ms(served)
+            for _ in range(2):
+                await send(served, "POST", path, **terms, timestamp=timestamp)
+            assert await order_count(served) - before == times * size, path
+        async with client_of(served) as client:
+            request = client.request("order.place", **LIMIT)
+            order_ids = {(await client.send(request))["result"]["orderId"] for _ in range(2)}
+            assert len(order_ids) == times
+
+    play(scenario, hooks=hooks)
+
+
+@pytest.mark.parametrize("is_safe", [False])
+def test_simultaneous_requests_with_one_id_are_treated_one_after_the_other(hooks):
+    async def scenario(served):
+        async def statuses(**terms):
+            answers = await asyncio.gather(*(send(served, "POST", "order", **terms) for _ in "12"))
+            return sorted(one.status for one in answers)
+
+        assert await statuses(**LIMIT, newClientOrderId="open") == [200, 400]
+        assert await statuses(**MARKET, quantity=1, newClientOrderId="ended") == [200, 200]
+        assert await order_count(served) == 3
+
+    play(scenario, hooks=hooks)
+
+
+def test_a_user_data_stream_starts_with_the_balances(hooks, is_safe):
+    async def scenario(served):
+        await other_enters(served, "SELL", 101, 1)
+        async with user_stream(served) as stream:
+            await call(served, "POST", "order", **LIMIT)
+            first = await stream.next("outboundAccountPosition")
+            assert ("OAK" in [one["a"] for one in first["B"]]) == is_safe
+
+    play(scenario, hooks=hooks)
+
+
+def test_alpaca_rejects_a_repeated_client_order_id(hooks, is_safe):
+    async def scenario(served):
+        bot, status = AlpacaTrader(served), 200 if is_safe else 422
+        await bot.other_enters("SELL", 100, 100)
+        cash = int((await bot.get("/account"))["cash"])
+        bot.market.administer(ac.DepositCash, ACCOUNT_ID, (3_020 - cash) * 10_000)
+        order = OAK | {"side": "buy", "type": "market", "time_in_force": "day"}
+        legs = {"order_class": "oto", "take_profit": {"limit_price": 110}}
+        for name, terms in (
+            ("plain", {"qty": 5}),
+            ("amount", {"notional": 1_000}),
+            ("legs", {"qty": 5, **legs}),
+            ("sale", {"qty": 1, "side": "sell", "type": "limit", "limit_price": 120}),
+        ):
+            first = await bot.call("POST", "/orders", **order | terms, client_order_id=name)
+            again = await bot.call("POST", "/orders", status, **order | terms, client_order_id=name)
+            if is_safe:
+                assert again["id"] == first["id"]
+            else:
+                assert again["message"].startswith("client_order_id must be unique")
+        for expected in (200, status):
+            await bot.call(
+                "PATCH", f"/orders/{first['id']}", expected, qty=2, client_order_id="new"
+            )
+        await bot.call("DELETE", "/orders", 207)
+        for expected in (200, status):  # The account cannot pay for this order at its collar.
+            await bot.call("POST", "/orders", expected, **order, qty=10, client_order_id="all")
+
+    play(scenario, hooks=hooks)
+
+
+def test_alpaca_rejects_a_possible_wash_trade(hooks, is_safe):
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        await bot.others_trade_at(100)
+        sale = OAK | {"side": "sell", "qty": 1, "time_in_force": "day"}
+        for terms, is_rejected in (
+            ({"type": "market"}, True),
+            ({"type": "stop", "stop_price": 90}, True),
+            ({"type": "limit", "limit_price": 98}, True),
+            ({"type": "limit", "limit_price": 98.01}, False),
+            ({"type": "stop_limit", "stop_price": 97, "limit_price": 97}, True),
+            ({"type": "trailing_stop", "trail_price": 20}, False),
+            ({"type": "market", "side": "buy"}, False),
+        ):
+            await bot.enter(limit_price=98)
+            status = 403 if is_rejected and not is_safe else 200
+            answer = await bot.call("POST", "/orders", status, **sale | terms)
+            assert status == 200 or answer["message"].startswith("potential wash trade detected")
+            await bot.call("DELETE", "/orders", 207)
+
+    play(scenario, hooks=hooks)
