@@ -7,6 +7,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Final
 
+import msgspec
+
 from oms.admin.session import AdminSession
 from oms.config import VenueConfig, refused_config
 from oms.datadir import history_on_demand
@@ -94,6 +96,7 @@ def started_venue(
     config: VenueConfig, *, node_count: int, past_hours: int, is_interrupted: Callable[[], bool]
 ) -> Iterator[LocalVenue]:
     """Raises: QuorateError, StartCanceled."""
+    config = msgspec.structs.replace(config, bot_safeguards=False)  # They would hide mistakes.
     wanted = VenueOptions(node_count=node_count, others=["http", "fix"])
     if past_hours:
         wanted |= past_options(config, past_hours)
