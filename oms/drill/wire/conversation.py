@@ -13,6 +13,7 @@ from oms.drill.verdict.record import Api, Kind, Message
 from oms.drill.wire import http_messages, stand_ins
 from oms.drill.wire.fix_messages import as_possible_duplicate, read_fix
 from oms.drill.wire.framing import Frame, Framer
+from oms.drill.wire.websocket_api import WebSocketApi
 from oms.wire.fix_masking import Splitter
 
 _CLOSE_FRAME: Final = b"\x88"  # The first byte of the frame that closes a WebSocket.
@@ -61,6 +62,8 @@ class HttpConversation:
         self._unanswered: deque[Message] = deque()
         self._is_websocket = False
         self._is_order_stream = False
+        self._has_traded = False  # The WebSocket has carried a trading request.
+        self._trading = WebSocketApi()
         self._requests = Framer(is_websocket=lambda: self._is_websocket, lacks_body=lambda: False)
         self._responses = Framer(is_websocket=lambda: self._is_websocket, lacks_body=self._is_head)
 
@@ -72,6 +75,8 @@ class HttpConversation:
                 message = http_messages.read_request(frame)
                 self._api = message.api
                 self._unanswered.append(message)
+            elif self._api == "binance" and (message := self._trading.read_request(frame.body)):
+                self._has_traded = True
             else:
                 message = http_messages.read_stream_request(self._api, frame.body)
             self.is_closing |= self._is_websocket and frame.raw.startswith(_CLOSE_FRAME)
@@ -85,6 +90,8 @@ class HttpConversation:
         for frame in self._responses.add(data):
             if frame.start_line:
                 yield Piece(frame.raw, self._response(frame))
+            elif response := self._trading.read_response(frame.body):
+                yield Piece(frame.raw, response)
             elif not self._is_order_stream:
                 yield Piece(frame.raw)
             elif self._is_websocket:
@@ -96,8 +103,8 @@ class HttpConversation:
 
     @property
     def is_stream(self) -> bool:
-        """Whether the connection has become a WebSocket or an event stream."""
-        return self._is_websocket or self._is_order_stream
+        """Whether the connection has become a stream. A WebSocket that only trades is none."""
+        return self._is_order_stream or (self._is_websocket and not self._has_traded)
 
     def during_outage(self, request: Message) -> Piece:
         """Return the last piece of a connection whose request cannot reach the venue."""
@@ -136,6 +143,6 @@ class HttpConversation:
     def _closed(self) -> Message | None:
         if self._is_order_stream:
             return Message(self._api, Kind.CLOSE | Kind.SUBSCRIPTION, "the order stream closes")
-        if self._unanswered:
+        if self._unanswered or self._trading.unanswered:
             return Message(self._api, Kind.CLOSE, "the connection closes without a response")
         return None

@@ -6,6 +6,7 @@ Malformed input raises no error, because the venue is the one to reject it.
 
 import contextlib
 import re
+from collections.abc import Mapping
 from decimal import Decimal
 from typing import Final
 from urllib.parse import parse_qsl, unquote
@@ -54,33 +55,46 @@ def read_request(frame: Frame) -> Message:
     path, _, query = target.partition("?")
     path = unquote(path).rstrip("/")[:_TEXT_MAX]
     action = f"{method} {path}"
-    kind = next((kind for pattern, kind in _REQUESTS if pattern.fullmatch(action)), Kind.ROUTINE)
+    kind = kind_of(action)
     if "upgrade" in frame.headers and _MARKET_STREAM.match(path):
         kind |= Kind.MARKET_STREAM
     if "min_seq=" in query:  # The native API promises that such a response is not stale.
         kind &= ~Kind.QUERY
     in_body = _object(_decode(frame.body)) or dict(parse_qsl(frame.body.decode("latin-1")))
+    message = request_message(_api_of(path), kind, action, in_body | dict(parse_qsl(query)))
+    if order_id := _order_id(path.partition("/orders/")[2]):
+        message.targets |= {str(order_id)}
+    return message
+
+
+def kind_of(action: str) -> Kind:
+    """Return the kind of a request, given its method and its path."""
+    return next((kind for pattern, kind in _REQUESTS if pattern.fullmatch(action)), Kind.ROUTINE)
+
+
+def request_message(api: Api, kind: Kind, action: str, fields: Mapping[str, object]) -> Message:
     given = {
         name: str(value)[:_TEXT_MAX]
-        for name, value in (in_body | dict(parse_qsl(query))).items()
+        for name, value in fields.items()
         if value and isinstance(value, str | int | float)
     }
     words = [action, *(given[name] for name in _TERMS if name in given)]
     words += [f"{label} {given[name]}" for name, label in _LABELS.items() if name in given]
-    targets = {given[name] for name in _TARGETS if name in given}
-    if order_id := _order_id(path.partition("/orders/")[2]):
-        targets.add(str(order_id))
+    targets = frozenset(given[name] for name in _TARGETS if name in given)
     client_id = given.get("newClientOrderId") or given.get("client_order_id", "")
-    return Message(_api_of(path), kind, " ".join(words)[:_TEXT_MAX], client_id, frozenset(targets))
+    return Message(api, kind, " ".join(words)[:_TEXT_MAX], client_id, targets)
 
 
 def read_response(frame: Frame, request: Message) -> Message:
     status = int(frame.start_line.split(" ")[1])
-    is_error = status >= _FIRST_ERROR_STATUS
-    body = _decode(frame.body) if is_error or b"rder" in frame.body else None
-    wait = frame.headers.get("retry-after", "")
+    body = _decode(frame.body) if status >= _FIRST_ERROR_STATUS or b"rder" in frame.body else None
+    return response_message(request, status, body, frame.headers.get("retry-after", ""))
+
+
+def response_message(request: Message, status: int, body: object, wait: str) -> Message:
+    """`wait` is the value of Retry-After, or an empty string."""
     words, kind = [str(status)], Kind.RESPONSE
-    if is_error:
+    if status >= _FIRST_ERROR_STATUS:
         error = _object(body)
         words += [
             str(error[name]) for name in ("code", "msg", "message", "detail") if name in error
