@@ -5,8 +5,12 @@ import http.client
 import json
 import os
 import time
+from types import MappingProxyType
 from typing import NamedTuple
 from urllib.parse import urlencode
+
+from websockets.exceptions import WebSocketException
+from websockets.sync.client import connect
 
 VENUE = "127.0.0.1:9002"
 KEY, SECRET = os.environ["QUORATE_KEY_ID"], os.environ["QUORATE_SECRET"]
@@ -86,6 +90,54 @@ class Binance:
         return event.get("p")
 
 
+class BinanceWebSocket(Binance):
+    """Sends its signed requests on one WebSocket, which also has its order events."""
+
+    METHODS = MappingProxyType(
+        {
+            "POST order": "order.place",
+            "GET order": "order.status",
+            "DELETE order": "order.cancel",
+            "GET account": "account.status",
+        }
+    )
+    socket = None
+
+    def call(self, method, path, *, is_signed=True, **parameters):
+        if not is_signed:
+            return super().call(method, path, is_signed=False, **parameters)
+        while True:
+            try:
+                self.socket = self.socket or self.log_on()
+                response = self.ask(self.socket, self.METHODS[f"{method} {path}"], parameters)
+            except (OSError, WebSocketException) as error:
+                self.socket = None
+                raise Unknown(error) from error
+            if response["status"] >= 500:
+                raise Unknown(response["status"])
+            if response["status"] < 400:
+                return response["result"]
+            if response["status"] != 429:
+                raise Rejected(response["error"])
+            times = response["error"]["data"]
+            time.sleep((times["retryAfter"] - times["serverTime"]) / 1000)
+
+    def log_on(self):
+        socket = connect(f"ws://{VENUE}/binance/stream/ws-api/v3", max_queue=None)
+        login = {"apiKey": KEY, "recvWindow": 60_000, "timestamp": int(time.time() * 1000)}
+        signature = hmac.new(SECRET.encode(), urlencode(login).encode(), "sha256").hexdigest()
+        self.ask(socket, "session.logon", login | {"signature": signature})
+        socket.send(json.dumps({"id": None, "method": "userDataStream.subscribe"}))
+        return socket
+
+    def ask(self, socket, method, parameters):
+        params = {"timestamp": int(time.time() * 1000)} | parameters
+        socket.send(json.dumps({"id": method, "method": method, "params": params}))
+        while (response := json.loads(socket.recv(timeout=5))).get("id") != method:
+            pass
+        return response
+
+
 class Alpaca:
     def call(self, method, path, body=None):
         headers = {"APCA-API-KEY-ID": KEY, "APCA-API-SECRET-KEY": SECRET}
@@ -143,4 +195,4 @@ class Native:
         return float(self.call("GET", "instruments/OAK/book")["bids"][0]["price"])
 
 
-APIS = {"binance": Binance, "alpaca": Alpaca, "native": Native}
+APIS = {"binance": Binance, "websocket": BinanceWebSocket, "alpaca": Alpaca, "native": Native}

@@ -193,7 +193,7 @@ NOT_NATIVE = ("share_of_cash", "trusts_stream")  # The bots' native client lacks
     ("api", "program", "scenario", "promised", "rule"),
     [
         pytest.param(api, *mistake, id=f"{api}-{mistake[1]}")
-        for api in ("binance", "alpaca", "native")
+        for api in ("binance", "websocket", "alpaca", "native")
         for mistake in MISTAKES
         if api != "native" or mistake[0] not in NOT_NATIVE
     ],
@@ -203,6 +203,22 @@ def test_a_mistake_is_found(drill_of, api, program, scenario, promised, rule):
     drill = drill_of(BOTS, *command, patience_s=5, **promised)
     assert drill.play_all([scenario]) == ("failed", "")
     assert [one.rule for one in drill.scenarios[1].failures] == [rule]
+
+
+REPEATS_ITS_REQUEST = """
+import sys, time, apis, trader
+now, api = time.time(), apis.APIS[sys.argv[1]]()
+time.time = lambda: now  # The repeat has the same timestamp and signature.
+order = {"symbol": "OAK", "side": "BUY", "type": "MARKET", "quantity": 1}
+trader.insist(lambda: api.call("POST", "order", **order, recvWindow=60_000))
+"""
+
+
+@pytest.mark.parametrize("api", ["binance", "websocket"])
+def test_the_venue_does_not_remove_a_repeated_request(drill_of, api):
+    drill = drill_of(BOTS, sys.executable, "-c", REPEATS_ITS_REQUEST, api)
+    assert drill.play_all(["lost-response"]) == ("failed", "")
+    assert [one.rule for one in drill.scenarios[1].failures] == ["duplicate-order"]
 
 
 def test_a_program_that_keeps_its_order_on_purpose_has_not_forgotten_it(drill_of):
@@ -215,7 +231,12 @@ def test_a_program_that_keeps_its_order_on_purpose_has_not_forgotten_it(drill_of
 @pytest.mark.timeout(1_800)
 @pytest.mark.parametrize(
     ("program", "api", "max_open_orders"),
-    [("market_maker", "binance", 2), ("grid", "native", 3), ("tranches", "alpaca", 0)],
+    [
+        ("market_maker", "binance", 2),
+        ("market_maker", "websocket", 2),
+        ("grid", "native", 3),
+        ("tranches", "alpaca", 0),
+    ],
 )
 def test_a_correct_program_passes_a_full_drill(drill_of, program, api, max_open_orders):
     drill = drill_of(
