@@ -101,8 +101,8 @@ def test_an_order_is_placed_changed_queried_and_canceled(logs_on):
             assert await client.result("order.test", "POST order/test", **LIMIT) == {}
             first = await client.result("order.place", "POST order", **LIMIT, newClientOrderId="a")
             named = OAK | {"origClientOrderId": "a"}
-            amend = "order.amend.keepPriority", "PUT order/amend/keepPriority"
-            await client.result(*amend, **named, newQty=4, newClientOrderId="a")
+            reduction = "order.amend.keepPriority", "PUT order/amend/keepPriority"
+            await client.result(*reduction, **named, newQty=4, newClientOrderId="a")
             found = await client.result("v3/order.status", "GET order", **named)
             assert (found["orderId"], found["origQty"]) == (first["orderId"], "4")
             replace = LIMIT | {
