@@ -14,7 +14,7 @@ from oms.messages.reasons import CancelReason
 from oms.messages.trails import ratio_of
 from oms.messages.words import NS_PER_MS
 from tests.readers.bot_gateway import SECRET, BotGateway
-from tests.readers.bot_reader import ADJUSTMENTS, CAROL, TRADERS, BotReader, Fill, Shown
+from tests.readers.bot_reader import ADJUSTMENTS, CAROL, MONEY, TRADERS, BotReader, Fill, Shown
 from tests.readers.truth import Disagreement, agree
 from tests.scenarios import world
 
@@ -91,6 +91,7 @@ class BinanceReader(BotReader):
         """The order must be entered with the line's terms, and the response must list its fills."""
         truth, start = self.truth, len(self.truth.events)
         parameters = self._parameters(request) | {"newClientOrderId": name}
+        free_cash = Fraction(truth.accounts[CAROL].cash - truth.accounts[CAROL].hold, MONEY)
         response = await self._ask(
             CAROL, "POST", "order", parameters | {"newOrderRespType": "FULL"}
         )
@@ -107,6 +108,14 @@ class BinanceReader(BotReader):
         )
         entered = first.ord_type, first.time_in_force, first.qty
         asked = request.ord_type, request.time_in_force, request.order_qty
+        if (first.side, first.ord_type, response["type"]) == (Side.BUY, OrdType.LIMIT, "MARKET"):
+            view = truth.instruments[request.instrument_id]
+            value = Fraction(
+                first.qty * first.price, 10 ** (view.quantity_scale + view.price_scale)
+            )
+            what = "whether a market order with a limit needs most of the free cash"
+            agree(self.name, what, free_cash / 2 < value <= free_cash, True, name)
+            entered = OrdType.MARKET, *entered[1:]
         agree(self.name, "the terms of a new order", entered, asked, name)
         fills = [(Fraction(one["price"]), Fraction(one["qty"])) for one in response["fills"]]
         expected = [*truth.lives[first.order_id].fills.values()]

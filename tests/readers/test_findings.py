@@ -216,6 +216,11 @@ FINDINGS = {
         carol sell 20 AAPL @ best self=oldest named c2
         carol repeats c2 as c3 by=rest
     """,
+    "a market order at Binance spends more than the account could pay at the collar": """
+        admin deposit carol cash -998990.00
+        bob sell 100 AAPL @ 10.00 #1
+        carol buy 100 AAPL @ market ioc named c1 by=binance
+    """,
     "a post-only order that a replace has ended still exists at Binance": """
         bob sell 10 AAPL @ 10.05 #1
         carol buy 10 AAPL @ 10.00 post=cancel named c2 by=rest
