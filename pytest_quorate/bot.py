@@ -205,6 +205,8 @@ def venue_bot(
         )
         bot = Bot(launched)
         bots.append((shlex.join(words), bot))
+        if launched.limitation:
+            request.node.add_report_section("call", "bot network", launched.limitation)
         return bot
 
     yield start

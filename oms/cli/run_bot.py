@@ -32,12 +32,11 @@ def run_bot(
 ) -> None:
     """Run a Binance, Alpaca or FIX bot against this venue only.
 
-    The bot's SDK (ccxt, python-binance, binance-connector, alpaca-py or alpaca-trade-api) is
-    redirected to the venue and given USER's API key. The bot runs in a network namespace from
-    which it can reach only the venue. If no namespace can be created, the bot is not started.
-    The command exits with the bot's exit code.
+    The bot runs in a network namespace from which it can reach only the venue. There, the URLs of
+    Binance and Alpaca lead to the venue, and any API key trades as USER. If no namespace can be
+    created, the bot is not started. The command exits with the bot's exit code.
 
-    Any other program finds the venue's address and the key in the environment variables
+    A program also finds the venue's address and USER's key in the environment variables
     QUORATE_VENUE, QUORATE_KEY_ID and QUORATE_SECRET. A FIX program finds its gateway in
     QUORATE_FIX, and a QuickFIX settings file in QUORATE_FIX_SETTINGS.
 

@@ -85,7 +85,7 @@ class Stage:
             directory=directory,
             gateways=self.venue.addresses_of("http"),
             key=(self.key.key_id, self.key.secret),
-            access=access._replace(variables=variables, http_port=HTTP_PORT),
+            access=access._replace(variables=variables, http_port=HTTP_PORT, temporary=folder),
             symbols=self._symbols,
         )
         shutil.rmtree(folder, ignore_errors=True)

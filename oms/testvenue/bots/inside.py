@@ -2,30 +2,37 @@
 
 Run by `launch.py` as a file, so it imports nothing of this package. Promises: the bot starts in a
 network namespace whose only exits are listening sockets that the launcher serves; if the kernel
-refuses the namespace, the bot does not start, and the launcher gets the reason.
+refuses the namespace, the bot does not start, and the launcher gets the reason. If the kernel
+refuses only the mounts, the bot starts without the exchanges' names. No mount reaches the host.
 """
 
 import ctypes
 import fcntl
+import json
 import os
 import socket
 import struct
 import sys
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
 _CLONE_NEWUSER: Final = 0x10000000
 _CLONE_NEWNET: Final = 0x40000000
+_CLONE_NEWNS: Final = 0x20000
+_MS_BIND: Final = 0x1000
+_MS_REC: Final = 0x4000
+_MS_SLAVE: Final = 0x80000
 _SIOCSIFFLAGS: Final = 0x8914
 _IFF_UP: Final = 1
+_RESOLVER: Final = ("127.0.0.1", 53)
+_LIBC: Final = ctypes.CDLL(None, use_errno=True)
 
 
 def leave_network() -> None:
     """Move this process into a new network that has only a loopback. Raises: OSError."""
     user, group = os.getuid(), os.getgid()
-    if ctypes.CDLL(None, use_errno=True).unshare(_CLONE_NEWUSER | _CLONE_NEWNET):
-        number = ctypes.get_errno()
-        raise OSError(number, f"cannot create a network namespace: {os.strerror(number)}")
+    _check(_LIBC.unshare(_CLONE_NEWUSER | _CLONE_NEWNET), "create a network namespace")
     for name, text in (
         ("setgroups", "deny"), ("uid_map", f"{user} {user} 1"), ("gid_map", f"{group} {group} 1")
     ):  # fmt: skip
@@ -34,14 +41,48 @@ def leave_network() -> None:
         fcntl.ioctl(anyone, _SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", _IFF_UP))
 
 
-def main(descriptor: str, ports: str, *command: str) -> None:
-    """`descriptor` is the socket to the launcher, and `ports` are separated by commas."""
+def cover_files(mounts: Mapping[str, str]) -> None:
+    """Mount a file over each path, in a new mount namespace. Raises: OSError."""
+    _check(_LIBC.unshare(_CLONE_NEWNS), "create a mount namespace")
+    _mount(None, "/", _MS_REC | _MS_SLAVE)
+    for path, file in mounts.items():
+        _mount(os.fsencode(file), path, _MS_BIND)
+
+
+def _mount(source: bytes | None, path: str, flags: int) -> None:
+    result = _LIBC.mount(source, os.fsencode(path), None, ctypes.c_ulong(flags), None)
+    _check(result, f"mount {path}")
+
+
+def _check(result: int, action: str) -> None:
+    if result:
+        number = ctypes.get_errno()
+        raise OSError(number, f"cannot {action}: {os.strerror(number)}")
+
+
+def main(descriptor: str, plan_file: str, *command: str) -> None:
+    """`descriptor` is the socket to the launcher, and the file has a `launch._Plan` as JSON.
+
+    The launcher receives the listeners, and then the resolver if the mounts have succeeded. The
+    message with them is "open", or else the reason for which the mounts have failed.
+    """
+    plan = json.loads(Path(plan_file).read_bytes())
     with socket.socket(fileno=int(descriptor)) as launcher:
         launcher.set_inheritable(False)
         try:
             leave_network()
-            listeners = [socket.create_server(("127.0.0.1", int(one))) for one in ports.split(",")]
-            socket.send_fds(launcher, [b"open"], [one.fileno() for one in listeners])
+            sockets = [socket.create_server(("127.0.0.1", port)) for port in plan["ports"]]
+            try:
+                cover_files(plan["mounts"])
+            except OSError as error:
+                message = error.strerror or str(error)
+            else:
+                message = "open"
+                sockets += [socket.create_server(tuple(one)) for one in plan["tls_addresses"]]
+                sockets.append(socket.socket(type=socket.SOCK_DGRAM))
+                sockets[-1].bind(_RESOLVER)
+                os.environ.update(plan["variables"])
+            socket.send_fds(launcher, [message.encode()], [one.fileno() for one in sockets])
             os.execvp(command[0], command)  # noqa: S606 - the user's own program
         except OSError as error:
             launcher.send(str(error).encode())

@@ -2,26 +2,37 @@
 
 Called by `oms run-bot`, `oms drill` and the fixture `venue_bot`. The bot runs in a network
 namespace (`inside.py`), and its connections to the venue's ports there are forwarded to gateways.
-`hook/sitecustomize.py` redirects the SDKs of a Python program.
+`exchanges` serves the exchanges' own names there, and `hook/sitecustomize.py` redirects the SDKs of
+a Python program.
 """
 
 import asyncio
 import contextlib
+import json
 import os
+import shutil
 import signal
 import socket
 import subprocess
 import sys
+import tempfile
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from oms.errors import InvalidArgument, InvalidConfiguration
+from oms.testvenue.bots.exchanges import names
+from oms.testvenue.bots.exchanges.authority import create_certificates
+from oms.testvenue.bots.exchanges.credentials import Key
+from oms.testvenue.bots.exchanges.front import Front, OnObstacle
+from oms.testvenue.bots.exchanges.system_files import write_overlay
+from oms.testvenue.bots.exchanges.tls import server_context
 from oms.testvenue.faults.anonymous import source_address
 
 _HERE: Final = Path(__file__).parent
 _MESSAGE_BYTES_MAX: Final = 1_024
+_SOCKETS_MAX: Final = 253  # Linux passes no more descriptors in one message.
 _PIECE_BYTES: Final = 1 << 16
 _READ: Final = "docs/bots.md, Network isolation"
 Address = tuple[str, int]
@@ -36,9 +47,19 @@ class Access(NamedTuple):
     ports: Mapping[int, Sequence[Address]] = {}  # The gateways behind each port of its namespace.
     variables: Mapping[str, str] = {}
     http_port: int = 0  # The default is the port of the first HTTP gateway.
+    temporary: Path | None = None  # The parent of the launcher's files, if not the system's.
 
 
 HTTP_ONLY: Final = Access()
+
+
+class _Plan(NamedTuple):
+    """What `inside.py` sets up. The last three apply only if the system allows mounts."""
+
+    ports: Sequence[int]
+    mounts: Mapping[str, str]
+    variables: Mapping[str, str]
+    tls_addresses: Sequence[Address] = tuple((names.ADDRESS, port) for port in names.TLS_PORTS)
 
 
 class Launched(NamedTuple):
@@ -47,6 +68,10 @@ class Launched(NamedTuple):
     process: subprocess.Popen[bytes]
     listeners: Mapping[socket.socket, Sequence[Address]]  # They listen in the bot's namespace.
     key_id: str
+    front: Front | None = None
+    gateways: Sequence[Address] = ()  # The HTTP gateways, to which the front leads.
+    folder: Path | None = None  # It is removed when the bot has exited.
+    limitation: str = ""  # Without a front, this tells the user why, and what still works.
 
     def forward(self) -> int:
         """Forward the bot's connections until the bot exits, and return its return code."""
@@ -56,9 +81,14 @@ class Launched(NamedTuple):
         """Pass each connection to `relay` until the bot exits, and return its return code."""
         # From Python 3.12 on, `async with` would wait for connections that the bot has left open.
         with contextlib.ExitStack() as servers:
+            if self.folder is not None:
+                servers.callback(shutil.rmtree, self.folder, ignore_errors=True)
+            source = source_address(self.key_id)
             for listener, gateways in self.listeners.items():
-                connect = partial(_connect, gateways, source_address(self.key_id), relay)
+                connect = partial(_connect, gateways, source, relay)
                 servers.callback((await asyncio.start_server(connect, sock=listener)).close)
+            if self.front is not None:
+                await self.front.start(partial(_connect, self.gateways, source, relay), servers)
             return await asyncio.to_thread(self.process.wait)
 
 
@@ -70,14 +100,18 @@ def run(
 ) -> int:
     """Run a bot in the foreground, and return its exit code. Raises: QuorateError."""
     bot = start(command, gateways, key, access)
+    if bot.limitation:
+        sys.stderr.write(f"warning: {bot.limitation}\n")
     signal.signal(signal.SIGINT, lambda *_: None)  # The terminal also sends it to the bot.
     signal.signal(signal.SIGTERM, lambda *_: bot.process.terminate())
     return shell_exit_code(bot.forward())
 
 
-def check_isolation() -> None:
-    """Start an empty program as a bot. Raises: InvalidConfiguration."""
-    start([sys.executable, "-I", "-S", "-c", ""], [("127.0.0.1", 0)], ("", "")).forward()
+def check_isolation() -> str:
+    """Start an empty program as a bot, and return its `limitation`. Raises: QuorateError."""
+    bot = start([sys.executable, "-I", "-S", "-c", ""], [("127.0.0.1", 0)], ("", ""))
+    bot.forward()
+    return bot.limitation
 
 
 def shell_exit_code(return_code: int) -> int:
@@ -94,6 +128,7 @@ def start(
     directory: Path | None = None,
     is_captured: bool = False,
     descriptors: Sequence[int] = (),
+    on_obstacle: OnObstacle | None = None,
 ) -> Launched:
     """Start a bot in its own network namespace. Raises: QuorateError.
 
@@ -110,13 +145,44 @@ def start(
     port = access.http_port or gateways[0][1]
     ports = {**access.ports, port: gateways}
     environment = _environment(port, *key) | ({"PYTHONUNBUFFERED": "1"} if is_captured else {})
+    environment |= access.variables
+    with contextlib.ExitStack() as unless_started:
+        folder = Path(tempfile.mkdtemp(prefix="quorate-bot-", dir=access.temporary)).resolve()
+        unless_started.callback(shutil.rmtree, folder, ignore_errors=True)
+        certificates = create_certificates()
+        context = server_context(certificates.server_pem, folder)
+        plan = _Plan(list(ports), *write_overlay(folder, certificates, environment))
+        plan_file = folder / "plan.json"  # Other users could read it on a command line.
+        plan_file.write_text(json.dumps(plan._asdict()), encoding="ascii")
+        process, sockets, message = _spawn(
+            command, plan_file, environment, directory, descriptors, is_captured=is_captured
+        )
+        unless_started.pop_all()
+    listeners = dict(zip(sockets, ports.values(), strict=False))
+    bot = Launched(process, listeners, key[0], gateways=gateways, folder=folder)
+    if len(sockets) == len(ports):
+        return bot._replace(limitation=_without_names(message))
+    *tls_listeners, resolver = sockets[len(ports) :]
+    return bot._replace(front=Front(resolver, tls_listeners, context, Key(*key), on_obstacle))
+
+
+def _spawn(
+    command: Sequence[str],
+    plan_file: Path,
+    environment: Mapping[str, str],
+    directory: Path | None,
+    descriptors: Sequence[int],
+    *,
+    is_captured: bool,
+) -> tuple[subprocess.Popen[bytes], list[socket.socket], str]:
+    """Return the process, and the sockets and the message of `inside.py`. Raises: QuorateError."""
     here, there = socket.socketpair()
     with here:
         with there:
             first = [sys.executable, "-I", str(_HERE / "inside.py"), str(there.fileno())]
             process = subprocess.Popen(  # noqa: S603 - the user's own program
-                [*first, ",".join(map(str, ports)), *command],
-                env={**environment, **access.variables},
+                [*first, str(plan_file), *command],
+                env=environment,
                 cwd=directory,
                 pass_fds=[there.fileno(), *descriptors],
                 stdin=subprocess.DEVNULL if is_captured else None,
@@ -124,18 +190,25 @@ def start(
                 stderr=subprocess.STDOUT if is_captured else None,
                 start_new_session=is_captured,
             )
-        failure, listeners, *_ = socket.recv_fds(here, _MESSAGE_BYTES_MAX, len(ports))
-        if listeners:
-            failure = here.recv(_MESSAGE_BYTES_MAX)  # It is empty if the program has started.
-    if listeners and not failure:
-        sockets = [socket.socket(fileno=one) for one in listeners]
-        return Launched(process, dict(zip(sockets, ports.values(), strict=True)), key[0])
+        message, received, *_ = socket.recv_fds(here, _MESSAGE_BYTES_MAX, _SOCKETS_MAX)
+        # The second message is empty if the program has started.
+        failure = here.recv(_MESSAGE_BYTES_MAX) if received else message
+    if received and not failure:
+        return process, [socket.socket(fileno=one) for one in received], message.decode()
     process.communicate()
-    for listener in listeners:
-        os.close(listener)
-    if listeners:  # The namespace exists, so the command itself could not be executed.
+    for descriptor in received:
+        os.close(descriptor)
+    if received:  # The namespace exists, so the command itself could not be executed.
         raise _not_executable(command[0], failure.decode())
     raise _no_isolation(failure.decode() or "the process exited before its network was set up")
+
+
+def _without_names(reason: str) -> str:
+    return (
+        f"the exchanges' own URLs do not work on this system ({reason}). The program is still"
+        " isolated. It can use the base URLs, FIX or a redirected Python SDK"
+        " (docs/bots.md, Systems that do not allow mounts)."
+    )
 
 
 def _not_executable(program: str, reason: str) -> InvalidArgument:

@@ -1,8 +1,9 @@
 """Redirects SDKs to the venue, with its addresses and keys, in each Python program of a bot.
 
 Python runs this file at its start, because `launch.py` adds this folder to PYTHONPATH; it imports
-nothing of this package, and the installed SDKs stay unchanged. Addresses that it does not know
-cannot be reached: the kernel refuses them.
+nothing of this package, and the installed SDKs stay unchanged. Unlike the exchanges' names, the
+redirection works without mounts, for any configured URL, and for a bot that has no key. This file
+also makes certifi trust the certificate of those names.
 """
 
 import functools
@@ -20,6 +21,7 @@ from typing import Any, Final
 _AT: Final = os.environ["QUORATE_VENUE"]
 _STREAMS: Final = f"ws://{_AT}/binance/stream"
 _KEY: Final = os.environ["QUORATE_KEY_ID"], os.environ["QUORATE_SECRET"]
+_CCXT_DIALECTS: Final = {"binanceus": "binance"}
 
 
 def turned(value: Any, dialect: str = "binance") -> Any:  # type: ignore[explicit-any]  # any SDK's
@@ -37,7 +39,7 @@ def _ccxt(module: ModuleType) -> None:
 
     def begin(exchange: Any, *config: Any) -> None:  # type: ignore[explicit-any]
         make(exchange, *config)
-        exchange.urls = turned(exchange.urls, exchange.id)
+        exchange.urls = turned(exchange.urls, _CCXT_DIALECTS.get(exchange.id, exchange.id))
         exchange.apiKey, exchange.secret = _KEY
 
     module.Exchange.__init__ = begin
@@ -81,10 +83,19 @@ def _binance(module: ModuleType) -> None:
     _given("binance")(module)
 
 
+def _certifi(module: ModuleType) -> None:
+    """Many HTTP clients trust only certifi's bundle, which no variable can replace."""
+    if bundle := os.environ.get("QUORATE_CA_FILE"):
+        from pathlib import Path  # noqa: PLC0415 - every Python program of the bot loads this file
+
+        vars(module).update(where=lambda: bundle, contents=Path(bundle).read_text)
+
+
 class _Finder(importlib.abc.MetaPathFinder):
     """Changes certain modules right after they are loaded."""
 
     changes: Final[dict[str, Callable[[ModuleType], None]]] = {
+        "certifi.core": _certifi,
         "ccxt.base.exchange": _ccxt,
         "ccxt.async_support.base.exchange": _ccxt,
         "binance.base_client": _binance,
