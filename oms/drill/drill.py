@@ -28,7 +28,8 @@ _REPEATS_MAX: Final = 2
 
 def run_drill(options: Options, config: VenueConfig, is_interrupted: Callable[[], bool]) -> str:
     """Return "passed", "failed" or "inconclusive". Raises: QuorateError, StartCanceled."""
-    check_isolation()
+    if limitation := check_isolation():
+        terminal.show_limitation(limitation)
     workspace = Workspace(
         options.directory, [options.out, *(options.out / name for name in files.NAMES)]
     )

@@ -23,6 +23,10 @@ def clear_waiting() -> None:
         print(_ERASE_LINE, end="", flush=True)
 
 
+def show_limitation(text: str) -> None:
+    print(textwrap.fill(f"Warning: {text}", _WIDTH), flush=True)
+
+
 def show_progress(judged: Judged) -> None:
     rules = [
         f"{one.rule} (provisional)" if one.rule == "duplicate-order" else one.rule

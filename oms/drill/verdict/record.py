@@ -96,6 +96,14 @@ class Note(NamedTuple):
     text: str
 
 
+class Obstacle(NamedTuple):
+    """What may have kept the program from trading. `report/obstacles.py` has the kinds."""
+
+    t: float
+    kind: str
+    text: str
+
+
 class Exit(NamedTuple):
     """The program's exit, with the code that a shell would report."""
 
@@ -115,6 +123,7 @@ class Run:
     prices: list[Price] = field(default_factory=list)
     faults: list[Note] = field(default_factory=list)
     output: list[Note] = field(default_factory=list)
+    obstacles: list[Obstacle] = field(default_factory=list)  # Those in the program's network.
     hidden_order_id: int = 0  # The fault has hidden the outcome of this order.
     hidden_t: float | None = None  # When that happened, unless it was at the order's acceptance.
     watched_order_id: int = 0  # The program is expected to cancel this order.
