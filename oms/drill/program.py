@@ -21,7 +21,7 @@ from oms.drill.options import READ
 from oms.drill.output import Output
 from oms.drill.probe import read_probe
 from oms.drill.tap import Tap
-from oms.drill.verdict.record import Exit, Reading, Run
+from oms.drill.verdict.record import Exit, Obstacle, Reading, Run
 from oms.errors import InvalidArgument
 from oms.testvenue.bots import launch
 
@@ -75,8 +75,11 @@ class Program:
                 directory=setup.directory,
                 is_captured=True,
                 descriptors=[theirs.fileno()],
+                on_obstacle=self._note_obstacle,
             )
             unless_started.pop_all()
+        if self._launched.limitation:
+            self._note_obstacle("mounts", self._launched.limitation)
         self._threads = [
             threading.Thread(target=self._guarded, args=[work], daemon=True)
             for work in (self._forward, self._read_output, self._read_events)
@@ -109,6 +112,9 @@ class Program:
 
     def _forward(self) -> None:
         asyncio.run(self._tap.serve(self._launched))
+
+    def _note_obstacle(self, kind: str, text: str) -> None:
+        self._run.obstacles.append(Obstacle(time.monotonic() - self._origin, kind, text))
 
     def _read_output(self) -> None:
         assert self._launched.process.stdout is not None

@@ -10,6 +10,7 @@ from typing import Final, NamedTuple, get_args
 from oms.drill.options import Options
 from oms.drill.report.advice import advice
 from oms.drill.report.masking import Masker
+from oms.drill.report.obstacles import obstacles, remedy
 from oms.drill.verdict.judge import Judged, Verdict, unusable
 from oms.drill.verdict.positions import Positions, number_text, position_text
 from oms.drill.verdict.record import Finding, Kind, OrderUpdate, Position, Run
@@ -87,8 +88,12 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
     marks = [_mark(one, run) for one in judged.findings]
     timeline = sorted([*_entries(run), *marks], key=lambda entry: entry.t)
     is_unusable = not judged.has_fault and bool(unusable(judged))
+    hint = ""
     if is_unusable and not judged.failures:
-        story = timeline[-_LAST_LINES:]
+        found = obstacles(run)
+        story = [Entry(one.t, "OBSTACLE", one.text) for one in found]
+        story += [one for one in timeline if one.source != "network"][-_LAST_LINES:]
+        hint = remedy(found[0]) if found else ""
     else:
         minor = {"WARNING"} if judged.failures else set()
         story = _around_marks(
@@ -112,7 +117,7 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
         findings=[one._replace(text=masker.line(one.text)) for one in judged.findings],
         timeline=safe(timeline),
         story=safe(story),
-        advice=advice(run.name, rules[0], is_fix=is_fix) if rules else "",
+        advice=hint or (advice(run.name, rules[0], is_fix=is_fix) if rules else ""),
         repeat=masker.masked(options.repeating(run.name)) if judged.has_fault else "",
         real=list(zip((fill.t for fill in positions.fills), positions.after, strict=True)),
         believed=[(one.ended_t, one.position) for one in run.readings if one.position is not None],
@@ -138,6 +143,7 @@ def _entries(run: Run) -> Iterator[Entry]:
                 text += f" (for {one.request.text})"  # The story leaves out that request.
             yield Entry(one.t, source, text, bool(one.kind & Kind.ROUTINE), one.is_lost)
     yield from (Entry(note.t, "FAULT", note.text) for note in run.faults)
+    yield from (Entry(one.t, "network", one.text, is_routine=True) for one in run.obstacles)
     positions = iter(Positions(run).after)
     for update in run.updates:
         held = next(positions).get(update.symbol, Decimal(0)) if update.fill else Decimal(0)

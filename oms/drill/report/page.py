@@ -22,7 +22,7 @@ _STYLE: Final = """
 main { max-width: 1000px; overflow-wrap: anywhere }
 a { color: inherit }
 th { white-space: nowrap }
-.failed, .failure { --own: var(--bad) }
+.failed, .failure, .obstacle { --own: var(--bad) }
 .warning { --own: var(--weak) }
 .passed { --own: var(--good) }
 .not-exercised { --own: var(--soft) }
@@ -55,7 +55,7 @@ p.reply::after { left: -5px; border-right: 9px solid }
 .exchange :is(p.venue, p.probe, p.output) {
   width: fit-content; max-width: 85%; background: var(--page) }
 .exchange p.venue { margin-left: auto; color: var(--p50) }
-.exchange :is(p.fault, p.failure, p.warning) {
+.exchange :is(p.fault, p.failure, p.warning, p.obstacle) {
   margin: 0 8px; border: 1.5px solid; border-radius: 6px; color: var(--own); font-weight: 600;
   text-align: center }
 @media (max-width: 600px) {

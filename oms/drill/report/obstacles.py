@@ -1,0 +1,63 @@
+"""Finds what kept a program from trading, so that an inconclusive drill can name it first.
+
+The launcher records the obstacles in the program's network, and the others are among the venue's
+responses. `content.py` calls this module, which depends only on its arguments.
+"""
+
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from oms.drill.verdict.record import Kind, Message, Obstacle, Run
+
+OF_EACH_KIND_MAX: Final = 5
+_FIRST_ERROR_STATUS: Final = 400
+_NOT_OFFERED: Final = re.compile(r" -1104 |is not supported by this venue")
+_FIX_REJECTION: Final = re.compile(r"ExecutionReport .*\b150=8\b|(BusinessMessage)?Reject ")
+# The later a program meets an obstacle, the more likely it is the cause. For example, a program
+# whose order is rejected has survived the names that did not resolve.
+_REMEDIES: Final = {
+    "order": "Change the order, or use --config for other symbols, filters or balances.",
+    "endpoint": "The venue has only a subset of each API (docs/bots.md). If the program can do"
+    " without the request, turn it off in the program's settings.",
+    "protocol": "The exchanges' names accept only HTTP/1.1 and WebSockets.",
+    "handshake": "The program probably has its own list of certificate authorities. Make it trust"
+    " the file in QUORATE_CA_FILE, or give it the base URLs (docs/bots.md, Built-in URLs and"
+    " keys).",
+    "name": "Only the names of Binance and Alpaca exist in a drill. Turn off the program's other"
+    " services, such as notifications and price sources.",
+    "mounts": "Give the program the base URLs, or run the drill on a system that allows mounts.",
+}
+
+
+def obstacles(run: Run) -> list[Obstacle]:
+    """Return the distinct obstacles of a run without a fault, the most likely cause first."""
+    if run.updates and not (run.exit and run.exit.code):
+        return []  # The program has traded and has not failed, so nothing was in its way.
+    first: dict[str, Obstacle] = {}
+    for obstacle in (*run.obstacles, *_in_responses(run)):
+        first.setdefault(obstacle.text, obstacle)
+    return [
+        obstacle
+        for kind in _REMEDIES
+        for obstacle in [one for one in first.values() if one.kind == kind][:OF_EACH_KIND_MAX]
+    ]
+
+
+def remedy(obstacle: Obstacle) -> str:
+    return _REMEDIES[obstacle.kind]
+
+
+def _in_responses(run: Run) -> Iterator[Obstacle]:
+    for response in run.received:
+        if _rejects_order(response):
+            yield Obstacle(response.t, "order", f"an order was rejected: {response.text}")
+        elif response.status >= _FIRST_ERROR_STATUS and _NOT_OFFERED.search(response.text):
+            yield Obstacle(response.t, "endpoint", f"a request is not supported: {response.text}")
+
+
+def _rejects_order(response: Message) -> bool:
+    if response.api == "fix":
+        return bool(_FIX_REJECTION.match(response.text))
+    is_for_order = response.request is not None and Kind.ORDER in response.request.kind
+    return is_for_order and response.status >= _FIRST_ERROR_STATUS
