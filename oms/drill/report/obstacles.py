@@ -11,7 +11,7 @@ from typing import Final
 from oms.drill.verdict.record import Kind, Message, Obstacle, Run
 
 OF_EACH_KIND_MAX: Final = 5
-_FIRST_ERROR_STATUS: Final = 400
+_REJECTIONS: Final = range(400, 500)
 _NOT_OFFERED: Final = re.compile(r" -1104 |is not supported by this venue")
 _FIX_REJECTION: Final = re.compile(r"ExecutionReport .*\b150=8\b|(BusinessMessage)?Reject ")
 # The later a program meets an obstacle, the more likely it is the cause. For example, a program
@@ -52,7 +52,7 @@ def _in_responses(run: Run) -> Iterator[Obstacle]:
     for response in run.received:
         if _rejects_order(response):
             yield Obstacle(response.t, "order", f"an order was rejected: {response.text}")
-        elif response.status >= _FIRST_ERROR_STATUS and _NOT_OFFERED.search(response.text):
+        elif response.status in _REJECTIONS and _NOT_OFFERED.search(response.text):
             yield Obstacle(response.t, "endpoint", f"a request is not supported: {response.text}")
 
 
@@ -60,4 +60,4 @@ def _rejects_order(response: Message) -> bool:
     if response.api == "fix":
         return bool(_FIX_REJECTION.match(response.text))
     is_for_order = response.request is not None and Kind.ORDER in response.request.kind
-    return is_for_order and response.status >= _FIRST_ERROR_STATUS
+    return is_for_order and response.status in _REJECTIONS

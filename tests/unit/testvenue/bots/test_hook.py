@@ -117,6 +117,15 @@ def test_ccxts_asyncio_side_finds_the_venue(run) -> None:
     assert said == "/binance/api/v3/time ID ws://VENUE/binance/stream/ws"
 
 
+def test_ccxts_binance_us_uses_the_binance_api(run) -> None:
+    bot = """
+from ccxt.base.exchange import Exchange
+print(Exchange({"apiKey": ""}).urls["api"]["public"])
+"""
+    said = run(bot, ccxt__base__exchange=CCXT.replace('"binance"', '"binanceus"'))
+    assert said == "http://VENUE/binance/api/v3"
+
+
 def test_clients_get_the_venues_address_and_key_however_a_bot_says_others(run) -> None:
     bot = """
 from alpaca_trade_api.rest import REST
