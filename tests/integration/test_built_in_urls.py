@@ -221,8 +221,7 @@ def test_a_whole_drill_needs_no_privilege(tmp_path):
 
 
 def test_a_whole_drill_without_mounts_says_what_works(tmp_path):
-    program = ISOLATED + "socket.getaddrinfo('api.binance.com', 443)"
-    command = restricted("no-mounts", *drill_command(sys.executable, "-c", program))
+    command = restricted("no-mounts", *drill_command(sys.executable, "-c", ISOLATED))
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 3
     assert done.stdout.startswith("Warning: the exchanges' own URLs do not work on this system")

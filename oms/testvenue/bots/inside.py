@@ -22,7 +22,7 @@ _CLONE_NEWNET: Final = 0x40000000
 _CLONE_NEWNS: Final = 0x20000
 _MS_BIND: Final = 0x1000
 _MS_REC: Final = 0x4000
-_MS_SLAVE: Final = 0x80000
+_MS_ONE_WAY: Final = 0x80000  # Mounts propagate from the host, and never to it.
 _SIOCSIFFLAGS: Final = 0x8914
 _IFF_UP: Final = 1
 _RESOLVER: Final = ("127.0.0.1", 53)
@@ -44,7 +44,7 @@ def leave_network() -> None:
 def cover_files(mounts: Mapping[str, str]) -> None:
     """Mount a file over each path, in a new mount namespace. Raises: OSError."""
     _check(_LIBC.unshare(_CLONE_NEWNS), "create a mount namespace")
-    _mount(None, "/", _MS_REC | _MS_SLAVE)
+    _mount(None, "/", _MS_REC | _MS_ONE_WAY)
     for path, file in mounts.items():
         _mount(os.fsencode(file), path, _MS_BIND)
 

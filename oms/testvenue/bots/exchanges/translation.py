@@ -23,7 +23,7 @@ _REMOVED_HEADERS: Final = (b"origin", b"sec-websocket-extensions", b"transfer-en
 
 
 class Untranslatable(Exception):
-    """The bytes are not HTTP/1.1 or WebSocket frames for an exchange. The argument says why."""
+    """The bytes are not HTTP/1.1 or WebSocket frames for an exchange. The text is the reason."""
 
 
 class Translator:
