@@ -179,6 +179,10 @@ import contextlib, time
 own_roots = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 order = f"symbol=SOLUSDT&side=BUY&type=MARKET&quantity=0.001&timestamp={time.time_ns() // 10**6}"
 trusting = ssl.create_default_context()
+with socket.create_connection(("api.binance.com", 443)) as silent:
+    silent.sendall(bytes([22, 3, 1]))  # A handshake begins, and ends without an alert.
+    silent.shutdown(socket.SHUT_WR)
+    silent.recv(100)
 for url, body, context in (
     ("https://prices.invalid/", None, trusting),
     ("https://stream.binance.com:9443/", None, own_roots),
@@ -200,11 +204,12 @@ def test_an_inconclusive_drill_names_the_obstacles_first(drill_of):
     lines = [
         line.split(None, 2)[1:] for line in terminal.explanation(*report.scenarios).split("\n")
     ]
-    assert [source for source, _ in lines[:6]] == ["OBSTACLE"] * 5 + ["output"]
-    order, binance, alpaca, handshake, name = (text for _, text in lines[:5])
+    assert [source for source, _ in lines[:7]] == ["OBSTACLE"] * 6 + ["output"]
+    order, binance, alpaca, silent, handshake, name = (text for _, text in lines[:6])
     assert order == "an order was rejected: 400 -1013 Filter failure: LOT_SIZE"
     assert binance.startswith("a request is not supported: 400 -1104 GET /sapi/v1/mining/")
     assert "GET /v2/nothing is not supported" in alpaca
+    assert silent.endswith("failed: the program closed the connection")
     assert handshake == "the TLS handshake with stream.binance.com failed: tlsv1 alert unknown ca"
     assert name == "the name prices.invalid does not resolve"
 

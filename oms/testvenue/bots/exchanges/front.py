@@ -93,6 +93,7 @@ def _host(session: Session) -> str:
 
 
 def _reason(error: OSError) -> str:
-    if isinstance(error, ssl.SSLError) and not isinstance(error, ssl.SSLEOFError):
-        return (error.reason or str(error)).lower().replace("_", " ")
+    """Node.js sends no alert if it rejects a certificate."""
+    if isinstance(error, ssl.SSLError) and error.reason and "EOF" not in error.reason:
+        return error.reason.lower().replace("_", " ")
     return "the program closed the connection"
