@@ -59,7 +59,7 @@ class _Plan(NamedTuple):
     ports: Sequence[int]
     mounts: Mapping[str, str]
     variables: Mapping[str, str]
-    tls_addresses: Sequence[Address] = tuple((names.ADDRESS, port) for port in names.TLS_PORTS)
+    tls_addresses: Sequence[Address] = names.TLS_ADDRESSES
 
 
 class Launched(NamedTuple):

@@ -16,6 +16,7 @@ from cryptography.hazmat.primitives.serialization import (
     PrivateFormat,
     pkcs12,
 )
+from cryptography.x509.oid import ExtendedKeyUsageOID
 
 from oms.testvenue.bots.exchanges.names import DOMAINS, ZONES
 
@@ -55,7 +56,7 @@ def create_certificates() -> Certificates:
         .sign(authority_key, hashes.SHA256())
     )
     names = [x509.DNSName(name) for zone in ZONES for name in (zone, f"*.{zone}")]
-    usage = x509.ExtendedKeyUsage([x509.ExtendedKeyUsageOID.SERVER_AUTH])
+    usage = x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH])
     server = (
         _builder(_SERVER, server_key.public_key(), issuer_key=authority_key.public_key())
         .add_extension(x509.SubjectAlternativeName(names), critical=False)

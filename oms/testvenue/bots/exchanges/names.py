@@ -24,7 +24,7 @@ ZONES: Final = (
     "data.sandbox.alpaca.markets",
 )
 ADDRESS: Final = "127.0.0.2"  # The venue's own ports, which can be any, are at 127.0.0.1.
-TLS_PORTS: Final = (443, 9443)
+TLS_ADDRESSES: Final = ((ADDRESS, 443), (ADDRESS, 9443))
 
 _HEADER_BYTES: Final = 12
 _LABEL_BYTES_MAX: Final = 63
