@@ -55,6 +55,7 @@ with (
     print("event", next(one["c"] for one in events if one["e"] == "executionReport"))
 
 print("without a key", request(alpaca, "GET", "/v2/account", {})[0])
+print("ticket", alpaca.sock.session.has_ticket)
 for age_ms in (100_000, 0):
     timestamp = time.time_ns() // 10**6 - age_ms
     query = f"symbol=OAK&origClientOrderId=mine&recvWindow=60000&timestamp={timestamp}&signature=1"

@@ -24,6 +24,9 @@ def server_context(server_pem: bytes, folder: Path) -> ssl.SSLContext:
         file.write(server_pem)
         context.load_cert_chain(file.name)
     context.set_alpn_protocols(["http/1.1"])
+    # A client that reads and writes in two threads, as that of `websockets` does, can lose its
+    # first request if a session ticket arrives at the same moment.
+    context.num_tickets = 0
     context.sni_callback = lambda tls, name, _: _server_names.__setitem__(tls, name)
     return context
 
