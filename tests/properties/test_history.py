@@ -13,6 +13,7 @@ from oms._core.engine import Engine as Core
 from oms.config import SettingsError
 from oms.history.checks import CHECKS, faults
 from oms.history.following import open_projector
+from oms.history.order_rows import e4
 from oms.history.store import Store
 from oms.messages.commands import Login, Logout
 from oms.reference.engine import Engine
@@ -93,6 +94,47 @@ def test_tables_are_those_of_the_log(number: int | str, tmp_path: Path) -> None:
     assert {(order, left // 10 ** (4 - scales[of])) for order, left, of in kept} == live
     whole.close()
     broken.close()
+
+
+@pytest.mark.parametrize("number", range(3))
+def test_the_current_balances_are_the_engines_although_few_are_written(number, tmp_path):
+    seed = f"{seed_of_this_run()}.{number}"
+    print(f"QUORATE_SEED={seed_of_this_run()} number {number}")
+    dice = random.Random(f"{seed} commits")
+    with closing(Store(tmp_path / "tables")) as store:
+        projector = open_projector(store, "1", lambda _: iter(()))
+        for entry in enumerate(random_log(seed), 1):
+            projector.apply(*entry)
+            if dice.random() < 0.5:
+                continue
+            has_balances = dice.random() < 0.5
+            try:
+                projector.commit(has_balances=has_balances)
+            except SettingsError as error:  # The generator also reaches the limits of numbers.
+                if "exceeds 2^63" not in str(error):
+                    raise
+                return
+            if has_balances:
+                assert stored_balances(store.db) == balances_in(projector.engine), entry[0]
+
+
+def stored_balances(db):
+    cash = "SELECT account_id, currency_id, cash_e4, hold_e4 FROM balances WHERE trading_date = 0"
+    shares = """SELECT account_id, instrument_id, cost_e4, realised_e4, unrealised_e4
+        FROM positions WHERE trading_date = 0"""
+    return {*db.execute(cash), *db.execute(shares)}
+
+
+def balances_in(engine):
+    found = set()
+    for account in engine.directory().accounts:
+        view = engine.account(account.account_id)
+        found |= {(view.account_id, one.currency_id, one.cash, one.hold) for one in view.balances}
+        found |= {
+            (view.account_id, one.instrument_id, one.cost, one.realised, e4(one.unrealised, 1))
+            for one in view.positions
+        }
+    return found
 
 
 def test_a_login_that_is_repeated_after_its_end_stays_ended(tmp_path: Path) -> None:

@@ -189,9 +189,9 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
 
 
 def _say_if_incomplete(store: Store) -> None:
-    """Every complete update ends by storing the engine's state."""
+    """Every complete update ends by storing the current balances."""
     reached = store.progress()
-    if reached is not None and store.state_index >= reached.log_index:
+    if reached is not None and store.balanced_index >= reached.log_index:
         return
     end = "is empty"
     if reached is not None:

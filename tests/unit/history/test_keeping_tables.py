@@ -14,8 +14,9 @@ from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.cli.main import app
 from oms.cli.report import tables as report_tables
 from oms.config import SettingsError
-from oms.history.following import Keeper
-from oms.history.store import FILE
+from oms.history import projector
+from oms.history.following import Keeper, open_projector
+from oms.history.store import FILE, Store
 from oms.messages.enums import PostOnly
 from oms.messages.records import BATCH_HEADER
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
@@ -127,6 +128,43 @@ def test_what_one_program_has_left_undone_another_one_does(
         assert "no " not in said("check", "--file", log, "--store", tmp_path)
         with closing(sqlite3.connect(tmp_path / FILE)) as db:
             assert db.execute(held).fetchall() == [(3, 110_0000)]
+
+
+def test_current_balances_without_a_state_are_a_complete_update(tmp_path, days, monkeypatch):
+    def note():
+        return CliRunner().invoke(app, ["report", "fills", "--store", str(tmp_path)]).stderr
+
+    monkeypatch.setattr(projector, "SMALL_STATE_BYTES", 0)
+    with closing(Keeper(tmp_path / FILE, CLUSTER_ID, days.read)) as keeper:
+        keeper.turn(lambda: 0.0)
+        days.order("EAST", BUY, 10, "9.00")
+        keeper.turn(lambda: 0.0)
+        assert "its last update is not complete" in note()
+        keeper.turn(lambda: 10.0)
+    assert rows(tmp_path, "state")[0][1] < len(days.entries)
+    assert note() == ""
+    assert "no " not in said("check", "--store", tmp_path)
+
+
+def test_an_order_rewrites_only_the_balances_that_it_changes(tmp_path, days):
+    def accounts_written():
+        store.db.execute("DELETE FROM written")
+        for entry in days.read(writer.next_index):
+            writer.apply(*entry)
+        writer.commit(has_balances=True)
+        return {account_id for (account_id,) in store.db.execute("SELECT * FROM written")}
+
+    with closing(Store(tmp_path / FILE)) as store:
+        store.db.executescript("""
+            CREATE TEMP TABLE written (account_id);
+            CREATE TEMP TRIGGER noting AFTER INSERT ON main.balances BEGIN
+              INSERT INTO written VALUES (new.account_id); END""")
+        writer = open_projector(store, CLUSTER_ID, days.read)
+        assert accounts_written() >= {1, 2, 3}
+        days.order("EAST", BUY, 10, "10.00")
+        assert accounts_written() == {3}
+        days.order("STH", SELL, 10, "10.00")  # The price stays the same.
+        assert accounts_written() == {2, 3}
 
 
 def test_a_venue_begins_in_several_entries(tmp_path: Path, days: DaysByHand) -> None:

@@ -24,7 +24,7 @@ def test_work_rests_after_each_slice_until_the_turn_is_late():
     assert pacing.PACED_S - 2 * pacing.SLICE_S < rests[-1] < pacing.PACED_S
 
 
-def test_a_large_state_is_stored_when_the_venue_is_quiet_or_the_day_changes(tmp_path, monkeypatch):
+def test_a_large_state_is_stored_only_after_many_events_or_a_change_of_day(tmp_path, monkeypatch):
     monkeypatch.setattr(projector, "SMALL_STATE_BYTES", 0)
     days, times = DaysByHand("2026-03-02 14:00:00"), itertools.count(step=10)
     query = "SELECT p.log_index, s.log_index = p.log_index FROM progress AS p, state AS s"
@@ -41,7 +41,11 @@ def test_a_large_state_is_stored_when_the_venue_is_quiet_or_the_day_changes(tmp_
         assert stores_state()
         days.order("NRTH", BUY, 10, "10.00")
         assert not stores_state()
-        assert stores_state()
+        assert keeper.turn(lambda: next(times)) is None  # A quiet venue causes no further work.
+        days.order("NRTH", BUY, 10, "10.00")
+        with monkeypatch.context() as patch:
+            patch.setattr(projector, "STATE_BYTES_PER_EVENT", 1 << 30)
+            assert stores_state()
         days.end_day()
         days.start_day(20260303, "2026-03-03 00:00:00")
         assert stores_state()
