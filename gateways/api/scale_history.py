@@ -10,7 +10,7 @@ from collections import defaultdict
 from typing import Final, NamedTuple
 
 from oms.messages.event_records import Event
-from oms.messages.views import Directory
+from oms.messages.views import Directory, InstrumentView
 
 _SCALES: Final = """
 SELECT n.id, n.name, n.log_index, a.time_ns
@@ -44,27 +44,36 @@ class ScaleHistory:
         self.stored = StoredScales(0, 0, {}, {})
         self._observed: defaultdict[int, list[Period]] = defaultdict(list)
         self._periods: dict[int, tuple[Period, ...]] = {}
-        # A new directory arrives before the event of its change, so these two can differ.
-        self._in_directory: dict[int, int] = {}
+        # A directory follows the event of its change, and can also contain later changes. These
+        # two can therefore differ in both directions.
+        self._in_directory: dict[int, InstrumentView] = {}
         self._in_events: dict[int, int] = {}
+        self._last_change: Event | None = None
 
     def periods(self, instrument_id: int) -> tuple[Period, ...]:
         """The periods before that of the present scales, the oldest first."""
         return self._periods.get(instrument_id, ())
 
-    def use_directory(self, directory: Directory) -> None:
+    def use_directory(self, directory: Directory, event_seq: int) -> None:
+        """Take the changed rows of a directory that has arrived after this event."""
         for one in directory.instruments:
-            self._in_directory[one.instrument_id] = one.quantity_scale
+            self._in_directory[one.instrument_id] = one
             self._in_events.setdefault(one.instrument_id, one.quantity_scale)
+        if self._last_change is not None and self._last_change.event_seq == event_seq:
+            self._use_scale_after(self._last_change)
 
     def note_change(self, event: Event) -> None:
         """Apply the DIRECTORY_CHANGED event of a change of scales."""
         instrument_id = event.order_id
         ended = Period(event.timestamp_ns, self._in_events[instrument_id])
         self._observed[instrument_id].append(ended)
-        self._in_events[instrument_id] = self._in_directory[instrument_id]
-        self.changed_seq = event.event_seq
-        self._merge(instrument_id)
+        self.changed_seq, self._last_change = event.event_seq, event
+        self._use_scale_after(event)
+
+    def _use_scale_after(self, change: Event) -> None:
+        view = self._in_directory[change.order_id]
+        self._in_events[view.instrument_id] = view.quantity_scale_at(change.timestamp_ns)
+        self._merge(view.instrument_id)
 
     def use_stored(self, stored: StoredScales) -> None:
         """Prefer the database's periods, which also separate changes in quick succession."""

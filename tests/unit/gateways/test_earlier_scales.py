@@ -1,5 +1,7 @@
 """Fills keep their amounts after their instrument's decimal places have changed."""
 
+import pytest
+
 from oms.bounds import EVENT_BYTES, SCALE_CHANGES_MAX
 from oms.gateways.api import past_days
 from oms.link.directory import DirectoryIndex
@@ -8,7 +10,7 @@ from oms.messages.event_records import unpack_event
 from tests.unit.gateways.served_api import play
 from tests.unit.gateways.test_alpaca_account import OAK, fill, profit_of_the_day, without_shares
 from tests.unit.gateways.test_fix_plain import outbound
-from tests.unit.gateways.test_recovery import set_decimals
+from tests.unit.gateways.test_recovery import get, set_decimals
 from tests.unit.gateways.traded_market import TradedMarket
 
 
@@ -43,6 +45,21 @@ def test_alpacas_profit_counts_the_fills_in_both_scales(monkeypatch):
             await served.restart()
 
     monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0)
+    play(scenario)
+
+
+@pytest.mark.parametrize("reads_each", [True, False])
+def test_a_gateway_without_a_database_follows_successive_changes(reads_each):
+    async def scenario(served):
+        market, periods = TradedMarket(served), []
+        for digits in (2, 1, 1, 2, 0):
+            set_decimals(market, digits)
+            periods.append((market.now_ns, digits))
+            if reads_each or not digits:
+                await get(served, "instruments/OAK")
+        names = served.server._service.venue.names
+        assert [(at, names.label_at(OAK, at).quantity_scale) for at, _ in periods] == periods
+
     play(scenario)
 
 
