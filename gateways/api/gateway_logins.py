@@ -24,6 +24,7 @@ class GatewayLogins:
         self._sessions: dict[int, SessionView] = {}
         # By session_id, of its last login: its number, whether it has ended, the gateway's number.
         self._logins: dict[int, tuple[int, bool, int]] = {}
+        self._logged_in: dict[int, set[int]] = {}  # The IDs of the sessions, by gateway.
         reader.handlers[int(EventKind.SESSION_LOGGED_IN)] = self._note_login
         reader.handlers[_LOGGED_OUT] = self._note_login
 
@@ -35,25 +36,30 @@ class GatewayLogins:
 
     def gateways(self) -> list[c.Gateway]:
         """All with logins; those of HTTP and gRPC have names."""
-        found: dict[int, list[SessionView]] = {}
-        for session_id, (_, is_over, gateway_id) in self._logins.items():
-            session = self._sessions.get(session_id)
-            if session is not None and session.protocol != Protocol.ADMIN and not is_over:
-                found.setdefault(gateway_id, []).append(session)
-        return [_describe_gateway(found[number]) for number in sorted(found)]
+        return [
+            _describe_gateway(self._sessions[min(session_ids)], len(session_ids))
+            for _, session_ids in sorted(self._logged_in.items())
+        ]
 
     def _note_login(self, data: bytes, offset: int) -> None:
         kind, session_id, conn_epoch, gateway_id = _LOGIN.unpack_from(data, offset)
         self._set_login(session_id, (conn_epoch, kind == _LOGGED_OUT, gateway_id))
 
     def _set_login(self, session_id: int, login: tuple[int, bool, int]) -> None:
-        self._logins[session_id] = max(login, self._logins.get(session_id, login))
+        former = self._logins.get(session_id, login)
+        _, is_over, gateway_id = self._logins[session_id] = max(login, former)
+        if (session_ids := self._logged_in.get(former[2])) is not None:
+            session_ids.discard(session_id)
+            if not session_ids:
+                del self._logged_in[former[2]]
+        session = self._sessions.get(session_id)
+        if session is not None and session.protocol != Protocol.ADMIN and not is_over:
+            self._logged_in.setdefault(gateway_id, set()).add(session_id)
 
 
-def _describe_gateway(sessions: list[SessionView]) -> c.Gateway:
-    first = sessions[0]
+def _describe_gateway(first: SessionView, count: int) -> c.Gateway:
     if not first.options & SessionOption.ASKS_FOR_OTHERS:
-        return c.Gateway(Protocol(first.protocol).name, len(sessions))
+        return c.Gateway(Protocol(first.protocol).name, count)
     name = first.name.strip(" \0")
     is_grpc = name.startswith(KINDS["grpc"].letter)  # the log has one protocol for HTTP and gRPC
-    return c.Gateway("GRPC" if is_grpc else "HTTP", len(sessions), name)
+    return c.Gateway("GRPC" if is_grpc else "HTTP", count, name)

@@ -4,6 +4,7 @@ The table in `dialect.py` includes `ACCOUNT`.
 """
 
 from decimal import Decimal
+from functools import lru_cache
 from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
@@ -37,6 +38,13 @@ class Balance(NamedTuple):
     locked: Decimal = Decimal()
 
 
+class _Listed(NamedTuple):
+    """The assets of all symbols."""
+
+    quotes: frozenset[str]
+    zero_balances: dict[str, Balance]  # The keys are the base assets.
+
+
 def flag(request: DialectRequest, name: str) -> bool:
     """A boolean parameter, which is false by default. Raises: Refusal."""
     lowered = request._replace(parameters={name: request.parameters.get(name, "false").lower()})
@@ -47,13 +55,18 @@ def flag(request: DialectRequest, name: str) -> bool:
 
 
 def balances(names: Names, account: c.Account) -> dict[str, Balance]:
-    """The balances by asset, including those that are zero.
+    """The balances by asset, including those that are zero."""
+    own = _own_balances(names, account)
+    return own | _listed(names).zero_balances | own  # The account's own assets come first.
+
+
+def _own_balances(names: Names, account: c.Account) -> dict[str, Balance]:
+    """The balances of the account's currencies and positions.
 
     Cash is listed once. It is called USDT if any pair is quoted in that, and otherwise USD. An
     asset that is traded in several pairs has the sum of their positions.
     """
-    pairs = {symbol: assets(names, symbol) for symbol in names.symbols}
-    quotes = {quote for _, quote in pairs.values()}
+    quotes = _listed(names).quotes
     found: dict[str, Balance] = {}
 
     def add(asset: str, total: Decimal, locked: Decimal) -> None:
@@ -64,10 +77,21 @@ def balances(names: Names, account: c.Account) -> dict[str, Balance]:
         code = cash.currency or queries.CURRENCY
         add(f"{code}T" if f"{code}T" in quotes else code, Decimal(cash.cash), Decimal(cash.hold))
     for position in account.positions:
-        add(pairs[position.symbol][0], Decimal(position.qty), Decimal(position.open_sell_qty))
-    for base, _ in pairs.values():
-        found.setdefault(base, Balance())
+        base, _ = assets(names, position.symbol)
+        add(base, Decimal(position.qty), Decimal(position.open_sell_qty))
     return found
+
+
+def _nonzero_balances(names: Names, account: c.Account) -> dict[str, Balance]:
+    return {asset: one for asset, one in _own_balances(names, account).items() if any(one)}
+
+
+@lru_cache(maxsize=1)
+def _listed(names: Names) -> _Listed:
+    """A `Names` never changes, so the result is valid until the directory changes."""
+    pairs = [assets(names, symbol) for symbol in names.symbols]
+    zero_balances = dict.fromkeys((base for base, _ in pairs), Balance())
+    return _Listed(frozenset(quote for _, quote in pairs), zero_balances)
 
 
 async def update_time(request: DialectRequest, account: c.Account) -> int:
@@ -77,7 +101,7 @@ async def update_time(request: DialectRequest, account: c.Account) -> int:
     changes, commands = content.history.balance_changes, venue.recent_directory.commands
     account_id, seq, now_ns = content.states.account_id, int(account.seq), venue.requests.log_ns()
     await changes.read_database(venue.past_days, account_id, seq, commands, now_ns)
-    held = {asset: one for asset, one in balances(venue.names, account).items() if any(one)}
+    held = _nonzero_balances(venue.names, account)
     return changes.changed_ns(held, seq, commands, now_ns) // NS_PER_MS
 
 
@@ -86,6 +110,7 @@ async def _account(request: DialectRequest) -> object:
     view, account = await fees.read_account(request)
     rates = await _rates(request, view, account.seq)
     is_stopped = await queries.is_entry_stopped(request, view)
+    listing = _nonzero_balances if omits_zero else balances
     return {
         "makerCommission": round(Decimal(rates["maker"]) * _BASIS_POINTS),
         "takerCommission": round(Decimal(rates["taker"]) * _BASIS_POINTS),
@@ -106,8 +131,7 @@ async def _account(request: DialectRequest) -> object:
                 "free": write_amount(balance.free),
                 "locked": write_amount(balance.locked),
             }
-            for asset, balance in balances(request.call.venue.names, account).items()
-            if any(balance) or not omits_zero
+            for asset, balance in listing(request.call.venue.names, account).items()
         ],
         "permissions": ["SPOT"],
         "uid": asker.user.user_id,
