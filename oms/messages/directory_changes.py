@@ -48,7 +48,7 @@ ROWS: Final[dict[int, Rows]] = {
     K.GRANT: Rows.USER,
     K.SET_LIMITS: Rows.NONE,  # An account's row has no limits.
     K.SET_INSTRUMENT: Rows.INSTRUMENT,
-    K.ADD_CURRENCY: Rows.INSTRUMENTS,  # Readers keep the currency's code with each instrument.
+    K.ADD_CURRENCY: Rows.NONE,  # `changes_in` makes an exception for the first currency.
     K.SET_TICKS: Rows.INSTRUMENTS,  # The ID is the table's, even if an instrument adopts the table.
     K.SET_SCALES: Rows.INSTRUMENT,
     K.SET_RULES: Rows.ALL,
@@ -115,7 +115,12 @@ def changes_in(data: bytes) -> Iterator[Change]:
     kinds, place = data[::EVENT_BYTES], -1
     while (place := kinds.find(EventKind.DIRECTORY_CHANGED, place + 1)) >= 0:
         event_seq, row_id, command = _CHANGE.unpack_from(data, place * EVENT_BYTES)
-        yield Change(event_seq, ROWS.get(command, Rows.ALL), row_id)
+        rows = ROWS.get(command, Rows.ALL)
+        # Readers keep a currency's code with each instrument. Only the first currency gets its code
+        # when instruments can already use it.
+        if command == K.ADD_CURRENCY and row_id == 1:
+            rows = Rows.INSTRUMENTS
+        yield Change(event_seq, rows, row_id)
 
 
 def changed_rows(changes: Iterable[Change]) -> RowSelection | None:
