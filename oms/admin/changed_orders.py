@@ -1,22 +1,22 @@
-"""Tells the administrator which orders a split, dividend or delisting has changed."""
+"""Tells the administrator what a split, dividend or delisting has paid, and changed in orders."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable
 from typing import Final, NamedTuple, TypeVar
 
 import msgspec
 
+from oms.admin.action_events import read_events
 from oms.admin.closed_day import CLOSED_DAY_WARNING
 from oms.admin.defined.money import Posted
 from oms.admin.operation import Plan, Result
+from oms.admin.payments_made import payout_note
 from oms.admin.session import AdminRejected, AdminSession, AdminUnavailable
-from oms.bounds import EVENT_BYTES
 from oms.messages import admin_commands as ac
 from oms.messages import link
 from oms.messages.enums import EventKind
-from oms.messages.event_records import Event, unpack_event
+from oms.messages.event_records import Event
 from oms.messages.reasons import CancelReason, RestatedReason
 
-_ORDER_CHANGES: Final = frozenset({EventKind.ORDER_RESTATED, EventKind.ORDER_CANCELED})
 _RESTATEMENTS: Final = frozenset({RestatedReason.SPLIT, RestatedReason.DIVIDEND})
 _CANCELS: Final = frozenset({CancelReason.SPLIT, CancelReason.DIVIDEND, CancelReason.DELISTED})
 
@@ -31,8 +31,8 @@ class _Counts(NamedTuple):
 def send_and_count(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_R]], _R]) -> _R:
     """Send a plan, and complete the notes of a corporate action from its events.
 
-    A dividend or delisting gets the number of changed orders. The warning about a closed day is
-    removed if no order has changed.
+    A dividend or delisting gets the total of its payments and the number of changed orders. The
+    warning about a closed day is removed if no order has changed.
     """
     command = plan.commands[-1] if plan.commands else None
     is_payment = isinstance(command, ac.PayDividend | ac.Delist)
@@ -43,8 +43,15 @@ def send_and_count(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_
     result = send(plan)
     if isinstance(result, Posted) and result.is_repeat:
         return result
-    counts = _count(session, command.instrument_id, range(before + 1, result.event_seq))
-    notes = [note for note in result.notes if note != CLOSED_DAY_WARNING]
+    counts, notes = None, [note for note in result.notes if note != CLOSED_DAY_WARNING]
+    try:
+        events = read_events(session, command.instrument_id, range(before + 1, result.event_seq))
+        counts = _count(events.order_changes)
+        if not isinstance(command, ac.SplitShares):
+            notes.insert(0, payout_note(session, command, events.payments))
+    except (AdminRejected, AdminUnavailable) as error:  # An error would hide that it was applied.
+        if is_payment:
+            notes.append(f"the payments were made, but their total could not be read: {error.why}")
     if is_payment:
         notes.append(_text(counts, is_dividend=isinstance(command, ac.PayDividend)))
     if CLOSED_DAY_WARNING in result.notes and (counts is None or any(counts)):
@@ -52,36 +59,16 @@ def send_and_count(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_
     return msgspec.structs.replace(result, notes=tuple(notes))
 
 
-def _count(session: AdminSession, instrument_id: int, seqs: range) -> _Counts | None:
-    """Return None if the events cannot be read. An error would hide that the command is applied."""
+def _count(order_changes: Iterable[Event]) -> _Counts:
     restated = canceled = 0
-    try:
-        for event in _order_changes(session, seqs):
-            if event.instrument_id != instrument_id:
-                continue
-            if event.kind == EventKind.ORDER_RESTATED:
-                restated += event.reason in _RESTATEMENTS
-            elif event.reason in _CANCELS:
-                canceled += 1
-            elif canceled and event.reason == CancelReason.LINKED:  # It follows from such a cancel.
-                canceled += not event.leaves_qty
-    except (AdminRejected, AdminUnavailable, EOFError):
-        return None
+    for event in order_changes:
+        if event.kind == EventKind.ORDER_RESTATED:
+            restated += event.reason in _RESTATEMENTS
+        elif event.reason in _CANCELS:
+            canceled += 1
+        elif canceled and event.reason == CancelReason.LINKED:  # It follows from such a cancel.
+            canceled += not event.leaves_qty
     return _Counts(restated, canceled)
-
-
-def _order_changes(session: AdminSession, seqs: range) -> Iterator[Event]:
-    seq = seqs.start
-    while seq < seqs.stop:
-        data = session.read(link.ReplayEvents(seq), link.Records).data
-        if not data:
-            raise EOFError(f"the leader does not have event {seq}")
-        for offset in range(0, len(data), EVENT_BYTES):
-            if data[offset] in _ORDER_CHANGES:
-                event = unpack_event(data, offset)
-                if event.event_seq in seqs:
-                    yield event
-        seq = unpack_event(data, len(data) - EVENT_BYTES).event_seq + 1
 
 
 def _text(counts: _Counts | None, *, is_dividend: bool) -> str:
