@@ -6,9 +6,11 @@ result of an action is always taken from the venue's events.
 """
 
 import contextlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from typing import Final, Protocol
+
+from msgspec.structs import replace
 
 from oms.admin import reserved_account
 from oms.admin.capacity import check_capacity
@@ -17,21 +19,23 @@ from oms.admin.names import Names
 from oms.admin.operation import Facts
 from oms.admin.requests import RequestRefused
 from oms.admin.session import AdminRejected, AdminSession, Asks
+from oms.admin.wanted import rows_named_by
 from oms.bounds import EVENT_BYTES
 from oms.errors import CommandRejected, OutcomeUnknown
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.commands import NewOrder
-from oms.messages.directory_parts import SETTINGS
+from oms.messages.directory_parts import SETTINGS, Also, RowSelection
 from oms.messages.enums import EventKind, OrdType
 from oms.messages.event_records import unpack_event
 from oms.messages.reasons import RejectReason
 from oms.messages.records import RULES_OF_ACTS
 from oms.messages.refusals import refusal_at
-from oms.testvenue.counterparty import amounts, checks, funding
+from oms.testvenue.counterparty import checks, funding
 from oms.testvenue.counterparty.amounts import Amount
 from oms.testvenue.counterparty.checks import Planned, Scene
 from oms.testvenue.counterparty.results import READ, Cause, CounterpartyRejected, invalid, rejected
+from oms.testvenue.counterparty.rows import instrument_of, rows_of, user_of
 from oms.testvenue.counterparty.session import CounterpartySession
 from oms.testvenue.counterparty.tracker import Execution, Tracked, Tracker
 from oms.testvenue.faults.kinds import REASONS, Target
@@ -127,7 +131,8 @@ class Actions:
         what = f"cannot place {'a bid' if is_buy else 'an offer'} in {symbol}"
         placed: dict[int, Tracked] = {}
         with self.host.locked():
-            number = Names(self.refresh()).instrument(symbol).instrument_id
+            self.refresh()
+            number = self._instrument_id(symbol)
             quotes = checks.plan_quotes(self._look(number), levels, is_buy=is_buy, what=what)
             # The most aggressive price is the one that a collar rejects, so it is entered first.
             sign = -1 if is_buy else 1
@@ -144,8 +149,8 @@ class Actions:
     def withdraw(self, symbol: str) -> int:
         """Cancel the counterparty's own orders, and return their number."""
         with self.host.locked():
-            directory = self.refresh()
-            number = Names(directory).instrument(symbol).instrument_id if symbol else 0
+            self.refresh()
+            number = self._instrument_id(symbol) if symbol else 0
             own = [
                 order
                 for order in self.tracker.all()
@@ -187,9 +192,10 @@ class Actions:
         if reason.upper() not in REASONS:
             why = f"{reason!r} is not one of {', '.join(REASONS)}"
             raise invalid("the reason is invalid", why)
-        directory, state = self.refresh(), order.state
+        self.refresh()
+        state = order.state
         checks.check_open(state, f"cannot reject a {of} of order {state.order_id}")
-        user = amounts.user_of(state.session_id, directory)
+        user = user_of(state.session_id, self.directory([order]))
         target = self._target_of(order)
         self.host.reject_request(user, target, of=of, reason=reason)
         # A gateway follows the order only from now on, and a replace may have come in between.
@@ -219,14 +225,37 @@ class Actions:
     # ---- reading
 
     def refresh(self) -> views.Directory:
-        """Read everything that was committed before the call, and return the directory."""
+        """Read all that was committed before the call, and return the counterparty's rows."""
         self._session.read(link.GetDirectory(linearizable=True, wanted=SETTINGS), views.Directory)
         self.catch_up()
         return self.directory()
 
-    def directory(self) -> views.Directory:
-        """Return a directory that has the names of all orders in the tracker."""
-        directory = self._session.read(link.GetDirectory(), views.Directory)
+    def directory(self, orders: Iterable[Tracked] = (), *instrument_ids: int) -> views.Directory:
+        """Return the rows of the counterparty, of these orders and of these instruments."""
+        return self._read_rows(rows_of(orders, *instrument_ids))
+
+    def sessions_of(self, user: str) -> set[int]:
+        """Return the IDs of a user's sessions. Raises: InvalidArgument."""
+
+        def find(directory: views.Directory) -> set[int]:
+            user_id = Names(directory).user(user).user_id
+            return {one.session_id for one in directory.sessions if one.user_id == user_id}
+
+        return self._session.with_directory(rows_named_by(None, users=[user]), find)
+
+    def _instrument_id(self, symbol: str) -> int:
+        return self._session.with_directory(
+            rows_named_by(None, symbols=[symbol]),
+            lambda directory: Names(directory).instrument(symbol).instrument_id,
+        )
+
+    def _read_active_rows(self, *instrument_ids: int) -> views.Directory:
+        """Also return every session of the venue that has open orders."""
+        wanted = rows_of((), *instrument_ids)
+        return self._read_rows(replace(wanted, also=wanted.also | Also.ACTIVE_SESSIONS))
+
+    def _read_rows(self, wanted: RowSelection) -> views.Directory:
+        directory = self._session.directory(wanted)
         own = reserved_account.session_of(directory)
         self.tracker.own_session_id = own.session_id if own else 0
         return directory
@@ -240,7 +269,7 @@ class Actions:
         tracker = self.tracker
         if tracker.event_seq:
             return b"".join(self._read_events())
-        resting = self._open_orders(self.directory())
+        resting = self._open_orders(self._read_active_rows())
         tracker.event_seq = self._session.read(link.GetStatus(), link.Status).events_base
         for _ in self._read_events():
             pass
@@ -256,7 +285,10 @@ class Actions:
             if records.is_end or not records.data:
                 return
 
-    def _open_orders(self, directory: views.Directory) -> list[views.OrderView]:
+    def _open_orders(
+        self, directory: views.Directory, instrument_id: int = 0
+    ) -> list[views.OrderView]:
+        """Return the orders of the directory's sessions, in one instrument or with 0 in all."""
         return [
             order
             for session in directory.sessions
@@ -264,17 +296,23 @@ class Actions:
             for order in self._session.read(
                 link.GetOpenOrders(session.session_id), link.Orders
             ).orders
+            if instrument_id in {0, order.instrument_id}
         ]
 
     def _look(self, instrument_id: int) -> Scene:
         """Read an instrument. The view is consistent unless it has had an event meanwhile."""
         self.catch_up()
-        directory = self.directory()
+        known = self.tracker.open_in(instrument_id)
+        directory = self.directory(known, instrument_id)
+        orders = self._open_orders(directory, instrument_id)
+        if len(orders) < len(known):  # An order may belong to another session than its events.
+            directory = self._read_active_rows(instrument_id)
+            orders = self._open_orders(directory, instrument_id)
         return Scene(
             self.tracker.event_seq,
             directory,
-            directory.instruments[instrument_id - 1],
-            [one for one in self._open_orders(directory) if one.instrument_id == instrument_id],
+            instrument_of(instrument_id, directory),
+            orders,
             self._session.read(link.GetBook(instrument_id, 1), views.BookView),
         )
 
@@ -354,7 +392,9 @@ class Actions:
     def _log_in(self, directory: views.Directory) -> views.SessionView:
         """Create the reserved account if necessary, and log in to the counterparty's session."""
         Names(directory).require_rules(RULES_OF_ACTS)
-        if commands := reserved_account.missing(directory):
+        if reserved_account.missing(directory):  # New IDs and a free code depend on all rows.
+            directory = self._session.directory(None)
+            commands = reserved_account.missing(directory)
             check_capacity(Facts(directory), commands)
             administrator = self.host.administrator()
             for command in commands:

@@ -10,6 +10,7 @@ from oms.messages import words
 from oms.messages.decimals import decimal_text, to_price, to_quantity, to_units
 from oms.messages.views import Directory, InstrumentView
 from oms.testvenue.counterparty.results import Fill, OrderSnapshot, invalid
+from oms.testvenue.counterparty.rows import instrument_of, user_of
 from oms.testvenue.counterparty.tracker import Execution, Tracked
 
 Amount = int | str | Decimal
@@ -72,13 +73,9 @@ def fill_of(fill: Execution, instrument: InstrumentView) -> Fill:
     )
 
 
-def user_of(session_id: int, directory: Directory) -> str:
-    return directory.users[directory.sessions[session_id - 1].user_id - 1].name
-
-
 def snapshot_of(order: Tracked, directory: Directory) -> OrderSnapshot:
     state = order.state
-    instrument = directory.instruments[state.instrument_id - 1]
+    instrument = instrument_of(state.instrument_id, directory)
     return OrderSnapshot(
         order_id=state.order_id,
         client_order_id=order.sent_id,

@@ -18,6 +18,7 @@ from oms.messages.views import BookView, Directory, InstrumentView, OrderView
 from oms.testvenue.counterparty import amounts
 from oms.testvenue.counterparty.amounts import Amount
 from oms.testvenue.counterparty.results import Cause, CounterpartyRejected, invalid, rejected
+from oms.testvenue.counterparty.rows import user_of
 
 _CLOSED: Final = frozenset((Phase.HALTED, Phase.CANCEL_ONLY, Phase.CLOSED))
 
@@ -58,7 +59,7 @@ class Scene:
         return self.instrument.tick_size
 
     def name(self, order: OrderView) -> str:
-        return f"order {order.order_id} of {amounts.user_of(order.session_id, self.directory)}"
+        return f"order {order.order_id} of {user_of(order.session_id, self.directory)}"
 
     def shares(self, qty: int) -> str:
         return str(amounts.shares(qty, self.instrument))

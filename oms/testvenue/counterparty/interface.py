@@ -8,12 +8,12 @@ from collections.abc import Callable, Sequence
 from decimal import Decimal
 from typing import Final
 
-from oms.admin.names import Names
 from oms.config.standing_rules import REST
-from oms.messages.views import Directory
+from oms.messages.views import InstrumentView
 from oms.testvenue.counterparty import amounts
 from oms.testvenue.counterparty.actions import Actions
 from oms.testvenue.counterparty.results import Cause, Fill, OrderSnapshot, rejected
+from oms.testvenue.counterparty.rows import instrument_of, user_of
 from oms.testvenue.counterparty.tracker import Tracked
 
 TIMEOUT_S: Final = 10.0
@@ -56,14 +56,14 @@ class Counterparty:
         def since_seq() -> int:
             return max(self._skipped_seq, tracker.reset_seq, self._returned_seq.get(name, 0))
 
-        def find(directory: Directory) -> Tracked | None:
-            sessions = _sessions_of(user, directory)
+        def find() -> Tracked | None:
+            sessions = self._actions.sessions_of(user)
             new = (one for one in tracker.since(since_seq()) if one.state.first_seq)
             return next((one for one in new if one.state.session_id in sessions), None)
 
         order = self._wait(find, timeout)
         if order is None:
-            sessions = _sessions_of(user, self._actions.directory())
+            sessions = self._actions.sessions_of(user)
             seq, reason = max(tracker.rejections.get(one, (0, "")) for one in {0, *sessions})
             rejection = f"; its last order was rejected with {reason}" if seq > since_seq() else ""
             raise rejected(
@@ -97,18 +97,19 @@ class Counterparty:
         tracker = self._actions.tracker
         kind = "order ID" if isinstance(order, int) else "client order ID"
 
-        def find(directory: Directory) -> Tracked | None:
+        def find() -> Tracked | None:
             if isinstance(order, int):
                 found = [tracker.by_order_id[order]] if order in tracker.by_order_id else []
             else:
                 found = tracker.named(order)
             if user:
-                sessions = _sessions_of(user, directory)
+                sessions = self._actions.sessions_of(user)
                 found = [one for one in found if one.state.session_id in sessions]
             still_open = [one for one in found if not one.state.is_over]
             if len(still_open) > 1:
+                directory = self._actions.directory(still_open)
                 names = ", ".join(
-                    f"{one.state.order_id} of {amounts.user_of(one.state.session_id, directory)}"
+                    f"{one.state.order_id} of {user_of(one.state.session_id, directory)}"
                     for one in still_open
                 )
                 raise rejected(
@@ -142,13 +143,15 @@ class Counterparty:
         Raises:
             oms.errors.InvalidArgument: The user does not exist.
         """
-        directory = self._actions.refresh()
-        sessions = _sessions_of(user, directory) if user else None
-        return [
-            amounts.snapshot_of(one, directory)
+        self._actions.refresh()
+        sessions = self._actions.sessions_of(user) if user else None
+        orders = [
+            one
             for one in self._actions.tracker.all()
             if not one.state.is_over and (sessions is None or one.state.session_id in sessions)
         ]
+        directory = self._actions.directory(orders)
+        return [amounts.snapshot_of(one, directory) for one in orders]
 
     def skip_orders(self) -> None:
         """Make `next_order` ignore all orders that the venue has accepted so far."""
@@ -208,14 +211,15 @@ class Counterparty:
         """
         return self._actions.withdraw(symbol)
 
-    def _wait(self, find: Callable[[Directory], Tracked | None], timeout: float) -> Tracked | None:
+    def _wait(self, find: Callable[[], Tracked | None], timeout: float) -> Tracked | None:
         actions, host = self._actions, self._actions.host
         deadline_ns = host.monotonic_ns() + round(timeout * 1e9)
-        found = find(actions.refresh())
+        actions.refresh()
+        found = find()
         while found is None and host.monotonic_ns() < deadline_ns:
             host.sleep(POLL_S)
             if actions.catch_up():
-                found = find(actions.directory())
+                found = find()
         return found
 
 
@@ -251,7 +255,7 @@ class ControlledOrder:
             oms.errors.InvalidArgument: The quantity is invalid.
         """
         fills = self._actions.fill(self._order, qty, triggers_stops=triggers_stops)
-        instrument = self._actions.directory().instruments[self._order.state.instrument_id - 1]
+        instrument = self._instrument()
         return [amounts.fill_of(one, instrument) for one in fills]
 
     def cancel(self) -> None:
@@ -275,8 +279,7 @@ class ControlledOrder:
             CounterpartyRejected: There is no such fill, or it cannot be busted.
         """
         busted = self._actions.bust(self._order, fill)
-        instrument = self._actions.directory().instruments[self._order.state.instrument_id - 1]
-        return amounts.fill_of(busted, instrument)
+        return amounts.fill_of(busted, self._instrument())
 
     def reject_cancel(self, reason: str = TOO_LATE) -> None:
         """Reject the next request to cancel this order. The order stays open.
@@ -308,9 +311,9 @@ class ControlledOrder:
         Returns:
             The state, which includes everything that was committed before the call.
         """
-        return amounts.snapshot_of(self._order, self._actions.refresh())
+        self._actions.refresh()
+        return amounts.snapshot_of(self._order, self._actions.directory([self._order]))
 
-
-def _sessions_of(user: str, directory: Directory) -> set[int]:
-    user_id = Names(directory).user(user).user_id
-    return {one.session_id for one in directory.sessions if one.user_id == user_id}
+    def _instrument(self) -> InstrumentView:
+        instrument_id = self._order.state.instrument_id
+        return instrument_of(instrument_id, self._actions.directory((), instrument_id))

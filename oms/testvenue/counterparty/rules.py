@@ -16,6 +16,7 @@ from oms.messages.enums import Side
 from oms.messages.views import Directory, InstrumentView
 from oms.testvenue.counterparty import amounts
 from oms.testvenue.counterparty.actions import Actions
+from oms.testvenue.counterparty.rows import instrument_of, user_of
 from oms.testvenue.counterparty.tracker import Tracked
 
 RETRY_NS: Final = 50_000_000  # The interval between attempts to inject a rule's fault.
@@ -55,19 +56,21 @@ class RuleRunner:
         actions, tracker = self._actions, self._actions.tracker
         actions.catch_up()
         if self._directory is None or tracker.event_seq > self._seen_seq:
-            self._directory = actions.directory()
-            self._admit(self._directory)
+            new = tracker.since(max(self._seen_seq, tracker.reset_seq))
+            in_use = {one.order.state.instrument_id for one in self._active}
+            self._directory = actions.directory(new, *in_use)
+            self._admit(new, self._directory)
         due = []
         for progress in self._active[:]:
-            instrument = self._directory.instruments[progress.order.state.instrument_id - 1]
+            instrument = instrument_of(progress.order.state.instrument_id, self._directory)
             changed_seq = tracker.changed_seq(instrument.instrument_id)
             if progress.waits_since_seq < changed_seq or not progress.waits_since_seq:
                 due.append(self._advance(progress, instrument))
         return min((one for one in due if one is not None), default=None)
 
-    def _admit(self, directory: Directory) -> None:
+    def _admit(self, new: list[Tracked], directory: Directory) -> None:
         tracker, now_ns = self._actions.tracker, self._actions.host.monotonic_ns()
-        for order in tracker.since(max(self._seen_seq, tracker.reset_seq)):
+        for order in new:
             rule = next((one for one in self._rules if matches(one, order, directory)), None)
             if rule is not None and order.state.session_id != tracker.own_session_id:
                 must_reject = bool(rule.reject_cancel) and not order.has_rejected_request
@@ -126,10 +129,10 @@ class RuleRunner:
 
 def matches(rule: CounterpartyRule, order: Tracked, directory: Directory) -> bool:
     state = order.state
-    instrument = directory.instruments[state.instrument_id - 1]
+    instrument = instrument_of(state.instrument_id, directory)
     return (
         rule.symbol in {"", instrument.symbol}
-        and rule.user.upper() in {"", amounts.user_of(state.session_id, directory)}
+        and rule.user.upper() in {"", user_of(state.session_id, directory)}
         and rule.side in {"", "BUY" if state.side == Side.BUY else "SELL"}
         and Decimal(rule.quantity) in {0, amounts.shares(order.entered_qty, instrument)}
     )

@@ -5,7 +5,7 @@ node, so a tracker continues across a failover. It keeps all open orders, and th
 DONE_MAX others.
 """
 
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Final
@@ -65,6 +65,7 @@ class Tracker:
         self.rejections: dict[int, tuple[int, str]] = {}  # The last event and reason by session.
         self._orders = Orders({})
         self._tracked: dict[int, Tracked] = {}  # By the identity of the state, oldest first.
+        self._open: defaultdict[int, set[Tracked]] = defaultdict(set)  # By instrument.
         self._done: deque[Tracked] = deque()
         self._changed: dict[int, int] = {}  # The last event by instrument. 0 is the administration.
 
@@ -106,6 +107,9 @@ class Tracker:
 
     def all(self) -> Iterator[Tracked]:
         return iter(self._tracked.values())
+
+    def open_in(self, instrument_id: int) -> set[Tracked]:
+        return self._open[instrument_id]
 
     def since(self, event_seq: int) -> list[Tracked]:
         """Return the orders that were first seen after an event, oldest first."""
@@ -162,6 +166,10 @@ class Tracker:
         order = self._tracked.get(id(state))
         if order is None:
             order = self._tracked[id(state)] = Tracked(state, state.order_qty, self.event_seq)
+        if state.is_over:
+            self._open[state.instrument_id].discard(order)
+        else:
+            self._open[state.instrument_id].add(order)
         if state.order_id not in order.order_ids:
             order.order_ids.append(state.order_id)
             self.by_order_id[state.order_id] = order
