@@ -30,7 +30,7 @@ class LabPaths:
 
     def start(self, request: Start) -> PathStatus:
         director, engine = self._director, self._venue.engine
-        directory = engine.directory()
+        directory = engine.directory_part(director.wanted_rows())
         account = engine.account(director.account_id(directory))
         assert account is not None, "the directory has it"
         path_id = director.start(request, directory, account, self._venue.now_ns)

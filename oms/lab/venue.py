@@ -16,6 +16,7 @@ from oms.config import VenueConfig
 from oms.errors import CommandRejected
 from oms.history.log_files import numbered
 from oms.lab.broker import Broker
+from oms.lab.directory_patch import patched_after
 from oms.lab.events import Events
 from oms.lab.moments import KeptMoments
 from oms.link.directory import DirectoryIndex
@@ -159,8 +160,8 @@ class Venue(Clock):
         self.broker, self._symbols.aliases = broker, broker.aliases
         self.directory = self._read_directory()
 
-    def _read_directory(self) -> DirectoryIndex:
-        directory = DirectoryIndex(self.engine.directory())
+    def _read_directory(self, patched: DirectoryIndex | None = None) -> DirectoryIndex:
+        directory = patched or DirectoryIndex(self.engine.directory())
         if self.broker is not None:
             self.broker.use_limits(self.engine.account(self.broker.account_id))
             for alias, instrument_id in self.broker.aliases.items():
@@ -345,7 +346,8 @@ class Venue(Clock):
         if self.tape is not None and isinstance(command, Login):
             self.tape.take_over(command.session_id)
         self.submit([command])
-        self.directory = self._read_directory()
+        events = self.events.read(before + 1, self.events.event_seq - before)
+        self.directory = self._read_directory(patched_after(events, self.directory, self.engine))
         for member, _ in list(self._members.values()):
             member.use_directory(self.directory)
         return self.events.read(before + 1, self.events.event_seq - before)
