@@ -19,6 +19,10 @@ pytestmark = [
 MARKUP = "<b>x</b>"
 OFFERED = "return [...document.querySelectorAll('#operation option')].map((one) => one.value)"
 FIRST_CELLS = "return [...overview.tBodies[0].rows].map(({cells}) => cells[0].textContent)"
+READ_ONE_ACCOUNT = """
+    const read = performance.getEntriesByType("resource").map(({name}) => name).join(" ");
+    return read.includes("/directory?account=A1") && read.includes("/accounts?account=A1");
+"""
 LOSE_NEXT_RESPONSE = """
     const real = window.fetch;
     window.fetch = async (path, options) => {
@@ -74,6 +78,8 @@ def administer(page, url, world):
     confirm(page, "Deposit 5.00 into account A1?")
     page.wait(lambda: page.text("#outcome").startswith("deposited 5"))
     assert world.cash() == before + 5
+
+    page.wait(lambda: page.run(READ_ONE_ACCOUNT))
 
     fill(page, account="A1", amount="7")
     page.run(LOSE_NEXT_RESPONSE)

@@ -12,7 +12,7 @@ from functools import partial
 from typing import Annotated, Final, NamedTuple, TypeVar
 
 from msgspec import Meta
-from msgspec.structs import asdict
+from msgspec.structs import asdict, replace
 
 from oms.admin.credentials import public_text
 from oms.admin.defined.capacities import capacities_of
@@ -67,6 +67,14 @@ class OpenOrdersWanted(RowsWanted, frozen=True, kw_only=True):
     limit: Annotated[int, Meta(ge=1, le=ORDERS_MAX)] = 100
 
 
+class DirectoryWanted(NoParameters, frozen=True, kw_only=True):
+    """Which rows of the directory. Without a parameter, the response has all rows."""
+
+    account: Annotated[Name | None, Meta(description="Return this account.")] = None
+    user: Annotated[Name | None, Meta(description="Return this user, and its accounts.")] = None
+    symbol: Annotated[Name | None, Meta(description="Return this instrument.")] = None
+
+
 class UserWanted(NoParameters, frozen=True, kw_only=True):
     """Which user."""
 
@@ -110,9 +118,9 @@ async def _me(call: Call) -> Answer:
 async def _directory(call: Call) -> Answer:
     """Get the venue's state, settings, instruments, participants, accounts and users."""
     _admit(call)
-    whole, seq = await call.venue.questions.ask(link.GetDirectory(), views.Directory)
-    directory = visible_directory(call.asker, whole)
-    names, participants = Names(directory, ""), _participants(directory)
+    found, referred, seq = await _read_directory(call)
+    directory, referred = (visible_directory(call.asker, one) for one in (found, referred))
+    names, participants = Names(referred, ""), _participants(directory)
     sessions: dict[int, list[a.DirectorySession]] = defaultdict(list)
     for one in directory.sessions:
         sessions[one.user_id].append(settings.of_session(one, names))
@@ -123,7 +131,7 @@ async def _directory(call: Call) -> Answer:
         )
         for one in directory.accounts
     ]  # fmt: skip
-    user_names = {one.user_id: unpadded(one.name) for one in directory.users}
+    user_names = {one.user_id: unpadded(one.name) for one in referred.users}
     users = [
         a.DirectoryUser(
             user=unpadded(one.name), participant=participants[one.participant_id],
@@ -143,6 +151,25 @@ async def _directory(call: Call) -> Answer:
             settings=settings.of_venue(directory, names), seq=str(seq),
         )
     )  # fmt: skip
+
+
+async def _read_directory(call: Call) -> tuple[views.Directory, views.Directory, int]:
+    """Return the wanted rows, these with the rows that they refer to, and the last event."""
+    wanted, ask = call.expect(DirectoryWanted), call.venue.questions.ask
+    is_whole = wanted == DirectoryWanted()
+    rows = None if is_whole else rows_named_by(wanted, also=Also.ACCOUNTS | Also.PARTICIPANTS)
+    found, seq = await ask(link.GetDirectory(wanted=rows), views.Directory)
+    if rows is None or found.counts is None:  # An older node always sends all rows.
+        return found, found, seq
+    rows = replace(
+        rows,
+        account_ids=(
+            *(one.account_id for one in found.accounts),
+            *(one.fee_account_id for one in found.fees),
+        ),
+        user_ids=tuple(one.names_of for one in found.users),
+    )
+    return found, (await ask(link.GetDirectory(wanted=rows), views.Directory, seq))[0], seq
 
 
 async def _credentials(call: Call) -> Answer:
@@ -355,7 +382,10 @@ _DENIED: Final = ("FORBIDDEN", "ADMINISTRATION_OFF")
 _ANY: Final = tuple(Role)
 READ_ROUTES: Final = (
     Route("GET", "/v1/me", _me, a.Me),
-    Route("GET", "/v1/admin/directory", _directory, a.VenueDirectory, problems=_DENIED, roles=_ANY),
+    Route(
+        "GET", "/v1/admin/directory", _directory, a.VenueDirectory, parameters=DirectoryWanted,
+        problems=_DENIED, roles=_ANY,
+    ),
     Route(
         "GET", "/v1/admin/credentials", _credentials, a.UserCredentials, parameters=UserWanted,
         problems=(*_DENIED, "NOT_FOUND"), roles=(Role.ADMINISTRATOR,),

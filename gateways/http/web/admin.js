@@ -1,5 +1,6 @@
 // The Admin page, for users with a role. It loads all rows of the selected table (admin_views.js), so
 // that the search and the order cover them, and reads them again every few seconds.
+import {namedBy, patchedDirectory, patchedRows} from "./admin_changes.js";
 import {fillButtons, killSwitch, onlyAdministrator, VIEWS} from "./admin_views.js";
 import {call} from "./api.js";
 import {loadUser} from "./loading.js";
@@ -21,9 +22,15 @@ let rowsWanted = ROWS_STEP;
 let loaded = null; // The rows of the view's route, and the cursor of any that remain.
 let loads = 0;
 let dueAt = 0;
+let earliestAt = 0; // After an operation, the next load is due at this time.
+let loading = null;
 let formsFor = "";
 
-async function load() {
+function load() {
+  loading = loadAll();
+}
+
+async function loadAll() {
   const number = ++loads;
   const startedAt = performance.now();
   const isCurrent = () => number === loads;
@@ -40,15 +47,35 @@ async function load() {
     put($("adminProblem"), error.message);
   }
   const pause = loaded ? PAUSE_FACTOR * (performance.now() - startedAt) : 0;
-  dueAt = performance.now() + Math.min(PAUSE_MAX_MS, Math.max(PAUSE_MIN_MS, pause));
+  earliestAt = performance.now() + Math.min(PAUSE_MAX_MS, pause);
+  dueAt = Math.max(earliestAt, performance.now() + PAUSE_MIN_MS);
   showView();
+}
+
+async function showChange(operation, values) {
+  const named = namedBy(operation, values);
+  if (named) await loading; // Its rows can be older than the operation.
+  if (!named || !loaded) return load();
+  if (dueAt === Infinity) return; // A later load has begun.
+  const number = loads, {paged} = VIEWS[view] ?? {};
+  try {
+    const [directory, accounts] = await patchedDirectory(state.directory, named);
+    const rows = paged ? await patchedRows(paged, loaded?.rows ?? [], accounts) : loaded?.rows;
+    if (number !== loads) return;
+    [state.directory, loaded.rows] = [directory, rows];
+    showView();
+  } catch (error) {
+    // The form of a rejected operation can contain an invalid or unknown name.
+    if (![400, 404].includes(error.status)) put($("adminProblem"), error.message);
+  }
+  if (number === loads) dueAt = earliestAt;
 }
 
 async function loadForms() {
   await loadUser();
   const {user, roles, administration: obstacle} = state.me;
   if (formsFor !== `${user} ${roles}`) {
-    await Promise.all([loadOperations(load), loadReports()]);
+    await Promise.all([loadOperations(showChange), loadReports()]);
     formsFor = `${user} ${roles}`;
   }
   $("admin").classList.toggle("is-off", Boolean(obstacle));

@@ -125,10 +125,10 @@ async function submit(name) {
   checkScope(name, values);
   const consequence = consequenceOf(name, summary, shown, state.directory?.currencies[0] ?? "");
   if ($("outcome").className === "sell") $("outcome").replaceChildren();
-  if (!consequence || (await isConfirmed(consequence, withUsers(shown)))) await send(name, JSON.stringify(values));
+  if (!consequence || (await isConfirmed(consequence, withUsers(shown)))) await send(name, values);
 }
-async function send(name, body) {
-  const request = `${name} ${body}`, key = unsettled.get(request) ?? newKey();
+async function send(name, values) {
+  const body = JSON.stringify(values), request = `${name} ${body}`, key = unsettled.get(request) ?? newKey();
   report("soft", "Sending…");
   try {
     const result = await call("POST", PREFIX + name, body, {"Idempotency-Key": key});
@@ -143,7 +143,7 @@ async function send(name, body) {
     else report("sell", error.message);
     if ($("operation").value === name) markInvalid(error.errors?.[0]?.pointer.split("/")[1]);
   }
-  onApplied();
+  onApplied(name, values);
 }
 
 $("operation").onchange = () => showForm($("operation").value);

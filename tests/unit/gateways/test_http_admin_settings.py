@@ -47,6 +47,12 @@ def test_settings_are_read_back():
         assert "long-limit" not in limits["follows"]
         for_officer = (await world.get("RITA", "directory")).body["settings"]
         assert for_officer["fee_schedules"] == [fees | {"to": None}]
+        part = (await world.get("AUDI", "directory?user=u1&symbol=OAK")).body
+        assert (part["users"], part["instruments"], part["settings"]) == ([user], [oak], settings)
+        assert [one["account"] for one in part["accounts"]] == list(user["accounts"])
+        for reader, accounts in (("AUDI", ["B1"]), ("RITA", [])):
+            part = (await world.get(reader, "directory?account=B1&user=NOBODY")).body
+            assert ([one["account"] for one in part["accounts"]], part["users"]) == (accounts, [])
 
     play_administered(scenario)
 
