@@ -1,4 +1,4 @@
-"""Measures every query and administrative operation in a small and in a ten times larger venue.
+"""Measures every query, subscription and operation in a small and in a ten times larger venue.
 
     python perf/bench_request_cost.py [--rounds 3] [--only PATTERN] [--json]
 
@@ -27,6 +27,7 @@ from perf.figures import progress, show
 from perf.request_cost.case import Case
 from perf.request_cost.operations import IMPORT, LONE_DEPOSIT, operation_cases
 from perf.request_cost.queries import query_cases
+from perf.request_cost.streams import stream_cases
 from perf.request_cost.venue import Size, SizedVenue, sized_venue
 
 SIZES: Final = (Size(100, 64), Size(1_000, 640))
@@ -38,7 +39,7 @@ OPERATION_REPEATS: Final = 4
 IDLE_SAMPLES: Final = 5
 IDLE_SAMPLE_S: Final = 2.0
 APART_S: Final = 0.1  # This keeps a process from reacting to several operations at once.
-DEFERRED_S: Final = 1.1  # In a small venue, `history` writes all balances within a second.
+DEFERRED_S: Final = 1.1  # `history` usually writes the postponed balances within a second.
 _NS_PER_MS: Final = 1e6
 
 
@@ -67,8 +68,8 @@ class Meter:
         venues, index = self._venues, self._venues[0].applied_index()
         self._reconnect()
         requests = [[case.prepare(venue, number) for number in range(repeats)] for venue in venues]
-        if case.awaits_state or venues[0].applied_index() != index:
-            self._settle(with_state=case.awaits_state)
+        if case.awaits_balances or venues[0].applied_index() != index:
+            self._settle(with_balances=case.awaits_balances)
         self._reconnect()
         if is_query:
             for own in requests:
@@ -82,16 +83,16 @@ class Meter:
             if not is_query:
                 time.sleep(APART_S)
         if not is_query:
-            self._settle(with_state=case.awaits_state)
+            self._settle(with_balances=case.awaits_balances)
         elapsed_s = time.monotonic() - began_s
         return [
             (used + venue.cpu_ns() - idle * elapsed_s) / repeats / _NS_PER_MS
             for venue, used, idle in zip(venues, used_ns, self._idle_ns_per_s, strict=True)
         ]
 
-    def _settle(self, *, with_state: bool = False) -> None:
+    def _settle(self, *, with_balances: bool = False) -> None:
         for venue in self._venues:
-            venue.await_history(with_state=with_state)
+            venue.await_history(with_balances=with_balances)
         time.sleep(DEFERRED_S)
 
     def _reconnect(self) -> None:
@@ -103,6 +104,8 @@ def all_cases() -> Iterator[tuple[Case, int, bool]]:
     """Yield each case with its number of repeats, and whether it is a query."""
     for case in query_cases():
         yield case, LONG_QUERY_REPEATS if case.concerns_all else QUERY_REPEATS, True
+    for case in stream_cases():
+        yield case, QUERY_REPEATS, True
     yield LONE_DEPOSIT, 1, False
     for case in operation_cases():
         yield case, OPERATION_REPEATS, False

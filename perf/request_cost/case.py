@@ -16,11 +16,11 @@ class Case(NamedTuple):
         prepare: It does what the request needs first, and returns the request. Its second argument
             is a number that no other call for this operation gets.
         concerns_all: Whether the request concerns all traders or instruments, and not just one.
-        awaits_state: Whether to wait until `history` has written everything that it postpones. It
-            postpones more in a larger venue, so that other cases rarely include this work.
+        awaits_balances: Whether to wait until `history` has written everything that it postpones.
+            Other cases wait only for the shortest time by which it postpones the balances.
     """
 
     name: str
     prepare: Callable[[SizedVenue, int], Request]
     concerns_all: bool = False
-    awaits_state: bool = False
+    awaits_balances: bool = False

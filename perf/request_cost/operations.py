@@ -150,6 +150,6 @@ def _import(venue: SizedVenue, _: int) -> Request:
 LONE_DEPOSIT: Final = Case(
     "Python deposit, with postponed work",
     partial(_request, _in_python, ("deposit",), 0),
-    awaits_state=True,
+    awaits_balances=True,
 )
 IMPORT: Final = Case("shell trader import", _import, concerns_all=True)

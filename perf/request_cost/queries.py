@@ -95,7 +95,7 @@ def _rest_cases(route: Route) -> Iterator[Case]:
 
 
 def _rest_request(route: Route, names: list[str], venue: SizedVenue, _: int) -> Request:
-    values = _values(venue)
+    values = values_of(venue)
     target = f"{route.path.format_map(values)}?{urlencode(_only(values, names))}"
     return partial(
         venue.send, "GET", target, venue.bearer(ADMINISTRATOR if route.roles else TRADER)
@@ -106,7 +106,7 @@ def _grpc_request(name: str, venue: SizedVenue, _: int) -> Request:
     method = METHODS[name]
     wanted = {*re.findall(r"{(\w+)}", method.route.path), *_NARROWING}
     names = [one.name for one in method.takes.DESCRIPTOR.fields if one.name in wanted]
-    message = method.takes(**_only(_values(venue), names))
+    message = method.takes(**_only(values_of(venue), names))
     return partial(getattr(venue.stub, name), message, metadata=[*venue.bearer(TRADER).items()])
 
 
@@ -123,7 +123,7 @@ def _dialect_cases(title: str, dialect: Dialect) -> Iterator[Case]:
 def _dialect_request(
     dialect: Dialect, path: str, names: list[str], venue: SizedVenue, _: int
 ) -> Request:
-    values = _values(venue)
+    values = values_of(venue)
     if dialect is ALPACA:
         values = values | {"order_id": values["alpaca_order_id"]}
 
@@ -167,7 +167,7 @@ def _only(values: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:
 
 
 @functools.cache
-def _values(venue: SizedVenue) -> dict[str, str]:
+def values_of(venue: SizedVenue) -> dict[str, str]:
     """Give the account under test a fill, an order, a link and a key, and return all values."""
     key = venue.admin.add_api_key(TRADER)
     values = VALUES | {"key_id": key.key_id, "secret": key.secret}

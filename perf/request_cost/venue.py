@@ -7,7 +7,6 @@ request about one of them therefore returns the same in every size.
 import contextlib
 import json
 import re
-import sqlite3
 import time
 from collections.abc import Iterator, Mapping
 from http import HTTPStatus
@@ -30,6 +29,7 @@ from oms.config import (
 from oms.datadir.guardian import guarded_folder
 from oms.datadir.processes import HISTORY, Processes
 from oms.grpc.quorate_pb2_grpc import QuorateStub
+from oms.history.store import Store, layout_of
 from oms.local.venue import LocalVenue
 from perf.builds_in_turn import OWN
 from perf.started_venue import run_oms
@@ -85,7 +85,8 @@ class SizedVenue:
     def __init__(self, venue: LocalVenue, size: Size, channel: grpc.Channel) -> None:
         self.local, self.size, self.stub = venue, size, QuorateStub(channel)
         self.admin = venue.administrator
-        self._http = HTTPConnection(*venue.addresses_of("http")[0], timeout=WAIT_S)
+        self.http_address = venue.addresses_of("http")[0]
+        self._http = HTTPConnection(*self.http_address, timeout=WAIT_S)
         self._tokens: dict[str, str] = {}
         history = Processes(venue.folder.run, venue.folder.logs).pid(HISTORY)
         self._pids = {pid for pid in (*venue.pids().values(), history) if pid}
@@ -98,22 +99,21 @@ class SizedVenue:
     def applied_index(self) -> int:
         return max(one.applied_index for one in self.local.statuses(WAIT_S).values() if one)
 
-    def await_history(self, *, with_state: bool = False) -> None:
-        """Wait until the reporting database has every entry, and perhaps the engine's state."""
+    def await_history(self, *, with_balances: bool = False) -> None:
+        """Wait until the reporting database has every entry, and perhaps the balances after it."""
         wanted, deadline = self.applied_index(), time.monotonic() + WAIT_S
-        while self._stored_index("state" if with_state else "progress") < wanted:
+        while self._stored_index(with_balances=with_balances) < wanted:
             if time.monotonic() > deadline:
                 raise SystemExit(f"no figure: `history` did not reach log index {wanted}")
             time.sleep(_POLL_S)
 
-    def _stored_index(self, table: str) -> int:
+    def _stored_index(self, *, with_balances: bool) -> int:
         path = path_of(ReportPaths(self.local.folder.path, None, None))
-        with (
-            contextlib.suppress(sqlite3.OperationalError),  # The database does not exist yet.
-            contextlib.closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as db,
-        ):
-            return int(db.execute(f"SELECT coalesce(max(log_index), 0) FROM {table}").fetchone()[0])
-        return 0
+        if not layout_of(path):  # The database does not exist yet.
+            return 0
+        with contextlib.closing(Store(path, is_read_only=True)) as store:
+            progress = store.progress()
+            return store.balanced_index if with_balances or not progress else progress.log_index
 
     def reconnect(self) -> None:
         """Replace the HTTP connection, which the gateway closes when it is idle."""
