@@ -7,7 +7,7 @@ what the idle venue uses in the same time. Both venues run at once, and get each
 Each round starts new venues, and the table has the medians of the rounds.
 
 The exit code is 1 if a request about one account, user or instrument costs more than twice as much
-in the larger venue, or if a request about all of them grows faster than their number.
+in the larger venue, if a request about all of them grows faster than their number, or if one fails.
 """
 
 import argparse
@@ -21,20 +21,24 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Final
 
+import grpc
+
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from oms.errors import QuorateError
 from perf.figures import progress, show
 from perf.request_cost.case import Case
 from perf.request_cost.operations import IMPORT, LONE_DEPOSIT, operation_cases
 from perf.request_cost.queries import query_cases
 from perf.request_cost.streams import stream_cases
-from perf.request_cost.venue import Size, SizedVenue, sized_venue
+from perf.request_cost.venue import RequestFailed, Size, SizedVenue, sized_venue
 
 SIZES: Final = (Size(100, 64), Size(1_000, 640))
 RATIO_OF_ONE_MAX: Final = 2.0
 RATIO_OF_ALL_MAX: Final = 11.5  # A linear cost has the ratio 10, and 15% more is a tie.
 QUERY_REPEATS: Final = 20
 LONG_QUERY_REPEATS: Final = 3
+QUERY_ATTEMPTS: Final = 3
 OPERATION_REPEATS: Final = 4
 IDLE_SAMPLES: Final = 5
 IDLE_SAMPLE_S: Final = 2.0
@@ -102,19 +106,32 @@ class Meter:
 
 def all_cases() -> Iterator[tuple[Case, int, bool]]:
     """Yield each case with its number of repeats, and whether it is a query."""
+    for case in stream_cases():  # They come first, because some queries load every channel.
+        yield case, QUERY_REPEATS, True
     for case in query_cases():
         yield case, LONG_QUERY_REPEATS if case.concerns_all else QUERY_REPEATS, True
-    for case in stream_cases():
-        yield case, QUERY_REPEATS, True
     yield LONE_DEPOSIT, 1, False
     for case in operation_cases():
         yield case, OPERATION_REPEATS, False
     yield IMPORT, 1, False
 
 
-def judge(case: Case, rounds: Sequence[Sequence[float]]) -> dict[str, object]:
+def measure(meter: Meter, case: Case, repeats: int, *, is_query: bool) -> list[float] | None:
+    """Return None if the case fails. A query can time out on a busy host, so it is tried again."""
+    for _ in range(QUERY_ATTEMPTS if is_query else 1):
+        try:
+            return meter.cost_ms(case, repeats, is_query=is_query)
+        except (RequestFailed, QuorateError, grpc.RpcError) as error:
+            progress(f"{case.name} failed: {error}")
+    return None
+
+
+def judge(case: Case, rounds: Sequence[Sequence[float] | None]) -> dict[str, object]:
     """Return a case's row. A cost that is lost in the idle venue's noise counts as a miss."""
-    small, large = (statistics.median(costs) for costs in zip(*rounds, strict=True))
+    measured = [one for one in rounds if one is not None]
+    if len(measured) < len(rounds):
+        return dict.fromkeys(("small_ms", "large_ms", "ratio", "bound"), "") | {"result": "FAILED"}
+    small, large = (statistics.median(costs) for costs in zip(*measured, strict=True))
     ratio = large / small if small > 0 else float("inf")
     bound = RATIO_OF_ALL_MAX if case.concerns_all else RATIO_OF_ONE_MAX
     return {
@@ -135,14 +152,16 @@ def main() -> int:
     cases = [one for one in all_cases() if re.search(options.only, one[0].name)]
     if not cases:
         parser.error(f"no case matches {options.only}")
-    costs = defaultdict[Case, list[list[float]]](list)
+    costs = defaultdict[Case, list[list[float] | None]](list)
     for number in range(options.rounds):
         with ExitStack() as stack:
             meter = Meter([stack.enter_context(sized_venue(size)) for size in SIZES])
             for case, repeats, is_query in cases:
-                small, large = found = meter.cost_ms(case, repeats, is_query=is_query)
+                found = measure(meter, case, repeats, is_query=is_query)
                 costs[case].append(found)
-                progress(f"round {number + 1}, {case.name}: {small:.2f} and {large:.2f} ms")
+                if found is not None:
+                    small, large = found
+                    progress(f"round {number + 1}, {case.name}: {small:.2f} and {large:.2f} ms")
     rows = {case.name: judge(case, rounds) for case, rounds in costs.items()}
     show(rows, as_json=options.json)
     return int(any(row["result"] != "met" for row in rows.values()))

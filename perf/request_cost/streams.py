@@ -17,7 +17,7 @@ from oms.grpc import quorate_pb2
 from perf.bench_dialects import STREAMS
 from perf.request_cost.case import Case, Request
 from perf.request_cost.queries import values_of
-from perf.request_cost.venue import WAIT_S, SizedVenue, held, trader
+from perf.request_cost.venue import WAIT_S, RequestFailed, SizedVenue, held, trader
 
 _CHANNELS: Final[tuple[str, ...]] = get_args(get_type_hints(Subscribe)["channel"])
 _BINANCE_STREAMS: Final = ("trade", "bookTicker", "depth", "kline_1m", "ticker")
@@ -63,7 +63,7 @@ def _watch(channel: str, venue: SizedVenue, number: int) -> Request:
             if response.HasField(_last_message(channel)):
                 call.cancel()
                 return
-        raise SystemExit(f"no figure: the subscription to {channel} failed")
+        raise RequestFailed(f"the subscription to {channel} failed")
 
     return subscribe
 
@@ -105,4 +105,4 @@ def _exchange(socket: ClientConnection, request: object, awaited: str) -> None:
     socket.send(json.dumps(request))
     while awaited not in (text := socket.recv(WAIT_S, decode=True)):
         if '"error"' in text:
-            raise SystemExit(f"no figure: a subscription returned {text}")
+            raise RequestFailed(f"a subscription returned {text}")

@@ -50,6 +50,10 @@ _CAPACITY: Final = CapacityConfig(
 )  # fmt: skip
 
 
+class RequestFailed(Exception):
+    """The venue has responded with an error, so the case has no figure."""
+
+
 class Size(NamedTuple):
     """The numbers of traders and instruments in a venue."""
 
@@ -80,7 +84,7 @@ SYMBOL: Final = held(0)
 
 
 class SizedVenue:
-    """The clients of one venue. Any error of a request ends the benchmark."""
+    """The clients of one venue."""
 
     def __init__(self, venue: LocalVenue, size: Size, channel: grpc.Channel) -> None:
         self.local, self.size, self.stub = venue, size, QuorateStub(channel)
@@ -127,7 +131,7 @@ class SizedVenue:
         response = self._http.getresponse()
         content = response.read()
         if response.status >= HTTPStatus.MULTIPLE_CHOICES:
-            raise SystemExit(f"no figure: {target} returned {response.status}: {content.decode()}")
+            raise RequestFailed(f"{target} returned {response.status}: {content.decode()}")
         return content
 
     def bearer(self, user: str) -> dict[str, str]:

@@ -62,6 +62,7 @@ def test_each_interface_has_enough_numbers_of_its_own():
         (False, [1, 2], "met"),
         (False, [1, 2.1], "MISSED"),
         (False, [-1, 1], "MISSED"),
+        (False, None, "FAILED"),
         (True, [1, 10], "met"),
         (True, [1, 12], "MISSED"),
     ],
