@@ -36,6 +36,7 @@ class Rows(Enum):
     USER = auto()
     SESSION = auto()
     INSTRUMENTS = auto()  # The event does not name the instruments.
+    TICKS = auto()  # Likewise, but only an instrument's tick size and tick table can change.
     ALL = auto()
 
 
@@ -49,7 +50,7 @@ ROWS: Final[dict[int, Rows]] = {
     K.SET_LIMITS: Rows.NONE,  # An account's row has no limits.
     K.SET_INSTRUMENT: Rows.INSTRUMENT,
     K.ADD_CURRENCY: Rows.NONE,  # `changes_in` makes an exception for the first currency.
-    K.SET_TICKS: Rows.INSTRUMENTS,  # The ID is the table's, even if an instrument adopts the table.
+    K.SET_TICKS: Rows.TICKS,  # The ID is the table's, even if an instrument adopts the table.
     K.SET_SCALES: Rows.INSTRUMENT,
     K.SET_RULES: Rows.ALL,
     L.SET_USER: Rows.USER,
@@ -136,7 +137,7 @@ def changed_rows(changes: Iterable[Change]) -> RowSelection | None:
         account_ids=tuple(ids.get(Rows.ACCOUNT, ())),
         user_ids=tuple(ids.get(Rows.USER, ())),
         session_ids=tuple(ids.get(Rows.SESSION, ())),
-        also=Also.ALL_INSTRUMENTS.value if Rows.INSTRUMENTS in ids else 0,
+        also=Also.ALL_INSTRUMENTS.value if ids.keys() & {Rows.INSTRUMENTS, Rows.TICKS} else 0,
     )
 
 
