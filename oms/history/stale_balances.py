@@ -12,7 +12,7 @@ from typing import Final
 from oms._core.engine import Engine
 from oms.history.holdings import Holdings
 from oms.history.store import Row
-from oms.messages.directory_parts import Also, RowSelection
+from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.views import Directory
 
 _ACCOUNT_AND_INSTRUMENT: Final = itemgetter(4, 5)  # These are columns of `order_rows`.
@@ -56,8 +56,10 @@ class StaleBalances:
 
     def note_directory(self, changed: Directory) -> None:
         """Take the changed rows of the directory. A new currency gives every account a balance."""
-        self._are_all |= changed.counts is None or len(changed.currencies) != self._currency_count
-        self._currency_count = len(changed.currencies)
+        self._are_all |= changed.counts is None
+        if len(changed.currencies) != self._currency_count:
+            self._currency_count = len(changed.currencies)
+            self._places.update((one, 0) for one in range(1, counts_of(changed).accounts + 1))
         self._places.update((one.account_id, 0) for one in changed.accounts)
         self._note_prices(changed)
 
