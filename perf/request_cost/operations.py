@@ -28,6 +28,8 @@ Values = dict[str, object]
 _OTHER: Final = trader(1)
 _HALTED: Final = held(17)
 _DAY: Final = ("end-day", "start-day")  # Neither can be repeated without the other.
+# A new currency gives every account a balance, which `history` stores.
+_OF_ALL: Final = frozenset({_DAY, ("set-capacity",), ("add-currency",)})
 
 
 def _spare(number: int) -> str:
@@ -104,11 +106,12 @@ FIELDS: Final[dict[str, Callable[[SizedVenue, int], Values]]] = {
 def operation_cases() -> Iterator[Case]:
     yield Case("REST POST /v1/me/password", _own_password)
     for names in (*((name,) for name in FIELDS), _DAY):
-        label, concerns_all = " ".join(names), names in {_DAY, ("set-capacity",)}
-        yield Case(f"Python {label}", partial(_request, _in_python, names, 0), concerns_all)
+        label, concerns_all = " ".join(names), names in _OF_ALL
+        case = partial(Case, concerns_all=concerns_all, awaits_balances=concerns_all)
+        yield case(f"Python {label}", partial(_request, _in_python, names, 0))
         if all(name in OFFERED for name in names):
             prepare = partial(_request, _by_rest, names, NUMBERS_MAX // 2)
-            yield Case(f"REST {label}", prepare, concerns_all)
+            yield case(f"REST {label}", prepare)
 
 
 def _request(
