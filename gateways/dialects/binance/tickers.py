@@ -20,6 +20,7 @@ from oms.messages.words import NS_PER_MS
 
 AVERAGE_MINUTES: Final = 5
 SYMBOLS_MAX: Final = 100  # The limit of the endpoints that require a list of symbols.
+_SYMBOLS_AT_ONCE: Final = 32  # Each read has a time limit, which a longer queue could use up.
 _PERCENT_DIGITS: Final = 3
 _MINUTE_NS: Final = 60_000_000_000
 _WINDOW: Final = re.compile(r"([1-9][0-9]?)([mhd])")
@@ -42,7 +43,11 @@ def for_symbols(read: SymbolReader, *, needs_symbols: bool = False) -> Answers:
             raise Refusal("MALFORMED", f"symbols must have at most {SYMBOLS_MAX} names")
         if "symbol" in request.parameters:
             return await read(request, symbols[0])
-        return await asyncio.gather(*(read(request, symbol) for symbol in symbols))
+        tickers: list[JsonMessage] = []
+        for first in range(0, len(symbols), _SYMBOLS_AT_ONCE):
+            batch = symbols[first : first + _SYMBOLS_AT_ONCE]
+            tickers += await asyncio.gather(*(read(request, symbol) for symbol in batch))
+        return tickers
 
     return answer
 
