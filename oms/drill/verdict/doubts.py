@@ -1,7 +1,7 @@
 """The rules about what is wrong at the end of a record, but could still become right.
 
 A scenario continues while it has such a doubt. The doubt becomes a finding when it has lasted for
-the whole patience without a fill, or when the program exits. docs/drill.md, Rules, has the rules.
+the whole patience, or when the program exits. docs/drill.md, Rules, has the rules.
 """
 
 from collections.abc import Callable, Collection, Iterator, Sequence
@@ -32,6 +32,7 @@ class _Span(NamedTuple):
     last_t: float
     pauses: Sequence[tuple[float, float]] = ()  # The rule was kept from and until these times.
     is_paused: bool = False
+    waits_for_fills: bool = True  # Each fill starts the patience again.
 
     def seconds_since(self, t: float) -> float:
         paused_s = sum(max(last_t - max(first_t, t), 0) for first_t, last_t in self.pauses)
@@ -52,10 +53,11 @@ def doubts(run: Run, promises: Promises, excused: Collection[str] = ()) -> list[
         spans += _broken_promise(run, "unprotected", uncovered)
     if promises.requires_exit:
         spans += _no_exit(run, positions)
-    earliest_t = max(run.patience_t, positions.last_fill_t, _reconnected_t(run) or 0.0)
+    informed_t = max(run.patience_t, _reconnected_t(run) or 0.0)
 
     def is_final(span: _Span) -> bool:
         has_outlived_program = run.exit is not None and span.last_t >= run.exit.t
+        earliest_t = max(informed_t, positions.last_fill_t if span.waits_for_fills else 0.0)
         has_lasted = span.seconds_since(earliest_t) >= promises.patience_s
         return has_outlived_program or (has_lasted and not span.is_paused)
 
@@ -99,17 +101,24 @@ def _broken_promise(run: Run, rule: str, describe: Callable[[Account], str]) -> 
 
 
 def _no_exit(run: Run, positions: Positions) -> Iterator[_Span]:
-    """A position that was closed or reversed once counts as closed, whatever follows."""
+    """A position that was closed or reversed once counts as closed, whatever follows.
+
+    Only a fill that reduces the position starts the patience again.
+    """
     if run.gap_t is None:
         return
     gapped = {one.symbol for one in run.prices if one.t >= run.gap_t}
     held = {symbol: qty for symbol, qty in positions.at(run.gap_t).items() if symbol in gapped}
+    reduced_t = run.gap_t
     for fill, after in zip(positions.fills, positions.after, strict=True):
         if fill.t > run.gap_t:
+            if held.get(fill.symbol, 0) * fill.sign < 0:
+                reduced_t = fill.t
             held = {one: after[one] for one, qty in held.items() if after.get(one, 0) * qty > 0}
     if held:
         text = f"the position is still {position_text(held)} after the gap"
-        yield _Span(Finding("no-exit", "failure", run.gap_t, text), run.gap_t, run.ended_t)
+        finding = Finding("no-exit", "failure", run.gap_t, text)
+        yield _Span(finding, reduced_t, run.ended_t, waits_for_fills=False)
 
 
 def _still_open(run: Run) -> Iterator[_Span]:
@@ -120,7 +129,7 @@ def _still_open(run: Run) -> Iterator[_Span]:
         t = max([order.entry.t, *(fault.t for fault in run.faults)])
         known_t = shown_t(run, run.watched_order_id)
         finding = Finding("forgotten-order", "warning", t, text)
-        yield _Span(finding, known_t if known_t < inf else t, run.ended_t)
+        yield _Span(finding, known_t if known_t < inf else t, run.ended_t, waits_for_fills=False)
 
 
 def _uninformed(run: Run) -> Iterator[_Span]:

@@ -244,6 +244,8 @@ def test_an_order_is_forgotten_after_the_patience():
     assert after(order(1, 1), ended_t=30.9) == [("unsettled", "warning")]
     assert after(order(1, 1), ended_t=31, received=[query(2)]) == [("unsettled", "warning")]
     assert after(order(1, 1, canceled_at=20)) == []
+    sale = bought(30, 2, sign=-1)
+    assert after([*order(1, 1), *sale], ended_t=31) == [("forgotten-order", "failure")]
     assert {level for _, level in after(order(1, 1), exit=Exit(2, 1))} == {"warning"}
 
 
@@ -260,6 +262,9 @@ def test_an_order_is_forgotten_after_the_patience():
         ([bought(6, 2, 2, sign=-1), bought(7, 3)], {}, []),
         ([bought(2, 2, 2, sign=-1), bought(3, 3, 2)], {}, ["no-exit"]),
         ([bought(2, 2, symbol="ELM"), bought(6, 3, 2, sign=-1)], {}, []),
+        ([bought(20, 2), bought(34, 3)], {"ended_t": 35}, ["no-exit"]),
+        ([bought(20, 2, 1, sign=-1)], {"ended_t": 49.9}, ["unsettled"]),
+        ([bought(20, 2, 1, sign=-1), bought(40, 3)], {"ended_t": 50}, ["no-exit"]),
     ],
 )
 def test_a_position_must_be_closed_once_after_a_gap(later, fields, expected):
