@@ -5,14 +5,15 @@ that the venue runs for it, so the faults and the rules need not tell the two AP
 """
 
 import math
-from typing import TypeVar
+from typing import Final, TypeVar
 
 import msgspec
 
-from oms.drill.verdict.record import Message
+from oms.drill.verdict.record import Kind, Message
 from oms.drill.wire import http_messages
 from oms.gateways.dialects.binance.trading_methods import endpoint_of
 
+_UNSUPPORTED: Final = b"is not supported by this venue"
 _RequestId = int | str | None
 _T = TypeVar("_T")
 
@@ -48,8 +49,9 @@ class WebSocketApi:
         return message
 
     def read_response(self, payload: bytes) -> Message | None:
-        """Return None unless the payload answers one of those requests."""
-        response = _decode(payload, _Response) if self.unanswered else None
+        """Return None unless the payload answers such a request, or rejects an unknown method."""
+        is_unsupported = _UNSUPPORTED in payload
+        response = _decode(payload, _Response) if self.unanswered or is_unsupported else None
         if response is None:
             return None
         for place, (request_id, request) in enumerate(self.unanswered):
@@ -57,6 +59,9 @@ class WebSocketApi:
                 del self.unanswered[place]
                 body, wait = response.error or response.result, _retry_after(response.error)
                 return http_messages.response_message(request, response.status, body, wait)
+        if is_unsupported:
+            unread = Message("binance", Kind.OTHER, "a request on a WebSocket")
+            return http_messages.response_message(unread, response.status, response.error, "")
         return None
 
 

@@ -5,9 +5,11 @@ import json
 import pytest
 from websockets.frames import Frame, Opcode
 
+from oms.drill.report.obstacles import obstacles
 from oms.drill.verdict.record import Kind
 from oms.drill.wire.conversation import HttpConversation
 from oms.drill.wire.framing import unmasked_body
+from tests.unit.drill.records import run_of
 from tests.unit.drill.test_wire import fed, request
 
 QUERY, OVERVIEW = Kind.QUERY | Kind.ROUTINE, Kind.OVERVIEW | Kind.ROUTINE
@@ -113,3 +115,12 @@ def test_a_connection_that_only_trades_is_no_stream(conversation):
     assert not conversation.is_stream
     send(conversation, "userDataStream.subscribe")
     assert conversation.is_stream
+
+
+def test_a_method_that_the_venue_lacks_is_an_obstacle(conversation):
+    send(conversation, "depth")
+    error = {"code": -1104, "msg": "depth is not supported by this venue"}
+    response = receive(conversation, id=1, status=400, error=error).message
+    assert [one.text for one in obstacles(run_of(received=[response] if response else []))] == [
+        "a request is not supported: 400 -1104 depth is not supported by this venue"
+    ]
