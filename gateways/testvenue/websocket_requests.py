@@ -44,8 +44,10 @@ class WebSocketRequests:
         if not self._unanswered:
             return None
         response = _read(message)
-        if not response.status or response.id != self._unanswered[0][0]:
+        if not response.status or all(one != response.id for one, _ in self._unanswered):
             return None
+        while self._unanswered[0][0] != response.id:  # The gateway could not read this request.
+            self._unanswered.popleft()
         return self._unanswered.popleft()[1]
 
 

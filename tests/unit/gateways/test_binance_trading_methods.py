@@ -200,6 +200,19 @@ def test_a_fault_waits_for_the_response_to_its_kind_of_request(tmp_path, fault):
     play(scenario, hooks=hooks)
 
 
+def test_an_unreadable_request_does_not_keep_a_fault_from_later_responses(tmp_path):
+    async def scenario(served):
+        async with client_of(served) as client:
+            await client.socket.send(b'{"id": "x", "method": "order.place", "params": ["\xff"]}')
+            assert json.loads(await client.socket.recv())["id"] is None
+            inject(served, hooks, "lost", of="order")
+            with pytest.raises(ConnectionClosed):
+                await client.ask("order.place", **LIMIT)
+
+    hooks = hooks_in(tmp_path)
+    play(scenario, hooks=hooks)
+
+
 def test_a_late_response_is_overtaken_by_a_query(tmp_path):
     async def scenario(served):
         async with client_of(served) as client, client_of(served) as other:
