@@ -16,7 +16,7 @@ from tests.unit.gateways.test_order_changes import OAK, administer
 ACCOUNT_ID = 2
 
 
-async def prepare(served, price_collar_bps=8_000):
+async def prepare(served, price_collar_bps=8_000, offered=5_000):
     """The account has 100,000 in cash and pays a fee of 0.1%. The market collar is 20%."""
     balances = (await call(served, "GET", "account"))["balances"]
     cash = next(int(one["free"]) for one in balances if one["asset"] == "USD")
@@ -24,7 +24,7 @@ async def prepare(served, price_collar_bps=8_000):
     administer(served.venue, ac.SetInstrument, OAK, 1, 100, 1_000_000, price_collar_bps, 2_000)
     administer(served.venue, ac.SetFees, 1, 0, 10_000, 10_000, 1)
     administer(served.venue, ac.SetFees, 1, ACCOUNT_ID)
-    await other_enters(served, "SELL", 100, 5_000)
+    await other_enters(served, "SELL", 100, offered)
 
 
 @pytest.mark.parametrize(
@@ -54,6 +54,15 @@ def test_an_order_for_most_of_the_cash_is_filled_as_a_market_order(size, filled,
             assert (order["status"], order["executedQty"]) == ("FILLED", filled)
             assert (order["type"], order["price"], order["timeInForce"]) == ("MARKET", "0", "GTC")
             assert order["origQuoteOrderQty"] == str(size.get("quoteOrderQty", 0))
+
+    play(scenario)
+
+
+def test_the_remainder_of_such_an_order_expires():
+    async def scenario(served):
+        await prepare(served, offered=500)
+        entered = await call(served, "POST", "order", **MARKET | {"quantity": 900})
+        assert (entered["status"], entered["executedQty"]) == ("EXPIRED", "500")
 
     play(scenario)
 
