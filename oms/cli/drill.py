@@ -20,7 +20,7 @@ from typing import Annotated, Final
 import typer
 
 from oms.cli.linux_only import require_linux
-from oms.drill.options import Options
+from oms.drill.options import GAP_SCENARIOS, Options
 from oms.drill.verdict.record import Promises
 from oms.errors import QuorateError
 
@@ -149,6 +149,9 @@ def _run(options: Options, received_signals: list[int]) -> str:
     _check_names("--skip", options.skip, SCENARIOS)
     if both := [name for name in options.only if name in options.skip]:
         raise typer.BadParameter(f"{both[0]} is also selected by --only", param_hint="--skip")
+    if options.promises.requires_exit and not any(map(options.selects, GAP_SCENARIOS)):
+        text = f"it requires one of the scenarios {', '.join(GAP_SCENARIOS)}"
+        raise typer.BadParameter(text, param_hint="--require-exit")
     files.prepare(options.out)
     config = read_config(options.config)
     symbols = [instrument.symbol for instrument in config.instruments]

@@ -33,7 +33,7 @@ def run_drill(options: Options, config: VenueConfig, is_interrupted: Callable[[]
     workspace = Workspace(
         options.directory, [options.out, *(options.out / name for name in files.NAMES)]
     )
-    names = [one for one in SCENARIOS if one in (options.only or [one]) and one not in options.skip]
+    names = [one for one in SCENARIOS if options.selects(one)]
     terminal.show_waiting("starting a temporary venue")
     with started_venue(
         config,
@@ -75,7 +75,8 @@ class Drill:
                 self._add(name, SCENARIOS[name])
             if (seconds := judge.control_seconds(self.scenarios)) is not None:
                 self._control(seconds)
-        return judge.conclude(self.scenarios, self._options.only)
+        requires_gap = self._options.promises.requires_exit
+        return judge.conclude(self.scenarios, self._options.only, requires_gap=requires_gap)
 
     def report(self, conclusion: Conclusion) -> Report:
         return Report(
@@ -84,8 +85,6 @@ class Drill:
             command=self._masker.line(" ".join(self._options.command)),
             has_probe=bool(self._options.probe),
             scenarios=[scenario_report(one, self._options, self._masker) for one in self.scenarios],
-            is_exit_unchecked=self._options.promises.requires_exit
-            and all(one.reason or one.run.gap_t is None for one in self.scenarios),
         )
 
     def _control(self, seconds: float) -> None:

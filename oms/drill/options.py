@@ -9,6 +9,7 @@ from oms.drill.verdict.positions import number_text
 from oms.drill.verdict.record import Promises
 
 READ: Final = "docs/drill.md"
+GAP_SCENARIOS: Final = ("crash", "crash-lost-response", "silent-stream", "outage")
 
 
 class Options(NamedTuple):
@@ -26,6 +27,9 @@ class Options(NamedTuple):
     config: Path | None = None
     past_hours: int = 0
 
+    def selects(self, scenario: str) -> bool:
+        return (not self.only or scenario in self.only) and scenario not in self.skip
+
     def repeating(self, scenario: str) -> str:
         """Return the shell command that runs only this scenario with the same options."""
         words = ["oms", "drill", "--only", scenario]
@@ -33,7 +37,7 @@ class Options(NamedTuple):
             words += ["--position", f"{symbol}={number_text(least)}..{number_text(most)}"]
         if self.promises.requires_stop:
             words.append("--require-stop")
-        if self.promises.requires_exit:
+        if self.promises.requires_exit and scenario in GAP_SCENARIOS:
             words.append("--require-exit")
         defaults = Options().values_by_option()
         for option, value in self.values_by_option().items():

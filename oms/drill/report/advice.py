@@ -2,6 +2,8 @@
 
 from typing import Final
 
+from oms.drill.options import GAP_SCENARIOS
+
 _RESOLVE: Final = (
     "A correct program treats a missing response or status 5xx as an unknown outcome. It chooses"
     " the client order ID itself, and queries that ID until the order appears or the request has"
@@ -80,7 +82,6 @@ _AFTER_A_GAP: Final = (
     "A stop-limit order does not trade after a gap through its limit. A correct program uses a stop"
     " order without a limit, or replaces the triggered order."
 )
-_WITH_A_GAP: Final = ("crash", "crash-lost-response", "silent-stream", "outage")
 _EXIT: Final = (
     "A correct program checks that its exit was accepted and filled, and otherwise corrects the"
     " order. A limit from before the gap does not trade."
@@ -93,7 +94,7 @@ _FORGOTTEN: Final = (
 
 def advice(scenario: str, rule: str, *, is_fix: bool) -> str:
     """Return the advice for a finding, which is empty if no fault can explain the finding."""
-    if rule == "unprotected" and scenario in _WITH_A_GAP:
+    if rule == "unprotected" and scenario in GAP_SCENARIOS:
         return _AFTER_A_GAP
     if (scenario, rule) == ("crash", "no-exit"):
         return _EXIT

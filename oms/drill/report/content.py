@@ -16,7 +16,6 @@ from oms.drill.verdict.positions import Positions, number_text, position_text
 from oms.drill.verdict.record import Finding, Kind, OrderUpdate, Position, Run
 
 NO_PROBE: Final = "The program's own position was not checked, because there is no --probe."
-NO_GAP: Final = "--require-exit was not checked, because no scenario with a gap was exercised."
 _MARKS: Final = ("FAULT", "FAILURE", "WARNING")
 _LASTING_RULES: Final = (
     "position-mismatch",
@@ -71,7 +70,6 @@ class Report(NamedTuple):
     command: str
     has_probe: bool
     scenarios: Sequence[ScenarioReport]
-    is_exit_unchecked: bool = False
 
     @property
     def counts(self) -> dict[str, int]:

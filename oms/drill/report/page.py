@@ -9,7 +9,7 @@ from typing import Final
 
 from oms.chaos.report_page import STYLE
 from oms.drill.report.chart import charts
-from oms.drill.report.content import NO_GAP, NO_PROBE, Entry, Report, ScenarioReport
+from oms.drill.report.content import NO_PROBE, Entry, Report, ScenarioReport
 
 _HEADINGS: Final = {
     "passed": ("good", "✓", "The program passed the drill"),
@@ -68,8 +68,6 @@ def page(report: Report) -> str:
     remarks = [f"The reason is that {report.reason}."] if report.reason else []
     if not report.has_probe:
         remarks.append(NO_PROBE)
-    if report.is_exit_unchecked:
-        remarks.append(NO_GAP)
     ranked = sorted(
         report.scenarios, key=lambda one: (not one.is_decisive, _ORDER.index(one.verdict))
     )

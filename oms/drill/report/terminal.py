@@ -5,7 +5,7 @@ import textwrap
 from pathlib import Path
 from typing import Final
 
-from oms.drill.report.content import NO_GAP, NO_PROBE, Report, ScenarioReport
+from oms.drill.report.content import NO_PROBE, Report, ScenarioReport
 from oms.drill.verdict.judge import Judged
 
 _WIDTH: Final = 100
@@ -52,8 +52,6 @@ def show_summary(report: Report, out: Path) -> None:
     print("\nScenarios:", ", ".join(f"{count} {name}" for name, count in report.counts.items()))
     if not report.has_probe:
         print(NO_PROBE)
-    if report.is_exit_unchecked:
-        print(NO_GAP)
     print(f"Report: {out / 'report.html'}")
     because = f", because {report.reason}" if report.reason else ""
     print(f"Result: {report.result}{because}", flush=True)

@@ -109,7 +109,9 @@ def control_seconds(scenarios: Sequence[Judged]) -> float | None:
     )
 
 
-def conclude(scenarios: Sequence[Judged], required: Collection[str] = ()) -> Conclusion:
+def conclude(
+    scenarios: Sequence[Judged], required: Collection[str] = (), *, requires_gap: bool = False
+) -> Conclusion:
     """`required` names the scenarios that must have been exercised."""
     for one in scenarios:
         if not one.has_fault and (reason := unusable(one)):
@@ -121,6 +123,8 @@ def conclude(scenarios: Sequence[Judged], required: Collection[str] = ()) -> Con
         return Conclusion("inconclusive", f"the drill could not exercise {', '.join(missing)}")
     if not exercised:
         return Conclusion("inconclusive", "no scenario was exercised")
+    if requires_gap and all(one.reason or one.run.gap_t is None for one in scenarios):
+        return Conclusion("inconclusive", "--require-exit was not checked in any scenario")
     return Conclusion("passed")
 
 

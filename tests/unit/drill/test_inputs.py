@@ -10,8 +10,10 @@ import pytest
 from typer.testing import CliRunner
 
 from oms.cli import drill as command
-from oms.drill import drill, stage
+from oms.drill import drill, gaps, stage
+from oms.drill.options import GAP_SCENARIOS
 from oms.drill.probe import read_probe
+from oms.drill.scenarios import SCENARIOS
 from oms.drill.workspace import BYTES_MAX, Workspace
 from oms.errors import InvalidArgument
 from oms.testvenue.bots import launch
@@ -30,6 +32,7 @@ def invoke(tmp_path, monkeypatch):
         "--position OAK=1", "--position OAK=2..1", "--position OAK=0..1,5", "--position OAK=0...5",
         "--position ELM=0..1", "--position OAK=0..1 --position OAK=0..2", "--only lost",
         "--skip baseline", "--only halt --skip halt", "--patience nan", "--settle 0", "--probe ''",
+        "--only halt --require-exit",
     ],
 )  # fmt: skip
 def test_an_option_that_cannot_have_its_effect_is_a_syntax_error(invoke, options):
@@ -69,10 +72,16 @@ def test_the_printed_command_repeats_every_option(invoke, monkeypatch):
     invoke(
         "--position OAK=-0.5..100 --max-open-orders 0 --require-stop --probe 'cat $A; b'"
         " --require-exit --settle 1.5 --patience 9 --start-timeout 8 --dir 'a b' --out o --config c"
-        " --past 2 --only halt -- sh -c 'x \"y\"' --only z"
+        " --past 2 --only crash -- sh -c 'x \"y\"' --only z"
     )
-    invoke(given[0].repeating("halt").removeprefix("oms drill"))
+    invoke(given[0].repeating("crash").removeprefix("oms drill"))
     assert given[1] == given[0]
+    assert "--require-exit" not in given[0].repeating("halt")
+
+
+def test_the_scenarios_with_a_gap_are_listed():
+    with_gap = [name for name, one in SCENARIOS.items() if one.play in vars(gaps).values()]
+    assert with_gap == list(GAP_SCENARIOS)
 
 
 @pytest.mark.parametrize("text", ['{"OAK": 0.30000000000000004}', '{"OAK": "3e-1", "X": 0}\r\n'])

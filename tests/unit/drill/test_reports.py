@@ -75,14 +75,6 @@ def test_every_scenario_has_advice():
     assert all(advice(name, "position-limit", is_fix=False) for name in SCENARIOS)
 
 
-def test_an_unchecked_exit_is_reported(tmp_path, capsys):
-    report = Report("passed", "", "bot", has_probe=True, scenarios=[], is_exit_unchecked=True)
-    files.write(report, tmp_path)
-    terminal.show_summary(report, tmp_path)
-    for text in (capsys.readouterr().out, (tmp_path / "report.html").read_text()):
-        assert "--require-exit was not checked" in text
-
-
 def test_an_inconclusive_drill_is_no_success_in_junit(tmp_path):
     judged = judge(run_of(name="baseline", reason="no order"), Promises())
     scenarios = [scenario_report(judged, Options(), MASKER)]

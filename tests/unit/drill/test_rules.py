@@ -374,3 +374,16 @@ def test_the_result_of_a_drill():
     assert result(run_of(bought(1, 1), name="baseline", exit=Exit(2, 1)), good) == "inconclusive"
     assert control_seconds([judge(bad, Promises(AT_MOST_ONE))]) == 7
     assert control_seconds([judge(good, Promises(AT_MOST_ONE))]) is None
+
+
+@pytest.mark.parametrize(
+    ("fields", "result"),
+    [
+        ({"gap_t": 5}, "passed"),
+        ({"gap_t": 5, "reason": "why"}, "inconclusive"),
+        ({}, "inconclusive"),
+    ],
+)
+def test_a_required_exit_needs_a_scenario_with_a_gap(fields, result):
+    runs = ONCE, run_of(bought(1, 1)), run_of(bought(1, 1), name="crash", **fields)
+    assert conclude([judge(run, Promises()) for run in runs], requires_gap=True).result == result
