@@ -4,7 +4,9 @@ import hmac
 import http.client
 import json
 import os
+import ssl
 import time
+from socket import if_nameindex
 from types import MappingProxyType
 from typing import NamedTuple
 from urllib.parse import urlencode
@@ -29,10 +31,14 @@ class State(NamedTuple):
     is_open: bool
 
 
-def request(method, target, headers, body=None):
+def connect_to_venue():
+    return http.client.HTTPConnection(VENUE, timeout=5)
+
+
+def request(method, target, headers, body=None, connect_to=connect_to_venue):
     """`target` is a function, because a signature expires during a rate limit."""
     while True:
-        connection = http.client.HTTPConnection(VENUE, timeout=5)
+        connection = connect_to()
         try:
             connection.request(method, target(), body and json.dumps(body), headers)
             response = connection.getresponse()
@@ -51,15 +57,22 @@ def request(method, target, headers, body=None):
 
 
 class Binance:
+    key, secret = KEY, SECRET
+    prefix = "/binance"
+    streams = trading = f"ws://{VENUE}/binance/stream"
+
+    def connection(self):
+        return connect_to_venue()
+
     def call(self, method, path, *, is_signed=True, **parameters):
         def target():
             if not is_signed:
-                return f"/binance/api/v3/{path}?{urlencode(parameters)}"
+                return f"{self.prefix}/api/v3/{path}?{urlencode(parameters)}"
             query = urlencode(parameters | {"timestamp": int(time.time() * 1000)})
-            signature = hmac.new(SECRET.encode(), query.encode(), "sha256").hexdigest()
-            return f"/binance/api/v3/{path}?{query}&signature={signature}"
+            signature = hmac.new(self.secret.encode(), query.encode(), "sha256").hexdigest()
+            return f"{self.prefix}/api/v3/{path}?{query}&signature={signature}"
 
-        return request(method, target, {"X-MBX-APIKEY": KEY})
+        return request(method, target, {"X-MBX-APIKEY": self.key}, connect_to=self.connection)
 
     def send(self, name, side, qty, price=None):
         terms = {"type": "LIMIT", "price": price, "timeInForce": "GTC"}
@@ -83,8 +96,8 @@ class Binance:
         return max(float(one["free"]) for one in balances)
 
     def trade_stream(self):
-        """Return the path of a stream of trades, and the messages that subscribe to it."""
-        return "/binance/stream/ws/oak@trade", []
+        """Return the URL of a stream of trades, and the messages that subscribe to it."""
+        return f"{self.streams}/ws/oak@trade", []
 
     def price_in(self, event):
         return event.get("p")
@@ -123,9 +136,9 @@ class BinanceWebSocket(Binance):
             time.sleep((times["retryAfter"] - times["serverTime"]) / 1000)
 
     def log_on(self):
-        socket = connect(f"ws://{VENUE}/binance/stream/ws-api/v3", max_queue=None)
-        login = {"apiKey": KEY, "recvWindow": 60_000, "timestamp": int(time.time() * 1000)}
-        signature = hmac.new(SECRET.encode(), urlencode(login).encode(), "sha256").hexdigest()
+        socket = connect(f"{self.trading}/ws-api/v3", max_queue=None)
+        login = {"apiKey": self.key, "recvWindow": 60_000, "timestamp": int(time.time() * 1000)}
+        signature = hmac.new(self.secret.encode(), urlencode(login).encode(), "sha256").hexdigest()
         self.ask(socket, "session.logon", login | {"signature": signature})
         socket.send(json.dumps({"id": None, "method": "userDataStream.subscribe"}))
         return socket
@@ -136,6 +149,30 @@ class BinanceWebSocket(Binance):
         while (response := json.loads(socket.recv(timeout=5))).get("id") != method:
             pass
         return response
+
+
+class BinanceOwnUrls(BinanceWebSocket):
+    """Has Binance's URLs and a key of its own, and signs every request on its WebSocket."""
+
+    key, secret = "own", "own secret"
+    prefix = ""
+    streams, trading = "wss://stream.binance.com:9443", "wss://ws-api.binance.com"
+
+    def __init__(self):
+        assert [name for _, name in if_nameindex()] == ["lo"], "the network is not isolated"
+        self.context = ssl.create_default_context()
+
+    def connection(self):
+        return http.client.HTTPSConnection("api.binance.com", timeout=5, context=self.context)
+
+    def log_on(self):
+        return connect(f"{self.trading}/ws-api/v3", ssl=self.context, max_queue=None)
+
+    def ask(self, socket, method, parameters):
+        signed = parameters | {"apiKey": self.key, "timestamp": int(time.time() * 1000)}
+        text = urlencode(sorted(signed.items()))
+        signature = hmac.new(self.secret.encode(), text.encode(), "sha256").hexdigest()
+        return super().ask(socket, method, signed | {"signature": signature})
 
 
 class Alpaca:
@@ -166,7 +203,7 @@ class Alpaca:
 
     def trade_stream(self):
         login = {"action": "auth", "key": KEY, "secret": SECRET}
-        return "/alpaca/v2/iex", [login, {"action": "subscribe", "trades": ["OAK"]}]
+        return f"ws://{VENUE}/alpaca/v2/iex", [login, {"action": "subscribe", "trades": ["OAK"]}]
 
     def price_in(self, events):
         return events[-1].get("p")
@@ -195,4 +232,10 @@ class Native:
         return float(self.call("GET", "instruments/OAK/book")["bids"][0]["price"])
 
 
-APIS = {"binance": Binance, "websocket": BinanceWebSocket, "alpaca": Alpaca, "native": Native}
+APIS = {
+    "binance": Binance,
+    "websocket": BinanceWebSocket,
+    "tls": BinanceOwnUrls,
+    "alpaca": Alpaca,
+    "native": Native,
+}

@@ -44,6 +44,10 @@ with (
     connect("wss://ws-api.binance.com:443/ws-api/v3", ssl=CONTEXT, origin="https://x.test") as api,
     connect("wss://paper-api.alpaca.markets/stream", ssl=CONTEXT) as updates,
 ):
+    terms = {"symbol": "OAK", "side": "BUY", "type": "LIMIT_MAKER", "quantity": 1}
+    placed = ask(api, "order.place", signed(**terms, price=float(sys.argv[1])))["result"]
+    canceled = ask(api, "order.cancel", signed(symbol="OAK", orderId=placed["orderId"]))["result"]
+    print("signed order", canceled["status"])
     print("logon", ask(api, "session.logon", signed(recvWindow=59999.5))["status"])
     print("subscription", ask(api, "userDataStream.subscribe", {})["status"])
     updates.send(['{"action": "auth", "key": "own",', '"secret": "own secret"}'])

@@ -6,7 +6,7 @@ import time
 import uuid
 from pathlib import Path
 
-from apis import VENUE, Rejected, Unknown
+from apis import Rejected, Unknown
 from websockets.sync.client import connect
 
 EXPIRY_S = 6  # No request arrives later than this.
@@ -115,8 +115,8 @@ def insist(read, *arguments):
 
 def streamed_prices(api, timeout_s):
     """Yield the prices of trades. Raises: TimeoutError, if the stream is silent for so long."""
-    path, requests = api.trade_stream()
-    with connect(f"ws://{VENUE}{path}", ping_interval=None, close_timeout=0.1) as stream:
+    url, requests = api.trade_stream()
+    with connect(url, ping_interval=None, close_timeout=0.1) as stream:
         for one in requests:
             stream.send(json.dumps(one))
         while True:

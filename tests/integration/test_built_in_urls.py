@@ -57,8 +57,8 @@ def test_every_kind_of_url_leads_to_the_venue_with_any_key(venue_bot):
     bot = venue_bot(sys.executable, BOTS / "exchange_urls.py", price)
     assert bot.wait() == 0, bot.lines
     assert bot.lines == [
-        "logon 200", "subscription 200", "alpaca authorized", "order 200", "event mine",
-        "without a key 401", "ticket False", "cancel -1021", "cancel CANCELED",
+        "signed order CANCELED", "logon 200", "subscription 200", "alpaca authorized", "order 200",
+        "event mine", "without a key 401", "ticket False", "cancel -1021", "cancel CANCELED",
         "streams oak@trade", "market data authenticated",
     ]  # fmt: skip
 

@@ -193,7 +193,7 @@ NOT_NATIVE = ("share_of_cash", "trusts_stream")  # The bots' native client lacks
     ("api", "program", "scenario", "promised", "rule"),
     [
         pytest.param(api, *mistake, id=f"{api}-{mistake[1]}")
-        for api in ("binance", "websocket", "alpaca", "native")
+        for api in ("binance", "websocket", "tls", "alpaca", "native")
         for mistake in MISTAKES
         if api != "native" or mistake[0] not in NOT_NATIVE
     ],
@@ -236,6 +236,7 @@ def test_a_program_that_keeps_its_order_on_purpose_has_not_forgotten_it(drill_of
         ("market_maker", "websocket", 2),
         ("grid", "native", 3),
         ("tranches", "alpaca", 0),
+        ("tranches", "tls", 0),
     ],
 )
 def test_a_correct_program_passes_a_full_drill(drill_of, program, api, max_open_orders):
