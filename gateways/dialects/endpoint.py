@@ -15,6 +15,7 @@ from oms.gateways.api.logins import Login
 from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.stream import End, Stream
+from oms.gateways.dialects.pending_buys import PendingBuys
 from oms.gateways.dialects.rate_headers import RateHeaders, Usage
 from oms.gateways.dialects.table import (
     Dialect,
@@ -68,6 +69,7 @@ class DialectEndpoint:
         self._routes = {f"{route.method} {route.path}": route for route in routes}
         self._secret_of = secret_of
         self._rate_headers = rate_headers
+        self._pending_buys = PendingBuys()
         self._templates = {
             _PATH_PARAMETER.sub("{}", name): name for name in (*dialect.public, *dialect.private)
         }
@@ -153,7 +155,9 @@ class DialectEndpoint:
         if not has_safeguards:
             signed = b""  # An order's generated ID would otherwise follow from this text.
         call = Call(shared.venue, shared.logins, who, {}, NoParameters(), None, signed, peer)
-        return DialectRequest(call, parameters, self._routes, shared.limits, has_safeguards)
+        return DialectRequest(
+            call, parameters, self._routes, shared.limits, self._pending_buys, has_safeguards
+        )
 
     def log_in(
         self, http_request: HttpRequest, parameters: Mapping[str, str], *, is_public: bool

@@ -19,6 +19,7 @@ from oms.gateways.api.calls import Call, HttpRequest, RequestParts, Route, carry
 from oms.gateways.api.limits import Header, Limits
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.stream import Stream
+from oms.gateways.dialects.pending_buys import PendingBuys
 
 _DIGITS_MAX: Final = 18
 _NOTHING: Final[Mapping[str, object]] = {}
@@ -43,6 +44,7 @@ class DialectRequest(NamedTuple):
     parameters: Mapping[str, str]
     routes: Mapping[str, Route]  # The routes of the venue's own API, by method and path.
     limits: Limits
+    pending_buys: PendingBuys
     has_safeguards: bool  # See `Dialect`.
 
     async def perform(

@@ -5,8 +5,11 @@ gives the order a lower limit if the account cannot pay that. It decides before 
 because the user data stream would report the rejection of a first attempt.
 """
 
-from collections.abc import Iterable
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator, Iterable
 from decimal import Decimal
+from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import markets, ticks, translate
@@ -19,38 +22,60 @@ from oms.gateways.dialects.table import DialectRequest
 from oms.messages.enums import Side
 from oms.messages.views import InstrumentView
 
+_WAIT_S_MAX: Final = 1.0  # An order must not be entered long after its client has given up.
 
-async def within_cash(request: DialectRequest, body: JsonObject) -> JsonObject:
-    """The order to enter for one that is in the words of the REST API. Raises: Refusal.
 
-    An order that the account cannot pay at the prices in the book stays as it is, so that the
-    engine rejects it.
+class _Cash(NamedTuple):
+    """An account's free cash, and the value that it can buy after the fee."""
+
+    free: Decimal
+    budget: Decimal
+
+
+@contextlib.asynccontextmanager
+async def within_cash(request: DialectRequest, body: JsonObject) -> AsyncIterator[JsonObject]:
+    """Provide the order to enter for one that is in the words of the REST API. Raises: Refusal.
+
+    The caller enters the order within the block. If the account cannot pay its pending market buys
+    together with this one, this one first waits for them, and then sees the cash that they leave.
     """
     if (body["ord_type"], body["side"]) != ("MARKET", "BUY"):
-        return body
+        yield body
+        return
     venue, asker, entry = request.call.venue, request.call.asker, convert(body, c.OrderEntry)
     instrument, account_id = venue.instrument(entry.symbol), venue.names.own_account(asker)
     order = translate.new_order(entry, account_id, instrument)
     if order.order_qty <= 0 or not has_right(asker, account_id, reads=True):
-        return body
-    cash, fee_rate = await _free_cash(request, instrument)
-    budget, quantity = cash / (1 + fee_rate), Decimal(entry.order_qty)
-    reference = venue.last_price(entry.symbol) or instrument.reference_price
-    collar = filters.worst_price(venue, Side.BUY, instrument, reference)
-    if quantity * Decimal(collar).scaleb(-instrument.price_scale) <= budget:
-        return body
+        yield body
+        return
+    with request.pending_buys.add(account_id, _cost_at_collar(venue, entry)) as earlier:
+        cash = await _free_cash(request, instrument)
+        cost = _cost_at_collar(venue, entry) + sum(one.cost for one in earlier)
+        if earlier and cost > cash.budget:
+            await asyncio.wait([one.ended for one in earlier], timeout=_WAIT_S_MAX)
+            cash = await _free_cash(request, instrument)
+        is_payable = _cost_at_collar(venue, entry) <= cash.budget
+        yield body if is_payable else body | await _lower_terms(venue, entry, cash)
+
+
+async def _lower_terms(venue: Venue, entry: c.OrderEntry, cash: _Cash) -> JsonObject:
+    """The terms of a limit order that the cash pays for.
+
+    There are none if it does not pay the prices in the book, so that the engine rejects the order.
+    """
+    instrument, quantity = venue.instrument(entry.symbol), Decimal(entry.order_qty)
     asks = (await markets.book(venue, entry.symbol, BOOK_LEVELS, venue.seq)).asks
     lot = Decimal(instrument.lot_size).scaleb(-instrument.quantity_scale)
-    payable = payable_quantity(budget, asks, lot)
-    if 0 < Decimal(notes.read(entry.note).quote_order_qty) <= cash:
+    payable = payable_quantity(cash.budget, asks, lot)
+    if 0 < Decimal(notes.read(entry.note).quote_order_qty) <= cash.free:
         quantity = min(quantity, payable)  # Binance takes its fee from the purchased asset.
     if not 0 < quantity <= payable:
-        return body
-    highest = min(int((budget / quantity).scaleb(instrument.price_scale)), collar)
-    return body | {
+        return {}
+    highest = int((cash.budget / quantity).scaleb(instrument.price_scale))
+    return {
         "ord_type": "LIMIT",
         "order_qty": queries.plain(quantity),
-        "price": queries.plain(_valid_limit(venue, instrument, reference, highest)),
+        "price": queries.plain(_valid_limit(venue, instrument, highest)),
         "note": notes.with_limit(entry.note),
     }
 
@@ -66,19 +91,29 @@ def payable_quantity(budget: Decimal, asks: Iterable[c.Level], lot: Decimal) -> 
     return most
 
 
-async def _free_cash(
-    request: DialectRequest, instrument: InstrumentView
-) -> tuple[Decimal, Decimal]:
-    """The free cash in the instrument's currency, and the fee rate that an order reserves."""
+async def _free_cash(request: DialectRequest, instrument: InstrumentView) -> _Cash:
     view, account = await fees.read_account(request)
     rates = await fees.read_rates(request, view, account.seq)
     currency = request.call.venue.names.currencies.get(instrument.currency_id, "")
     free = {one.currency: Decimal(one.cash) - Decimal(one.hold) for one in account.balances}
-    return max(free.get(currency, Decimal()), Decimal()), rates.reserved
+    cash = max(free.get(currency, Decimal()), Decimal())
+    return _Cash(cash, cash / (1 + rates.reserved))
 
 
-def _valid_limit(venue: Venue, instrument: InstrumentView, reference: int, price: int) -> Decimal:
-    """The highest price up to this one that is on a tick and within the price collar."""
+def _cost_at_collar(venue: Venue, entry: c.OrderEntry) -> Decimal:
+    instrument = venue.instrument(entry.symbol)
+    collar = filters.worst_price(venue, Side.BUY, instrument, _reference(venue, instrument))
+    return Decimal(entry.order_qty) * Decimal(collar).scaleb(-instrument.price_scale)
+
+
+def _reference(venue: Venue, instrument: InstrumentView) -> int:
+    return venue.last_price(instrument.symbol) or instrument.reference_price
+
+
+def _valid_limit(venue: Venue, instrument: InstrumentView, price: int) -> Decimal:
+    """The highest price up to this one that is on a tick and within both collars."""
+    reference = _reference(venue, instrument)
+    price = min(price, filters.worst_price(venue, Side.BUY, instrument, reference))
     distance = filters.price_collar(venue, instrument, reference)
     if distance is not None:
         price = min(price, reference + distance)

@@ -3,6 +3,7 @@
 The table in `dialect.py` includes `ORDERS`, and `replace.py` combines the steps of this module.
 """
 
+from functools import partial
 from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
@@ -46,9 +47,8 @@ async def read_new_order(request: DialectRequest) -> NewOrder:
 
 async def enter(request: DialectRequest, new: NewOrder) -> JsonObject:
     """Enter an order, and return the response. Raises: Refusal."""
-    terms = await market_buys.within_cash(request, new.body)
 
-    async def send(stored_names: list[str]) -> c.Order:
+    async def send(terms: JsonObject, stored_names: list[str]) -> c.Order:
         body = terms | {"client_order_id": stored_names[0] or None}
         try:
             return await request.perform(c.Order, "POST /v1/orders", body=body)
@@ -58,7 +58,9 @@ async def enter(request: DialectRequest, new: NewOrder) -> JsonObject:
             # The generated ID shows that this is a repeat, for which the cash or the book differs.
             return refusal.order
 
-    order = await client_ids.submit(request, [request.parameters.get("newClientOrderId", "")], send)
+    own_names = [request.parameters.get("newClientOrderId", "")]
+    async with market_buys.within_cash(request, new.body) as terms:
+        order = await client_ids.submit(request, own_names, partial(send, terms))
     check_rested(order)
     return await reports.entered_json(request, order, new.form)
 

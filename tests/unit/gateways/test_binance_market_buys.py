@@ -1,5 +1,6 @@
 """A Binance market order can spend the whole balance, whatever the market collar is."""
 
+import asyncio
 from decimal import Decimal
 
 import pytest
@@ -54,6 +55,20 @@ def test_an_order_for_most_of_the_cash_is_filled_as_a_market_order(size, filled,
             assert (order["status"], order["executedQty"]) == ("FILLED", filled)
             assert (order["type"], order["price"], order["timeInForce"]) == ("MARKET", "0", "GTC")
             assert order["origQuoteOrderQty"] == str(size.get("quoteOrderQty", 0))
+
+    play(scenario)
+
+
+def test_simultaneous_orders_can_share_the_cash():
+    async def scenario(served):
+        await prepare(served)
+        orders = await asyncio.gather(
+            *(
+                call(served, "POST", "order", **MARKET | {"quantity": qty})
+                for qty in (332, 333, 334)
+            )
+        )
+        assert column(orders, "executedQty") == ["332", "333", "334"]
 
     play(scenario)
 
