@@ -130,7 +130,7 @@ def judge(case: Case, rounds: Sequence[Sequence[float] | None]) -> dict[str, obj
     """Return a case's row. A cost that is lost in the idle venue's noise counts as a miss."""
     measured = [one for one in rounds if one is not None]
     if len(measured) < len(rounds):
-        return dict.fromkeys(("small_ms", "large_ms", "ratio", "bound"), "") | {"result": "FAILED"}
+        return {"small_ms": "", "large_ms": "", "ratio": "", "bound": "", "result": "FAILED"}
     small, large = (statistics.median(costs) for costs in zip(*measured, strict=True))
     ratio = large / small if small > 0 else float("inf")
     bound = RATIO_OF_ALL_MAX if case.concerns_all else RATIO_OF_ONE_MAX
