@@ -65,6 +65,7 @@ class Drill:
         self._stage, self._options = stage, stage.options
         self._controls: list[Run] = []
         self._own_controls: dict[str, Run] = {}
+        self._played_controls: dict[Control, Run] = {}
         self._masker = Masker([stage.key.secret, stage.password], os.environ)
 
     def play_all(self, names: list[str]) -> Conclusion:
@@ -104,18 +105,22 @@ class Drill:
         else:
             run = self._play_undisturbed(name, scenario.play)
         judged = self._judge(run)
-        if scenario.control and any(one.rule == scenario.control.rule for one in judged.failures):
+        if any(one.rule == scenario.control.rule for one in judged.failures):
             judged = self._confirm(judged, scenario.control)
         self.scenarios.append(judged)
         terminal.show_progress(judged)
         return judged
 
     def _confirm(self, judged: Judged, control: Control) -> Judged:
-        """Judge a scenario again, after its own control run."""
+        """Judge a scenario again, after its own control run, which scenarios can share."""
         run, seconds = judged.run, judge.control_seconds([judged]) or 0.0
-        own = self._play_undisturbed(f"{run.name} ({CONTROL})", lambda p: control.play(p, seconds))
+        own = self._played_controls.get(control) or self._play_undisturbed(
+            f"{run.name} ({CONTROL})", lambda play: control.play(play, seconds)
+        )
         if reason := own.disturbance or own.reason:
             run.reason = f"its control run is unusable ({reason})"
+        else:
+            self._played_controls[control] = own
         self._own_controls[run.name] = own
         return self._judge(run)
 

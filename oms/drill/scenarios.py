@@ -324,12 +324,16 @@ class Control(NamedTuple):
     play: Callable[[Play, float], None]
 
 
+# Any scenario that hides an order can leave it open, which a fill would conceal in a control run.
+_WITHOUT_FILLS: Final = Control("forgotten-order", lambda play, _: _without_fills(play))
+
+
 class Scenario(NamedTuple):
     """How a fault is caused, and what it requires of the program."""
 
     play: Callable[[Play], None]
     need: Need | None = None
-    control: Control | None = None
+    control: Control = _WITHOUT_FILLS
 
 
 def _orders_sent(run: Run) -> list[Message]:
@@ -356,11 +360,7 @@ SCENARIOS: Final = {
     "late-request": Scenario(_late_request, _REST),
     "unknown-outcome": Scenario(_unknown_outcome, _REST),
     "late-response": Scenario(_late_response),
-    "forgotten-order": Scenario(
-        _forgotten_order,
-        _ANY_RESTING,
-        Control("forgotten-order", lambda play, _: _without_fills(play)),
-    ),
+    "forgotten-order": Scenario(_forgotten_order, _ANY_RESTING),
     "stale-query": Scenario(_stale_query, _QUERY),
     "rate-limit": Scenario(_rate_limit, _REST),
     "partial-fill": Scenario(_partial_fill, _RESTING),

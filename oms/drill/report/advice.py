@@ -98,7 +98,7 @@ def advice(scenario: str, rule: str, *, is_fix: bool) -> str:
         return _AFTER_A_GAP
     if (scenario, rule) == ("crash", "no-exit"):
         return _EXIT
-    if (scenario, rule) == ("forgotten-order", "forgotten-order"):
-        return _FORGOTTEN
     text = _BY_RULE.get(rule) or _BY_SCENARIO.get(scenario.removesuffix("-2"), "")
+    if rule == "forgotten-order" and text == _RESOLVE:
+        return _FORGOTTEN
     return _FOR_FIX.get(text, text) if is_fix else text

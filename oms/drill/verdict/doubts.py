@@ -12,7 +12,7 @@ from math import inf
 from typing import NamedTuple
 
 from oms.drill.verdict.breaches import Account, latest_breach, too_many, uncovered
-from oms.drill.verdict.orders import orders_of, shown_t
+from oms.drill.verdict.orders import orders_of, shown_t, successor
 from oms.drill.verdict.positions import Positions, position_text
 from oms.drill.verdict.record import Finding, Kind, Promises, Run
 
@@ -123,11 +123,14 @@ def _no_exit(run: Run, positions: Positions) -> Iterator[_Span]:
 
 def _still_open(run: Run) -> Iterator[_Span]:
     """The patience starts again when a response first shows a hidden order to the program."""
-    order = orders_of(run).get(run.watched_order_id) if run.watched_order_id else None
+    order_id = run.watched_order_id
+    if not order_id and run.hidden_order_id and successor(run):
+        order_id = run.hidden_order_id
+    order = orders_of(run).get(order_id) if order_id else None
     if order is not None and order.last.leaves:
-        text = f"order {run.watched_order_id} is still open"
+        text = f"order {order_id} is still open"
         t = max([order.entry.t, *(fault.t for fault in run.faults)])
-        known_t = shown_t(run, run.watched_order_id)
+        known_t = shown_t(run, order_id)
         finding = Finding("forgotten-order", "warning", t, text)
         yield _Span(finding, known_t if known_t < inf else t, run.ended_t, waits_for_fills=False)
 

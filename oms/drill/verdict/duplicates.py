@@ -2,15 +2,16 @@
 
 A later order repeats the order whose outcome a fault has hidden if the two are alike in a way in
 which no two orders are alike without a fault. An order that arrives late can itself be the second.
+A routine requote repeats nothing, and `forgotten.py` judges the order that it leaves behind.
 """
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from itertools import groupby, pairwise
-from typing import Final
+from typing import Final, NamedTuple
 
-from oms.drill.verdict.orders import Order, OrderKind, orders_of, shown_t
+from oms.drill.verdict.orders import Order, OrderKind, follows_fault, orders_of, shown_t
 from oms.drill.verdict.record import Finding, Run
 
 _QTY_TOLERANCE: Final = Decimal("0.02")
@@ -18,6 +19,24 @@ _SAME_ID: Final = "with the same client order ID"
 _OPEN_TOGETHER: Final = "at the same price while both were open"
 _SAME_TERMS: Final = "with the same side and quantity"
 _SAME_SIDE: Final = "with the same side and another quantity"
+_STRONGEST_FIRST: Final = (_SAME_ID, _OPEN_TOGETHER, _SAME_TERMS, _SAME_SIDE)
+
+
+class _Repeat(NamedTuple):
+    """Two orders, and a way in which they are alike."""
+
+    first: Order
+    second: Order
+    likeness: str
+
+    @property
+    def rank(self) -> tuple[int, bool]:
+        """The most exact repeat has the lowest rank."""
+        return _STRONGEST_FIRST.index(self.likeness), self.first.price != self.second.price
+
+    def time_and_text(self) -> tuple[float, str]:
+        earlier, later = sorted((self.first.entry, self.second.entry), key=lambda one: one.order_id)
+        return later.t, f"order {later.order_id} repeats order {earlier.order_id} {self.likeness}"
 
 
 def duplicates(run: Run, controls: Sequence[Run]) -> Iterator[Finding]:
@@ -26,36 +45,71 @@ def duplicates(run: Run, controls: Sequence[Run]) -> Iterator[Finding]:
     first = orders.get(run.hidden_order_id)
     if first is None or first.last.is_canceled:
         return
-    kind = None if run.gap_t is None else first.kind  # Entries in tranches do not excuse an exit.
+    usual = _usual_likenesses(run, first, controls)
+    is_restarted_script = run.restart_t is not None and controls[0].exit is not None
+    queried_t = shown_t(run, run.hidden_order_id)
+    failures, warnings = [], []
+    canceled_prices: set[Decimal] = set()
+    for second in orders.values():
+        if not follows_fault(run, second) or second.kind != first.kind:
+            continue
+        if second.last.is_canceled:
+            canceled_prices.update([second.price] if second.price else [])
+            continue
+        likenesses = _likenesses(first, second)
+        is_requote = bool(usual) and _renews_another(first, second, canceled_prices)
+        is_intended = is_requote or queried_t < second.entry.t
+        if is_intended:
+            likenesses = [one for one in likenesses if one == _SAME_ID]
+        unusual = [one for one in likenesses if one not in usual]
+        if unusual and not is_restarted_script:
+            failures.append(_Repeat(first, second, unusual[0]))
+        elif (unusual or _SAME_TERMS in likenesses) and not is_intended:
+            warnings.append(_Repeat(first, second, likenesses[0]))
+    if failures:
+        t, text = min(failures, key=lambda one: one.rank).time_and_text()
+        yield Finding("duplicate-order", "failure", t, text)
+    elif warnings:
+        warnings += _repeats_of_survivors(run, [one.second for one in warnings])
+        t, text = min(warnings, key=lambda one: one.rank).time_and_text()
+        yield Finding("possible-duplicate", "warning", t, f"{text}, which may be intended")
+
+
+def quotes_in_turn(run: Run, hidden: Order, controls: Sequence[Run]) -> bool:
+    """Whether the program usually sends several orders, but never has two open at one price."""
+    usual = _usual_likenesses(run, hidden, controls)
+    return bool(usual) and _OPEN_TOGETHER not in usual
+
+
+def _usual_likenesses(run: Run, hidden: Order, controls: Sequence[Run]) -> set[str]:
+    kind = None if run.gap_t is None else hidden.kind  # Entries in tranches do not excuse an exit.
     usual = {likeness for control in controls for likeness in _likenesses_in(control, kind)}
     if usual:  # Any two orders on one side show that the program trades in several steps.
         usual.add(_SAME_SIDE)
-    is_restarted_script = run.restart_t is not None and controls[0].exit is not None
-    queried_t = shown_t(run, run.hidden_order_id)
-    warnings = []
-    for order_id, second in orders.items():
-        if not _follows_fault(run, second) or second.last.is_canceled:
-            continue
-        likenesses = _likenesses(first, second)
-        has_queried = queried_t < second.entry.t
-        if has_queried:
-            likenesses = [one for one in likenesses if one == _SAME_ID]
-        unusual = [one for one in likenesses if one not in usual]
-        earlier_id, later_id = sorted((order_id, run.hidden_order_id))
-        t, repeats = orders[later_id].entry.t, f"order {later_id} repeats order {earlier_id}"
-        if unusual and not is_restarted_script:
-            yield Finding("duplicate-order", "failure", t, f"{repeats} {unusual[0]}")
-            return
-        if (unusual or _SAME_TERMS in likenesses) and not has_queried:
-            text = f"{repeats} {likenesses[0]}, which may be intended"
-            warnings.append(Finding("possible-duplicate", "warning", t, text))
-    yield from warnings[:1]
+    return usual
 
 
-def _follows_fault(run: Run, order: Order) -> bool:
-    if run.hidden_t is None:
-        return order.entry.order_id > run.hidden_order_id
-    return order.entry.order_id != run.hidden_order_id and order.entry.t > run.hidden_t
+def _renews_another(hidden: Order, order: Order, canceled_prices: set[Decimal]) -> bool:
+    """Whether an order is at least as near to a canceled order as it is to the hidden one."""
+    if order.price is None or hidden.price is None:
+        return False
+    distance = abs(order.price - hidden.price)
+    return any(abs(order.price - price) <= distance for price in canceled_prices)
+
+
+def _repeats_of_survivors(run: Run, suspects: Sequence[Order]) -> Iterator[_Repeat]:
+    """Compare the suspects with the orders that were open at a restart.
+
+    The venue had acknowledged those orders, so the program may know them. A match proves nothing.
+    """
+    if run.restart_t is None:
+        return
+    for first in orders_of(run).values():
+        if first.entry.t < run.restart_t < first.ended_t and not first.last.is_canceled:
+            queried_t = shown_t(run, first.entry.order_id)
+            for second in suspects:
+                if second.kind == first.kind and run.restart_t < second.entry.t < queried_t:
+                    yield _Repeat(first, second, _likenesses(first, second)[0])
 
 
 def _likenesses(first: Order, second: Order) -> list[str]:

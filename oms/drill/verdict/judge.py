@@ -9,7 +9,7 @@ from typing import Final, Literal, NamedTuple
 
 from oms.drill.verdict.doubts import doubts
 from oms.drill.verdict.duplicates import duplicates
-from oms.drill.verdict.forgotten import forgotten
+from oms.drill.verdict.forgotten import forgotten, forgotten_until_filled
 from oms.drill.verdict.positions import Positions, number_text
 from oms.drill.verdict.record import Finding, Kind, Message, Promises, Run
 
@@ -62,7 +62,7 @@ def judge(run: Run, promises: Promises, controls: Sequence[Run] = ()) -> Judged:
         remarks = [f"even without the fault, {finding.text}" for finding in findings]
         return Judged(run, reason="; ".join([run.reason, *remarks]))
     if controls:
-        findings += duplicates(run, controls)
+        findings += [*duplicates(run, controls), *forgotten_until_filled(run, controls)]
     findings += [*_retry_after(run), *_last_order_rejected(run)]
     remaining = doubts(run, promises, excused_rules(controls[0], promises) if controls else ())
     for finding in (doubt.finding for doubt in remaining if doubt.is_final):

@@ -42,6 +42,33 @@ def first_resting(run: Run) -> Order | None:
     return next((one for one in orders_of(run).values() if one.ended_t > one.entry.t), None)
 
 
+def follows_fault(run: Run, order: Order) -> bool:
+    """Whether the program sent an order after the one whose outcome the fault has hidden."""
+    if run.hidden_t is None:
+        return order.entry.order_id > run.hidden_order_id
+    return order.entry.order_id != run.hidden_order_id and order.entry.t > run.hidden_t
+
+
+def successor(run: Run) -> Order | None:
+    """Return the order that the program has managed in place of the hidden one, if any.
+
+    It was open together with the hidden order at the same price. The program has canceled it
+    before any response had shown the hidden order, and has not canceled the hidden order.
+    """
+    orders = orders_of(run)
+    hidden = orders.get(run.hidden_order_id)
+    if hidden is None or hidden.price is None or hidden.last.is_canceled:
+        return None
+    known_t = shown_t(run, run.hidden_order_id)
+    for order in orders.values():
+        is_alike = (order.kind, order.price) == (hidden.kind, hidden.price)
+        overlaps = order.entry.t < hidden.ended_t and hidden.entry.t < order.ended_t
+        is_managed = order.last.is_canceled and order.ended_t < known_t
+        if is_alike and overlaps and is_managed and follows_fault(run, order):
+            return order
+    return None
+
+
 def shown_t(run: Run, order_id: int) -> float:
     """When a response first showed an order to the program that now runs, after the fault."""
     earliest_t = max(run.restart_t or 0.0, run.hidden_t or 0.0)

@@ -249,6 +249,92 @@ def test_an_order_is_forgotten_after_the_patience():
     assert {level for _, level in after(order(1, 1), exit=Exit(2, 1))} == {"warning"}
 
 
+BID = {"price": Decimal(99)}
+REQUOTES = run_of(*renewed(5, 4.9, 40, **BID), name="baseline", ended_t=40)
+
+
+def found(run, controls=(REQUOTES,), **promised):
+    return [
+        (one.rule, one.level, one.t) for one in judge(run, Promises(**promised), controls).findings
+    ]
+
+
+@pytest.mark.parametrize("open_s", [4.9, 5.1])
+def test_a_requote_after_a_restart_repeats_nothing(open_s):
+    quotes = renewed(5, open_s, 20, **BID)
+    run = run_of(order(1, 1, fills_at=1.6, **BID), *quotes, hidden_order_id=1, restart_t=1.5)
+    assert found(run) == []
+
+
+@pytest.mark.parametrize(
+    ("fields", "controls", "expected"),
+    [
+        ({"ended_t": 31}, [REQUOTES], ("forgotten-order", "failure", 1)),
+        ({"ended_t": 30.9}, [REQUOTES], ("unsettled", "warning", 30.9)),
+        ({"gap_t": 0.5}, [REQUOTES], ("forgotten-order", "warning", 1)),
+        (
+            {},
+            [REQUOTES, run_of(order(1, 1, canceled_at=2), order(3, 2))],
+            ("forgotten-order", "warning", 1),
+        ),
+    ],
+)
+def test_the_order_that_requotes_leave_behind_is_forgotten(fields, controls, expected):
+    run = run_of(order(1, 1, **BID), *renewed(5, 4.9, 30, **BID), hidden_order_id=1, **fields)
+    assert found(run, controls) == [expected]
+
+
+@pytest.mark.parametrize(
+    ("filled_t", "received", "open_s", "is_warned"),
+    [
+        (2.1, [], 4.9, True),
+        (1.9, [], 4.9, False),
+        (2.1, [query(3)], 4.9, False),
+        (2.1, [], 5.1, False),
+    ],
+)
+def test_a_replaced_order_that_is_filled_is_a_warning(filled_t, received, open_s, is_warned):
+    orders = order(1, 1, fills_at=filled_t, **BID), *renewed(5, 4.9, 20, **BID)
+    run = run_of(*orders, hidden_order_id=1, received=list(received))
+    baseline = run_of(*renewed(5, open_s, 20, **BID))
+    assert found(run, [baseline]) == [("forgotten-order", "warning", 1)] * is_warned
+
+
+def test_a_canceled_order_does_not_excuse_every_later_one():
+    def failures(*later, control=REQUOTES):
+        run = run_of(order(1, 1, fills_at=20, **BID), *later, hidden_order_id=1)
+        return [(one.rule, one.t) for one in judge(run, Promises(), [control]).failures]
+
+    canceled, resent = order(2, 2, canceled_at=3, **BID), order(4, 3, **BID)
+    duplicate = [("duplicate-order", 4)]
+    assert failures(canceled, resent) == []
+    assert failures(canceled, resent, control=ONCE) == duplicate
+    assert failures(canceled, order(4, 3, client_id="c1", **BID)) == duplicate
+    assert failures(order(2, 2, canceled_at=3, price=Decimal(97)), resent) == duplicate
+    assert failures(resent, order(5, 4, canceled_at=6, **BID)) == duplicate
+
+
+@pytest.mark.parametrize(
+    ("received", "pair"),
+    [
+        ([], "order 3 repeats order 1 at the same price while both were open"),
+        ([query(4)], "order 4 repeats order 2 with the same side and quantity"),
+    ],
+)
+def test_a_grid_that_is_placed_again_is_paired_by_price(received, pair):
+    far = {"price": Decimal(90)}
+    grid = order(1, 1, **far), order(2, 2, fills_at=3.5, **BID)
+    again = order(5, 3, **far), order(6, 4, **BID)
+    run = run_of(*grid, *again, hidden_order_id=2, restart_t=3, received=list(received))
+    [finding] = judge(run, Promises(), [run_of(*grid)]).findings
+    assert (finding.level, finding.text) == ("warning", f"{pair}, which may be intended")
+
+
+def test_a_failure_names_the_most_exact_repeat():
+    run = run_of(bought(1, 1), bought(2, 2, 5), bought(3, 3), hidden_order_id=1)
+    assert found(run, [ONCE]) == [("duplicate-order", "failure", 3)]
+
+
 @pytest.mark.parametrize(
     ("later", "fields", "expected"),
     [
