@@ -76,6 +76,8 @@ _BY_RULE: Final = {
     "no-reconnect": "A program that depends on its stream must reconnect. Polling is fine too.",
     "exited": "Stopping after an error is legitimate, if somebody then checks the position.",
     "probe-unreadable": "Run the probe by hand in the program's directory, and check its output.",
+    "probe-unproven": "Check that the probe prints the position after a fill. A program that holds"
+    " each position for less than a second can have this warning with a correct probe.",
     "unsettled": "To get a verdict, let the program pause between trades, or lower --patience.",
 }
 _AFTER_A_GAP: Final = (

@@ -11,6 +11,7 @@ from oms.drill.verdict.doubts import doubts
 from oms.drill.verdict.duplicates import duplicates
 from oms.drill.verdict.forgotten import forgotten, forgotten_until_filled
 from oms.drill.verdict.positions import Positions, number_text
+from oms.drill.verdict.probes import mismatch, unproven
 from oms.drill.verdict.record import Finding, Kind, Message, Promises, Run
 
 BASELINE: Final = "baseline"
@@ -68,6 +69,8 @@ def judge(run: Run, promises: Promises, controls: Sequence[Run] = ()) -> Judged:
     for finding in (doubt.finding for doubt in remaining if doubt.is_final):
         if finding.rule == "forgotten-order":
             findings += forgotten(finding, run, controls, promises.patience_s)
+        elif finding.rule == "position-mismatch" and controls:
+            findings.append(mismatch(finding, controls[0]))
         else:
             findings.append(finding)
     if unsettled := [doubt.finding for doubt in remaining if not doubt.is_final]:
@@ -79,6 +82,8 @@ def judge(run: Run, promises: Promises, controls: Sequence[Run] = ()) -> Judged:
     if run.exit and run.exit.code:
         text = f"the program exited with code {run.exit.code}"
         findings.append(Finding("exited", "warning", run.exit.t, text))
+    if promises.has_probe and run.name == BASELINE:
+        findings += unproven(run, findings)
     return Judged(run, sorted(findings, key=lambda one: (one.level, one.t, one.rule)))
 
 

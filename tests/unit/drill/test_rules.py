@@ -13,7 +13,7 @@ from oms.drill.verdict.orders import orders_of
 from oms.drill.verdict.record import Exit, Kind, Message, Price, Promises, Reading
 from tests.unit.drill.records import believes, bought, order, run_of
 
-ONCE = run_of(bought(1, 1), name="baseline")
+ONCE = run_of(bought(1, 1), name="baseline", readings=believes(1, 2, 3))
 TWICE = run_of(bought(1, 1), bought(11, 2), name="control")
 STOP = {"sign": -1, "stop_price": Decimal(95)}
 AT_MOST_ONE = {"OAK": (Decimal(0), Decimal(1))}
@@ -155,6 +155,26 @@ def test_a_mismatch_is_marked_at_the_first_fill_after_the_last_agreement():
     ).findings
     assert (finding.rule, finding.t) == ("position-mismatch", 5.5)
     assert rules(run_of(*orders, readings=believes(1, 2, 49)), has_probe=True) == ["unsettled"]
+
+
+def round_trip(readings):
+    return run_of(bought(1, 1), bought(4, 2, sign=-1), name="baseline", readings=readings)
+
+
+@pytest.mark.parametrize(("shown", "is_trusted"), [(1, True), (0, False), (-1, False)])
+def test_only_a_probe_that_has_followed_a_fill_can_cause_a_failure(shown, is_trusted):
+    baseline = round_trip(believes(shown, 2, 3) + believes(0, 5, 9))
+    warnings = [] if is_trusted else [("probe-unproven", "warning")]
+    assert levels(baseline, [], has_probe=True) == warnings
+    assert levels(baseline, []) == []
+    run = run_of(bought(1, 1), readings=believes(0, 1, 50))
+    level = "failure" if is_trusted else "warning"
+    assert levels(run, [baseline], has_probe=True) == [("position-mismatch", level)]
+
+
+def test_a_probe_that_is_wrong_in_the_baseline_still_makes_it_unusable():
+    baseline = run_of(bought(1, 1), name="baseline", readings=believes(0, 1, 50))
+    assert levels(baseline, [], has_probe=True) == [("position-mismatch", "failure")]
 
 
 def test_too_many_orders_must_stay_open():
