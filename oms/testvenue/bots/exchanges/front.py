@@ -71,16 +71,19 @@ class Front:
                     text = f"the TLS handshake with {_host(session)} failed: {_reason(error)}"
                     self._report("handshake", text)
                 return
-            translate = partial(self._translate, Translator(self._key), _host(session))
+            translate = partial(self._translate, Translator(self._key), session)
             await forward(*session.streams(translate))
 
-    def _translate(self, translator: Translator, host: str, data: bytes) -> bytes:
+    def _translate(self, translator: Translator, session: Session, data: bytes) -> bytes:
         """Raises: OSError, so that the relay closes the connection."""
         try:
-            return translator.add(data)
+            translated = translator.add(data)
         except Untranslatable as error:
-            self._report("protocol", f"a connection to {host} was closed, because {error}")
+            text = f"a connection to {_host(session)} was closed, because {error}"
+            self._report("protocol", text)
             raise ConnectionAbortedError from error
+        session.write(translator.take_interim_response())
+        return translated
 
     def _report(self, kind: ObstacleKind, text: str) -> None:
         if self._on_obstacle and text not in self._reported and len(self._reported) < OBSTACLES_MAX:

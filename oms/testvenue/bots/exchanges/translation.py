@@ -20,6 +20,7 @@ MESSAGE_BYTES_MAX: Final = 1 << 20
 # The gateway rejects a foreign origin, and the drill cannot read compressed messages. A request is
 # forwarded only when it is complete.
 _REMOVED_HEADERS: Final = (b"origin", b"sec-websocket-extensions", b"transfer-encoding", b"expect")
+_CONTINUE: Final = b"HTTP/1.1 100 Continue\r\n\r\n"
 
 
 class Untranslatable(Exception):
@@ -51,12 +52,18 @@ class Translator:
         self._upgraded_api, self._requests = self._requests.api, _Requests(self._key)
         return translated + self.add(data[upgrade_at:])
 
+    def take_interim_response(self) -> bytes:
+        """Return, once, what a bot that has sent `Expect: 100-continue` awaits before its body."""
+        is_awaited, self._requests.awaits_continue = self._requests.awaits_continue, False
+        return _CONTINUE if is_awaited else b""
+
 
 class _Requests:
     """Translates HTTP requests. The parser calls the methods whose names begin with `on_`."""
 
     def __init__(self, key: Key) -> None:
         self.api: Api | None = None  # The API of the latest request.
+        self.awaits_continue = False
         self._key = key
         self._parser = httptools.HttpRequestParser(self)
         self._translated = bytearray()
@@ -93,10 +100,15 @@ class _Requests:
             self._headers[name] + b", " + value if name in self._headers else value
         )
 
+    def on_headers_complete(self) -> None:
+        expects = self._headers.get(b"expect", b"").strip().lower() == b"100-continue"
+        self.awaits_continue = expects and self._parser.get_http_version() == "1.1"
+
     def on_body(self, part: bytes) -> None:
         self._body += part
 
     def on_message_complete(self) -> None:
+        self.awaits_continue = False
         host = self._headers.get(b"host", b"").decode("latin-1")
         self.api = api_of(host.partition(":")[0])
         if self.api is None:

@@ -1,7 +1,11 @@
 """The names, the certificates and the translation that stand in for the exchanges."""
 
+import asyncio
+import contextlib
 import hmac
 import json
+import socket
+import ssl
 import struct
 from pathlib import Path
 
@@ -14,7 +18,9 @@ from oms.drill.wire.framing import Framer
 from oms.testvenue.bots.exchanges import credentials, system_files
 from oms.testvenue.bots.exchanges.authority import create_certificates
 from oms.testvenue.bots.exchanges.credentials import Key
+from oms.testvenue.bots.exchanges.front import Front
 from oms.testvenue.bots.exchanges.names import look_up
+from oms.testvenue.bots.exchanges.tls import server_context
 from oms.testvenue.bots.exchanges.translation import MESSAGE_BYTES_MAX, Translator, Untranslatable
 
 KEY = Key("ID", "SECRET")
@@ -129,6 +135,56 @@ def test_requests_are_signed_again_however_they_are_split():
         b"GET /binance/y?signature= HTTP/1.0\r\nhost: 127.0.0.1\r\nx-mbx-apikey: \r\n\r\n"
     ) % (sign(b"a=1%2B&b=2c=3"), sign(b"d=4"))
     assert list(translations(data)) == [expected] * 2
+
+
+EXPECTS = (
+    b"POST /x HTTP/1.1\r\nHost: api.binance.com\r\nExpect: 100-Continue\r\n"
+    b"Content-Length: 3\r\n\r\n"
+)
+CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"
+
+
+@pytest.mark.parametrize(
+    ("data", "interim"),
+    [
+        (EXPECTS, CONTINUE),
+        (EXPECTS[:-1], b""),
+        (EXPECTS + b"a=1", b""),
+        (EXPECTS.replace(b"/1.1", b"/1.0"), b""),
+    ],
+)
+def test_only_a_request_that_waits_gets_an_interim_response(data, interim):
+    translator = Translator(KEY)
+    translator.add(data)
+    assert [translator.take_interim_response() for _ in range(2)] == [interim, b""]
+
+
+def test_the_front_asks_for_the_body_of_a_request_that_waits(tmp_path):
+    certificates = create_certificates()
+    trust = ssl.create_default_context(cadata=certificates.authority_pem.decode())
+    context = server_context(certificates.server_pem, tmp_path)
+
+    async def echo(reader, writer):
+        writer.write(await reader.read())
+
+    async def exchange():
+        listener = socket.create_server(("127.0.0.1", 0))
+        front = Front(socket.socket(type=socket.SOCK_DGRAM), [listener], context, KEY, None)
+        with contextlib.ExitStack() as servers:
+            await front.start(echo, servers)
+            reader, writer = await asyncio.open_connection(
+                *listener.getsockname(), ssl=trust, server_hostname="api.binance.com"
+            )
+            with contextlib.closing(writer):
+                writer.write(EXPECTS)
+                interim = await reader.readuntil(b"\r\n\r\n")
+                writer.write(b"a=1")
+                return interim, await reader.read()
+
+    assert asyncio.run(asyncio.wait_for(exchange(), 30)) == (
+        CONTINUE,
+        b"POST /binance/x HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: 3\r\n\r\na=1",
+    )
 
 
 def test_a_fragmented_request_of_the_websocket_api_is_signed_again():
