@@ -148,8 +148,12 @@ def _about_orders(api: Api, kind: Kind, text: str, body: object) -> Message:
 
 
 def _filled_in(body: object) -> dict[int, Decimal]:
-    """Return the filled quantity of each order in a body. A bare acknowledgment counts as 0."""
+    """Return the filled quantity of each order in a body.
+
+    In a list of trades, that is the sum of the order's trades. A bare acknowledgment counts as 0.
+    """
     filled: dict[int, Decimal] = {}
+    traded: dict[str, Decimal] = {}
     values = [body]
     for value in values:  # The list grows by the nested values.
         if isinstance(value, list):
@@ -164,6 +168,10 @@ def _filled_in(body: object) -> dict[int, Decimal]:
                     | {"order_id": name, "cum_qty": qty}
                 ):
                     pass
+                case {"orderId": name, "qty": part} | {"order_id": name, "last_qty": part}:
+                    is_busted = value.get("is_busted")
+                    earlier = traded.get(str(name), Decimal(0))
+                    qty = traded[str(name)] = earlier + Decimal(0 if is_busted else part or 0)
                 case {"orderId": name} | {"order_id": name}:
                     qty = 0
                 case _:

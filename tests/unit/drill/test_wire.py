@@ -83,6 +83,23 @@ def test_responses_are_paired_with_requests_past_head_and_continue():
     )
 
 
+@pytest.mark.parametrize(
+    ("path", "row"),
+    [
+        ("/binance/api/v3/myTrades", b'{"id":9,"orderId":%d,"qty":"%b"}'),
+        ("/v1/executions", b'{"order_id":"%d","last_qty":"%b","is_busted":false}'),
+    ],
+)
+def test_a_list_of_trades_reports_the_sum_for_each_order(path, row):
+    conversation = HttpConversation()
+    request(conversation, f"GET {path}")
+    body = b"[%b]" % b",".join(row % one for one in ((7, b"0.01"), (8, b"2"), (7, b"0.02")))
+    [piece] = conversation.from_venue(
+        b"HTTP/1.1 200 OK\r\ncontent-length: %d\r\n\r\n%b" % (len(body), body)
+    )
+    assert piece.message.text == "200; order 7 has 0.03 filled; order 8 has 2 filled"
+
+
 @pytest.mark.parametrize(("exec_type", "is_rejection"), [(b"8", True), (b"0", False)])
 def test_a_fix_report_can_reject_an_order(exec_type, is_rejection):
     fields = [(b"35", b"8"), (b"37", b"NONE"), (b"11", b"a"), (b"150", exec_type), (b"14", b"0")]
