@@ -205,7 +205,7 @@ def test_an_inconclusive_drill_names_the_obstacles_first(drill_of):
         line.split(None, 2)[1:] for line in terminal.explanation(*report.scenarios).split("\n")
     ]
     assert [source for source, _ in lines[:7]] == ["OBSTACLE"] * 6 + ["output"]
-    order, binance, alpaca, silent, handshake, name = (text for _, text in lines[:6])
+    order, alpaca, binance, handshake, silent, name = (text for _, text in lines[:6])
     assert order == "an order was rejected: 400 -1013 Filter failure: LOT_SIZE"
     assert binance.startswith("a request is not supported: 400 -1104 GET /sapi/v1/mining/")
     assert "GET /v2/nothing is not supported" in alpaca

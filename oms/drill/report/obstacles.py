@@ -13,11 +13,21 @@ from oms.drill.verdict.record import Kind, Message, Obstacle, Run
 OF_EACH_KIND_MAX: Final = 5
 _REJECTIONS: Final = range(400, 500)
 _NOT_OFFERED: Final = re.compile(r" -1104 |is not supported by this venue")
-_FIX_REJECTION: Final = re.compile(r"ExecutionReport .*\b150=8\b|(BusinessMessage)?Reject ")
+_FIX_REJECT: Final = re.compile(r"(BusinessMessage)?Reject\b")
+_FIX_ORDER_REJECTION: Final = re.compile(
+    r"ExecutionReport .*\b150=8\b|(BusinessMessage)?Reject .*\b372=[DE]\b"
+)
+_LISTEN_KEY: Final = "instead of a listen key"
+_LISTEN_KEY_REMEDY: Final = (
+    "Binance has withdrawn listen keys, so the program must get its order events from the WebSocket"
+    " API. Some programs do that only with an Ed25519 key, which you can create with `openssl"
+    " genpkey -algorithm ed25519`. Others need an upgrade."
+)
 # The later a program meets an obstacle, the more likely it is the cause. For example, a program
 # whose order is rejected has survived the names that did not resolve.
 _REMEDIES: Final = {
     "order": "Change the order, or use --config for other symbols, filters or balances.",
+    "message": "Correct the message. RefMsgType (372) is its type, and Text (58) is the cause.",
     "endpoint": "The venue has only a subset of each API (docs/bots.md). If the program can do"
     " without the request, turn it off in the program's settings.",
     "protocol": "The exchanges' names accept only HTTP/1.1 and WebSockets.",
@@ -34,30 +44,32 @@ def obstacles(run: Run) -> list[Obstacle]:
     """Return the distinct obstacles of a run without a fault, the most likely cause first."""
     if run.updates and not (run.exit and run.exit.code):
         return []  # The program has traded and has not failed, so nothing was in its way.
-    first: dict[str, Obstacle] = {}
-    for obstacle in (*run.obstacles, *_in_responses(run)):
-        first.setdefault(obstacle.text, obstacle)
+    latest: dict[str, Obstacle] = {}
+    for obstacle in sorted((*run.obstacles, *_in_responses(run)), key=lambda one: -one.t):
+        latest.setdefault(obstacle.text, obstacle)
     return [
         obstacle
         for kind in _REMEDIES
-        for obstacle in [one for one in first.values() if one.kind == kind][:OF_EACH_KIND_MAX]
+        for obstacle in [one for one in latest.values() if one.kind == kind][:OF_EACH_KIND_MAX]
     ]
 
 
 def remedy(obstacle: Obstacle) -> str:
-    return _REMEDIES[obstacle.kind]
+    return _LISTEN_KEY_REMEDY if _LISTEN_KEY in obstacle.text else _REMEDIES[obstacle.kind]
 
 
 def _in_responses(run: Run) -> Iterator[Obstacle]:
     for response in run.received:
         if _rejects_order(response):
             yield Obstacle(response.t, "order", f"an order was rejected: {response.text}")
+        elif response.api == "fix" and _FIX_REJECT.match(response.text):
+            yield Obstacle(response.t, "message", f"a FIX message was rejected: {response.text}")
         elif response.status in _REJECTIONS and _NOT_OFFERED.search(response.text):
             yield Obstacle(response.t, "endpoint", f"a request is not supported: {response.text}")
 
 
 def _rejects_order(response: Message) -> bool:
     if response.api == "fix":
-        return bool(_FIX_REJECTION.match(response.text))
+        return bool(_FIX_ORDER_REJECTION.match(response.text))
     is_for_order = response.request is not None and Kind.ORDER in response.request.kind
     return is_for_order and response.status in _REJECTIONS

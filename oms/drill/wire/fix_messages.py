@@ -32,7 +32,7 @@ _TYPES: Final = {
 }
 _SHOWN: Final = (
     "34", "43", "97", "141", "7", "36", "11", "41", "37", "54", "38", "55", "44", "99", "150", "32",
-    "14", "58",
+    "14", "372", "58",
 )  # fmt: skip
 _FILLS: Final = ("F", "1", "2")  # FIX 4.2 has the last two values of ExecType (150).
 
