@@ -60,6 +60,16 @@ def forgets_bid():
             api.cancel(name)
 
 
+def forgets_quote():
+    """Renews a bid at one price far from the market, and takes an error as a rejection."""
+    while True:
+        name = new_name()
+        with contextlib.suppress(Rejected, Unknown):
+            api.send(name, "BUY", 10, "97.00")
+            time.sleep(0.4)
+            api.cancel(name)
+
+
 def exits_twice():
     """Sends its stop-loss sale again after any error."""
     Trader(api).place("reserve", "BUY", 10)

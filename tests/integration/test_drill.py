@@ -221,6 +221,14 @@ def test_the_venue_does_not_remove_a_repeated_request(drill_of, api):
     assert [one.rule for one in drill.scenarios[1].failures] == ["duplicate-order"]
 
 
+def test_a_market_maker_that_requotes_has_forgotten_its_order_and_not_repeated_it(drill_of):
+    command = (sys.executable, "faulty_bots.py", "forgets_quote", "binance")
+    drill = drill_of(BOTS, *command, settle_s=2, patience_s=4)
+    assert drill.play_all(["lost-response", "unknown-outcome"]) == ("failed", "")
+    for scenario in drill.scenarios[1:3]:
+        assert [one.rule for one in scenario.failures] == ["forgotten-order"]
+
+
 def test_a_program_that_keeps_its_order_on_purpose_has_not_forgotten_it(drill_of):
     command = (sys.executable, "correct_bots.py", "patient_buyer", "binance")
     drill = drill_of(BOTS, *command, patience_s=3)
