@@ -152,6 +152,7 @@ def _restated(record, order, event):
     order.stop_price = record.stop_price_in(event)
     if event.reason == RestatedReason.RELEASED:
         order.is_dormant = False
+        order.last_at_release = record.market.last
         order.prices_seen += (record.market.last, record.market.opposite(order.sign))
     elif event.reason == RestatedReason.ELECTED:
         order.is_triggered = True

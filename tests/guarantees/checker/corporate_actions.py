@@ -183,7 +183,8 @@ def _triggered(record, order):
     if record.action:
         yield Violation("dividend: a stop is triggered by the command", str(order))
     is_known = order.ord_type not in TRAILING and order.trigger != Trigger.BEST_PRICE
-    is_explained = order.is_reached or reaches(record.market.last, order)
+    prices = filter(None, (record.market.last, order.last_at_release))
+    is_explained = order.is_reached or any(reaches(price, order) for price in prices)
     if order.has_met_dividend and is_known and not is_explained:
         yield Violation("dividend: a stop is triggered that no price has reached", str(order))
 

@@ -47,6 +47,7 @@ class Order:
     stop_price: int = 0
     prices_seen: list = field(default_factory=list)  # The prices that a waiting stop has followed.
     reached_by: list = field(default_factory=list)  # The trades that have reached the stop price.
+    last_at_release: int = 0  # The last price when a dormant leg was released.
     leaves: int = 0
     filled: int = 0  # This includes busted fills.
     owed: int = 0  # The fills of the other leg by which this leg has not been reduced yet.
