@@ -1,4 +1,4 @@
-"""Stands in for the exchanges in a bot's network: resolves their names and accepts their TLS.
+"""A DNS resolver and TLS proxy for the host names of the exchanges, in the network of a bot.
 
 `launch.py` passes in sockets that exist only in the bot's network namespace. Nothing else can reach
 the translation, which accepts any key. One connection of the bot stays one connection to the venue.
