@@ -27,6 +27,7 @@ _LASTING_RULES: Final = (
 _BEFORE_MARK, _AFTER_MARK = 4, 5
 _TIMELINE_MAX: Final = 3_000
 _EVENT_DELAY_S: Final = 1.0
+_OUTPUT_DELAY_S: Final = 0.5
 _LAST_LINES: Final = 12
 
 
@@ -125,7 +126,7 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
 
 
 def _mark(finding: Finding, run: Run) -> Entry:
-    joint = " begins here; in the end," if finding.rule in _LASTING_RULES else ":"
+    joint = " begins here. At the end of the scenario," if finding.rule in _LASTING_RULES else ":"
     # A dropped event follows its fill, but the timeline shows the cause before the finding.
     causes = [note.t for note in run.faults if note.t < finding.t + _EVENT_DELAY_S]
     return Entry(
@@ -155,7 +156,10 @@ def _entries(run: Run) -> Iterator[Entry]:
         previous = text
     yield from (Entry(note.t, "output", note.text, is_routine=True) for note in run.output)
     if run.exit is not None:
-        yield Entry(run.exit.t, "output", f"[the program exits with code {run.exit.code}]")
+        # The last lines of a program can be read after its exit has been noticed.
+        lines_t = [note.t for note in run.output if note.t < run.exit.t + _OUTPUT_DELAY_S]
+        text = f"[the program exits with code {run.exit.code}]"
+        yield Entry(max([run.exit.t, *lines_t]), "output", text)
 
 
 def _update_text(update: OrderUpdate, held: Decimal) -> str:

@@ -71,5 +71,5 @@ def explanation(scenario: ScenarioReport) -> str:
 
 def _show_verdict(judged: Judged, detail: str) -> None:
     clear_waiting()
-    line = f"{judged.run.name:18} {judged.verdict:14}{judged.run.ended_t:5.1f} s  {detail}"
+    line = f"{judged.run.name:19} {judged.verdict:14}{judged.run.ended_t:5.1f} s  {detail}"
     print(line.rstrip(), flush=True)

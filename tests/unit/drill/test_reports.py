@@ -12,7 +12,7 @@ from oms.drill.report.content import Report, scenario_report
 from oms.drill.report.masking import Masker
 from oms.drill.scenarios import SCENARIOS
 from oms.drill.verdict.judge import judge
-from oms.drill.verdict.record import Kind, Message, Note, Promises
+from oms.drill.verdict.record import Exit, Kind, Message, Note, Promises
 from tests.unit.drill.records import believes, bought, run_of
 
 MASKER = Masker(["DRILL", "venue-secret"], {"LIVE_API_KEY": "live-value", "HOME": "/home/user"})
@@ -82,3 +82,10 @@ def test_an_inconclusive_drill_is_no_success_in_junit(tmp_path):
         Report("inconclusive", "why", "bot", has_probe=False, scenarios=scenarios), tmp_path
     )
     assert ET.parse(tmp_path / "junit.xml").find("*/error").get("message").endswith("why")
+
+
+def test_the_exit_follows_output_that_was_read_just_after_it():
+    run = run_of(output=[Note(1.01, "last words"), Note(5, "a child")], exit=Exit(1, 1))
+    timeline = scenario_report(judge(run, Promises()), Options(), MASKER).timeline
+    shown = [entry.text for entry in timeline if entry.source == "output"]
+    assert shown == ["last words", "[the program exits with code 1]", "a child"]
