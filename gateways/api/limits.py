@@ -24,6 +24,13 @@ class _Bucket(msgspec.Struct):
     at_ns: int
 
 
+class Allowance(NamedTuple):
+    """The size of a bucket, and the time in which it refills."""
+
+    most: int
+    window_s: int = WINDOW_S
+
+
 class Left(NamedTuple):
     """The state of a bucket."""
 
@@ -31,6 +38,7 @@ class Left(NamedTuple):
     most: int  # The size of the bucket.
     left: int  # The requests that may still be sent.
     wait_s: int  # The time until another request is allowed.
+    window_s: int
 
     @property
     def used(self) -> int:
@@ -51,7 +59,8 @@ class Limits:
         weight_per_minute: int | None = None,
         reset_ns: Callable[[], int] = lambda: 0,
     ) -> None:
-        self._rates = rates
+        self.allowances = {kind: Allowance(rate * WINDOW_S) for kind, rate in rates.items()}
+        self.weight_per_minute = weight_per_minute
         if weight_per_minute:
             self.weights = RequestWeights(weight_per_minute, reset_ns)
         else:
@@ -61,7 +70,7 @@ class Limits:
 
     def size(self, kind: str) -> int:
         """The number of requests that a full bucket allows."""
-        return self._rates[kind] * WINDOW_S
+        return self.allowances[kind].most
 
     def take(self, user_id: int, kind: str, now_ns: int) -> tuple[bool, Left]:
         """Count a request. Returns whether it is within the limit, and what is left."""
@@ -72,24 +81,23 @@ class Limits:
         return is_allowed, self._describe(bucket, kind)
 
     def _refill(self, user_id: int, kind: str, now_ns: int) -> _Bucket:
-        rate = self._rates[kind]
-        most = rate * WINDOW_S
+        most, window_s = self.allowances[kind]
         bucket = self._buckets.get((user_id, kind))
         if bucket is None:
             bucket = self._buckets[user_id, kind] = _Bucket(most, now_ns)
-        bucket.left = min(most, bucket.left + (now_ns - bucket.at_ns) * rate / _NS)
+        bucket.left = min(most, bucket.left + (now_ns - bucket.at_ns) * most / (window_s * _NS))
         bucket.at_ns = now_ns
         return bucket
 
     def _describe(self, bucket: _Bucket, kind: str) -> Left:
-        rate = self._rates[kind]
-        wait_s = 0 if bucket.left >= 1 else max(1, math.ceil((1 - bucket.left) / rate))
-        return Left(kind, rate * WINDOW_S, int(bucket.left), wait_s)
+        most, window_s = self.allowances[kind]
+        wait_s = 0 if bucket.left >= 1 else max(1, math.ceil((1 - bucket.left) * window_s / most))
+        return Left(kind, most, int(bucket.left), wait_s, window_s)
 
 
-def refusal(left: Left) -> Refusal:
-    text = f"the rate limit of {left.most} {left.kind} per {WINDOW_S} s is exceeded"
-    return Refusal("TOO_MANY_REQUESTS", text, retry_after_s=left.wait_s)
+def refusal(left: Left, reason: str | None = None) -> Refusal:
+    text = f"the rate limit of {left.most} {left.kind} per {left.window_s} s is exceeded"
+    return Refusal("TOO_MANY_REQUESTS", text, reason=reason, retry_after_s=left.wait_s)
 
 
 def fields(left: Left) -> list[Header]:

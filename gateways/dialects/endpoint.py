@@ -17,6 +17,7 @@ from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.stream import End, Stream
 from oms.gateways.dialects.pending_buys import PendingBuys
 from oms.gateways.dialects.rate_headers import RateHeaders, Usage
+from oms.gateways.dialects.service_limits import ServiceLimits
 from oms.gateways.dialects.table import (
     Dialect,
     DialectRequest,
@@ -66,6 +67,10 @@ class DialectEndpoint:
     ) -> None:
         self.dialect = dialect
         self.shared = shared
+        self.limits = shared.limits
+        self._service = None if dialect.has_safeguards else dialect.service_limits
+        if self._service is not None:
+            self.limits = ServiceLimits(shared.limits, self._service, self._reset_ns)
         self._routes = {f"{route.method} {route.path}": route for route in routes}
         self._secret_of = secret_of
         self._rate_headers = rate_headers
@@ -73,6 +78,9 @@ class DialectEndpoint:
         self._templates = {
             _PATH_PARAMETER.sub("{}", name): name for name in (*dialect.public, *dialect.private)
         }
+
+    def _reset_ns(self) -> int:
+        return self.shared.venue.reset_ns()
 
     async def answer(self, http_request: HttpRequest) -> Response:
         """Carry out a request. The response's body is JSON or an `OpenedResponse`."""
@@ -107,6 +115,8 @@ class DialectEndpoint:
         kind = operation.counts_as or _LIMITS.get(name.partition(" ")[0], "reads")
         weight = 0 if dialect.weigh is None else dialect.weigh(name, parameters)
         usage, refusal = self.count(who, kind, peer, weight)
+        if refusal is None and self._service is not None and name in self._service.operations:
+            usage, refusal = self._count_for_service(who, self._service.kind, usage)
         usages.append(usage)
         if refusal is not None:
             raise refusal
@@ -125,8 +135,16 @@ class DialectEndpoint:
         shared, user_id = self.shared, who.asker.user.user_id
         now_ms = shared.venue.requests.log_ns() // _MS
         is_allowed, left = shared.limits.take(user_id, kind, shared.clock.monotonic_ns())
-        used, refusal = shared.limits.weights.take(peer, weight if is_allowed else 0, now_ms)
+        used, refusal = self.limits.weights.take(peer, weight if is_allowed else 0, now_ms)
         return Usage(left, used, now_ms), refusal if is_allowed else limits.refusal(left)
+
+    def _count_for_service(
+        self, who: Login, kind: str, usage: Usage
+    ) -> tuple[Usage, Refusal | None]:
+        now_ns = self.shared.clock.monotonic_ns()
+        is_allowed, left = self.limits.take(who.asker.user.user_id, kind, now_ns)
+        refusal = None if is_allowed else limits.refusal(left, reason="RATE_LIMIT")
+        return usage._replace(counted=left), refusal
 
     def _find_operation(self, target: str) -> tuple[str, dict[str, str]]:
         """The name of a request's operation, and the parameter in its path. Raises: Refusal."""
@@ -156,7 +174,7 @@ class DialectEndpoint:
             signed = b""  # An order's generated ID would otherwise follow from this text.
         call = Call(shared.venue, shared.logins, who, {}, NoParameters(), None, signed, peer)
         return DialectRequest(
-            call, parameters, self._routes, shared.limits, self._pending_buys, has_safeguards
+            call, parameters, self._routes, self.limits, self._pending_buys, has_safeguards
         )
 
     def log_in(

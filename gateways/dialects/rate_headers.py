@@ -32,7 +32,7 @@ def binance_headers(usage: Usage) -> list[Header]:
 def alpaca_headers(usage: Usage) -> list[Header]:
     """The size of the request's bucket, what is left of it, and when it is full again."""
     bucket = usage.counted
-    full_at_ms = usage.now_ms + bucket.used * WINDOW_S * 1_000 // bucket.most
+    full_at_ms = usage.now_ms + bucket.used * bucket.window_s * 1_000 // bucket.most
     return [
         (b"x-ratelimit-limit", b"%d" % bucket.most),
         (b"x-ratelimit-remaining", b"%d" % bucket.left),

@@ -20,6 +20,7 @@ from oms.gateways.api.limits import Header, Limits
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.stream import Stream
 from oms.gateways.dialects.pending_buys import PendingBuys
+from oms.gateways.dialects.service_limits import Published
 
 _DIGITS_MAX: Final = 18
 _NOTHING: Final[Mapping[str, object]] = {}
@@ -189,6 +190,7 @@ class Dialect(NamedTuple):
     )  # What to use instead of an unsupported path.
     # A test venue can turn off what the service itself lacks (docs/bots.md, Safeguards).
     has_safeguards: bool = True
+    service_limits: Published | None = None  # They apply only without the safeguards.
 
     def refuse(self, refusal: Refusal, name: str, parameters: Mapping[str, str]) -> Response:
         """The response to a refused request. `name` is empty if the operation is unknown."""

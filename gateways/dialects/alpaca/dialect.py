@@ -5,9 +5,11 @@ from collections.abc import Mapping
 from typing import Final
 
 from oms.gateways.api.calls import HttpRequest
+from oms.gateways.api.limits import Allowance
 from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects.alpaca.account import ACCOUNT
 from oms.gateways.dialects.alpaca.activities import ACTIVITIES
+from oms.gateways.dialects.alpaca.assets import ASSETS_AND_HOURS
 from oms.gateways.dialects.alpaca.errors import translate_error
 from oms.gateways.dialects.alpaca.market import MARKET
 from oms.gateways.dialects.alpaca.orders import ORDERS
@@ -15,6 +17,7 @@ from oms.gateways.dialects.alpaca.parameters import read_parameters
 from oms.gateways.dialects.alpaca.positions import POSITIONS
 from oms.gateways.dialects.alpaca.trade_events import TRADE_EVENTS
 from oms.gateways.dialects.alpaca.words import WORDS
+from oms.gateways.dialects.service_limits import Published
 from oms.gateways.dialects.table import Dialect
 
 TRADING: Final = ORDERS | POSITIONS | ACCOUNT | ACTIVITIES | TRADE_EVENTS
@@ -41,4 +44,6 @@ ALPACA: Final = Dialect(
     check=_check_secret,
     words=WORDS,
     translate_error=translate_error,
+    # The limit of the Market Data API depends on the subscription, so only trading is limited.
+    service_limits=Published("requests", Allowance(200, window_s=60), TRADING | ASSETS_AND_HOURS),
 )

@@ -12,6 +12,7 @@ from typing import Final
 
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.field_errors import read_query
+from oms.gateways.api.limits import Allowance
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects.binance import errors, paging, weights
 from oms.gateways.dialects.binance.account import ACCOUNT
@@ -20,6 +21,7 @@ from oms.gateways.dialects.binance.market import WORDS
 from oms.gateways.dialects.binance.orders import ORDERS
 from oms.gateways.dialects.binance.public import MARKET
 from oms.gateways.dialects.binance.replace import REPLACE
+from oms.gateways.dialects.service_limits import Published
 from oms.gateways.dialects.table import Dialect
 
 AHEAD_MS: Final = 1_000  # A request's timestamp must be less far in the future.
@@ -93,6 +95,12 @@ def _window_us(text: str) -> int:
     return int(Decimal(text) * _US_PER_MS)
 
 
+_NEW_ORDERS: Final = frozenset(
+    name
+    for name in ORDERS | REPLACE | LISTS
+    if name.startswith("POST") and not name.endswith("/test")
+)
+
 BINANCE: Final = Dialect(
     prefix="/binance",
     public=MARKET,
@@ -104,6 +112,7 @@ BINANCE: Final = Dialect(
     words=WORDS,
     translate_error=errors.translate_error,
     weigh=weights.of_request,
+    service_limits=Published("orders", Allowance(100), _NEW_ORDERS, weight_per_minute=6_000),
     alternatives={
         "/api/v3/userDataStream": (
             "userDataStream.subscribe.signature of the WebSocket API instead of a listen key"

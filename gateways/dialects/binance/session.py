@@ -96,7 +96,8 @@ class Session:
             raise above_limit
 
     def _rate_limits(self, usage: Usage) -> list[JsonMessage]:
-        weight, bucket = weight_limit(self._shared.limits) | {"count": usage.weight}, usage.counted
+        weight = weight_limit(self._connection.endpoint.limits) | {"count": usage.weight}
+        bucket = usage.counted
         if bucket.kind != "orders":
             return [weight]
         return [bucket_limit("ORDERS", bucket.most) | {"count": bucket.used}, weight]

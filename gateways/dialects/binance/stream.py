@@ -60,9 +60,9 @@ class BinanceConnection(DialectConnection):
         if self._options.get("responseFormat", "json").lower() != "json":
             raise Refusal("NOT_OFFERED", "responseFormat must be json at this venue")
         if self._is_api:
-            shared, peer = self.endpoint.shared, self.http_request.peer
-            now_ms = shared.venue.requests.log_ns() // NS_PER_MS
-            if refusal := shared.limits.weights.take(peer, weights.CONNECTION, now_ms).refusal:
+            endpoint, peer = self.endpoint, self.http_request.peer
+            now_ms = endpoint.shared.venue.requests.log_ns() // NS_PER_MS
+            if refusal := endpoint.limits.weights.take(peer, weights.CONNECTION, now_ms).refusal:
                 raise refusal
         names = self._options.get("streams", self.http_request.path["rest"])
         await self._market.subscribe(name for name in names.split("/") if "@" in name)

@@ -1,6 +1,7 @@
 """The Binance and Alpaca APIs with and without their safeguards (docs/bots.md, Safeguards)."""
 
 import asyncio
+from types import SimpleNamespace
 
 import msgspec
 import pytest
@@ -13,6 +14,7 @@ from oms.messages import admin_commands as ac
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader
 from tests.unit.gateways.binance_client import call, other_enters, send, user_stream
 from tests.unit.gateways.served_api import play
+from tests.unit.gateways.test_alpaca import ask
 from tests.unit.gateways.test_binance_lists import OCO, OLD_OCO, OTO, OTOCO
 from tests.unit.gateways.test_binance_orders import LIMIT, MARKET
 from tests.unit.gateways.test_binance_requests import now_ms
@@ -142,5 +144,72 @@ def test_alpaca_rejects_a_possible_wash_trade(hooks, is_safe):
             answer = await bot.call("POST", "/orders", status, **sale | terms)
             assert status == 200 or answer["message"].startswith("potential wash trade detected")
             await bot.call("DELETE", "/orders", 207)
+
+    play(scenario, hooks=hooks)
+
+
+async def accepted_until_limited(request, most):
+    """Return how many requests succeed in a row, and the response that follows them."""
+    for count in range(most):
+        answer = await request()
+        if answer.status != 200:
+            return count, answer
+    return most, None
+
+
+def stop_clocks(served):
+    """Afterwards, no bucket refills and no minute ends."""
+    shared = served.server._service.shared
+    now_ns, log_ns = shared.clock.monotonic_ns(), shared.venue.requests.log_ns()
+    clock = SimpleNamespace(monotonic_ns=lambda: now_ns, wall_ns=shared.clock.wall_ns)
+    msgspec.structs.force_setattr(shared, "clock", clock)
+    shared.venue.requests.log_ns = lambda: log_ns
+
+
+def test_binance_limits_the_request_weight_to_6000_in_a_minute(hooks, is_safe):
+    async def scenario(served):
+        stop_clocks(served)
+        for reset_ns in (1, 2):
+            served.venue.reset_ns = reset_ns
+            count, answer = await accepted_until_limited(
+                lambda: send(served, "GET", "depth", **OAK, limit=5_000), 25
+            )
+            assert count == (25 if is_safe else 6_000 // 250)
+            assert is_safe or (answer.status, answer.body["code"]) == (429, -1003)
+
+    play(scenario, hooks=hooks)
+
+
+def test_binance_limits_new_orders_to_100_in_ten_seconds(hooks, is_safe):
+    async def scenario(served):
+        stop_clocks(served)
+        order = LIMIT | {"timeInForce": "IOC"}
+        assert await call(served, "POST", "order/test", **order) == {}
+        count, answer = await accepted_until_limited(
+            lambda: send(served, "POST", "order", **order), 101
+        )
+        assert count == (101 if is_safe else 100)
+        if not is_safe:
+            assert (answer.status, answer.body["code"]) == (429, -1015)
+            assert answer.headers["x-mbx-order-count-10s"] == "100"
+            stated = (await send(served, "GET", "exchangeInfo")).body["rateLimits"]
+            assert [one["limit"] for one in stated[:2]] == [6_000, 100]
+
+    play(scenario, hooks=hooks)
+
+
+def test_alpaca_limits_the_trading_api_to_200_requests_in_a_minute(hooks, is_safe):
+    async def scenario(served):
+        stop_clocks(served)
+        bot = AlpacaTrader(served)
+        await bot.enter(limit_price=98)
+        count, answer = await accepted_until_limited(lambda: ask(served, "GET", "/clock"), 200)
+        assert count == (200 if is_safe else 199)
+        if not is_safe:
+            assert (answer.status, answer.headers["x-ratelimit-limit"]) == (429, "200")
+            await bot.call("DELETE", "/orders", 429)
+        assert (await ask(served, "GET", "/stocks/quotes/latest?symbols=OAK")).status == 200
+        served.venue.reset_ns = 1
+        await bot.call("DELETE", "/orders", 207)
 
     play(scenario, hooks=hooks)
