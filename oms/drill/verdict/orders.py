@@ -44,6 +44,8 @@ def first_resting(run: Run) -> Order | None:
 
 def follows_fault(run: Run, order: Order) -> bool:
     """Whether the program sent an order after the one whose outcome the fault has hidden."""
+    if run.restart_t is not None and order.entry.t < run.restart_t:
+        return False
     if run.hidden_t is None:
         return order.entry.order_id > run.hidden_order_id
     return order.entry.order_id != run.hidden_order_id and order.entry.t > run.hidden_t

@@ -106,6 +106,11 @@ def test_only_repeated_sales_excuse_a_repeated_sale_after_a_gap():
     assert rules(run, [TWICE, run_of(*sales)]) == ["possible-duplicate"]
 
 
+def test_an_order_from_before_a_restart_repeats_nothing():
+    run = run_of(order(1, 1, fills_at=4), order(2, 2), hidden_order_id=1, restart_t=3)
+    assert rules(run, [TWICE]) == []
+
+
 def test_a_restarted_script_is_only_warned():
     run = run_of(bought(1, 1), bought(3, 2), hidden_order_id=1, restart_t=2)
     assert rules(run, [run_of(bought(1, 1), exit=Exit(2, 0))]) == ["possible-duplicate"]
