@@ -19,6 +19,8 @@ from typing import Final, TextIO, cast
 
 import msgspec
 
+from oms.datafiles.joined_streams import JoinedStreams
+
 HEAD_BYTES: Final = 512
 PARQUET_SIGN: Final = b"PAR1"
 LAYERS_MAX: Final = 4  # packed files inside packed files
@@ -26,10 +28,12 @@ _ZIP: Final = b"PK\x03\x04"
 _TAR_AT: Final = 257
 _ZSTD: Final = (b"\x28\xb5\x2f\xfd", b"\x50\x2a\x4d\x18")  # pzstd begins with the second
 _ZSTD_WINDOW_LOG_MAX: Final = 31  # of `zstd --long=31`
-_OPENERS: Final[dict[bytes, Callable[[io.BufferedReader], io.BufferedIOBase]]] = {
+_OPENERS: Final[dict[bytes, Callable[[io.BufferedReader], io.BufferedIOBase | io.RawIOBase]]] = {
     b"\x1f\x8b": lambda file: gzip.GzipFile(fileobj=file),
-    b"BZh": bz2.BZ2File,
-    b"\xfd7zXZ\x00": lzma.LZMAFile,
+    b"BZh": lambda file: JoinedStreams(file, bz2.BZ2Decompressor),
+    b"\xfd7zXZ\x00": lambda file: JoinedStreams(
+        file, lambda: lzma.LZMADecompressor(lzma.FORMAT_XZ)
+    ),
 }
 _UNPACK: Final = "extract it ({}), and use the extracted file"
 _AS_CSV: Final = "save the data as CSV ({}), and use that file"
@@ -91,10 +95,11 @@ def unpacked(raw: io.BufferedReader, name: str, member: str) -> Iterator[OpenedF
             size = raw.seek(0, io.SEEK_END)
             raw.seek(0)
         for _ in range(LAYERS_MAX):
-            inner: io.BufferedIOBase
+            inner: io.BufferedIOBase | io.RawIOBase
             head = stream.peek(HEAD_BYTES)
             if head.startswith(_ZIP):
-                archive = stack.enter_context(zipfile.ZipFile(stream))
+                whole = stream if stream.seekable() else io.BytesIO(stream.read())
+                archive = stack.enter_context(zipfile.ZipFile(whole))
                 name, inner = _member(archive, member)
             elif head.startswith(_ZSTD):
                 inner = stack.enter_context(_open_zstd(stream))
@@ -107,7 +112,8 @@ def unpacked(raw: io.BufferedReader, name: str, member: str) -> Iterator[OpenedF
         _refuse_foreign(stream.peek(HEAD_BYTES))
 
         def text(encoding: str) -> TextIO:
-            return stack.enter_context(io.TextIOWrapper(stream, encoding, errors="replace"))
+            # With one character for all invalid bytes, two symbols could become the same text.
+            return stack.enter_context(io.TextIOWrapper(stream, encoding, "backslashreplace"))
 
         position = raw.tell if size else lambda: 0
         yield OpenedFile(name, stream, size, position, text, stream is raw and size > 0)
