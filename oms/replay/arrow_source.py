@@ -1,13 +1,13 @@
-"""Reads Parquet files and clean CSV with the optional pyarrow, one block at a time.
+"""Reads Parquet files, Arrow tables and clean CSV with the optional pyarrow, one block at a time.
 
-Called by `table_file.py` and `csv_source.py`. pyarrow is imported on first use. Arrays are taken
-from its buffers, because `to_numpy` imports pandas, which takes longer than reading most files.
+Called by `table_file.py`, `frames.py` and `csv_source.py`. pyarrow is imported on first use. Arrays
+are taken from its buffers, because `to_numpy` imports pandas, which takes longer than reading most
+files.
 """
 
 import contextlib
-import functools
 import io
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -15,14 +15,15 @@ import numpy as np
 from oms.datafiles.unpacking import OpenedFile
 from oms.replay.columns import CellTypes, Column, Columns, Mask, Texts
 from oms.replay.header import Header
+from oms.replay.index_levels import IndexLevels, refuse_column_levels
 from oms.replay.lobster import NS
+from oms.replay.pandas_metadata import stored_index, without_index
 from oms.replay.refusal import refusal
 from oms.replay.table import TIME_COLUMNS, Block, Table, column_name
 from oms.replay.zones import zone_of_time
 
 if TYPE_CHECKING:
     import pyarrow as pa
-    from pyarrow.parquet import ParquetFile
 
 BLOCK: Final = 1 << 16  # rows of a Parquet file
 _BUFFER_BYTES: Final = 1 << 18  # for each column, so that no row group is in memory at once
@@ -30,6 +31,9 @@ _CSV_BYTES_MAX: Final = 1 << 30
 # pyarrow has its own rules for quotes, and accepts 0x10 and nan(1) as numbers.
 _UNUSUAL: Final = ('"', "0x", "0X", "n(", "N(", "\ufeff")
 _PER_SECOND: Final = {"s": 1, "ms": 1_000, "us": 1_000_000, "ns": NS}
+
+# Yields the rows of the fields with these names, in batches of at most this many rows.
+_Batches = Callable[[list[str], int], Iterator["pa.RecordBatch"]]
 
 
 def parse_csv(text: str, header: Header, dtypes: Mapping[int, str], lines: int) -> Columns | None:
@@ -67,54 +71,94 @@ def parse_csv(text: str, header: Header, dtypes: Mapping[int, str], lines: int) 
     return {header.names[place]: _column(batch[str(place)]) for place in dtypes}
 
 
-def parquet_table(file: OpenedFile, name: str) -> Table:
-    """The table of a Parquet file. Raises: SettingsError."""
+def parquet_table(file: OpenedFile, name: str, *, has_index: bool = True) -> Table:
+    """The table of a Parquet file, by default with its index. Raises: SettingsError."""
     try:
         from pyarrow import parquet  # noqa: PLC0415 - optional
     except ImportError as error:
         why = "the file is a Parquet file, and pyarrow is not installed"
         raise refusal(name, why, "run `pip install pyarrow`, or save the data as CSV") from error
     stream = file.stream if file.is_seekable else io.BytesIO(file.stream.read())
-    with _refusing_damage(name):
-        source = parquet.ParquetFile(stream, buffer_size=_BUFFER_BYTES, pre_buffer=False)
-        stored = [one for one in source.schema_arrow.names if not one.startswith("__index_level_")]
-        names = [column_name(one) for one in stored]
-        fields = dict(zip(names, stored, strict=True))
-        time = next((fields[one] for one in TIME_COLUMNS if names.count(one) == 1), None)
-        time_zone = _zone(source, time) if time else "UTC"
-    blocks = functools.partial(_parquet_blocks, source, fields, name)
-    return Table(name, names, blocks, time_zone, source.metadata.num_rows)
+    with _refusing_damage(name, "Parquet file"):
+        source = parquet.ParquetFile(
+            stream, buffer_size=_BUFFER_BYTES, pre_buffer=False, page_checksum_verification=True
+        )
+        schema, rows = source.schema_arrow, source.metadata.num_rows
+
+    if not has_index:
+        schema = without_index(schema)
+
+    def batches(fields: list[str], size: int) -> Iterator["pa.RecordBatch"]:
+        yield from source.iter_batches(size, columns=fields, use_threads=False)
+
+    return _table(schema, rows, batches, name, "Parquet file")
 
 
-def _parquet_blocks(
-    source: "ParquetFile", fields: Mapping[str, str], name: str, wanted: CellTypes
-) -> Iterator[Block]:
-    first, stored = 0, [fields[column] for column in wanted]
-    with _refusing_damage(name):
-        for batch in source.iter_batches(BLOCK, columns=stored, use_threads=False):
-            columns = {column: _column(batch[fields[column]]) for column in wanted}
-            yield Block(name, columns, np.arange(first, first + len(batch)), "row")
-            first += len(batch)
+def arrow_table(data: "pa.Table | pa.RecordBatch", name: str) -> Table:
+    """The table of Arrow data, which is read like a Parquet file. Raises: SettingsError."""
+    import pyarrow as pa  # noqa: PLC0415 - optional
+
+    table = pa.Table.from_batches([data]) if isinstance(data, pa.RecordBatch) else data
+
+    def batches(fields: list[str], size: int) -> Iterator["pa.RecordBatch"]:
+        chosen = table.select(fields)
+        for start in range(0, len(chosen), size):
+            yield from chosen.slice(start, size).combine_chunks().to_batches()
+
+    return _table(table.schema, len(table), batches, name, "Arrow table")
 
 
-def _zone(source: "ParquetFile", column: str) -> str:
-    """The time zone of a column's type, or else that of its first text."""
-    if zone := getattr(source.schema_arrow.field(column).type, "tz", None):
+def _table(schema: "pa.Schema", rows: int, batches: _Batches, name: str, form: str) -> Table:
+    stored = stored_index(schema, rows)
+    refuse_column_levels(stored.column_levels, name)
+    own = [field for field in schema.names if field not in stored.sources]
+    names = list(map(column_name, own))
+    index = IndexLevels(names, stored.levels)
+    names += index.names
+    sources = dict(zip(names, [*own, *stored.sources], strict=True))
+
+    def blocks(wanted: CellTypes) -> Iterator[Block]:
+        first, chosen = 0, {column: sources[column] for column in wanted}
+        with _refusing_damage(name, form):
+            for batch in batches([one for one in chosen.values() if isinstance(one, str)], BLOCK):
+                places = np.arange(first, first + len(batch))
+                columns = {
+                    column: _column(batch[one])
+                    if isinstance(one, str)
+                    else one.start + one.step * places
+                    for column, one in chosen.items()
+                }
+                yield Block(name, columns, places, "row")
+                first += len(batch)
+            if first != rows:
+                raise OSError(f"it states {rows:,} rows, but has {first:,}")
+
+    time = next((sources[one] for one in TIME_COLUMNS if names.count(one) == 1), None)
+    with _refusing_damage(name, form):
+        time_zone = _zone(schema, batches, time) if isinstance(time, str) else "UTC"
+    return index.checked(Table(name, names, blocks, time_zone, rows))
+
+
+def _zone(schema: "pa.Schema", batches: _Batches, field: str) -> str:
+    """The time zone of a field's type, or else that of its first text."""
+    if zone := getattr(schema.field(field).type, "tz", None):
         return zone_of_time(f"2024-01-01 00:00:00{zone}") if zone[0] in "+-" else str(zone)
-    batch = next(source.iter_batches(1, columns=[column], use_threads=False), None)
-    first = None if batch is None else _column(batch[column])
+    batch = next(batches([field], 1), None)
+    first = None if batch is None else _column(batch[field])
     return zone_of_time(first.distinct[first.codes[0]] if isinstance(first, Texts) else None)
 
 
 @contextlib.contextmanager
-def _refusing_damage(name: str) -> Iterator[None]:
+def _refusing_damage(name: str, form: str) -> Iterator[None]:
     import pyarrow as pa  # noqa: PLC0415 - optional
 
     try:
         yield
+    except MemoryError:  # pyarrow's own is also an ArrowException.
+        raise
     except (pa.ArrowException, OSError, UnicodeError) as error:
-        why = f"the Parquet file cannot be read: {' '.join(str(error).split())}"
-        do = "check that the file is complete, and that its columns contain numbers, times or text"
+        why = f"the {form} cannot be read: {' '.join(str(error).split())}"
+        do = "check that the data is complete, and that its columns contain numbers, times or text"
         raise refusal(name, why, do) from error
 
 
@@ -135,10 +179,14 @@ def _column(array: "pa.Array") -> Column | Texts:
     if not (types.is_dictionary(kind) and types.is_string(kind.value_type)):
         array = array.cast("string").dictionary_encode()
     distinct = array.dictionary.to_pylist()
+    if array.dictionary.null_count:
+        distinct = [one or "" for one in distinct]
     codes = _values(array.indices, str(array.indices.type), 0).astype(np.intp)
     if array.null_count:
         codes[_nulls(array)] = len(distinct)
         distinct.append("")
+    if len(codes) and not 0 <= codes.min() <= codes.max() < len(distinct):
+        raise OSError("a value is not in the dictionary of its column")
     return Texts(distinct, codes)
 
 

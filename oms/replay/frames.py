@@ -1,6 +1,7 @@
-"""Reads a pandas or Polars DataFrame, or a dictionary of arrays, as a table of named columns.
+"""Reads a DataFrame, an Arrow table or a dictionary of arrays as a table of named columns.
 
-Called by `conversions.py`. It imports neither library, and never changes the caller's data.
+Called by `conversions.py`. It imports no library that the caller has not used, and never changes
+the caller's data.
 """
 
 import contextlib
@@ -10,17 +11,21 @@ from typing import Final, Protocol, TypeGuard
 
 import numpy as np
 
+from oms.replay.arrow_source import arrow_table
 from oms.replay.columns import CellTypes, Column
+from oms.replay.index_levels import IndexLevels, Level, refuse_column_levels
 from oms.replay.lobster import NS
 from oms.replay.refusal import refusal
 from oms.replay.table import TIME_COLUMNS, Block, Table, column_name
 from oms.replay.zones import zone_of_time
 
 BLOCK: Final = 1 << 16  # rows
+# The methods that load the data of pyarrow's datasets, scanners and readers.
+_LOADERS: Final = ("to_table", "read_all", "read")
 
 
 class DataFrame(Protocol):
-    """What the DataFrames of pandas and Polars have in common."""
+    """What the DataFrames of pandas and Polars and the tables of pyarrow have in common."""
 
     @property
     def columns(self) -> object: ...
@@ -35,14 +40,18 @@ def is_frame(source: object) -> TypeGuard[Frame]:
     """Whether this is a table, unlike a path or a dictionary of recordings by symbol."""
     if isinstance(source, Mapping):
         return any(map(_is_column, source.values()))
-    return hasattr(type(source), "columns")
+    return hasattr(type(source), "columns") or bool(_loader_of(source))
 
 
 def frame_table(frame: Frame, name: str) -> Table:
-    """The table of a frame. A named index of pandas is a column. Raises: SettingsError."""
-    if hasattr(type(frame), "collect"):
-        raise refusal(name, "the frame is lazy, so it has no data yet", "pass `frame.collect()`")
-    named = _named_columns(frame)
+    """The table of a frame. A named level of a pandas index is a column. Raises: SettingsError."""
+    _refuse_lazy(frame, name)
+    if _is_of_arrow(frame):
+        return arrow_table(frame, name)
+    refuse_column_levels(getattr(getattr(frame, "columns", None), "nlevels", 1), name)
+    named = [(column_name(str(key)), values) for key, values in _columns(frame)]
+    index, levels = _index(frame, [column for column, _ in named])
+    named += levels
     names = [column for column, _ in named]
     columns = dict(named)
     times = next((columns[one] for one in TIME_COLUMNS if one in columns), ())
@@ -50,20 +59,64 @@ def frame_table(frame: Frame, name: str) -> Table:
     if isinstance(times, Iterable) and isinstance(times, Sized) and _is_column(times):
         with contextlib.suppress(TypeError):  # A scalar array is reported when it is read.
             first, rows = next(iter(times), None), len(times)
-    return Table(name, names, functools.partial(_blocks, columns, name), zone_of_time(first), rows)
+    blocks = functools.partial(_blocks, columns, name)
+    return index.checked(Table(name, names, blocks, zone_of_time(first), rows))
 
 
-def _named_columns(frame: Frame) -> list[tuple[str, object]]:
+def frame_content(frame: Frame, name: str) -> list[tuple[object, object]]:
+    """All that `frame_table` may read, as named columns. Raises: SettingsError."""
+    _refuse_lazy(frame, name)
+    if _is_of_arrow(frame):
+        schema = getattr(frame, "schema")  # noqa: B009 - only Arrow's frames have one
+        described = [*map(str, schema.types), schema.pandas_metadata]
+        columns = zip(schema.names, getattr(frame, "columns", ()), strict=True)
+        return [*columns, ("schema", described)]
+    named = _columns(frame)
+    return [*named, *_index(frame, [column_name(str(key)) for key, _ in named])[1]]
+
+
+def _columns(frame: Frame) -> list[tuple[object, object]]:
     keys = list(frame if isinstance(frame, Mapping) else getattr(frame, "columns", ()))
-    named = [(column_name(str(key)), frame[key]) for key in keys]
+    return [(key, frame[key]) for key in keys]
+
+
+def _index(frame: Frame, columns: list[str]) -> tuple[IndexLevels, list[tuple[str, object]]]:
+    """The levels of a pandas index, and the values of those that are read."""
     index = getattr(frame, "index", None)
-    index_name = column_name(str(getattr(index, "name", "") or ""))
-    if index_name and index_name not in dict(named):
-        named.append((index_name, index))
-    return named
+    parts = [index] if hasattr(index, "name") else []
+    if hasattr(index, "levels") and hasattr(index, "get_level_values"):
+        parts = [index.get_level_values(number) for number in range(len(index.levels))]
+    found = IndexLevels(columns, list(map(_level_of, parts)))
+    return found, [one for one in zip(found.names, parts, strict=True) if found.is_read(one[0])]
+
+
+def _level_of(values: object) -> Level:
+    name, kind = getattr(values, "name", None), getattr(getattr(values, "dtype", None), "kind", "")
+    return Level(name if isinstance(name, str) else "", has_texts=kind in ("O", "U"))
+
+
+def _is_of_arrow(value: object) -> bool:
+    return type(value).__module__.partition(".")[0] == "pyarrow"
+
+
+def _loader_of(source: object) -> str:
+    """The method that loads a table whose data is not in memory, or else an empty string."""
+    if _is_of_arrow(source) and not hasattr(source, "seek"):
+        return next((one for one in _LOADERS if hasattr(type(source), one)), "")
+    return (
+        "collect" if hasattr(type(source), "columns") and hasattr(type(source), "collect") else ""
+    )
+
+
+def _refuse_lazy(frame: Frame, name: str) -> None:
+    if loader := _loader_of(frame):
+        why = f"the {type(frame).__name__} is lazy, so it has no data yet"
+        raise refusal(name, why, f"pass `frame.{loader}()`")
 
 
 def _is_column(value: object) -> bool:
+    if _is_of_arrow(value):
+        return hasattr(value, "null_count")
     return isinstance(value, list | tuple | range) or getattr(value, "shape", (0, 0))[1:] == ()
 
 
@@ -90,6 +143,9 @@ def _array(values: object, column: str, name: str) -> Column:
         raise refusal(name, why, do) from error
     if array.ndim != 1:
         raise refusal(name, why, do)
+    if isinstance(values, np.ndarray) and np.any(is_masked := getattr(values, "mask", False)):
+        why = f"row {np.argmax(is_masked)}, column {column} is masked"
+        raise refusal(name, why, "fill the masked values, or remove their rows")
     if array.dtype.kind == "m":  # the time since midnight
         return np.asarray(array.astype("timedelta64[ns]").astype(np.int64) / NS)
     return array.astype(str) if array.dtype.kind == "S" else array

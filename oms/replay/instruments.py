@@ -23,6 +23,7 @@ _PLURALS: Final = {
     "exchange": "exchanges",
 }  # fmt: skip
 IDENTIFIERS: Final = (*_SYMBOLS, *_PLURALS)
+NAMING_COLUMNS: Final = (*_SYMBOLS, _ID)
 _BLANKS: Final = frozenset({"None", "nan", "<NA>"})  # NAN is a stock.
 
 

@@ -54,7 +54,7 @@ def trades_table(file: OpenedFile, name: str) -> Table:
 def orderbook_table(file: OpenedFile, name: str) -> Table:
     """The table of LOBSTER's order book file. Raises: SettingsError."""
     if _is_parquet(file):
-        table = parquet_table(file, name)
+        table = parquet_table(file, name, has_index=False)
         return table.renamed(layout.orderbook_names(len(table.names), name))
     text = _text(file, name, _USE_CSV)
     return text.table(layout.orderbook_header(text.head[:HEAD_LINES], name))

@@ -16,7 +16,7 @@ from typing import BinaryIO, Final
 import numpy as np
 
 from oms.lab.backtest.day_arguments import invalid, is_by_symbol
-from oms.replay.frames import Frame, is_frame
+from oms.replay.frames import Frame, frame_content, is_frame
 from oms.replay.packed_file import refusing_unreadable
 from oms.runtime.release import installed_version
 
@@ -95,16 +95,9 @@ def _file_blocks(file: BinaryIO) -> Iterator[bytes]:
 
 
 def _describe_frame(frame: Frame) -> object:
-    if hasattr(type(frame), "collect"):
-        raise invalid("the frame is lazy, so it has no data yet", "pass `frame.collect()`")
-    names = list(frame if isinstance(frame, Mapping) else getattr(frame, "columns", ()))
-    columns = [(name, frame[name]) for name in names]
-    index = getattr(frame, "index", None)
-    if index_name := getattr(index, "name", None):
-        columns.append((index_name, index))
     return [
         (str(name), str(getattr(values, "dtype", "")), checksum(_column_blocks(values)))
-        for name, values in columns
+        for name, values in frame_content(frame, "the table")
     ]
 
 

@@ -10,6 +10,8 @@ from functools import partial
 from pathlib import Path
 from typing import cast
 
+from oms.backup.kept import FILE as BACKUP_FILE
+from oms.datadir.folder import VENUE_FILE
 from oms.lab.backtest.agreement import warn_if_poor
 from oms.lab.backtest.convert_day import Source, convert_day
 from oms.lab.backtest.day_arguments import check_names, invalid
@@ -26,6 +28,8 @@ from oms.lab.backtest.open_day import (
 from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.backtest.recorded import RecordedDay
 from oms.lab.past import is_log
+from oms.replay.packed_file import refuse_parquet_directory
+from oms.transport.published_keys import CLUSTER_FILE
 
 
 def read_day(source: Source | Mapping[str, Source], /, **options: object) -> RecordedDay:
@@ -51,6 +55,8 @@ def prepare_day(
     """Take all arguments of `Market.day` except `OPENING_TERMS`. Raises: InvalidArgument."""
     check_names(dict.fromkeys(options.keys() - {"symbol", "tick", "lot", "time_zone"}))
     if isinstance(source, str | os.PathLike) and is_log(Path(source)):
+        if not any(Path(source, one).exists() for one in (VENUE_FILE, CLUSTER_FILE, BACKUP_FILE)):
+            refuse_parquet_directory(Path(source))
         symbol = cast("str | Sequence[str] | None", options.pop("symbol", None))
         refuse_for_a_log(options)
         if cache is not None:
