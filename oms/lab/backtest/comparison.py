@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Sequence
 from functools import cached_property
-from itertools import chain
 from typing import Final
 
 import numpy as np
@@ -11,6 +10,7 @@ import numpy.typing as npt
 
 from oms._core.engine import Engine, Tape, sample_tape
 from oms.lab.backtest.agreement import Agreement
+from oms.lab.backtest.compared_seconds import compared_seconds
 from oms.lab.backtest.day_venue import Listing
 from oms.lab.backtest.gaps import gaps_of
 from oms.lab.backtest.recorded_book import Counts
@@ -18,7 +18,7 @@ from oms.lab.steps import AGGRESSOR, CONTINUED, EXECUTION, FORM_COUNT, ORDER, ST
 from oms.lab.tape import MARK, Alone, Rows, best_of, events_of, fills_of, trades_of
 from oms.messages.enums import EventKind
 from oms.messages.reasons import RejectReason
-from oms.replay.lobster import NS, UNKNOWN_QUOTE, Kind
+from oms.replay.lobster import UNKNOWN_QUOTE, Kind
 from oms.replay.packets import Integers
 from oms.replay.progress import Bar, no_bar
 from oms.replay.recording import Recording
@@ -36,15 +36,16 @@ def compare(
     bar: Bar = no_bar,
 ) -> tuple[Alone, tuple[Agreement, ...]]:  # fmt: skip
     """Play the whole tape from the snapshot `begin`. The recordings must have their dates."""
-    stated = np.concatenate([_stated_samples(one) for one in listings])
-    stated = stated.take(np.argsort(stated["time_ns"], kind="stable"))
+    stated, weights = map(np.concatenate, zip(*map(_stated_samples, listings), strict=True))
+    order = np.argsort(stated["time_ns"], kind="stable")
+    stated, weights = stated.take(order), weights.take(order)
     player = _Player(begin, tape)
     is_equal = (player.play(stated, bar)["best"] == stated["best"]).all(axis=1)
     agreements = []
     for listing, count in zip(listings, counts, strict=True):
         recorded, number = listing.recorded, listing.instrument.instrument_id
         executions = int((recorded.messages["kind"] == int(Kind.EXECUTE)).sum())
-        seconds = is_equal[stated["instrument_id"] == number]
+        seconds = weights * (stated["instrument_id"] == number)
         agreements.append(
             Agreement(
                 symbol=listing.instrument.symbol,
@@ -57,7 +58,7 @@ def compare(
                     if instrument_id == number
                 },
                 skipped=dict(Counter(recorded.skipped) + count.skipped),
-                seconds=len(seconds), seconds_equal=int(seconds.sum()),
+                seconds=int(seconds.sum()), seconds_equal=int(seconds[is_equal].sum()),
                 queue_model=recorded.queue_model, notes=(*recorded.notes(), *count.notes()),
                 faults=_faults(recorded),
             )
@@ -70,17 +71,20 @@ def _faults(recorded: Recording) -> tuple[str, ...]:
     return tuple(dict.fromkeys([*disorder, *recorded.faults]))
 
 
-def _stated_samples(listing: Listing) -> Rows:
+def _stated_samples(listing: Listing) -> tuple[Rows, Integers]:
     """The file's best prices and sizes at each whole second, unless crossed or unknown.
 
     They are also unknown in a gap of the feed, where the file and the replay are equally stale.
+    The second array has the number of seconds that each sample stands for.
     """
     recorded, best = listing.recorded, listing.recorded.best
     if best is None or not len(best):
-        return np.zeros(0, _SAMPLE)
+        return np.zeros(0, _SAMPLE), np.zeros(0, np.int64)
     times_ns = np.maximum.accumulate(best["time_ns"]) + recorded.midnight_ns
     first_ns = max(times_ns[0], recorded.messages["time_ns"][0] + recorded.midnight_ns)
-    seconds_ns = _seconds_outside_gaps(recorded, int(first_ns), int(times_ns[-1]))
+    seconds_ns, weights = compared_seconds(
+        recorded, gaps_of(recorded), first_ns=int(first_ns), last_ns=int(times_ns[-1])
+    )
     quotes = best.take(np.searchsorted(times_ns, seconds_ns, "right") - 1)
     samples = np.empty(len(quotes), _SAMPLE)
     samples["time_ns"] = seconds_ns
@@ -88,16 +92,7 @@ def _stated_samples(listing: Listing) -> Rows:
     samples["best"] = np.column_stack([quotes[name] for name in _BEST])
     is_unknown = (samples["best"] == UNKNOWN_QUOTE).all(axis=1)
     is_crossed = (quotes["ask"] > 0) & (quotes["ask"] <= quotes["bid"])
-    return samples.compress(~is_unknown & ~is_crossed)
-
-
-def _seconds_outside_gaps(recorded: Recording, first_ns: int, last_ns: int) -> Integers:
-    limits_ns = [first_ns, *chain(*gaps_of(recorded)), last_ns]
-    periods = [
-        np.arange(-(-max(start_ns, first_ns) // NS), min(end_ns, last_ns) // NS + 1)
-        for start_ns, end_ns in zip(limits_ns[::2], limits_ns[1::2], strict=True)
-    ]
-    return np.concatenate(periods) * NS
+    return samples.compress(~is_unknown & ~is_crossed), weights[~is_unknown & ~is_crossed]
 
 
 class _Player:

@@ -101,7 +101,8 @@ def play_backtest(
     finally:
         RUNNING.reset(token)
     while not fork.is_over:
-        s.step(REST_STEP_S)
+        idle_steps = max(fork._tape.next_ns - s.time_ns, 0) // (REST_STEP_S * 10**9)
+        s.step(ns=max(idle_steps, 1) * REST_STEP_S * 10**9)
     s.step(ns=fork._latency.to_venue_ns + 1)  # Commands that are under way still arrive.
     return record_of(fork, s)
 
