@@ -29,6 +29,7 @@ from oms.replay.columns import CellTypes
 from oms.replay.converted import Converted
 from oms.replay.disorder import Disorder, delays_of, disorder_of
 from oms.replay.frames import Frame, frame_table, is_frame
+from oms.replay.halts import with_implied_halts
 from oms.replay.level_orders import QUEUE_MODELS
 from oms.replay.lobster import EPOCH_S, NS, Kind, Messages
 from oms.replay.order_table import read_orders
@@ -37,6 +38,7 @@ from oms.replay.progress import Bar
 from oms.replay.refusal import printed, refusal
 from oms.replay.scaling import Increments
 from oms.replay.table import Block, Table
+from oms.replay.time_span import with_longest_pause
 
 FRAME: Final = "the table"  # in messages
 _LEVELS: Final = re.compile(r"message_(\d+)")  # LOBSTER's file names end so
@@ -84,6 +86,7 @@ def convert(
             found = _convert_table(table, symbols, options, increments, bar)
     if not all((one.messages["kind"] == Kind.NEW).any() for one in found):
         raise refusal(name, "the file has no new orders, only messages about earlier orders")
+    found = list(map(with_longest_pause, found))
     if len(found) < len(symbols):
         if found[0].symbol is None:
             raise refusal(name, "the file has only one instrument", "give a file for each symbol")
@@ -98,10 +101,15 @@ def _convert_file(
     if itch.is_itch(file.stream.peek(HEAD_BYTES)):
         options.allow_only(name, "levels")
         with bar("reading", file.size, "bytes") as progress:
-            found = itch.read(file.stream, name, symbols, lambda: progress(file.position()))
+            found = itch.read(
+                file.stream, name, symbols, lambda: progress(file.position()),
+                market=itch.market_of(file.name),
+            )  # fmt: skip
         return [
-            Converted(one, symbol, time_zone=NEW_YORK, is_nasdaq=True, disorder=_disorder(one))
-            for symbol, one in found.items()
+            msgspec.structs.replace(
+                one, time_zone=NEW_YORK, is_nasdaq=True, disorder=_disorder(one.messages)
+            )
+            for one in found
         ]
     table = table_file.recording_table(file, name, has_trades=options.trades is not None)
     with _with_bar(table, file, bar, "reading") as table:
@@ -146,7 +154,8 @@ def _convert_lobster(
                 converted = lobster_book.complete(read.messages, book)
     named = _SYMBOL.match(file_name)
     return msgspec.structs.replace(
-        converted, symbol=read.symbol, named=named[1] if named and not read.symbol else None,
+        converted, messages=with_implied_halts(converted.messages), symbol=read.symbol,
+        named=named[1] if named and not read.symbol else None,
         time_zone="UTC" if read.messages["time_ns"][0] >= EPOCH_S * NS else NEW_YORK,
         skipped=converted.skipped | read.skipped, is_nasdaq=True, disorder=disorder,
     )  # fmt: skip

@@ -36,6 +36,7 @@ from oms.replay.refusal import refusal
 from oms.replay.scaling import INFERRED, Increments
 from oms.replay.stated_quotes import ends_second
 from oms.replay.table import Block, Column, Floats, Table
+from oms.replay.time_span import TimeSpan
 
 DEPTH: Final = 10
 SCHEMA: Final = 2
@@ -86,10 +87,11 @@ def read_mbp(
     names += [one for one in ("ts_recv", "flags") if one in table.names]
     sides = {side: Differences(direction, depth) for side, direction in _SIDES.items()}
     rows, blocks = OneSymbol(table, symbol), Blocks(table.name)
-    is_raw, quotes = None, []
+    is_raw, quotes, span = None, [], TimeSpan()
     for block in rows.blocks(names):
         is_raw = _has_raw_prices(block) if is_raw is None else is_raw
         changes, best = _changes(block, sides, depth, NS if is_raw else 1)
+        span.add(block, best["time_ns"])
         blocks.add(changes)
         quotes.append(_last_of_seconds(best))
     changes = blocks.joined()

@@ -10,7 +10,7 @@ from typing import Final
 import numpy as np
 
 from oms.replay.book import HeldOrders
-from oms.replay.lobster import HALTED, RESUMED, Kind, Messages
+from oms.replay.lobster import HALTED, NS, QUOTING, RESUMED, Kind, Messages
 
 BLOCK: Final = 1 << 14  # messages
 
@@ -20,6 +20,25 @@ def hold_during_halts(messages: Messages) -> Messages:
     if not (messages["kind"] == Kind.HALT).any():
         return messages
     return np.concatenate(list(held_blocks(messages)))
+
+
+def with_implied_halts(messages: Messages) -> Messages:
+    """Add the halts that a LOBSTER file implies. The messages may be changed in place.
+
+    Trading is halted while only quoting has resumed. A file whose first indicator is a resumption
+    began during a halt, unless it has an execution before the auction that ends that halt.
+    """
+    places = np.flatnonzero(messages["kind"] == Kind.HALT)
+    if not len(places):
+        return messages
+    first, before = messages[places[0]], messages[: places[0]]
+    is_trade = (before["kind"] >= Kind.EXECUTE) & (before["time_ns"] < first["time_ns"] - NS)
+    begins_halted = first["price"] != HALTED and len(before) and not is_trade.any()
+    messages["price"][places[messages["price"][places] == QUOTING]] = HALTED
+    if not begins_halted:
+        return messages
+    halt = np.array([(messages["time_ns"][0], Kind.HALT, -1, 0, 0, HALTED)], messages.dtype)
+    return np.concatenate([halt, messages])
 
 
 def without_momentary_halts(messages: Messages) -> Messages:

@@ -29,6 +29,7 @@ from oms.replay.refusal import refusal
 from oms.replay.scaling import INFERRED, Increments
 from oms.replay.snapshots import snapshot_rows
 from oms.replay.table import Block, Floats, Table
+from oms.replay.time_span import DAY_NS, TimeSpan
 from oms.replay.trade_checks import coverage_faults
 
 # Feeds that combine their updates send them every 100 ms, or every second at the slowest.
@@ -39,6 +40,7 @@ _RESTING_SIDES: Final = {"buy": -1, "sell": 1, "unknown": 0}  # by the side of t
 _TRUTHS: Final = {"true": 1, "false": 0, "1": 1, "0": 0}
 _COLUMNS: Final = "name the columns time, side, price and size"
 _PAIR: Final = "use the levels and the trades of the same exchange, symbol and day"
+_SNAPSHOT_AGE_MAX_NS: Final = 7 * DAY_NS  # An older snapshot gets the time of its arrival.
 _PRICE_RATIO_MAX: Final = 2  # between the trades and the book of one instrument
 
 
@@ -126,8 +128,9 @@ def _levels(table: Table, rows: OneSymbol, *, keeps_early: bool) -> tuple[_Level
     time, side, price, size = names = _columns(table)
     optional = [one for one in ("is_snapshot", "local_timestamp") if one in table.names]
     columns = defaultdict[str, Blocks](lambda: Blocks(table.name))
+    span = TimeSpan()
     for block in rows.blocks([*names, *optional]):
-        for name, cells in _cells_of_levels(block, names):
+        for name, cells in _cells_of_levels(block, names, span):
             columns[name].add(cells.view(f"V{cells.itemsize}"))
     if not columns:
         raise refusal(table.name, "the data has no updates", "use data with rows below its header")
@@ -149,19 +152,26 @@ def _levels(table: Table, rows: OneSymbol, *, keeps_early: bool) -> tuple[_Level
     return levels, early, disorder
 
 
-def _cells_of_levels(block: Block, names: Sequence[str]) -> Iterator[tuple[str, Column]]:
+def _cells_of_levels(
+    block: Block, names: Sequence[str], span: TimeSpan
+) -> Iterator[tuple[str, Column]]:
     time, side, price, size = names
     expected = "bid or ask; give the levels first, and the trades with trades= or --trades"
     yield side, block.words(side, _BOOK_SIDES, expected).astype(np.int8)
     yield price, block.amounts(price)
     yield size, block.amounts(size, may_be_zero=True)
-    yield time, block.times(time)
-    if "local_timestamp" in block.columns:
-        yield "local_timestamp", block.times("local_timestamp")
+    times_ns, is_snapshot = block.times(time), np.zeros(len(block), bool)
     if "is_snapshot" in block.columns:
-        yield "is_snapshot", block.words("is_snapshot", _TRUTHS, "true or false").astype(bool)
-    else:
-        yield "is_snapshot", np.zeros(len(block), bool)
+        is_snapshot = block.words("is_snapshot", _TRUTHS, "true or false").astype(bool)
+    if "local_timestamp" in block.columns:
+        arrived_ns = block.times("local_timestamp")
+        yield "local_timestamp", arrived_ns
+        if is_snapshot.any():  # An idle book's snapshot can have the time of its last change.
+            is_old = is_snapshot & (arrived_ns - times_ns > _SNAPSHOT_AGE_MAX_NS)
+            times_ns = np.where(is_old, arrived_ns, times_ns)
+    span.add(block, times_ns)
+    yield time, times_ns
+    yield "is_snapshot", is_snapshot
 
 
 def _align_times(times_ns: Integers, arrived_ns: Integers | None, snapshots: list[range]) -> None:

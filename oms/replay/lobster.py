@@ -51,7 +51,8 @@ Quotes = npt.NDArray[np.void]  # of QUOTE
 COLUMNS: Final = ("time", "type", "order id", "size", "price", "direction")  # of a file
 
 HALTED: Final = -1  # the price of a message that halts trading
-RESUMED: Final = 1  # and of one that resumes it; with 0, only quoting resumes
+RESUMED: Final = 1  # and of one that resumes it
+QUOTING: Final = 0  # and of one that resumes only the entry of orders
 NS: Final = 1_000_000_000
 DOLLAR: Final = 10_000  # 10^-4
 DAY_S: Final = 86_400
@@ -60,7 +61,7 @@ _TIME_END_S: Final = 9_000_000_000
 _SIZE_MAX: Final = (1 << 32) - 1
 _PRICE_MAX: Final = (1 << 63) - 1
 _BYTE: Final = range(-128, 128)
-_TIME: Final = re.compile(r"[+-]?(\d+([.,]\d*)?|[.,]\d+)(e[+-]?\d+)?", re.ASCII | re.IGNORECASE)
+_TIME: Final = re.compile(r"[+-]?(\d+([.,]\d*)?|[.,]\d+)(e[+-]?\d{1,3})?", re.ASCII | re.IGNORECASE)
 _CLOCK: Final = re.compile(r"(?:\d{4}-\d\d-\d\d[ T])?(\d\d?):(\d\d):(\d\d(?:[.,]\d*)?)", re.ASCII)
 # pandas appends `.0` to whole numbers; `.00` would be dollars, `.000` a thousands separator.
 _WHOLE: Final = re.compile(r"([+-]?\d+)([.,]0)?", re.ASCII)
@@ -87,6 +88,8 @@ def parse_cells(cells: Sequence[str]) -> Row:
     size = _integer(cells, 3, range(_SIZE_MAX + 1), "a whole number of shares")
     price_range = range(1, _PRICE_MAX + 1) if is_of_book else id_range
     price = _integer(cells, 4, price_range, "a price in units of 0.0001 (585.33 is 5853300)")
+    if kind == Kind.HALT and price not in (HALTED, QUOTING, RESUMED):
+        raise WrongCell(4, cells[4], "-1 (halt), 0 (quoting) or 1 (trading), as type 7 requires")
     direction = _integer(cells, 5, _BYTE, "1 (buy) or -1 (sell)")
     if is_of_book and direction not in (1, -1):
         raise WrongCell(5, cells[5], "1 (buy) or -1 (sell)")
@@ -104,6 +107,7 @@ def from_cells(
         & (kind >= 1) & (kind <= len(Kind))
         & (size >= 0) & (size <= _SIZE_MAX)
         & (~is_of_book | (price > 0))
+        & ((kind != Kind.HALT) | ((price >= HALTED) & (price <= RESUMED)))
         & (direction >= _BYTE.start) & (direction < _BYTE.stop)
         & (~is_of_book | (direction == 1) | (direction == -1))
     )  # fmt: skip

@@ -4,6 +4,7 @@ Called by `conversions.py`. Pure. A block of numbers is converted at once. Any o
 cell by cell, which accepts more forms and names an invalid cell. `lobster.py` has the rules.
 """
 
+from collections import defaultdict
 from collections.abc import Sequence
 from typing import Final
 
@@ -15,6 +16,7 @@ from oms.replay.converted import Converted
 from oms.replay.instruments import Selection
 from oms.replay.lobster import COLUMNS, MESSAGE, Messages, WrongCell, from_cells, parse_cells
 from oms.replay.table import Block, Table
+from oms.replay.time_span import TimeSpan
 
 _TYPES: Final = dict.fromkeys(COLUMNS, CellType.INTEGER) | {"time": CellType.FLOAT}
 
@@ -28,10 +30,13 @@ def read_messages(table: Table, symbol: str | None) -> Converted:
     """The messages of one instrument. Raises: SettingsError."""
     selection = Selection(table, [symbol], may_rename=True)
     found: dict[str, Blocks] = {}
+    spans = defaultdict[str, TimeSpan](TimeSpan)
     for name, block in selection.blocks(_TYPES):
         messages = _at_once(block)
-        blocks = found.setdefault(name, Blocks(table.name))
-        blocks.add(_cell_by_cell(block) if messages is None else messages)
+        if messages is None:
+            messages = _cell_by_cell(block)
+        spans[name].add(block, messages["time_ns"])
+        found.setdefault(name, Blocks(table.name)).add(messages)
     (name,) = selection.chosen()
     messages = found.get(name, Blocks(table.name)).joined()
     return Converted(messages, selection.symbol(name), skipped=selection.skipped("messages"))

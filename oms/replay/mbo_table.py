@@ -7,6 +7,7 @@ integers in units of 10^-9. Times are dates and times, or nanoseconds since 1970
 import functools
 import io
 import re
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
 from typing import Final
@@ -25,6 +26,7 @@ from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
 from oms.replay.scaling import Increments
 from oms.replay.table import MISSING, Block, Table
+from oms.replay.time_span import TimeSpan
 
 COLUMNS: Final = {
     "ts_event": CellType.TIME, "action": CellType.TEXT, "side": CellType.TEXT,
@@ -65,13 +67,16 @@ def read_mbo(
     types = COLUMNS | ({"flags": CellType.UNSIGNED} if "flags" in table.names else {})
     selection, prices = Selection(table, symbols, may_rename=is_dbn), _Prices()
     converters: dict[str, databento.Converter] = {}
+    spans = defaultdict[str, TimeSpan](TimeSpan)
     for name, block in selection.blocks(types):
         if name not in converters:
             stated = increments[symbols.index(name) if name in symbols else 0]
             converters[name] = databento.Converter(table.name, stated)
-        converters[name].add(
-            block.cells(_RECORD).view(databento.RECORD) if is_dbn else _records(block, prices)
-        )
+        records = block.cells(_RECORD).view(databento.RECORD) if is_dbn else _records(block, prices)
+        times_ns = records["ts_event"].astype(np.int64)  # NO_TIME becomes -1.
+        is_current = records["flags"] & databento.IN_SNAPSHOT == 0
+        spans[name].add(block, times_ns, is_current & (times_ns > 0))
+        converters[name].add(records)
     found = []
     for name in selection.chosen():
         if name not in converters:

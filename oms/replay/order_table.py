@@ -5,6 +5,7 @@ types and sides, decimal prices and sizes, and order IDs of any type.
 """
 
 import contextlib
+import dataclasses
 from collections.abc import Mapping
 from typing import Final
 
@@ -12,6 +13,7 @@ import numpy as np
 
 from oms.bounds import ORDER_QTY_MAX
 from oms.replay.blocks import Blocks
+from oms.replay.columns import Texts
 from oms.replay.converted import Converted
 from oms.replay.disorder import delays_of, disorder_of, refuse_unsorted
 from oms.replay.instruments import OneSymbol
@@ -21,6 +23,7 @@ from oms.replay.refusal import refusal
 from oms.replay.rescaling import near_the_market, with_price_unit, with_sizes, without_far_orders
 from oms.replay.scaling import INFERRED, Increments, blocks_of, choose_scale, whole_prices
 from oms.replay.table import Block, Column, Floats, Table
+from oms.replay.time_span import TimeSpan
 
 COLUMNS: Final = ("time", "type", "order_id", "side", "price", "size")
 _WORDS: Final = ("new", "reduce", "delete", "execute", "hidden")
@@ -29,6 +32,7 @@ _KINDS: Final = {
 }
 _SIDES: Final = {"buy": 1, "bid": 1, "1": 1, "sell": -1, "ask": -1, "-1": -1}
 _EXACT_FLOAT_END: Final = 2.0**53
+_ID_CHARACTERS_MAX: Final = 160  # In an array of texts, each has the size of the longest.
 _DO: Final = (
     f"name the columns {', '.join(COLUMNS)} for orders, or time, side, price, size for price "
     "levels; prices are decimal numbers, so divide those of LOBSTER by 10,000"
@@ -69,7 +73,7 @@ def read_orders(table: Table, symbol: str | None, increments: Increments = INFER
 
 def _rows_of(table: Table, rows: OneSymbol) -> tuple[Messages, Floats]:
     """The messages and their decimal sizes. The field of the price still holds a float."""
-    blocks, ids, sizes = Blocks(table.name), [], []
+    blocks, span, ids, sizes = Blocks(table.name), TimeSpan(), [], []
     for block in rows.blocks(COLUMNS):
         messages = np.zeros(len(block), MESSAGE)
         messages["kind"] = block.words("type", _KINDS, f"one of {', '.join(_WORDS)}")
@@ -77,6 +81,7 @@ def _rows_of(table: Table, rows: OneSymbol) -> tuple[Messages, Floats]:
         messages["direction"] = block.words("side", _SIDES, expected)
         ids.append(_order_ids(block, messages["kind"]))
         messages["time_ns"] = block.times("time")
+        span.add(block, messages["time_ns"])
         messages["price"] = block.amounts("price").view(np.int64)
         sizes.append(block.amounts("size"))
         blocks.add(messages)
@@ -101,6 +106,9 @@ def _numbered(texts: Column) -> Integers:
 
 def _order_ids(block: Block, kinds: Integers) -> Column:
     """The IDs as integers, or else as texts. A hidden execution needs none."""
+    cells = block.columns["order_id"]
+    if isinstance(cells, Texts) or cells.dtype == object:
+        block = _with_short_ids(block)
     ids, is_hidden = block.cells("order_id"), kinds == Kind.EXECUTE_HIDDEN
     if ids.dtype.kind in "iu":
         return ids.astype(np.int64)
@@ -112,3 +120,14 @@ def _order_ids(block: Block, kinds: Integers) -> Column:
     texts = np.char.strip(ids.astype(str))
     block.require(is_hidden | ~np.isin(texts, ["", "None", "nan", "<NA>"]), "order_id", "an ID")
     return texts
+
+
+def _with_short_ids(block: Block) -> Block:
+    """The block with its IDs as texts, none of which is too long. Raises: SettingsError."""
+    texts = block.texts("order_id")
+    if max(map(len, texts.distinct)) > _ID_CHARACTERS_MAX:
+        is_short = np.array([len(one) <= _ID_CHARACTERS_MAX for one in texts.distinct])
+        expected = f"an ID of at most {_ID_CHARACTERS_MAX} characters"
+        block.require(is_short[texts.codes], "order_id", expected)
+        texts = Texts([one[:_ID_CHARACTERS_MAX] for one in texts.distinct], texts.codes)
+    return dataclasses.replace(block, columns={"order_id": texts})

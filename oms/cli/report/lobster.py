@@ -48,8 +48,9 @@ def lobster(
     with tempfile.TemporaryFile() as day:
         write_day(day, ReportPaths(data, None, file), date)
         day.seek(0)
-        (messages,) = itch.read(day, str(file or data), [symbol], lambda: None).values()
-    messages = messages[messages["kind"] != Kind.HALT]
+        # The times of a venue's day begin again at 0 after 78 hours, which is not damage.
+        (read,) = itch.read(day, str(file or data), [symbol], lambda: None, checks_times=False)
+    messages = read.messages[read.messages["kind"] != Kind.HALT]
     # The names have no number of levels, which would tell a replay that orders are missing.
     files = (out.with_name(f"{out.name}_message.csv"), out.with_name(f"{out.name}_orderbook.csv"))
     with output(files[0]) as orders, output(files[1]) as book:
