@@ -8,10 +8,7 @@ import bz2
 import io
 import lzma
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from _typeshed import WriteableBuffer
+from typing import Final
 
 _READ_BYTES: Final = 1 << 16
 
@@ -29,8 +26,9 @@ class JoinedStreams(io.RawIOBase):
     def readable(self) -> bool:
         return True
 
-    def readinto(self, buffer: "WriteableBuffer") -> int:
-        target, content = memoryview(buffer).cast("B"), b""
+    def readinto(self, target: memoryview) -> int:  # type: ignore[override]
+        """A `BufferedReader` always passes a view of bytes."""
+        content = b""
         while target and not content:
             data = b""
             if self._stream.eof:

@@ -84,7 +84,7 @@ def _index(frame: Frame, columns: list[str]) -> tuple[IndexLevels, list[tuple[st
     """The levels of a pandas index, and the values of those that are read."""
     index = getattr(frame, "index", None)
     parts = [index] if hasattr(index, "name") else []
-    if hasattr(index, "levels") and hasattr(index, "get_level_values"):
+    if index is not None and hasattr(index, "levels"):
         parts = [index.get_level_values(number) for number in range(len(index.levels))]
     found = IndexLevels(columns, list(map(_level_of, parts)))
     return found, [one for one in zip(found.names, parts, strict=True) if found.is_read(one[0])]

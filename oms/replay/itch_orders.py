@@ -87,8 +87,9 @@ class Orders:
     def _take_statement(self, message: bytes, time_ns: int) -> None:
         match message[:1]:
             case b"H":
-                state = _one_of(b"HPQT", *_ACTION.unpack_from(message, BODY_AT), "trading state")
-                self._set_halt(time_ns, "trading action", is_halted=state != b"T")
+                (state,) = _ACTION.unpack_from(message, BODY_AT)
+                is_halted = _one_of(b"HPQT", state, "trading state") != b"T"
+                self._set_halt(time_ns, "trading action", is_halted=is_halted)
             case b"h":
                 market, action = _OPERATIONAL.unpack_from(message, BODY_AT)
                 is_halted = _one_of(b"HT", action, "operational halt action") == b"H"

@@ -46,4 +46,4 @@ def _next_seconds(times_ns: Integers) -> Integers:
 
 def _distinct(seconds: Integers) -> Integers:
     """Remove each value that equals the preceding one."""
-    return seconds[np.append(True, seconds[1:] != seconds[:-1])]
+    return seconds.compress(np.append(True, seconds[1:] != seconds[:-1]))
