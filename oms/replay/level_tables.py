@@ -26,6 +26,7 @@ from oms.replay.lobster import NS
 from oms.replay.packets import Integers
 from oms.replay.progress import Bar
 from oms.replay.refusal import refusal
+from oms.replay.repeated_trades import id_keys, is_repeated
 from oms.replay.scaling import INFERRED, Increments
 from oms.replay.snapshots import snapshot_rows
 from oms.replay.table import Block, Floats, Table
@@ -68,7 +69,7 @@ def read_levels(
     """Infer the orders of one instrument. Raises: SettingsError."""
     with open_trades as trades:
         trade_rows = OneSymbol(trades, symbol)
-        traded, empty = _trades(trades, trade_rows)
+        traded, skipped_trades = _trades(trades, trade_rows)
     rows = OneSymbol(table, symbol)
     levels, early, disorder = _levels(table, rows, keeps_early=increments.are_stated)
     for column, ours in rows.identity.items():
@@ -88,7 +89,7 @@ def read_levels(
     skipped = {
         "updates before the first snapshot": early,
         "trades before or after the book's data": int((~is_within).sum()),
-        "trades without a size": empty,
+        **skipped_trades,
         **rows.skipped("updates"),
         **trade_rows.skipped("trades"),
     }
@@ -187,21 +188,30 @@ def _align_times(times_ns: Integers, arrived_ns: Integers | None, snapshots: lis
         times_ns[::-1] = np.minimum.accumulate(times_ns[::-1])
 
 
-def _trades(table: Table, rows: OneSymbol) -> tuple[Changes, int]:
-    """The trades, and the number of those that have no size."""
+def _trades(table: Table, rows: OneSymbol) -> tuple[Changes, dict[str, int]]:
+    """The trades, and the number of skipped rows by reason."""
     if table.first_of("is_snapshot", "bid_price", "bid_px_00", "bids[0].price"):
         why = "this data was given as the trades, but it has price levels"
         raise refusal(table.name, why, "give the levels first, and the `trades` file as the trades")
     time, side, price, size = names = _columns(table)
-    parts = [np.zeros(0, CHANGE)]
-    for block in rows.blocks(names):
+    has_ids = {"id", "local_timestamp"} <= set(table.names)  # These are columns of Tardis.
+    parts, keys = [np.zeros(0, CHANGE)], [np.zeros(0, np.int64)]
+    for block in rows.blocks([*names, "id"] if has_ids else names):
+        if has_ids:
+            keys.append(id_keys(block))
         directions = block.words(side, _RESTING_SIDES, "buy, sell or unknown (the aggressor)")
         sizes = block.amounts(size, may_be_zero=True)
         prices = np.zeros(len(block))
         prices[sizes > 0] = block.only(sizes > 0).amounts(price)
         parts.append(changes_of(block.times(time), Change.TRADE, directions, prices, sizes))
     trades = np.concatenate(parts)
-    return trades[trades["size"] > 0], int((trades["size"] == 0).sum())
+    is_kept = trades["size"] > 0
+    skipped = {"trades without a size": int((~is_kept).sum())}
+    if has_ids:
+        repeats = is_repeated(trades, np.concatenate(keys)) & is_kept
+        skipped["trades that are listed again"] = int(repeats.sum())
+        is_kept &= ~repeats
+    return trades[is_kept], skipped
 
 
 def _check_pair(levels: _Levels, trades: Changes, do_overlap: np.bool_, name: str) -> None:

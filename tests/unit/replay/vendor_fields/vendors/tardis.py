@@ -55,6 +55,11 @@ def first_trade(recording):
     return time_us, kind, direction, size, recording.units.price(price)
 
 
+def sizes(recording):
+    """The size of each visible execution."""
+    return recording.messages["size"][recording.messages["kind"] == 4].tolist()
+
+
 def times_us(recording):
     times_ns = recording.midnight_ns + recording.messages["time_ns"]
     return sorted(set((times_ns // 1_000 - START_US).tolist()))
@@ -115,8 +120,15 @@ TRADE_ROWS = [
             trades(trade(timestamp=0), skipped), {"trades before or after the book's data": 1}),
     Harmless("local_timestamp", "A trade can arrive after the update that it caused.",
              trades(trade(local_timestamp=START_US + 10**6), everything)),
-    Harmless("id", "Nothing refers to it, and some exchanges provide none.",
-             trades(trade(id=""), everything)),
+    Honored("id", "A trade that arrives again took place once.",
+            trades(trade(ms=6, cells="t0 sell 100 1", local_timestamp=START_US + 10**6), skipped),
+            {"trades that are listed again": 1}),
+    Honored("id", "Equal trades without an ID are separate.", trades(2 * trade(id=""), sizes),
+            [2, 2, 1]),
+    Honored("id", "Equal trades with different IDs are separate.",
+            trades(trade() + trade(id="t2"), sizes), [2, 2, 1]),
+    Honored("id", "The fills of one order can share an ID.",
+            trades(trade() + trade(amount=1) + trade(), sizes), [2, 1, 1]),
     Honored("side buy", "The aggressor takes an ask.",
             trades(trade(cells="t1 buy 101 2"), first_trade), (5_000, 4, -1, 2, 101)),
     Honored("side sell", "The aggressor takes a bid.",

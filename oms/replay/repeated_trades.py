@@ -1,0 +1,40 @@
+"""Finds the trades that a Tardis file lists again, as after an exchange has resent them. Pure.
+
+An ID alone is not enough, because an exchange may give one ID to all fills of an order.
+"""
+
+from typing import Final
+
+import numpy as np
+
+from oms.replay.columns import Mask
+from oms.replay.level_changes import Changes
+from oms.replay.packets import Integers
+from oms.replay.table import MISSING, Block
+
+_NO_ID: Final = frozenset((*MISSING, "0", "0.0"))
+_EXACT_FLOAT_END: Final = 2.0**53
+
+
+def id_keys(block: Block) -> Integers:
+    """A hash of each row's `id`, or 0 if the row has no reliable ID."""
+    ids = block.texts("id")
+    hashes = [0 if text.lower() in _NO_ID else hash(text) for text in ids.distinct]
+    keys = np.array(hashes, np.int64)[ids.codes]
+    cells = block.columns["id"]
+    if isinstance(cells, np.ndarray) and cells.dtype.kind == "f":
+        keys[cells.astype(np.float64) >= _EXACT_FLOAT_END] = 0  # These have lost digits.
+    return keys
+
+
+def is_repeated(trades: Changes, keys: Integers) -> Mask:
+    """Whether an earlier row has the same ID, time, side, price and size."""
+    columns = [*(trades[name] for name in ("size", "price", "direction", "time_ns")), keys]
+    order = np.lexsort(columns)
+    later, earlier = order[1:], order[:-1]
+    is_equal = keys[later] != 0
+    for column in columns:
+        is_equal &= column[later] == column[earlier]
+    repeats = np.zeros(len(trades), bool)
+    repeats[later[is_equal]] = True
+    return repeats
