@@ -26,6 +26,7 @@ from oms.lab.feed import Feed, LabMarketData
 from oms.lab.lookup import check_user, number_of
 from oms.lab.paths import LabPaths, NoTraders
 from oms.lab.robots import make_a_market
+from oms.lab.user_path import user_path
 from oms.lab.venue import Venue, open_venue
 from oms.lab.wire import Wire, read_latency
 from oms.messages.views import AccountView, BookView, print_with_scale
@@ -85,7 +86,11 @@ class Market(FaultInjection):
         robots: float = 0.0,
         seed: int = 1,
     ) -> None:
-        self.config = demo_config(SEED) if config is None else venue_config(config)
+        self.config = (
+            demo_config(SEED)
+            if config is None
+            else venue_config(user_path(config) if isinstance(config, str | Path) else config)
+        )
         if robots:
             if not 1 <= robots <= ROBOTS_MAX:
                 raise ValueError(
@@ -533,7 +538,7 @@ class Market(FaultInjection):
         """
         from oms.lab.past_market import PastMarket  # noqa: PLC0415 - it is a market itself
 
-        return PastMarket(Path(log), at)
+        return PastMarket(user_path(log), at)
 
     def connect(self, _address: tuple[str, int], *, has_others: bool) -> Wire:
         """Open an in-memory connection. The client library calls this instead of opening a socket.

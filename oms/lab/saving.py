@@ -19,6 +19,7 @@ from oms.config import SettingsError
 from oms.datadir.folder import JOURNAL, VENUE_FILE
 from oms.history.log_files import LogFile
 from oms.history.log_header import MAGIC, Description, SavedTerms, ScaledUnits
+from oms.lab.user_path import user_path
 from oms.runtime.output_files import Recognizer, replaced_file
 from oms.transport.published_keys import CLUSTER_FILE
 
@@ -45,6 +46,7 @@ def save(path: Path, parts: Sequence[bytes | bytearray | memoryview], is_own: Re
 
     Raises: OSError; FileExistsError for a file of a venue or a backup.
     """
+    path = user_path(path)
     real = Path(os.path.realpath(path))
     if real.is_file():
         _refuse_protected(real, is_own)

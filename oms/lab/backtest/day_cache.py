@@ -18,6 +18,7 @@ from oms.errors import InvalidArgument
 from oms.lab.backtest import cache_file
 from oms.lab.backtest.fingerprint import release_fingerprint
 from oms.lab.backtest.prepared_day import PreparedDay
+from oms.lab.user_path import user_path
 from oms.replay.progress import Bar
 from oms.runtime.output_files import replaced_file
 
@@ -36,7 +37,7 @@ def cached_day(
         raise _unusable(cache, "it is not the path of a directory", 'write cache="prepared"')
     data = fingerprint()
     key = hashlib.sha256(f"{release_fingerprint()} {data}".encode()).hexdigest()[:32]
-    path = Path(cache, f"{key}.day").expanduser()
+    path = user_path(cache) / f"{key}.day"
     with contextlib.suppress(OSError, cache_file.DamagedFile):  # Both recur under the lock.
         return cache_file.read(path, key)
     with _reporting_errors(cache), _locked(path, bar):

@@ -22,7 +22,7 @@ from oms.runtime.release import installed_version
 
 BLOCK_BYTES: Final = 1 << 18
 _BLOCK_ROWS: Final = 1 << 15
-_DATA_OPTIONS: Final = ("trades", "orderbook")
+DATA_OPTIONS: Final = ("trades", "orderbook")
 _SOURCES: Final = ("replay", "lab/backtest")
 
 
@@ -33,7 +33,7 @@ def data_fingerprint(source: object, options: Mapping[str, object]) -> str:
         InvalidArgument: A file cannot be read, or is a pipe, which can be read only once.
     """
     described = {
-        name: _describe_data(value) if name in _DATA_OPTIONS else _describe_option(value)
+        name: _describe_data(value) if name in DATA_OPTIONS else _describe_option(value)
         for name, value in sorted(options.items())
         if value is not None
     }

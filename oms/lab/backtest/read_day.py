@@ -14,9 +14,9 @@ from oms.backup.kept import FILE as BACKUP_FILE
 from oms.datadir.folder import VENUE_FILE
 from oms.lab.backtest.agreement import warn_if_poor
 from oms.lab.backtest.convert_day import Source, convert_day
-from oms.lab.backtest.day_arguments import check_names, invalid
+from oms.lab.backtest.day_arguments import check_names, invalid, is_by_symbol
 from oms.lab.backtest.day_cache import cached_day
-from oms.lab.backtest.fingerprint import data_fingerprint
+from oms.lab.backtest.fingerprint import DATA_OPTIONS, data_fingerprint
 from oms.lab.backtest.load_progress import load_progress
 from oms.lab.backtest.open_day import (
     OPENING_TERMS,
@@ -28,6 +28,7 @@ from oms.lab.backtest.open_day import (
 from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.backtest.recorded import RecordedDay
 from oms.lab.past import is_log
+from oms.lab.user_path import user_path
 from oms.replay.packed_file import refuse_parquet_directory
 from oms.transport.published_keys import CLUSTER_FILE
 
@@ -54,6 +55,8 @@ def prepare_day(
 ) -> PreparedDay | LogDay:  # fmt: skip
     """Take all arguments of `Market.day` except `OPENING_TERMS`. Raises: InvalidArgument."""
     check_names(dict.fromkeys(options.keys() - {"symbol", "tick", "lot", "time_zone"}))
+    source = cast("Source | Mapping[str, Source]", _expanded(source))
+    options |= {name: _expanded(options[name]) for name in DATA_OPTIONS if name in options}
     if isinstance(source, str | os.PathLike) and is_log(Path(source)):
         if not any(Path(source, one).exists() for one in (VENUE_FILE, CLUSTER_FILE, BACKUP_FILE)):
             refuse_parquet_directory(Path(source))
@@ -69,3 +72,12 @@ def prepare_day(
         if cache is None:
             return convert()
         return cached_day(cache, partial(data_fingerprint, source, options), convert, bar)
+
+
+def _expanded(data: object) -> object:
+    """Replace `~` in a path, or in the paths of a dictionary by symbol."""
+    if is_by_symbol(data):
+        return {symbol: _expanded(one) for symbol, one in data.items()}
+    if isinstance(data, str | os.PathLike) and os.fspath(data).startswith("~"):
+        return user_path(data)
+    return data
