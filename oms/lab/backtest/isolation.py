@@ -11,7 +11,7 @@ import pickle
 import threading
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
-from types import FunctionType, MappingProxyType
+from types import FunctionType, MappingProxyType, ModuleType
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -22,12 +22,15 @@ from oms.lab.backtest.strategy_variables import (
     UserCode,
     Variable,
     attribute_names,
+    computes_imports,
     definitions_behind,
+    is_constant,
     is_definition,
     is_resource,
     package_of,
     sets_attributes,
 )
+from oms.lab.backtest.user_modules import UnknownModules, forget_module, imported_user_modules
 
 _PROTOCOL: Final = 5
 _CONTAINER_PACKAGES: Final = ("builtins", "collections", "functools", "types")
@@ -47,7 +50,8 @@ class Isolated(NamedTuple):
 def isolated(strategy: StrategyFunction, parameters: Mapping[str, object]) -> Iterator[Isolated]:
     with ExitStack() as lock, ExitStack() as restore:
         lock.enter_context(_VARIABLES_LOCK)
-        copier = _Copier(UserCode(strategy))
+        code = UserCode(strategy)
+        copier = _Copier(code)
         try:
             (strategy, parameters), copies = copier.copy(strategy, parameters)
         except Exception as error:  # noqa: BLE001 - the user's classes can raise anything
@@ -58,7 +62,9 @@ def isolated(strategy: StrategyFunction, parameters: Mapping[str, object]) -> It
         for variable, copy in copies:
             restore.callback(variable.set, variable.get())
             variable.set(copy)
-        if not (copies or any(map(sets_attributes, copier.definitions))):
+        if any(map(computes_imports, copier.definitions)):
+            restore.enter_context(_reporting_new_modules(code.package))
+        elif not (copies or any(map(sets_attributes, copier.definitions))):
             lock.close()
         warnings = tuple(
             f"{what} cannot be copied, so a run that changes it affects other runs"
@@ -67,16 +73,28 @@ def isolated(strategy: StrategyFunction, parameters: Mapping[str, object]) -> It
         yield Isolated(strategy, parameters, warnings)
 
 
-def _remove_new_attributes(definition: FunctionType | type, before: list[str]) -> None:
+def _remove_new_attributes(definition: FunctionType | type | ModuleType, before: list[str]) -> None:
     for name in attribute_names(definition):
-        if name not in before:
+        if name not in before and not isinstance(vars(definition)[name], ModuleType):
             Variable(definition, name).set(UNSET)
 
 
-def _is_constant(value: object) -> bool:
-    if type(value) is tuple:
-        return all(map(_is_constant, value))
-    return value is None or type(value) in {bool, int, float, str, bytes}
+@contextmanager
+def _reporting_new_modules(package: str) -> Iterator[None]:
+    """A module that a run imports first was neither copied nor hashed, so the run is void."""
+    before = imported_user_modules(package)
+    is_interrupted = False
+    try:
+        yield
+    except KeyboardInterrupt:
+        is_interrupted = True
+        raise
+    finally:
+        new = [name for name in imported_user_modules(package) if name not in before]
+        for name in reversed(new):
+            forget_module(name)
+        if new and not is_interrupted:
+            raise UnknownModules(*new)
 
 
 class _Originals:
@@ -93,7 +111,7 @@ class _Copier(pickle.Pickler):
         self._code = code
         self._originals: list[object] = []
         self._found: list[Variable] = []
-        self.definitions: list[FunctionType | type] = []
+        self.definitions: list[FunctionType | type | ModuleType] = []
         self.uncopied: set[str] = set()
 
     def copy(
@@ -103,9 +121,7 @@ class _Copier(pickle.Pickler):
         self.dump((strategy, parameters))
         variables: list[Variable] = []
         for variable in self._found:  # The list grows while it is read.
-            if not variable.is_output and (
-                variable.is_assigned or not _is_constant(variable.get())
-            ):
+            if not variable.is_output and (variable.is_assigned or not is_constant(variable.get())):
                 variables.append(variable)
                 self.dump(variable.get())
         for variable in self._found:
@@ -136,9 +152,9 @@ class _Copier(pickle.Pickler):
     def _search(self, definition: object) -> None:
         if package_of(type(definition)) == "numba":  # Compiled code cannot change its globals.
             return
-        if isinstance(definition, FunctionType | type) and definition in self._code:
+        if isinstance(definition, FunctionType | type | ModuleType) and definition in self._code:
             self.definitions.append(definition)
-            self._found += self._code.variables_of(definition)
+            self._found += [one for one in self._code.variables_of(definition) if not one.is_path]
         for one in definitions_behind(definition):
             self._search(one)
 
@@ -157,7 +173,7 @@ class _Copier(pickle.Pickler):
 
 def _is_read_only(value: object) -> bool:
     if isinstance(value, MappingProxyType):
-        return all(map(_is_constant, value.values()))
+        return all(map(is_constant, value.values()))
     return isinstance(value, np.ndarray) and not (value.flags.writeable or value.dtype.hasobject)
 
 

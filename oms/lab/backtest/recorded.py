@@ -229,7 +229,8 @@ class RecordedDay(Market):
         Each run has its own copy of the strategy and the parameters. The runs keep no log, and have
         the same results as with `backtest`. An exception from the strategy ends the sweep, and is
         raised again with its parameters attached as a note. `oms.lab.sweep` runs over several days,
-        and can be resumed.
+        and can be resumed. The runs use your own modules as they are in this process, even if you
+        have changed their variables or edited their files.
 
         Args:
             strategy: A function, as for `backtest`.

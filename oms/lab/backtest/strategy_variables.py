@@ -1,29 +1,41 @@
 """Finds the variables in which a strategy's functions and classes can keep state between calls.
 
 These are the globals and closure variables that the code names, default arguments, and the
-attributes of functions and classes. `isolation.py` copies them, and `strategy_fingerprint.py`
-hashes them. The code of libraries is not searched.
+attributes of functions, classes and modules. `isolation.py` copies them, `strategy_fingerprint.py`
+hashes them, and `shipping` passes them to workers. The code of libraries is not searched. A module
+of the user's that a function would import is imported here, so that it can be searched too.
 """
 
-import dis
 import functools
+import importlib.util
 import io
 import random
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import suppress
 from enum import Enum
-from types import CodeType, FunctionType, ModuleType
+from types import FunctionType, MethodType, ModuleType
 from typing import Final, NamedTuple
 
 import numpy as np
 
+from oms.lab.backtest.code_names import IMPORTING_FUNCTIONS, Import, Names, names_in
+from oms.lab.backtest.user_modules import (
+    MAIN_MODULES,
+    import_if_users,
+    imported_user_modules,
+    is_users,
+)
+
 UNSET: Final = object()
+# The builtins of a function that was copied to a worker have the copied modules under this name.
+COPIED_MODULES: Final = "__copied_modules__"
 
 _MARKET_MODULE: Final = "oms.lab.market"  # It imports this module indirectly.
-_LOADS: Final = ("LOAD_GLOBAL", "LOAD_NAME", "LOAD_DEREF", "LOAD_CLASSDEREF")
-_STORES: Final = ("STORE_GLOBAL", "DELETE_GLOBAL", "STORE_DEREF", "DELETE_DEREF")
-_ADDING_METHODS: Final = ("append", "extend", "add", "update")
+_MODULE_DESCRIPTION: Final = frozenset({
+    "__annotations__", "__builtins__", "__cached__", "__doc__", "__file__", "__loader__",
+    "__name__", "__package__", "__path__", "__spec__", "__warningregistry__",
+})  # fmt: skip
 _RESOURCE_PACKAGES: Final = frozenset({
     "_queue", "_thread", "asyncio", "concurrent", "distributed", "logging", "multiprocessing", "os",
     "queue", "socket", "sqlite3", "tempfile", "threading",
@@ -37,6 +49,7 @@ class Variable(NamedTuple):
     name: str
     is_assigned: bool = False  # The code may bind it to another object.
     is_output: bool = False  # It is a container that the code adds to and never reads.
+    is_path: bool = False  # It is a module, of which the code uses only the attributes it names.
 
     def get(self) -> object:
         if isinstance(self.owner, dict):
@@ -68,72 +81,143 @@ class UserCode:
     def __init__(self, strategy: object) -> None:
         while isinstance(strategy, functools.partial):
             strategy = strategy.func
-        self._package = package_of(strategy)
+        self.package = package_of(strategy)
 
     def __contains__(self, definition: object) -> bool:
         if isinstance(definition, FunctionType):  # A decorator can change `__module__`.
             name = str(definition.__globals__.get("__name__"))
         elif isinstance(definition, ModuleType):
             name = definition.__name__
-        elif isinstance(definition, type):
+        elif isinstance(definition, type) and isinstance(definition.__module__, str):
             name = definition.__module__
         else:
             return False
-        package = name.partition(".")[0]
-        if package == "oms" or package in sys.stdlib_module_names:
-            return False
-        path = getattr(sys.modules.get(name) or sys.modules.get(package), "__file__", None) or ""
-        is_installed = "site-packages" in path or "dist-packages" in path
-        return package in {self._package, "__main__"} or not is_installed
+        return is_users(name, self.package)
 
     def variables_of(self, definition: object) -> Iterator[Variable]:
-        """The variables of one function or class, in an order that depends only on its code."""
-        if not isinstance(definition, FunctionType | type) or definition not in self:
+        """The variables of a function, class or module, in an order that depends only on it."""
+        if not isinstance(definition, FunctionType | type | ModuleType) or definition not in self:
+            return
+        if isinstance(definition, ModuleType):
+            yield from _all_globals(vars(definition))
             return
         for name in attribute_names(definition):
             is_data = not hasattr(type(vars(definition)[name]), "__get__")
             yield Variable(definition, name, is_assigned=is_data)
-        if isinstance(definition, type):
-            return
-        yield Variable(definition, "__defaults__")
-        yield Variable(definition, "__kwdefaults__")
-        code = definition.__code__
-        names = _names_in(code)
-        cells = zip(code.co_freevars, definition.__closure__ or (), strict=True)
+        if isinstance(definition, FunctionType):
+            yield Variable(definition, "__defaults__")
+            yield Variable(definition, "__kwdefaults__")
+            yield from self._named_in(definition)
+            yield from self._imported_in(definition)
+
+    def _named_in(self, function: FunctionType) -> Iterator[Variable]:
+        code = function.__code__
+        names = names_in(code)
+        cells = zip(code.co_freevars, function.__closure__ or (), strict=True)
         named = [(name, Variable(cell, "cell_contents")) for name, cell in cells]
-        named += [(name, Variable(definition.__globals__, name)) for name in names.globals]
+        named += [
+            (name, Variable(function.__globals__, name))
+            for name in sorted(names.globals)
+            if name not in _MODULE_DESCRIPTION
+        ]
         for name, variable in named:
             value, is_assigned = variable.get(), name in names.assigned
             is_output = type(value) in {list, dict, set} and name not in names.read
+            is_path = isinstance(value, ModuleType) and name not in names.passed | names.assigned
             yield variable._replace(
-                is_assigned=is_assigned, is_output=is_output and not is_assigned
+                is_assigned=is_assigned, is_output=is_output and not is_assigned, is_path=is_path
             )
-            yield from self._in_module(value, names.attributes, ())
+            yield from self._in_module(value, names, ())
+        if names.globals & {"globals", "eval", "exec"} or "__subclasses__" in names.attributes:
+            yield from _all_globals(function.__globals__)
+
+    def _imported_in(self, function: FunctionType) -> Iterator[Variable]:
+        """The modules that the function imports, as items of `sys.modules`, and their globals."""
+        names = names_in(function.__code__)
+        copies = function.__builtins__.get(COPIED_MODULES, {})  # type: ignore[attr-defined]
+        for statement in names.imports:
+            for name in _modules_of(statement, function):
+                is_copied = name.partition(".")[0] in copies
+                module = copies.get(name) if is_copied else import_if_users(name, self.package)
+                if module is None:
+                    continue
+                is_path = not _is_passed_on(name, statement, names)
+                yield Variable(copies if is_copied else sys.modules, name, is_path=is_path)
+                yield from self._in_module(module, names, ())
+        if computes_imports(function):
+            yield from (Variable(copies, name) for name in sorted(copies))
+            for name in imported_user_modules(self.package):
+                if name not in copies:
+                    yield Variable(sys.modules, name)
 
     def _in_module(
-        self, module: object, names: Sequence[str], parents: tuple[ModuleType, ...]
+        self, module: object, names: Names, parents: tuple[ModuleType, ...]
     ) -> Iterator[Variable]:
-        """The globals that code can reach as `module.name`."""
+        """The globals that code can reach as `module.name`, including those that do not exist."""
         if isinstance(module, ModuleType) and module in self and module not in parents:
-            for name in names:
-                if name in vars(module) and not name.startswith("__"):
-                    yield Variable(vars(module), name, is_assigned=True)
-                    yield from self._in_module(vars(module)[name], names, (*parents, module))
+            for name in sorted(names.attributes - _MODULE_DESCRIPTION | {"__getattr__"}):
+                value = vars(module).get(name)
+                is_path = isinstance(value, ModuleType) and name not in names.passed
+                yield Variable(vars(module), name, is_assigned=True, is_path=is_path)
+                yield from self._in_module(value, names, (*parents, module))
 
 
-def attribute_names(definition: FunctionType | type) -> list[str]:
+def _all_globals(variables: dict[str, object]) -> Iterator[Variable]:
+    """The main program is left out, because a notebook keeps all of its output there."""
+    if variables.get("__name__") not in MAIN_MODULES:
+        for name in sorted(variables.keys() - _MODULE_DESCRIPTION):
+            yield Variable(variables, name, is_assigned=True)
+
+
+def _modules_of(statement: Import, function: FunctionType) -> list[str]:
+    """The module with its parent packages, and its members, which may be modules too."""
+    try:
+        name = importlib.util.resolve_name(
+            statement.module, function.__globals__.get("__package__")
+        )
+    except ImportError:
+        return []
+    parts = name.split(".")
+    parents = [".".join(parts[:count]) for count in range(1, len(parts) + 1)]
+    return parents + [f"{name}.{member}" for member in statement.members]
+
+
+def _is_passed_on(module: str, statement: Import, names: Names) -> bool:
+    """Whether the statement may bind the module to a variable whose value is passed on."""
+    if statement.members and module.rpartition(".")[2] not in statement.members:
+        return False
+    return statement.aliases is None or not names.passed.isdisjoint(statement.aliases)
+
+
+def attribute_names(definition: FunctionType | type | ModuleType) -> list[str]:
     """The attributes without those that Python maintains. Special methods are included."""
     is_enum = isinstance(definition, type) and issubclass(definition, Enum)
     return sorted(
         name
         for name, value in vars(definition).items()
-        if isinstance(value, FunctionType) or not (is_enum or name.startswith(("__", "_abc_")))
+        if isinstance(value, FunctionType | property | classmethod | staticmethod)
+        or not (is_enum or name.startswith(("__", "_abc_")))
     )
 
 
-def sets_attributes(definition: FunctionType | type) -> bool:
+def sets_attributes(definition: object) -> bool:
     """Whether the code could give a function or a class an attribute that it does not have yet."""
-    return isinstance(definition, FunctionType) and _names_in(definition.__code__).sets_attributes
+    if not isinstance(definition, FunctionType):
+        return False
+    names = names_in(definition.__code__)
+    return names.sets_attributes or "setattr" in names.globals
+
+
+def computes_imports(definition: object) -> bool:
+    """Whether the code imports a module whose name is known only when it runs."""
+    if not isinstance(definition, FunctionType):
+        return False
+    names = names_in(definition.__code__)
+    others = [definition.__globals__.get(one) for one in names.globals - {*IMPORTING_FUNCTIONS}]
+    return names.computes_imports or any(
+        isinstance(one, FunctionType | MethodType) and one.__name__ == "import_module"
+        for one in others
+    )
 
 
 def definitions_behind(value: object) -> list[object]:
@@ -142,11 +226,17 @@ def definitions_behind(value: object) -> list[object]:
         return list(value.__bases__)
     if isinstance(value, property):
         return [value.fget, value.fset]
-    if isinstance(value, functools.cached_property):
+    if isinstance(value, functools.cached_property | functools.partialmethod):
         return [value.func]
+    if is_single_dispatch(value):
+        return list(vars(value)["registry"].values())
     with suppress(AttributeError):
         return [object.__getattribute__(value, "__wrapped__")]
     return []
+
+
+def is_single_dispatch(value: object) -> bool:
+    return isinstance(value, FunctionType) and {"registry", "dispatch"} <= vars(value).keys()
 
 
 def is_definition(value: object) -> bool:
@@ -176,45 +266,7 @@ def package_of(definition: object) -> str:
     return str(getattr(definition, "__module__", "")).partition(".")[0]
 
 
-class _Names(NamedTuple):
-    globals: list[str]
-    attributes: list[str]
-    read: set[str]
-    assigned: set[str]
-    sets_attributes: bool
-
-
-@functools.lru_cache(1_024)
-def _names_in(code: CodeType) -> _Names:
-    """The names that a function uses, including its inner functions and comprehensions."""
-    global_names, attributes, read, assigned = set(), set[str](), set(), set()
-    codes, is_setting = [code], False
-    while codes:
-        inner = codes.pop()
-        codes += [one for one in inner.co_consts if isinstance(one, CodeType)]
-        attributes.update(inner.co_names)
-        instructions = list(dis.get_instructions(inner))
-        for at, one in enumerate(instructions):
-            if one.opname.endswith("_GLOBAL") or one.opname == "LOAD_NAME":
-                global_names.add(one.argval)
-            is_setting |= one.opname == "STORE_ATTR"
-            if one.opname in _STORES:
-                assigned.add(one.argval)
-            elif one.opname in _LOADS and not _only_adds(instructions[at + 1 :]):
-                read.add(one.argval)
-    named = sorted(name for name in global_names if not name.endswith("__"))
-    return _Names(named, sorted(attributes), read, assigned, is_setting or "setattr" in named)
-
-
-def _only_adds(following: Sequence[dis.Instruction]) -> bool:  # type: ignore[explicit-any]
-    """Whether the object just loaded is the `x` of `x.append(...)` or of `x[key] = ...`."""
-    if following[0].opname in {"LOAD_METHOD", "LOAD_ATTR"}:
-        return following[0].argval in _ADDING_METHODS
-    above = 0  # The number of values that are above the object on the stack.
-    for one in following:
-        if one.opname == "STORE_SUBSCR":
-            return above == 1
-        above += dis.stack_effect(one.opcode, one.arg)
-        if above < 1 or not one.opname.startswith(("LOAD_", "BUILD_", "FORMAT_", "BINARY_")):
-            break
-    return False
+def is_constant(value: object) -> bool:
+    if type(value) is tuple:
+        return all(map(is_constant, value))
+    return value is None or type(value) in {bool, int, float, str, bytes}

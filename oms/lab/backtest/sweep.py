@@ -7,23 +7,20 @@ plays which run, because each run has its own fork of the day and its own copy o
 import warnings
 from collections.abc import Generator, Mapping
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from oms.lab.backtest.open_day import reopen
 from oms.lab.backtest.portable_day import PortableDay
 from oms.lab.backtest.run import parameters_text
 from oms.lab.backtest.runner import StrategyFunction
+from oms.lab.backtest.shipping.parcel import CannotStart
+from oms.lab.backtest.shipping.survey import import_needed_modules
 from oms.lab.backtest.sweep_grid import Grid, takes_any_keyword, terms_among
 from oms.lab.backtest.sweep_progress import SweepBar
 from oms.lab.backtest.sweep_rows import Outcome, play_run, table_of, warn_about_runs
-from oms.lab.backtest.workers import (
-    CannotStart,
-    Failed,
-    in_processes,
-    in_this_process,
-    worker_count,
-)
+from oms.lab.backtest.user_modules import with_needed_modules
+from oms.lab.backtest.workers import Failed, in_processes, in_this_process, worker_count
 from oms.lab.tables import Table
 
 if TYPE_CHECKING:
@@ -43,17 +40,22 @@ def sweep(
     workers = min(worker_count(workers), len(grid))
     runs = _runs_of(day, strategy, grid)
     found: dict[int, Outcome] = {}
-    with (
-        closing(SweepBar(len(grid), "runs", progress=progress)) as bar,
-        closing(_outcomes(runs, workers)) as outcomes,
-    ):
-        for number, outcome in outcomes:
-            if isinstance(outcome, Failed):
-                text = parameters_text(grid.combination(number))
-                outcome.error.add_note(f"The run with {text} failed.")
-                raise outcome.error
-            found[number] = outcome
-            bar.advance()
+
+    def play_missing_runs() -> None:
+        import_needed_modules(strategy, grid.values)
+        missing = [number for number in range(len(grid)) if number not in found]
+        rest = replace(runs, runs=[runs.runs[number] for number in missing])
+        with closing(_outcomes(rest, min(workers, len(missing)))) as outcomes:
+            for at, outcome in outcomes:
+                if isinstance(outcome, Failed):
+                    text = parameters_text(grid.combination(missing[at]))
+                    outcome.error.add_note(f"The run with {text} failed.")
+                    raise outcome.error
+                found[missing[at]] = outcome
+                bar.advance()
+
+    with closing(SweepBar(len(grid), "runs", progress=progress)) as bar:
+        with_needed_modules(play_missing_runs)
     ordered = [found[number] for number in range(len(grid))]
     warn_about_runs(ordered, _CALLER)
     return table_of([grid.combination(number) for number in range(len(grid))], ordered)
@@ -100,10 +102,10 @@ def _runs_of(day: "RecordedDay", strategy: StrategyFunction, grid: Grid) -> _Run
 def _outcomes(runs: _Runs, workers: int) -> Generator[tuple[int, Outcome | Failed], None, None]:
     if workers > 1:
         try:
-            yield from in_processes(runs, len(runs.runs), workers)
+            yield from in_processes(runs, len(runs.runs), workers, runs.strategy, runs.runs)
         except CannotStart as why:
             text = f"the sweep uses only one core, because {why}"
-            warnings.warn(text, RuntimeWarning, stacklevel=_CALLER + 1)
+            warnings.warn(text, RuntimeWarning, stacklevel=_CALLER + 3)
         else:
             return
     yield from in_this_process(runs, len(runs.runs))

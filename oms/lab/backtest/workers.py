@@ -9,6 +9,7 @@ import io
 import operator
 import os
 import pickle
+import pkgutil
 import signal
 import subprocess
 import sys
@@ -17,16 +18,13 @@ import traceback
 from collections.abc import Callable, Generator
 from contextlib import suppress
 from multiprocessing.connection import Connection, Pipe, wait
-from typing import Generic, NamedTuple, NoReturn, TypeVar
+from typing import Generic, NamedTuple, NoReturn, TypeVar, cast
 
+from oms.lab.backtest.shipping.parcel import CannotStart, Parcel, unpack
 from oms.runtime.children import child_environment, module_command
 
 T = TypeVar("T")
 Work = Callable[[int], T]  # of the task with this number
-
-
-class CannotStart(Exception):
-    """The work cannot be given to another process. The text is the reason."""
 
 
 class Failed(NamedTuple):
@@ -55,21 +53,22 @@ def in_this_process(work: Work[T], count: int) -> Generator[tuple[int, T | Faile
 
 
 def in_processes(
-    work: Work[T], count: int, workers: int
+    work: Work[T], count: int, workers: int, strategy: object, parameters: object
 ) -> Generator[tuple[int, T | Failed], None, None]:
     """Like `in_this_process`, in the order of completion. Raises CannotStart before any result.
 
-    A process that ends fails only its present task, and is replaced.
+    A process that ends fails only its present task, and is replaced. `strategy` and `parameters`
+    are the user's objects within the work.
     """
     started: list[_Worker[T]] = []
-    pickled = None if is_fork_safe() else pickle_work(work)
+    parcel = None if is_fork_safe() else Parcel(work, strategy, parameters)
     left = [range(count * one // workers, count * (one + 1) // workers) for one in range(workers)]
     try:
         for _ in range(workers):
             started.append(_Worker())
-            started[-1].start(work, started, is_forked=pickled is None)
+            started[-1].start(work, started, is_forked=parcel is None)
         for worker in started:
-            worker.load(pickled)
+            worker.load(parcel)
         busy = {one.pipe: at for at, one in enumerate(started) if one.begin(_next_task(left, at))}
         while busy:
             for pipe in wait(list(busy)):
@@ -80,9 +79,9 @@ def in_processes(
                     ended, started[at] = started[at], _Worker()
                     ended.kill()
                     ended.reap()
-                    started[at].start(work, started, is_forked=pickled is None)
+                    started[at].start(work, started, is_forked=parcel is None)
                     with suppress(CannotStart):  # `result` reports that the process has ended.
-                        started[at].load(pickled)
+                        started[at].load(parcel)
                 if started[at].begin(_next_task(left, at)):
                     busy[started[at].pipe] = at
     finally:
@@ -159,17 +158,25 @@ class _Worker(Generic[T]):
         )  # fmt: skip
         self._far_end.close()
 
-    def load(self, pickled: bytes | None) -> None:
-        if pickled is None:  # A forked process already has the work.
+    def load(self, parcel: Parcel | None) -> None:
+        if parcel is None:  # A forked process already has the work.
             return
+        with suppress(OSError):  # `_offer` reports that the process has ended.
+            self.pipe.send((sys.path, sys.argv))
         try:
-            self.pipe.send(sys.path)
+            while why_not := self._offer(parcel.pickled):
+                parcel.complete(why_not)
+        except CannotStart:
+            self._offer(b"")
+            raise
+
+    def _offer(self, pickled: bytes) -> str:
+        """Return why the process cannot load the work. Empty bytes end the process."""
+        try:
             self.pipe.send_bytes(pickled)
-            why_not = self.pipe.recv()
+            return str(self.pipe.recv())
         except (EOFError, OSError):
-            why_not = "the process has ended"
-        if why_not:
-            raise CannotStart(f"a worker process could not load the strategy ({why_not})")
+            return "the process has ended"
 
     def begin(self, task: int | None) -> bool:
         if task is not None:
@@ -205,28 +212,13 @@ class _Worker(Generic[T]):
                 os.waitpid(self._pid, 0)
 
 
-def pickle_work(work: object) -> bytes:
-    """Prefer cloudpickle, which also copies closures and the functions of a notebook."""
-    hint, file = "", io.BytesIO()
-    try:
-        from cloudpickle import Pickler  # noqa: PLC0415 - it is optional
-    except ImportError:
-        Pickler, hint = _PicklerOfImports, "; run `pip install cloudpickle`"  # noqa: N806
-    try:
-        Pickler(file, pickle.HIGHEST_PROTOCOL).dump(work)
-    except Exception as error:
-        raise CannotStart(
-            f"the strategy or a parameter cannot be pickled ({error}){hint}"
-        ) from error
-    return file.getvalue()
+class _ErrorPickler(pickle.Pickler):
+    """Passes a class by its name, even if this process has only a copy of the parent's class."""
 
-
-class _PicklerOfImports(pickle.Pickler):
-    """Refuses what a worker would look up in its own main module."""
-
-    def persistent_id(self, obj: object) -> None:
-        if getattr(obj, "__module__", "") == "__main__":
-            raise pickle.PicklingError(f"{obj!r} is defined in the main program")
+    def reducer_override(self, value: object) -> object:  # type: ignore[override]
+        if isinstance(value, type) and issubclass(value, BaseException):
+            return pkgutil.resolve_name, (f"{value.__module__}:{value.__qualname__}",)
+        return NotImplemented
 
 
 def _restored(failure: _Failure) -> BaseException:
@@ -263,7 +255,9 @@ def _answer(work: Work[T], task: int) -> T | _Failure:
     except BaseException as error:  # noqa: BLE001 - it is passed on
         pickled = b""
         with suppress(Exception):
-            pickled = pickle.dumps(error)
+            file = io.BytesIO()
+            _ErrorPickler(file).dump(error)
+            pickled = file.getvalue()
         return _Failure(pickled, f"{type(error).__name__}: {error}", traceback.format_exc())
 
 
@@ -277,13 +271,13 @@ def serve_parent(descriptor: int) -> None:
     """The main program of a worker that is a new interpreter."""
     pipe = Connection(descriptor)
     with suppress(EOFError, OSError):  # The parent has ended.
-        sys.path[:] = pipe.recv()
-        pickled = pipe.recv_bytes()
-        try:
-            work = pickle.loads(pickled)  # noqa: S301 - from our own parent
-        except Exception as error:  # noqa: BLE001 - it is passed on
-            pipe.send(f"{type(error).__name__}: {error}")
-            return
-        del pickled
-        pipe.send("")
-        _serve_and_exit(pipe, work)
+        sys.path[:], sys.argv[:] = pipe.recv()
+        while pickled := pipe.recv_bytes():
+            try:
+                work = cast("Work[object]", unpack(pickled))
+            except CannotStart as why:
+                pipe.send(str(why))
+            else:
+                del pickled
+                pipe.send("")
+                _serve_and_exit(pipe, work)

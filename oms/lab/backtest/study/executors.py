@@ -9,23 +9,17 @@ import pickle
 import platform
 import threading
 import warnings
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import BrokenExecutor, CancelledError, Executor, Future, ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, contextmanager
 from queue import SimpleQueue
-from typing import Final, Generic, NamedTuple, TypeVar
+from typing import Final, Generic, NamedTuple, TypeVar, cast
 
 from oms.lab.backtest.fingerprint import release_fingerprint
-from oms.lab.backtest.study.plan import refusal
+from oms.lab.backtest.shipping.parcel import CannotStart, Parcel, pickle_task, unpack
 from oms.lab.backtest.study.tasks import Shared
-from oms.lab.backtest.workers import (
-    CannotStart,
-    Failed,
-    in_processes,
-    in_this_process,
-    pickle_work,
-    worker_count,
-)
+from oms.lab.backtest.user_modules import UnknownModules, refusal
+from oms.lab.backtest.workers import Failed, in_processes, in_this_process, worker_count
 
 T = TypeVar("T")
 Task = Callable[[Shared], T]
@@ -33,8 +27,18 @@ Keep = Callable[[int, T | Failed], None]  # It receives the number and the resul
 
 _RUNS_PER_TASK_MAX: Final = 8
 _TASKS_MIN: Final = 512  # Runs are grouped only if this many tasks remain to occupy a cluster.
-_CALLER: Final = 4  # The level of the user's frame, seen from `perform`.
+_CALLER: Final = 6  # The level of the user's frame, seen from `perform`.
 _LOADING_LOCK: Final = threading.Lock()
+
+
+class _NotLoaded(NamedTuple):
+    """The answer of a worker that cannot load the strategy, or has other modules."""
+
+    why: str
+
+
+# An answer other than a task's result. A text describes a worker with another release.
+_Other = str | _NotLoaded | UnknownModules
 
 
 class LocalWorkers:
@@ -52,7 +56,8 @@ class LocalWorkers:
         work, count = functools.partial(_perform_one, self._shared, tasks), len(tasks)
         if self._has_processes and tasks:
             try:
-                with closing(in_processes(work, count, min(self._count, count))) as results:
+                own = self._shared.strategy, self._shared.parameters.values
+                with closing(in_processes(work, count, min(self._count, count), *own)) as results:
                     for number, result in results:
                         keep(number, result)
             except CannotStart as why:
@@ -81,43 +86,59 @@ class ExecutorWorkers:
             )
         self._executor = executor
         self._shared = shared
-        self._pickled = b"" if isinstance(executor, ThreadPoolExecutor) else _pickled(shared)
+        self._parcel = None
+        if not isinstance(executor, ThreadPoolExecutor):
+            with _refusing():
+                self._parcel = Parcel(shared, shared.strategy, shared.parameters.values)
 
     def runs_per_task(self, runs: int) -> int:
         return max(1, min(runs // _TASKS_MIN, _RUNS_PER_TASK_MAX))
 
     def perform(self, tasks: Sequence[Task[T]], keep: Keep[T]) -> None:
-        pending: dict[Future[T | str], int] = {}
-        done: SimpleQueue[Future[T | str]] = SimpleQueue()
+        pending: dict[Future[T | _Other], int] = {}
+        done: SimpleQueue[Future[T | _Other]] = SimpleQueue()
+        has_copies: dict[int, bool] = {}  # Whether a task was sent with the user's modules.
 
-        def collect(future: Future[T | str]) -> None:
-            result = _result_of(future)
-            keep(pending[future], result)
+        def submit(number: int) -> None:
+            has_copies[number] = self._parcel is not None and self._parcel.is_complete
+            future = self._submit(tasks[number])
+            pending[future] = number
+            future.add_done_callback(done.put)
+
+        def collect(future: Future[T | _Other]) -> None:
+            result, number = _result_of(future), pending[future]
+            if isinstance(result, _NotLoaded):
+                assert self._parcel is not None
+                if has_copies[number] or not self._parcel.is_complete:
+                    with _refusing():
+                        self._parcel.complete(result.why)
+                submit(number)
+            else:
+                keep(number, result)
             del pending[future]
 
         try:
-            for number, task in enumerate(tasks):
-                future = self._submit(task)
-                pending[future] = number
-                future.add_done_callback(done.put)
+            for number in range(len(tasks)):
+                submit(number)
                 while not done.empty():
                     collect(done.get())
             while pending:
                 collect(done.get())
         except KeyboardInterrupt:
             for future in [one for one in pending if one.done() and not one.cancelled()]:
-                if future.exception() is None:
+                if future.exception() is None and not isinstance(future.result(), _Other):
                     collect(future)
             raise
         finally:
             for future in pending:
                 future.cancel()
 
-    def _submit(self, task: Task[T]) -> Future[T | str]:
+    def _submit(self, task: Task[T]) -> Future[T | _Other]:
+        pickled = self._parcel.pickled if self._parcel else b""
         try:
-            return self._executor.submit(_Call(task, self._shared, self._pickled))
+            return self._executor.submit(_Call(task, self._shared, pickled))
         except BrokenExecutor as error:
-            failed: Future[T | str] = Future()
+            failed: Future[T | _Other] = Future()
             failed.set_exception(error)
             return failed
 
@@ -133,11 +154,12 @@ class _Call(Generic[T]):
         self._task, self._shared, self._pickled_shared = task, shared, pickled_shared
         self.__name__ = "sweep"  # Dask names its tasks after the function.
 
-    def __call__(self) -> T | str:
-        return self._task(self._shared)
+    def __call__(self) -> T | _Other:
+        return _perform(self._task, self._shared)
 
     def __reduce__(self) -> tuple[object, ...]:
-        request = _Request(_release(), self._pickled_shared, _pickled(self._task))
+        with _refusing():
+            request = _Request(_release(), self._pickled_shared, pickle_task(self._task))
         return functools.partial, (pickle.loads, pickle.dumps(request))
 
 
@@ -161,7 +183,17 @@ def perform_request(release: str, shared: bytes, task: bytes) -> object:
         return f"the worker on {platform.node()} has {_release()}"
     with _LOADING_LOCK:
         loaded = _load_once(shared)
-    return pickle.loads(task)(loaded)  # noqa: S301 - from the user's own program
+    if isinstance(loaded, _NotLoaded):
+        return loaded
+    function = pickle.loads(task)  # noqa: S301 - from the user's own program
+    return _perform(function, cast("Shared", loaded))
+
+
+def _perform(task: Task[T], shared: Shared) -> T | UnknownModules:
+    try:
+        return task(shared)
+    except UnknownModules as unknown:  # An executor may end its worker for a BaseException.
+        return unknown
 
 
 def _release() -> str:
@@ -170,11 +202,11 @@ def _release() -> str:
     return f"Quorate {release_fingerprint()} on Python {python}"
 
 
-def _result_of(future: Future[T | str]) -> T | Failed:
+def _result_of(future: Future[T | _Other]) -> T | _NotLoaded | Failed:
     error = CancelledError("the task was canceled") if future.cancelled() else future.exception()
     if isinstance(error, KeyboardInterrupt):  # Ctrl-C also reaches the processes of a pool.
         raise error
-    result: T | str
+    result: T | _Other
     if error is None:
         result = future.result()
     elif isinstance(error, ModuleNotFoundError) and f"{__name__}.".startswith(f"{error.name}."):
@@ -184,16 +216,25 @@ def _result_of(future: Future[T | str]) -> T | Failed:
     if isinstance(result, str):
         why = f"{result}, but this program has {_release()}"
         raise refusal(why, "install the same release on every host, and restart the workers")
-    return result
+    return Failed(result) if isinstance(result, UnknownModules) else result
 
 
-def _pickled(work: object) -> bytes:
+@contextmanager
+def _refusing() -> Iterator[None]:
     try:
-        return pickle_work(work)
+        yield
     except CannotStart as why:
-        do = "create files, locks and connections inside the strategy, or omit executor="
+        do = (
+            "give the workers the same modules and libraries, create files and connections inside "
+            "the strategy, or omit executor="
+        )
         raise refusal(str(why), do) from why
 
 
-# Loading a strategy again would reset the attributes of its classes during another thread's run.
-_load_once: Final = functools.lru_cache(1)(pickle.loads)
+@functools.lru_cache(1)
+def _load_once(shared: bytes) -> object:
+    """All tasks of a sweep have the same bytes, and no two sweeps have."""
+    try:
+        return unpack(shared)
+    except CannotStart as why:
+        return _NotLoaded(str(why))

@@ -4,18 +4,18 @@ import inspect
 import os
 from collections import Counter
 from collections.abc import Hashable, Iterable, Mapping
-from pathlib import Path
 from typing import Final, NamedTuple
 
-from oms.errors import InvalidArgument
 from oms.lab.backtest.day_arguments import check_names, is_by_symbol
 from oms.lab.backtest.open_day import OPENING_TERMS, checked_terms
 from oms.lab.backtest.runner import StrategyFunction
-from oms.lab.backtest.strategy_fingerprint import value_fingerprint
+from oms.lab.backtest.shipping.survey import Survey
+from oms.lab.backtest.strategy_fingerprint import Parts, parts_of_strategy, value_fingerprint
 from oms.lab.backtest.strategy_variables import UserCode
 from oms.lab.backtest.sweep_grid import Grid, terms_among
 from oms.lab.backtest.sweep_rows import FIGURES
 from oms.lab.market import Market
+from oms.lab.user_path import user_path
 from oms.replay.frames import is_frame
 
 _PATHS: Final = ("source", "recording", "trades", "orderbook", "cache")
@@ -74,8 +74,11 @@ class Plan:
         }
         return {"day": run.conversion.label, **terms, **parameters}
 
-    def strategy_key(self) -> str:
-        return self._key(self.strategy)
+    def strategy_parts(self) -> Parts:
+        return parts_of_strategy(self.strategy, self._code)
+
+    def computes_imports(self) -> bool:
+        return Survey(self.strategy, self._code).computes_imports()
 
     def run_keys(self) -> list[str]:
         """Identify each run by its values, so that a grid can be extended or reordered."""
@@ -101,10 +104,6 @@ class Plan:
         key = self._key((label, chosen))
         conversion = Conversion(key, label, self._key(chosen), arguments | chosen)
         return self.conversions.setdefault(key, conversion)
-
-
-def refusal(why: str, do: str) -> InvalidArgument:
-    return InvalidArgument(what="cannot run the sweep", why=why, do=do, read="docs/sweeps.md")
 
 
 def _check_terms(terms: Grid) -> None:
@@ -170,7 +169,7 @@ def _arguments_of(label: Hashable, day: object) -> dict[str, object]:
 
 
 def _absolute(value: object) -> object:
-    """A worker can have another working directory."""
+    """A worker can have another working directory, and another home directory."""
     if is_by_symbol(value):
         return {symbol: _absolute(one) for symbol, one in value.items()}
-    return Path(value).absolute() if isinstance(value, str | os.PathLike) else value
+    return user_path(value).absolute() if isinstance(value, str | os.PathLike) else value

@@ -1,15 +1,18 @@
 """The file to which a sweep appends each finished run, and from which it resumes.
 
 Each line is a JSON object with the columns of one row, and with `_sweep`, which identifies the run.
+The first successful row also has the hashes of the strategy's functions and variables.
 One call at a time holds the file's lock. A file that is refused is never changed.
 """
 
 import codecs
 import fcntl
+import hashlib
 import io
 import json
 import math
 import os
+import sys
 import weakref
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -21,9 +24,11 @@ import numpy as np
 
 from oms.errors import InvalidArgument, StorageError
 from oms.lab.backtest.fingerprint import release_fingerprint
-from oms.lab.backtest.study.plan import Conversion, refusal
-from oms.lab.backtest.study.tasks import DayFacts
+from oms.lab.backtest.strategy_fingerprint import Parts, differences
+from oms.lab.backtest.study.plan import Conversion, Plan
+from oms.lab.backtest.study.tasks import DayFacts, changed_arguments
 from oms.lab.backtest.sweep_rows import FIGURES, Outcome
+from oms.lab.backtest.user_modules import UnknownModules, refusal
 from oms.lab.performance import Summary
 
 _LINE_START: Final = b'{"_sweep":'
@@ -31,19 +36,24 @@ _LABEL_CHARACTERS_MAX: Final = 200
 _OPEN_FILES: Final = weakref.WeakSet[io.FileIO]()
 
 
-class _Identity(msgspec.Struct, frozen=True):
+class _Identity(msgspec.Struct, frozen=True, omit_defaults=True):
     release: str
     strategy: str
     conversion: str
     day: DayFacts
     run: str
+    parts: Parts | None = None
 
 
 class ResultsFile:
     """`finished` has the successful runs, and `days` the facts of their conversions, by key."""
 
-    def __init__(self, path: Path, file: io.FileIO, strategy: str) -> None:
-        self._path, self._file, self._strategy = path, file, strategy
+    def __init__(self, path: Path, file: io.FileIO, plan: Plan) -> None:
+        self._path, self._file, self._plan = path, file, plan
+        self._parts = plan.strategy_parts()
+        text = json.dumps(self._parts, sort_keys=True)
+        self._strategy = hashlib.sha256(text.encode()).hexdigest()[:32]
+        self._described: set[str] = set()  # The strategies whose parts are in the file and fit.
         self.finished: dict[str, Outcome] = {}
         self.days: dict[str, DayFacts] = {}
         self._intact_bytes = 0
@@ -51,14 +61,19 @@ class ResultsFile:
         self._read()
 
     def check_day(self, conversion: Conversion, facts: DayFacts) -> None:
-        if self.days.get(conversion.key, facts).fingerprint != facts.fingerprint:
-            raise self._mismatch(f"other data or other arguments for the day {conversion.label!r}")
+        stored = self.days.get(conversion.key, facts)
+        if changed := changed_arguments(stored.fingerprint, facts.fingerprint):
+            what = f"other data or other arguments for the day {conversion.label!r}"
+            raise self._mismatch(f"{what}, with a change in {changed}")
 
     def append(
         self, run: str, conversion: Conversion, facts: DayFacts, labels: Mapping[str, object],
         outcome: Outcome,
     ) -> None:  # fmt: skip
-        identity = _Identity(release_fingerprint(), self._strategy, conversion.key, facts, run)
+        parts = None if outcome.error or self._strategy in self._described else self._parts
+        identity = _Identity(
+            release_fingerprint(), self._strategy, conversion.key, facts, run, parts
+        )
         cells = {**labels, **{name: getattr(outcome.summary, name, None) for name in FIGURES}}
         row = {
             "_sweep": msgspec.to_builtins(identity),
@@ -73,6 +88,8 @@ class ResultsFile:
                 rest = rest[self._file.write(rest) :]
         self._intact_bytes += len(line)
         self._separator = b""
+        if parts:
+            self._described.add(self._strategy)
 
     def _read(self) -> None:
         with open(self._file.fileno(), "rb", closefd=False) as file:
@@ -102,15 +119,32 @@ class ResultsFile:
         if release != release_fingerprint():
             raise self._mismatch(f"Quorate {release}, and this is {release_fingerprint()}")
         identity = msgspec.convert(row["_sweep"], _Identity)
-        if identity.strategy != self._strategy:
-            raise self._mismatch(
-                "another strategy: its code, a value that it uses, or Python's version differs"
-            )
+        self._check_strategy(identity)
         figures = {name: math.nan if row[name] is None else row[name] for name in FIGURES}
         summary = msgspec.convert(figures, Summary, strict=False)
         warnings = msgspec.convert(row["warnings"], tuple[str, ...])
         self.finished[identity.run] = Outcome(summary, warnings)
         self.days[identity.conversion] = identity.day
+
+    def _check_strategy(self, identity: _Identity) -> None:
+        if identity.parts is not None:
+            if identity.strategy != self._strategy:
+                self._compare(identity.parts)
+            self._described.add(identity.strategy)
+        elif identity.strategy not in {self._strategy, *self._described}:
+            raise self._mismatch("another strategy, whose first row has been removed")
+
+    def _compare(self, stored: Parts) -> None:
+        """A strategy that computes the names of modules reaches all that have been imported."""
+        changed = differences(stored, self._parts)
+        if self._plan.computes_imports():
+            modules = [name for name in stored if f"the module {name}" in stored[name]]
+            if absent := [name for name in modules if name not in sys.modules]:
+                raise UnknownModules(*absent)
+        elif not changed:
+            changed = ", ".join(f"the module {name}" for name in self._parts if name not in stored)
+        if changed:
+            raise self._mismatch(f"another strategy, with a change in {changed}")
 
     def _mismatch(self, what: str) -> InvalidArgument:
         do = "name another file in results=, or delete this file to start again"
@@ -118,8 +152,8 @@ class ResultsFile:
 
 
 @contextmanager
-def open_results(path: Path, strategy: str) -> Iterator[ResultsFile]:
-    """Lock and read the file, which is created if necessary. `strategy` is a fingerprint."""
+def open_results(path: Path, plan: Plan) -> Iterator[ResultsFile]:
+    """Lock and read the file, which is created if necessary."""
     with _reporting_failure(path):
         if path.exists() and not path.is_file():
             raise refusal(f"{path} is not a regular file", "name a file in results=")
@@ -134,7 +168,7 @@ def open_results(path: Path, strategy: str) -> Iterator[ResultsFile]:
                 do = "wait until that sweep ends, or name another file in results="
                 raise refusal(f"another sweep is writing to {path}", do) from None
         try:
-            yield ResultsFile(path, file, strategy)
+            yield ResultsFile(path, file, plan)
         finally:
             with _reporting_failure(path):
                 os.fsync(file)

@@ -12,7 +12,6 @@ from concurrent.futures import Executor
 from contextlib import ExitStack, closing
 from decimal import Decimal
 from itertools import groupby
-from pathlib import Path
 from typing import TypeVar
 
 import numpy as np
@@ -20,8 +19,9 @@ import numpy as np
 from oms.lab.backtest.run import parameters_text
 from oms.lab.backtest.run_of import BacktestWarning
 from oms.lab.backtest.runner import StrategyFunction
+from oms.lab.backtest.shipping.survey import import_needed_modules
 from oms.lab.backtest.study.executors import ExecutorWorkers, LocalWorkers
-from oms.lab.backtest.study.plan import Conversion, Plan, refusal
+from oms.lab.backtest.study.plan import Conversion, Plan
 from oms.lab.backtest.study.results_file import ResultsFile, open_results
 from oms.lab.backtest.study.tasks import (
     DayFacts,
@@ -34,8 +34,10 @@ from oms.lab.backtest.study.tasks import (
 )
 from oms.lab.backtest.sweep_progress import SweepBar
 from oms.lab.backtest.sweep_rows import Outcome, table_of, warn_about_runs
+from oms.lab.backtest.user_modules import UnknownModules, refusal, with_needed_modules
 from oms.lab.backtest.workers import Failed
 from oms.lab.tables import Table
+from oms.lab.user_path import user_path
 
 Label = TypeVar("Label")
 
@@ -49,7 +51,9 @@ def sweep(
     """Backtest a strategy with every combination of days, terms and parameters.
 
     Each run has its own copy of the strategy and the parameters, and keeps no log. A run that fails
-    does not end the sweep. Its row has the error, and a `BacktestWarning` is issued.
+    does not end the sweep. Its row has the error, and a `BacktestWarning` is issued. The runs use
+    your own modules as they are in this process, even if a worker has other files. A path may begin
+    with `~`, which is the home directory of this process.
 
     Args:
         strategy: A function, as for `RecordedDay.backtest`.
@@ -76,7 +80,8 @@ def sweep(
 
     Raises:
         InvalidArgument: An inferred tick or lot differs between the days, a worker has another
-            release, or the results file is in use or belongs to another strategy or other data.
+            release, a module of yours cannot be passed to the executor, or the results file is in
+            use or belongs to another strategy or other data. The message names what differs.
         StorageError: The results file cannot be written.
         TypeError: `Market.day` or the strategy does not take one of the names.
         ValueError: A list of values is empty, or both `executor` and `workers` are given.
@@ -84,20 +89,29 @@ def sweep(
     if executor is not None and workers is not None:
         raise ValueError("workers applies only without an executor, which has its own workers")
     plan = Plan(strategy, days, terms or {}, grid, cache)
-    shared = Shared(uuid.uuid4().hex, strategy, plan.terms, plan.parameters)
-    pool = LocalWorkers(shared, workers) if executor is None else ExecutorWorkers(shared, executor)
-    with ExitStack() as stack:
-        stack.callback(forget_day)
-        file = None
-        if results is not None:
-            file = stack.enter_context(open_results(Path(results), plan.strategy_key()))
-        facts = _inspect_days(plan, pool, file, progress=progress)
-        try:
-            outcomes = _play_runs(plan, pool, file, facts, progress=progress)
-        except KeyboardInterrupt as interrupt:
+    found: dict[int, Outcome] = {}
+
+    def play_missing_runs() -> list[Outcome]:
+        import_needed_modules(strategy, plan.parameters.values)
+        shared = Shared(uuid.uuid4().hex, strategy, plan.terms, plan.parameters)
+        pool = (
+            LocalWorkers(shared, workers) if executor is None else ExecutorWorkers(shared, executor)
+        )
+        with ExitStack() as stack:
+            stack.callback(forget_day)
+            file = None
             if results is not None:
-                interrupt.add_note(f"Finished runs are in {results}. Repeat the call to resume.")
-            raise
+                file = stack.enter_context(open_results(user_path(results), plan))
+            facts = _inspect_days(plan, pool, file, progress=progress)
+            try:
+                return _play_runs(plan, pool, file, facts, found, progress=progress)
+            except KeyboardInterrupt as interrupt:
+                if results is not None:
+                    note = f"Finished runs are in {results}. Repeat the call to resume."
+                    interrupt.add_note(note)
+                raise
+
+    outcomes = with_needed_modules(play_missing_runs)
     labels = [plan.labels(run) for run in plan.runs]
     if failed := [number for number, one in enumerate(outcomes) if one.error]:
         example = f"{parameters_text(labels[failed[0]])}: {outcomes[failed[0]].error}"
@@ -160,11 +174,11 @@ def _check_increment(one: Increment, day: Conversion, others: dict[Increment, Co
 
 def _play_runs(
     plan: Plan, pool: LocalWorkers | ExecutorWorkers, file: ResultsFile | None,
-    facts: Mapping[str, DayFacts | Failed], *, progress: bool | None,
+    facts: Mapping[str, DayFacts | Failed], found: dict[int, Outcome], *, progress: bool | None,
 ) -> list[Outcome]:  # fmt: skip
+    """Play the runs that are neither in `found` nor in the file, and add them to both."""
     keys = plan.run_keys() if file else []
     days = {key: one for key, one in facts.items() if isinstance(one, DayFacts)}
-    found: dict[int, Outcome] = {}
     for number, run in enumerate(plan.runs):
         if isinstance(day := facts[run.conversion.key], Failed):
             found[number] = Outcome(None, error=error_text(day.error))
@@ -180,6 +194,8 @@ def _play_runs(
 
     def keep(task: int, outcomes: list[Outcome] | Failed) -> None:
         if isinstance(outcomes, Failed):
+            if isinstance(outcomes.error, UnknownModules):
+                raise outcomes.error
             outcomes = [Outcome(None, error=error_text(outcomes.error))] * len(batches[task])
         for number, outcome in zip(batches[task], outcomes, strict=True):
             if number in found:  # Ctrl-C has interrupted an earlier call for this task.

@@ -19,9 +19,10 @@ from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.backtest.read_day import open_day, prepare_day
 from oms.lab.backtest.recorded import RecordedDay
 from oms.lab.backtest.runner import StrategyFunction
-from oms.lab.backtest.study.plan import Conversion, refusal
+from oms.lab.backtest.study.plan import Conversion
 from oms.lab.backtest.sweep_grid import Grid
 from oms.lab.backtest.sweep_rows import Outcome, play_run
+from oms.lab.backtest.user_modules import refusal
 from oms.lab.past import is_log
 
 if TYPE_CHECKING:
@@ -132,8 +133,19 @@ def _place_of(error: BaseException) -> str:
 
 
 def _fingerprint_of(conversion: Conversion) -> str:
+    """The text `name:hash` for each argument, so that a message can name the one that differs."""
     options = conversion.arguments | {"cache": None}
-    return data_fingerprint(options.pop("source"), options)
+    hashes = {"recording": data_fingerprint(options.pop("source"), {})} | {
+        name: data_fingerprint(None, {name: value})
+        for name, value in sorted(options.items())
+        if value is not None
+    }
+    return " ".join(f"{name}:{digest[:16]}" for name, digest in hashes.items())
+
+
+def changed_arguments(old: str, new: str) -> str:
+    """The names of the arguments that differ between two fingerprints of a day."""
+    return ", ".join(sorted({one.partition(":")[0] for one in {*old.split()} ^ {*new.split()}}))
 
 
 def _prepared(call: str, conversion: Conversion, fingerprint: str) -> PreparedDay | LogDay:

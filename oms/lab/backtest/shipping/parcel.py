@@ -1,0 +1,259 @@
+"""Passes a sweep's work to another interpreter, so that it runs the code of the calling process.
+
+A worker first imports the user's modules, and compares what the strategy can reach in them with the
+hashes of the calling process. If anything differs, it receives copies of the modules instead.
+Importing comes first because it also works with connections, compiled code and large data.
+"""
+
+import importlib
+import io
+import pickle
+import sys
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from types import FunctionType, ModuleType
+from typing import TYPE_CHECKING, NamedTuple
+
+from oms.lab.backtest.shipping.cached_results import CACHE_TYPE, entries_of
+from oms.lab.backtest.shipping.numba_functions import is_numba_function, outdated_global
+from oms.lab.backtest.shipping.survey import Survey, home_of
+from oms.lab.backtest.strategy_fingerprint import Parts, differences, parts_of_variables
+from oms.lab.backtest.strategy_variables import UNSET, UserCode, Variable, is_constant
+from oms.lab.backtest.user_modules import adopt_packages, imported_user_modules
+
+if TYPE_CHECKING:
+    from oms.lab.backtest.shipping.code_pickler import CodePickler
+
+
+class CannotStart(Exception):
+    """The work cannot be given to another process. The text is the reason."""
+
+
+class _Expected(NamedTuple):
+    """What a worker must find in the modules that it imports."""
+
+    code: UserCode
+    modules: list[str]
+    variables: list[tuple[str, str, bool]]  # The module, the name and `is_path`.
+    whole_modules: list[str]  # Any global of these may be used.
+    computes_imports: bool
+    parts: Parts
+
+    def found(self) -> list[Variable]:
+        return [Variable(sys.modules, name) for name in self.whole_modules] + [
+            Variable(vars(sys.modules[module]), name, is_path=is_path)
+            for module, name, is_path in self.variables
+        ]
+
+
+class Parcel:
+    """`pickled` is for `unpack`. `parameters` has the other objects that the strategy receives.
+
+    Raises:
+        CannotStart: The work cannot be pickled.
+    """
+
+    def __init__(self, work: object, strategy: object, parameters: object) -> None:
+        self._work = work
+        with _reporting_failure():
+            self._survey = Survey((strategy, parameters), UserCode(strategy))
+        self._modules = self._survey.importable_modules()
+        self.is_complete = False  # Whether the worker imports none of the user's modules.
+        self._why = ""
+        self._refuse_outdated_machine_code()
+        if cached := self._filled_cache():
+            self.complete(f"the function {cached} has cached results")
+        else:
+            self.pickled = self._with_imports()
+
+    def complete(self, why: str) -> None:
+        """Replace `pickled` by the form with copies of the modules. `why` is the reason."""
+        if self.is_complete:
+            raise CannotStart(f"{self._why}, and a worker could not load a copy ({why})")
+        if not self._modules:
+            raise CannotStart(f"a worker process could not load the strategy ({why})")
+        if registry := self._survey.registry_in_use():
+            raise CannotStart(f"{why}, and a strategy that uses {registry} cannot be copied")
+        with _reporting_failure(self._culprit, f"{why}, and "):
+            self.pickled = self._header(None) + self._dump(self._work, {}, {}, is_complete=True)
+        self.is_complete, self._why = True, why
+
+    def _with_imports(self) -> bytes:
+        variables = self._imported_variables()
+        names = [(_module_name(one), one.name, one.is_path) for one in variables]
+        reached = set(map(id, self._survey.definitions))
+        whole = [name for name, module in self._modules.items() if id(module) in reached]
+        references = {
+            id(one.get()): (_module_name(one), one.name)
+            for one in variables
+            if _needs_identity(one.get())
+        }
+        with _reporting_failure():
+            expected = _Expected(
+                self._survey.code, list(self._modules), names, whole,
+                self._survey.computes_imports(), {},
+            )  # fmt: skip
+            expected.parts.update(parts_of_variables(expected.found(), expected.code))
+            work = self._dump(self._work, self._modules, references, is_complete=False)
+        return self._header(expected) + work
+
+    def _header(self, expected: _Expected | None) -> bytes:
+        return pickle.dumps((self._survey.packages(), expected))
+
+    def _imported_variables(self) -> list[Variable]:
+        """The globals through which the work reaches into the imported modules."""
+        variables = list(self._survey.variables)
+        for definition in self._survey.definitions:
+            if home := home_of(definition):
+                name = definition.__qualname__.partition(".")[0]  # type: ignore[attr-defined]
+                variables.append(Variable(vars(home), name))
+        owners = {id(vars(module)) for module in self._modules.values()}
+        found = {
+            (id(one.owner), one.name, one.is_path): one
+            for one in variables
+            if id(one.owner) in owners and not one.is_output
+        }
+        return list(found.values())
+
+    def _dump(
+        self, work: object, imported: Mapping[str, ModuleType],
+        references: Mapping[int, tuple[str, str]], *, is_complete: bool,
+    ) -> bytes:  # fmt: skip
+        file = io.BytesIO()
+        if _has_cloudpickle():
+            self._pickler(file, imported, references, is_complete=is_complete).dump_work(work)
+        elif is_complete:
+            raise pickle.PicklingError("modules are copied with cloudpickle")
+        else:
+            for part in [work], None:
+                _PicklerOfImports(file, pickle.HIGHEST_PROTOCOL).dump(part)
+        return file.getvalue()
+
+    def _pickler(
+        self, file: io.BytesIO, imported: Mapping[str, ModuleType],
+        references: Mapping[int, tuple[str, str]], *, is_complete: bool,
+    ) -> "CodePickler":  # fmt: skip
+        from oms.lab.backtest.shipping import code_pickler  # noqa: PLC0415 - it needs cloudpickle
+
+        return code_pickler.CodePickler(
+            file, self._survey, imported, references, is_complete=is_complete
+        )
+
+    def _culprit(self) -> str:
+        """The global that cannot be pickled. Those that lead to it were found earlier."""
+        for one in reversed(self._survey.variables):
+            if isinstance(one.owner, dict) and one.owner is not sys.modules:
+                try:
+                    self._pickler(io.BytesIO(), {}, {}, is_complete=True).dump(one.get())
+                except Exception:  # noqa: BLE001 - each class has its own way to refuse
+                    name = f"{_module_name(one)}.{one.name}".removeprefix("__main__.")
+                    return f"the variable {name}"
+        return ""
+
+    def _filled_cache(self) -> str:
+        """The name of a function whose results a worker that imports it would not have."""
+        for one in self._survey.definitions:
+            if isinstance(one, CACHE_TYPE) and one.__module__ in self._modules and entries_of(one):
+                return f"{one.__module__}.{one.__wrapped__.__qualname__}"
+        return ""
+
+    def _refuse_outdated_machine_code(self) -> None:
+        for one in filter(is_numba_function, self._survey.definitions):
+            function = one.py_func  # type: ignore[attr-defined]
+            if function in self._survey.code and (name := outdated_global(one)):
+                raise CannotStart(
+                    f"numba compiled {function.__module__}.{function.__qualname__} with an earlier "
+                    f"value of {name}; call its method recompile()"
+                )
+
+
+def unpack(pickled: bytes) -> object:
+    """Return the work. Raises: CannotStart, with what this process lacks or has otherwise."""
+    file = io.BytesIO(pickled)
+    try:
+        packages, expected = pickle.load(file)  # noqa: S301 - from the user's own program
+        adopt_packages(packages)
+        if expected:
+            _check_modules(expected)
+        loader = _Loader(file)
+        work = loader.load()[-1]
+        loader.load()
+    except CannotStart:
+        raise
+    except (Exception, SystemExit) as error:
+        raise CannotStart(f"{type(error).__name__}: {error}") from error
+    return work
+
+
+def _check_modules(expected: _Expected) -> None:
+    for name in expected.modules:
+        try:
+            importlib.import_module(name)
+        except (Exception, SystemExit) as error:
+            raise CannotStart(f"a worker cannot import the module {name} ({error!r})") from error
+    if expected.computes_imports:
+        for name in imported_user_modules(expected.code.package):
+            if name not in expected.modules:
+                raise CannotStart(f"a worker has its own module {name}")
+    variables = expected.found()
+    if changed := differences(expected.parts, parts_of_variables(variables, expected.code)):
+        raise CannotStart(f"a worker has another version of {changed}")
+    values = [one.get() for one in variables if not one.is_path]
+    for one in Survey(values, expected.code).definitions:
+        if isinstance(one, CACHE_TYPE) and one.__module__ in expected.modules:
+            one.cache_clear()  # The calling process has no results that are older than the sweep.
+
+
+class _Loader(pickle.Unpickler):
+    def persistent_load(self, reference: tuple[str, str]) -> object:
+        module, name = reference
+        return vars(sys.modules[module])[name]
+
+
+def pickle_task(task: object) -> bytes:
+    """Pickle an object that has none of the strategy's code. Raises: CannotStart."""
+    file = io.BytesIO()
+    with _reporting_failure():
+        kind = sys.modules["cloudpickle"].Pickler if _has_cloudpickle() else _PicklerOfImports
+        kind(file, pickle.HIGHEST_PROTOCOL).dump(task)
+    return file.getvalue()
+
+
+class _PicklerOfImports(pickle.Pickler):
+    """Refuses what a worker would look up in its own main module."""
+
+    def persistent_id(self, obj: object) -> None:
+        if getattr(obj, "__module__", "") == "__main__":
+            raise pickle.PicklingError(f"{obj!r} is defined in the main program")
+
+
+def _needs_identity(value: object) -> bool:
+    """Whether a copy of a module's global could behave otherwise than the global itself."""
+    if isinstance(value, ModuleType) or value is UNSET or is_constant(value):
+        return False
+    return not (isinstance(value, type | FunctionType) and home_of(value))
+
+
+def _has_cloudpickle() -> bool:
+    try:
+        importlib.import_module("cloudpickle")
+    except ImportError:
+        return False
+    return True
+
+
+def _module_name(variable: Variable) -> str:
+    assert isinstance(variable.owner, dict)
+    return str(variable.owner.get("__name__"))
+
+
+@contextmanager
+def _reporting_failure(culprit: Callable[[], str] = str, start: str = "") -> Iterator[None]:
+    try:
+        yield
+    except Exception as error:
+        what, hint = "", "; run `pip install cloudpickle`"
+        if _has_cloudpickle():
+            what, hint = culprit(), ""
+        what = what or "the strategy or a parameter"
+        raise CannotStart(f"{start}{what} cannot be pickled ({error}){hint}") from error

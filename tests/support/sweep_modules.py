@@ -1,0 +1,255 @@
+"""Ways in which a user's modules come to differ from their files, for the tests of sweeps.
+
+Each story is the text of a notebook. It defines `size(k)`, which must give 50 times `k`. The
+stories share the names of modules, so a worker that outlives a sweep has those of an earlier story.
+"""
+
+import importlib
+import sys
+import types
+from contextlib import contextmanager
+from pathlib import Path
+
+PRELUDE = """
+import importlib, pathlib, sys
+sys.dont_write_bytecode = True
+
+def write(path, text):
+    pathlib.Path(path).parent.mkdir(exist_ok=True)
+    pathlib.Path(path).write_text(text)
+    importlib.invalidate_caches()
+
+def buy(s, k):
+    s.step(ms=500)
+    s.buy(None, size(k))
+"""
+STORIES = {
+    "global": """
+write("settings.py", "SIZE = 1")
+import settings
+settings.SIZE = 50
+size = lambda k: k * settings.SIZE
+""",
+    "global that the module's function reads": """
+write("settings.py", "SIZE = 1\\ndef size(k): return k * SIZE")
+import settings
+from settings import size
+settings.SIZE = 50
+""",
+    "class attribute": """
+write("settings.py", "class Base: SIZE = 1\\nclass Limits(Base): ...")
+from settings import Base, Limits
+Base.SIZE = 50
+size = lambda k: k * Limits.SIZE
+""",
+    "container": """
+write("settings.py", "SIZES = {'a': [1]}\\ndef size(k): return k * SIZES['a'][0]")
+from settings import SIZES, size
+SIZES["a"][0] = 50
+""",
+    "edited and not reloaded": """
+write("settings.py", "def size(k): return k * 50")
+from settings import size
+write("settings.py", "def size(k): return k * 3")
+""",
+    "edited with a mistake": """
+write("settings.py", "def size(k): return k * 50")
+from settings import size
+write("settings.py", "def size(k) return")
+""",
+    "reloaded": """
+write("settings.py", "def size(k): return k * 7")
+import settings
+write("settings.py", "def size(k): return k * 50")
+importlib.reload(settings)
+size = lambda k: settings.size(k)
+""",
+    "old function and class after a reload": """
+write("settings.py", "A = 1\\ndef old(k): return k * A\\nclass Old: B = 5")
+import settings
+from settings import Old, old
+write("settings.py", "A = 10\\ndef old(k): return 1\\nclass Old: B = 1")
+importlib.reload(settings)
+size = lambda k: old(k) * Old.B * settings.Old.B
+""",
+    "submodule": """
+write("desk/__init__.py", "")
+write("desk/limits.py", "SIZE = 1")
+write("desk/rules.py", "def size(k):\\n from . import limits\\n return k * limits.SIZE")
+import desk.limits, desk.rules
+desk.limits.SIZE = 50
+size = lambda k: desk.rules.size(k)
+""",
+    "computed attribute": """
+write("settings.py", "")
+import settings
+settings.SIZE_1, settings.SIZE_2 = 50, 100
+size = lambda k: getattr(settings, f"SIZE_{k}", 1)
+""",
+    "module in an object": """
+write("settings.py", "SIZE = 1")
+import settings, types
+holder = types.SimpleNamespace(module=settings)
+settings.SIZE = 50
+size = lambda k: k * holder.module.SIZE
+""",
+    "import in the function": """
+write("settings.py", "SIZE = 1")
+importlib.import_module("settings").SIZE = 50
+def size(k):
+    from settings import SIZE
+    return k * SIZE
+""",
+    "first import in the function, with state": """
+write("settings.py", "calls = [49]")
+def size(k):
+    import settings
+    settings.calls[0] += 1
+    return k * settings.calls[0]
+""",
+    "importlib": """
+write("settings.py", "SIZE = 1")
+importlib.import_module("settings").SIZE = 50
+size = lambda k: k * importlib.import_module("settings").SIZE
+""",
+    "computed import": """
+write("settings.py", "SIZE = 1")
+write("desk/__init__.py", "")
+for k in 1, 2:
+    write(f"desk/model_{k}.py", f"import settings\\nsize = lambda: {k} * settings.SIZE")
+import settings
+settings.SIZE = 50
+size = lambda k: importlib.import_module(f"desk.model_{k}").size()
+""",
+    "state of an earlier run": """
+write("settings.py", "SIZE = 1\\ndef total(): return SIZE + extra")
+import settings
+settings.SIZE = 40
+def size(k):
+    settings.SIZE += 5
+    settings.extra = getattr(settings, "extra", 0) + 5
+    return k * settings.total()
+""",
+    "two names of one container": """
+write("settings.py", "SIZES = {'a': 1}\\ndef read(): return SIZES['a']")
+from settings import SIZES, read
+def size(k):
+    SIZES["a"] = 50
+    return k * read()
+""",
+    "lock, logger and unused connection": """
+write("settings.py", '''
+import logging, sqlite3, threading
+SIZE, lock, log, database = 1, threading.Lock(), logging.getLogger("a"), sqlite3.connect("")
+def size(k):
+    with lock:
+        log.debug("size")
+        return k * SIZE
+database.close()
+''')
+import settings
+from settings import size
+settings.SIZE = 50
+""",
+    "kinds of classes": """
+write("settings.py", '''
+import abc, dataclasses, enum, functools, typing
+T = typing.TypeVar("T")
+class Side(enum.Enum):
+    BUY = 1, 2
+    def __init__(self, sign, weight): self.weight = weight
+class Pair(typing.NamedTuple):
+    a: int
+class Base(abc.ABC, typing.Generic[T]):
+    def value(self): return FACTOR
+@dataclasses.dataclass(frozen=True)
+class Plan(Base[int]):
+    pair: Pair
+    side: Side = Side.BUY
+    def value(self): return super().value() * self.pair.a * self.side.weight
+    @functools.cached_property
+    def total(self): return self.value()
+FACTOR = 1
+''')
+import settings
+settings.FACTOR = 5
+plan = settings.Plan(settings.Pair(5))
+size = lambda k: k * plan.total * isinstance(plan, settings.Base)
+""",
+    "decorators": """
+write("settings.py", '''
+import contextlib, functools
+SIZE = 1
+@contextlib.contextmanager
+def sized(): yield SIZE
+@functools.singledispatch
+def times(k, one): return 1
+times.register(int, lambda k, one: k * one)
+@functools.cache
+def size(k):
+    with sized() as one: return times(k, one)
+''')
+import settings
+from settings import size
+settings.SIZE = 50
+""",
+    "cached results of an earlier value": """
+write("settings.py", '''
+import functools
+A, B = 1, 1
+@functools.cache
+def a(): return A
+@functools.lru_cache(4, typed=True)
+def b(x, *, y): return B
+''')
+import settings
+settings.A, settings.B = 5, 10
+settings.a(), settings.b(0, y=0), settings.b(1, y=2)
+settings.A, settings.B = 1, 1
+size = lambda k: k * settings.a() * settings.b(1, y=2)
+""",
+    "deleted global": """
+write("options.py", "SIZE = 1")
+import options
+del options.SIZE
+size = lambda k: k * getattr(options, "SIZE", 50)
+""",
+    "submodule that another function imports": """
+write("firm/__init__.py", "")
+write("firm/state.py", "calls = [49]")
+import firm
+def prepare():
+    import firm.state
+def size(k):
+    prepare()
+    firm.state.calls[0] += 1
+    return k * firm.state.calls[0]
+""",
+    "name of a standard module": """
+write("colorsys.py", "SIZE = 1")
+sys.path.insert(0, str(pathlib.Path.cwd()))  # A notebook prefers the standard library.
+sys.modules.pop("colorsys", None)
+import colorsys
+colorsys.SIZE = 50
+size = lambda k: k * colorsys.SIZE
+""",
+}
+POSITIONS = [50, 100, 50]
+GRID = {"k": [1, 2, 1]}
+
+
+@contextmanager
+def notebook(story):
+    """Run the text in the working directory, which must be in `sys.path`, and undo its imports."""
+    module, writes_bytecode = types.ModuleType("__main__"), sys.dont_write_bytecode
+    try:
+        exec(PRELUDE + story, vars(module))
+        yield module
+    finally:
+        sys.dont_write_bytecode = writes_bytecode
+        for name, one in sys.modules.copy().items():
+            path = getattr(one, "__dict__", {}).get("__file__") or "/"
+            if Path(path).is_relative_to(Path.cwd()):
+                del sys.modules[name]
+        Path("colorsys.py").unlink(missing_ok=True)
+        importlib.invalidate_caches()

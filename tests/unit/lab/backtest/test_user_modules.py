@@ -1,0 +1,257 @@
+"""A sweep runs the user's modules as the calling process has them, or names what prevents that."""
+
+import importlib
+import json
+import multiprocessing
+import site
+import subprocess
+import sys
+from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
+
+import cloudpickle
+import pytest
+
+from oms.errors import InvalidArgument
+from oms.lab import sweep
+from oms.lab.backtest import workers
+from oms.runtime.children import child_environment
+from tests.support.page_examples import ROOT
+from tests.support.sweep_days import load, write_day
+from tests.support.sweep_modules import GRID, POSITIONS, STORIES, notebook
+
+RESULTS = Path("runs.jsonl")
+# pytest has imported many modules of this project, which a computed import could all lead to.
+NAMED = [name for name in STORIES if name != "computed import"]
+CONNECTION = """
+write("ledger.py", '''
+import sqlite3
+SIZE, database = 50, sqlite3.connect(":memory:")
+def size(k): return database.execute("select ?", [k * SIZE]).fetchone()[0]
+''')
+import ledger
+from ledger import size
+"""
+
+
+@pytest.fixture(scope="module")
+def directory(tmp_path_factory):
+    return tmp_path_factory.mktemp("research")
+
+
+@pytest.fixture(autouse=True)
+def days(directory, monkeypatch):
+    monkeypatch.chdir(directory)
+    monkeypatch.syspath_prepend(directory)
+    monkeypatch.setattr(workers, "is_fork_safe", lambda: False)
+    monkeypatch.setenv("PYTHONDONTWRITEBYTECODE", "1")
+    RESULTS.unlink(missing_ok=True)
+    return {"mon": write_day(directory, "mon")}
+
+
+@pytest.fixture(scope="module")
+def pool(directory):
+    """One worker for all tests, which keeps what it has imported, as a Dask worker does."""
+    context = multiprocessing.get_context("spawn")
+    with ProcessPoolExecutor(1, context, site.addsitedir, [str(directory)]) as executor:
+        yield executor
+
+
+def positions(strategy, days, **options):
+    table = sweep(strategy, days, **GRID | options)
+    assert not any(table["error"])
+    return table["position"].tolist()
+
+
+@pytest.mark.parametrize("story", NAMED)
+def test_an_executor_and_this_process_give_the_rows_of_backtest(days, pool, story):
+    with notebook(STORIES[story]) as cells:
+        assert positions(cells.buy, days, executor=pool, results=RESULTS) == POSITIONS
+        assert positions(cells.buy, days, workers=1) == POSITIONS
+        assert positions(cells.buy, days, workers=1, results=RESULTS) == POSITIONS
+        assert RESULTS.read_text().count("\n") == 3
+        assert load(days["mon"]).backtest(cells.buy, k=2).summary.position == 100
+    assert not cloudpickle.list_registry_pickle_by_value()
+
+
+def test_forked_workers_and_a_computed_import_give_the_rows_of_backtest(days):
+    text = f"""
+import multiprocessing, os, sys
+from concurrent.futures import ProcessPoolExecutor
+from oms.lab import sweep
+from tests.support.sweep_days import load
+from tests.support.sweep_modules import GRID, POSITIONS, STORIES, notebook
+
+days = {days}
+day = load(days["mon"])
+for name in [one for one in sys.modules if one.startswith("tests")]:
+    del sys.modules[name]
+for name, story in STORIES.items():
+    with notebook(story) as cells:
+        assert day.sweep(cells.buy, workers=2, **GRID)["position"].tolist() == POSITIONS, name
+with ProcessPoolExecutor(1, multiprocessing.get_context("fork")) as pool:
+    for options in {{"executor": pool}}, {{"workers": 1}}:
+        with notebook(STORIES["computed import"]) as cells:
+            table = sweep(cells.buy, days, results="runs.jsonl", **GRID, **options)
+            assert table["position"].tolist() == POSITIONS, table["error"]
+"""
+    environment = child_environment() | {"PYTHONPATH": str(ROOT)}
+    subprocess.run([sys.executable, "-W", "error", "-c", text], env=environment, check=True)
+    assert RESULTS.read_text().count("\n") == 3
+
+
+def test_new_interpreters_receive_the_module_and_return_its_exception(days):
+    story = """
+write("settings.py", "SIZE = 1\\nclass TooLarge(Exception): ...")
+import settings
+settings.SIZE = 50
+def size(k):
+    if k > 2:
+        raise settings.TooLarge(k * settings.SIZE)
+    return k * settings.SIZE
+"""
+    with notebook(story) as cells, pytest.raises(cells.settings.TooLarge, match="150"):
+        load(days["mon"]).sweep(cells.buy, k=[1, 3], workers=2)
+
+
+def test_parameters_can_be_modules_and_objects_of_changed_classes(days, pool):
+    story = """
+write("settings.py", "A = 1\\nclass Plan: B = 1")
+import settings
+settings.A, settings.Plan.B = 5, 10
+size = lambda k: k[0].A * k[1].B
+"""
+    with notebook(story) as cells:
+        k = [(cells.settings, cells.settings.Plan())]
+        assert positions(cells.buy, days, executor=pool, results=RESULTS, k=k) == [50]
+        del cells.settings.Plan.B
+        cells.settings.Plan.__getattr__ = lambda _self, _name: 2
+        assert positions(cells.buy, days, executor=pool, results=RESULTS, k=k) == [10]
+
+
+def test_a_worker_keeps_its_own_module_for_other_tasks(days, pool):
+    with notebook('write("kept.py", "SIZE = 7")') as cells:
+        own = "__import__('kept').SIZE"
+        pool.submit(importlib.invalidate_caches).result()
+        assert pool.submit(eval, own).result() == 7
+        exec(
+            "import kept\nkept.SIZE = 50\ndef size(k): import kept; return k * kept.SIZE",
+            vars(cells),
+        )
+        assert positions(cells.buy, days, executor=pool) == POSITIONS
+        assert pool.submit(eval, own).result() == 7
+
+
+@pytest.mark.parametrize("installed", [49, 1])
+def test_a_package_that_is_editable_here_can_be_installed_on_the_worker(days, pool, installed):
+    story = f"""
+text = "calls = [%d]\\ndef size(k):\\n calls[0] += 1\\n return k * calls[0]"
+write("site-packages/tools_{installed}.py", text % {installed})
+write("source/tools_{installed}.py", text % 49)
+sys.path.insert(0, str(pathlib.Path("source").absolute()))
+from tools_{installed} import size
+"""
+    with notebook(story) as cells:
+        pool.submit(site.addsitedir, str(Path("site-packages").absolute())).result()
+        pool.submit(importlib.invalidate_caches).result()
+        assert positions(cells.buy, days, executor=pool) == POSITIONS
+
+
+def test_a_module_with_a_connection_is_imported_or_named(days, pool):
+    with notebook(CONNECTION) as cells:
+        assert positions(cells.buy, days, executor=pool) == POSITIONS
+        cells.ledger.database.execute("create table changed (a)")
+        with pytest.raises(InvalidArgument, match=r"another version of the variable ledger\.data"):
+            sweep(cells.buy, days, executor=pool, **GRID)
+        cells.ledger.SIZE = 3
+        why = r"the variable ledger\.SIZE.*, and the variable ledger\.database cannot be pickled"
+        with pytest.raises(InvalidArgument, match=why):
+            sweep(cells.buy, days, executor=pool, **GRID)
+        with pytest.warns(RuntimeWarning, match=f"only one core.*{why}") as warned:
+            assert positions(cells.buy, days, workers=2, k=2) == [6]
+        assert warned[0].filename == __file__
+        cells.ledger.database.close()
+
+
+def test_without_cloudpickle_a_changed_module_is_named(days, pool, monkeypatch):
+    story = """
+write("plain.py", "SIZE = 50\\ndef buy(s, k): s.step(ms=500); s.buy(None, k * SIZE)")
+import plain
+"""
+    monkeypatch.setitem(sys.modules, "cloudpickle", None)
+    with notebook(story) as cells:
+        assert positions(cells.plain.buy, days, executor=pool) == POSITIONS
+        cells.plain.SIZE = 3
+        with pytest.raises(InvalidArgument, match=r"(?s)plain\.SIZE.*install\s+cloudpickle"):
+            sweep(cells.plain.buy, days, executor=pool, **GRID)
+
+
+def test_a_function_of_numba_has_the_globals_of_this_process(days, pool):
+    story = """
+write("fast.py", "import numba\\nSIZE = 1\\n@numba.njit\\ndef size(k): return k * SIZE")
+import fast
+from fast import size
+"""
+    with notebook(story) as cells:
+        for cells.fast.SIZE in 3, 50:
+            assert positions(cells.buy, days, executor=pool, k=1) == [cells.fast.SIZE]
+        assert cells.size(1) == 50
+        cells.fast.SIZE = 1
+        with pytest.raises(InvalidArgument, match=r"compiled fast\.size with .* value of SIZE"):
+            sweep(cells.buy, days, executor=pool, k=1)
+        cells.size.recompile()
+        assert positions(cells.buy, days, executor=pool, k=2) == [2]
+
+
+@pytest.mark.parametrize(
+    ("change", "named"),
+    [
+        ("settings.SIZE = 2", "the variable settings.SIZE"),
+        ("settings.Limits.TOP = 2", "the attribute settings.Limits.TOP"),
+        ("settings.one.__defaults__ = (2,)", "the default arguments of settings.one"),
+        ("settings.one.__code__ = (lambda by: -by).__code__", "the function settings.one"),
+        ("import late; late.STEPS.append(1)", "the variable late.STEPS"),
+        ("LOCAL = 2", "the variable LOCAL"),
+        ("days['mon']['taker_bps'] = 2", "taker_bps"),
+        ("write(days['mon']['trades'], 'time,side,price,size')", "trades"),
+    ],
+)
+def test_a_refusal_to_resume_names_the_change(days, change, named):
+    story = """
+write("settings.py", "SIZE = 1\\nclass Limits: TOP = 1\\ndef one(by=1): return by")
+write("late.py", "STEPS = [1]")
+import settings
+LOCAL = 1
+def size(k):
+    import late
+    return settings.SIZE * settings.Limits.TOP * settings.one() * len(late.STEPS) * LOCAL
+"""
+    with notebook(story) as cells:
+        positions(cells.buy, days, results=RESULTS, workers=1)
+        before, cells.days = RESULTS.read_bytes(), days
+        exec(change, vars(cells))
+        with pytest.raises(InvalidArgument) as raised:
+            sweep(cells.buy, days, results=RESULTS, workers=1, **GRID)
+    assert raised.value.why.endswith(f", with a change in {named}")
+    assert RESULTS.read_bytes() == before
+
+
+def test_a_file_is_checked_even_without_its_first_row(days):
+    with notebook(STORIES["global"]) as cells:
+        positions(cells.buy, days, results=RESULTS, workers=1)
+        rows = RESULTS.read_text().splitlines(keepends=True)
+        assert ["parts" in json.loads(row)["_sweep"] for row in rows] == [True, False, False]
+        RESULTS.write_text("".join(rows[1:]))
+        cells.settings.SIZE = 1
+        with pytest.raises(InvalidArgument, match="another strategy"):
+            sweep(cells.buy, days, results=RESULTS, workers=1, **GRID)
+        cells.settings.SIZE = 50
+        assert positions(cells.buy, days, results=RESULTS, workers=1) == POSITIONS
+
+
+def test_the_file_of_an_earlier_release_is_refused_and_not_changed(days):
+    written = (ROOT / "tests/golden/sweep_results_0.35.0.jsonl").read_bytes()
+    RESULTS.write_bytes(written)
+    with pytest.raises(InvalidArgument, match=r"has the results of Quorate 0\.35\.0\+\w+, and"):
+        sweep(lambda _s: None, days, results=RESULTS, workers=1)
+    assert RESULTS.read_bytes() == written
