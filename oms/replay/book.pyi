@@ -43,6 +43,9 @@ class CompletedBook:
 
 class EventBook:
     earlier_cancels: Final[int]
+    orders_without_side: Final[int]
+    unresolved_trades: Final[int]
+    first_unresolved_ns: Final[int]
     def play(self, events: npt.NDArray[np.void]) -> Messages: ...
     def finish(self) -> tuple[Messages, Quotes]: ...
 

@@ -23,6 +23,7 @@ cdef struct Trade:
     int64_t unseen  # shares without a displayed fill so far
     int aggressor  # its direction, or 0 if that is unknown
     bint is_auction
+    bint is_unresolved  # It may be a trade of continuous trading, but its fills cannot be replayed.
     bint is_open  # Fills may still follow.
 
 
@@ -34,17 +35,21 @@ cdef class EventBook(MessageBook):
     cdef Index by_id
     cdef int64_t serial
     cdef Trade trade
+    cdef Rows waiting_fills  # of unknown orders, until a later record of the trade shows their side
     cdef Py_ssize_t event_at  # where the messages of the current event's trades begin
     cdef Rows snapshot  # the R record and the A records of an incomplete snapshot
     cdef bint is_in_call
+    cdef int64_t call_ns  # when the current call began
     cdef Rows quotes
     cdef int64_t latest_ns
     cdef bint has_time  # whether the previous record had a time
-    cdef readonly int64_t earlier_cancels
+    cdef readonly int64_t earlier_cancels, orders_without_side
+    cdef readonly int64_t unresolved_trades, first_unresolved_ns
 
     def __cinit__(self):
         self.open_orders, self.by_id = Pool(sizeof(OpenOrder)), Index()
         self.snapshot, self.quotes = Rows(sizeof(Event)), Rows(sizeof(Quote))
+        self.waiting_fills = Rows(sizeof(Event))
         self.event_at = NO_EVENT
 
     def play(self, events):
@@ -67,17 +72,21 @@ cdef class EventBook(MessageBook):
         return self.take_messages(), self.quotes.take(self.quotes.count, QUOTE)
 
     cdef int apply(self, Event* event) except -1:
-        cdef int direction = (event.side == c"B") - (event.side == c"A")
+        cdef int direction = direction_of(event)
         if self.snapshot.count and not self.continues_snapshot(event):
             self.end_snapshot()
         self.advance(event.time_ns)
         if event.action == c"F":
             return self.fill(event, direction)
+        if self.waiting_fills.count and not self.trade.aggressor and self.changes_waiting(event):
+            self.trade.aggressor = -direction
         self.end_trade()
         if event.action == c"T":
             if self.event_at == NO_EVENT:
                 self.event_at = self.messages.count
-            self.trade = Trade(event.time_ns, event.price, event.size, direction, False, True)
+            self.trade = Trade(
+                event.time_ns, event.price, event.size, direction, False, False, True
+            )
         elif event.action == (c"A" if self.snapshot.count else c"R"):
             (<Event*>self.snapshot.append())[0] = event[0]
         elif event.action != c"N" and event.action != c"R":
@@ -107,12 +116,24 @@ cdef class EventBook(MessageBook):
 
     cdef int fill(self, Event* event, int direction) except -1:
         cdef Trade* trade = &self.trade
-        if trade.is_open and (self.is_in_call or not (direction or trade.aggressor)):
+        if self.is_in_call:
             trade.is_auction = True
-            return 0
-        if self.is_in_call or (trade.is_open and direction and direction == trade.aggressor):
+            if trade.aggressor or (trade.is_open and trade.time_ns == self.call_ns):
+                trade.is_unresolved = True  # An auction has no aggressor, and its call takes time.
             return 0
         cdef OpenOrder* order = <OpenOrder*>self.by_id.get(event.order_id)
+        if not direction:
+            if order and trade.is_open and not trade.aggressor:
+                trade.aggressor = aggressor_of(event, order)
+                if not trade.aggressor:
+                    trade.is_unresolved = True
+                    return 0
+            direction = order.direction if order else -trade.aggressor
+        if not direction:
+            (<Event*>self.waiting_fills.append())[0] = event[0]
+            return 0
+        if direction == trade.aggressor:
+            return 0
         cdef int64_t size = event.size
         self.now_ns = event.time_ns
         if order:
@@ -120,18 +141,42 @@ cdef class EventBook(MessageBook):
             order.shown, order.filled_ns = order.shown - size, event.time_ns
             if size:
                 self.write_about(order, EXECUTE, size)
-        elif direction and event.price:
+        elif event.price:
             self.write(EXECUTE, direction, size, event.order_id, event.price)
         trade.unseen -= min(size, trade.unseen)
         return 0
 
+    cdef bint changes_waiting(self, Event* event) noexcept:
+        """Whether the record cancels or modifies the order of a waiting fill."""
+        cdef Py_ssize_t row
+        if event.action == c"C" or event.action == c"M":
+            for row in range(self.waiting_fills.count):
+                if (<Event*>self.waiting_fills.at(row)).order_id == event.order_id:
+                    return True
+        return False
+
     cdef int end_trade(self) except -1:
         cdef Trade* trade = &self.trade
         cdef int kind = AUCTION if trade.is_auction else EXECUTE_HIDDEN
+        if self.waiting_fills.count:
+            self.end_waiting_fills()
+        if trade.is_unresolved:
+            self.unresolved_trades += 1
+            self.first_unresolved_ns = self.first_unresolved_ns or trade.time_ns or self.latest_ns
         if trade.is_open and trade.unseen:
             self.now_ns = trade.time_ns
             self.write(kind, -trade.aggressor, trade.unseen, 0, trade.price)
-        trade.is_open = False
+        memset(trade, 0, sizeof(Trade))
+        return 0
+
+    cdef int end_waiting_fills(self) except -1:
+        cdef Py_ssize_t row
+        if self.trade.aggressor:
+            for row in range(self.waiting_fills.count):
+                self.fill(<Event*>self.waiting_fills.at(row), -self.trade.aggressor)
+        else:
+            self.trade.is_unresolved = True
+        self.waiting_fills.count = 0
         return 0
 
     cdef bint continues_snapshot(self, Event* event) noexcept:
@@ -181,23 +226,26 @@ cdef class EventBook(MessageBook):
 
     cdef int change(self, Event* event) except -1:
         cdef OpenOrder* order = <OpenOrder*>self.by_id.get(event.order_id)
-        cdef int direction = 1 if event.side == c"B" else -1
+        cdef int direction = direction_of(event) or (order.direction if order else 0)
         cdef int64_t size = event.size
         self.now_ns = event.time_ns
         if event.action == c"C" and not order:
             self.earlier_cancels += 1
+        elif not direction:
+            self.orders_without_side += 1
         elif not order:
             self.add(event, direction)
         elif event.action == c"C":
             self.reduce_to(order, max(order.queued.left - size, 0) if order.queued else 0)
-        elif event.action == c"M" and event.price == order.price and size <= order.shown:
+        elif (
+            event.action == c"M" and direction == order.direction and event.price == order.price
+            and size <= order.shown
+        ):
             self.reduce_to(order, size)
         elif (order.is_repeated or not event.time_ns) and repeats(event, order):
             order.is_repeated = False
             self.reduce_to(order, size)
         else:
-            if event.action == c"M":
-                direction = order.direction
             self.delete(order)
             self.add(event, direction)
         return self.resume_if_uncrossed()
@@ -213,7 +261,7 @@ cdef class EventBook(MessageBook):
         self.by_id.put(event.order_id, <size_t>order)
         self.event_at = NO_EVENT
         if not self.is_in_call and self.is_crossed():
-            self.is_in_call = True
+            self.is_in_call, self.call_ns = True, event.time_ns
             self.write(HALT, -1, 0, 0, HALTED)
         return self.write_about(order, NEW, event.size)
 
@@ -253,6 +301,21 @@ cdef class EventBook(MessageBook):
 
     cdef int write_about(self, OpenOrder* order, int kind, int64_t size) except -1:
         return self.write(kind, order.direction, size, order.order_id, order.price)
+
+
+cdef inline int direction_of(Event* event) noexcept:
+    return (event.side == c"B") - (event.side == c"A")
+
+
+cdef int aggressor_of(Event* fill, OpenOrder* order) noexcept:
+    """The direction of the aggressor according to the fill of a known order, or 0 if it has none.
+
+    A resting order is filled at its own price. An order that is filled beyond its limit has been
+    modified, and is itself the aggressor. Only an auction fills an order at a better price.
+    """
+    if fill.price == order.price or not fill.price:
+        return -order.direction
+    return order.direction if (fill.price > order.price) == (order.direction > 0) else 0
 
 
 cdef bint repeats(Event* event, OpenOrder* order) noexcept:

@@ -111,7 +111,7 @@ def _convert_file(
             )
             for one in found
         ]
-    table = table_file.recording_table(file, name, has_trades=options.trades is not None)
+    table = table_file.recording_table(file, name, symbols, has_trades=options.trades is not None)
     with _with_bar(table, file, bar, "reading") as table:
         if lobster_table.has_columns(table.names):
             return [_convert_lobster(table, file.name, symbols[0], options, bar)]

@@ -6,6 +6,7 @@ from typing import Self
 
 import msgspec
 
+from oms.replay.databento_gaps import GapBounds
 from oms.replay.disorder import Disorder
 from oms.replay.edges import Edges
 from oms.replay.lobster import Messages, Quotes
@@ -32,6 +33,7 @@ class Converted(msgspec.Struct, frozen=True):
     faults: tuple[str, ...] = ()  # defects of the data that make results unreliable
     edges: Edges | None = None  # the last prices that depth-limited data shows
     incomplete_ns: int = 0  # the time from the first message to the first snapshot
+    flagged_gaps: GapBounds | None = None  # the periods in which the vendor doubts the book
 
     def with_skipped(self, counts: Mapping[str, int]) -> Self:
         """Add to the skipped records. A reason with the count 0 is not listed."""

@@ -7,9 +7,6 @@ Orders of a snapshot have the times of their entry, perhaps days before. They ge
 next record, like records without a time.
 """
 
-import contextlib
-import io
-import struct
 from typing import Final
 
 import msgspec
@@ -19,21 +16,20 @@ import numpy.typing as npt
 from oms.replay.blocks import Blocks
 from oms.replay.converted import Converted
 from oms.replay.databento_book import EVENT, Events, Orders
+from oms.replay.databento_gaps import FirstSnapshot, FlaggedGaps
 from oms.replay.disorder import delays_of, disorder_of
 from oms.replay.halts import hold_during_halts, without_momentary_halts
 from oms.replay.lobster import Kind, Messages
 from oms.replay.refusal import refusal
 from oms.replay.rescaling import CENT, with_engine_prices, with_increments
 from oms.replay.scaling import Increments
+from oms.replay.table import Mask
 from oms.replay.units import Units
 
 BLOCK: Final = 1 << 16  # records
 SIGN: Final = b"DBN"
 AS_CSV: Final = "convert the file to CSV with Databento's library (`to_csv`), and use the CSV file"
-_SCHEMA_AT: Final = 24  # after sign, version, length and name of the data set
-_SYMBOL_BYTES_AT: Final = 45  # in the metadata, from version 2 on
-_SYMBOL_BYTES_V1: Final = 22
-_LISTS_AT: Final = 100  # in the metadata
+WITH_DEPTH: Final = "download a data set that has the depth of the book"
 _ORDERS_TYPE: Final = 0xA0
 _RAW_UNITS: Final = Units(price_decimals=9)
 _PRICE_END: Final = 10**18
@@ -45,7 +41,11 @@ TRADED: Final = "FT"  # actions that may have one
 NO_PRICE: Final = (1 << 63) - 1
 NO_TIME: Final = (1 << 64) - 1
 TIME_END: Final = 1 << 63
-IN_SNAPSHOT: Final = 0x20  # a flag
+NO_SIZE: Final = (1 << 32) - 1
+TOP_OF_BOOK: Final = 0x40  # the flag F_TOB
+IN_SNAPSHOT: Final = 0x20  # the flag F_SNAPSHOT
+PRICE_LEVEL: Final = 0x10  # the flag F_MBP
+AFTER_GAP: Final = 0x04  # the flag F_MAYBE_BAD_BOOK
 RECORD: Final = np.dtype(
     [
         ("length", "u1"), ("rtype", "u1"), ("publisher_id", "<u2"), ("instrument_id", "<u4"),
@@ -63,10 +63,19 @@ class Converter:
         self._name, self._increments = name, increments
         self._orders = Orders()
         self._blocks = Blocks(name)
+        self._gaps, self._snapshot = FlaggedGaps(), FirstSnapshot()
 
     def add(self, records: npt.NDArray[np.void]) -> None:
         """Convert an array of RECORD. Raises: SettingsError."""
-        self._blocks.add(self._orders.messages(_events_of(records, self._name)))
+        actions, flags = records["action"].view(np.uint8).copy(), records["flags"].copy()
+        is_order, is_clear = _is_one_of(actions, "ACM"), actions == ord("R")
+        _require_orders(flags[is_order], self._name)
+        events = _events_of(records, actions, self._name)
+        times_ns = events["time_ns"]
+        self._gaps.add(times_ns, is_flagged=flags & AFTER_GAP != 0, is_restated=is_clear)
+        is_snapshot = is_clear | (flags & IN_SNAPSHOT != 0)
+        self._snapshot.add(times_ns, is_snapshot=is_snapshot, is_order=is_order)
+        self._blocks.add(self._orders.messages(events))
 
     def finish(self) -> Converted:
         """The messages, with times since 1970. Raises: SettingsError."""
@@ -76,25 +85,53 @@ class Converter:
             tick=_tick_of(converted),
             disorder=disorder_of(delays_of(converted.messages["time_ns"])),
         )
-        return with_increments(converted, self._increments, self._name)
+        converted = with_increments(converted, self._increments, self._name)
+        snapshot_ns = self._snapshot.time_ns
+        start_ns = int(converted.messages["time_ns"][:1].min(initial=snapshot_ns))
+        faults = (*self._snapshot.faults(), *self._gaps.faults(), *self._orders.faults())
+        return msgspec.structs.replace(
+            converted, faults=converted.faults + faults, flagged_gaps=self._gaps.bounds(),
+            incomplete_ns=snapshot_ns - start_ns,
+        )  # fmt: skip
 
     def _in_raw_units(self) -> Converted:
         last, best = self._orders.finish()
+        if self._orders.has_order_without_side:
+            why = "the file has orders without a side"
+            raise refusal(self._name, why, "give every new order the side A or B, or remove it")
         self._blocks.add(last)
         messages = hold_during_halts(fill_times(self._blocks.joined()))
         messages = without_momentary_halts(messages)
         return Converted(messages, units=_RAW_UNITS, best=best).with_skipped(self._orders.skipped)
 
 
-def _events_of(records: npt.NDArray[np.void], name: str) -> Events:
-    actions, prices = records["action"].view(np.uint8), records["price"]
-    is_order = np.isin(actions, list(PRICED.encode()))
+def _require_orders(flags: npt.NDArray[np.uint8], name: str) -> None:
+    """Databento also uses the schema `mbo` for feeds that have no individual orders."""
+    if (flags & TOP_OF_BOOK).any():
+        why = "the records have the flag F_TOB, so they are best prices and not orders"
+        raise refusal(name, why, WITH_DEPTH)
+    if (flags & PRICE_LEVEL).any():
+        why = "the records have the flag F_MBP, so they are price levels and not orders"
+        raise refusal(name, why, "download the data with the schema `mbp-10`")
+
+
+def _is_one_of(letters: npt.NDArray[np.uint8], allowed: str) -> Mask:
+    is_allowed = np.zeros(256, bool)
+    is_allowed[list(allowed.encode())] = True
+    return is_allowed.take(letters)
+
+
+def _events_of(records: npt.NDArray[np.void], actions: npt.NDArray[np.uint8], name: str) -> Events:
+    prices, is_order = records["price"], _is_one_of(actions, PRICED)
     has_price = (prices > 0) & (prices < _PRICE_END)
     if (is_order & (prices <= 0)).any():
         why = "the file has orders with a zero or negative price"
         raise refusal(name, why, "replay an outright instrument instead of a spread")
     if (is_order & ~has_price).any():
         raise refusal(name, "the file has orders without a price", "replay another instrument")
+    if _is_one_of(actions[records["size"] == NO_SIZE], PRICED + TRADED).any():
+        why = "the file has orders or trades without a size"
+        raise refusal(name, why, "replay another instrument")
     has_time = (records["flags"] & IN_SNAPSHOT == 0) & (records["ts_event"] != NO_TIME)
     events = np.empty(len(records), EVENT)
     events["time_ns"] = np.where(has_time, records["ts_event"], 0)
@@ -127,55 +164,17 @@ def fill_times(messages: Messages) -> Messages:
 
 def _is_valid(records: npt.NDArray[np.void]) -> bool:
     is_time = (records["ts_event"] < TIME_END) | (records["ts_event"] == NO_TIME)
-    is_known = np.isin(records["action"], [one.encode() for one in ACTIONS])
-    is_side = np.isin(records["side"], [one.encode() for one in SIDES])
+    is_known = _is_one_of(records["action"].view(np.uint8), ACTIONS)
+    is_side = _is_one_of(records["side"].view(np.uint8), SIDES)
     return bool((is_time & is_known & is_side).all())
 
 
-def schema_of(head: bytes) -> int:
-    """The number of the schema of a DBN file that begins so. That of `mbo` is 0."""
-    return int.from_bytes(head[_SCHEMA_AT:][:2], "little")
-
-
-def read_metadata(stream: io.BufferedReader, name: str) -> dict[int, str]:
-    """Read up to the first record; returns the symbols by instrument id. Raises: SettingsError."""
-    head = stream.read(8)
-    described = stream.read(int.from_bytes(head[4:], "little"))
-    if len(described) < _SCHEMA_AT:
-        raise refusal(name, "the DBN file ends within its metadata", AS_CSV)
-    return _symbols_by_number(described, version=head[len(SIGN)])
-
-
-def _symbols_by_number(described: bytes, *, version: int) -> dict[int, str]:
-    """The symbols of the metadata by instrument id, as far as it has them."""
-    stream, names = io.BytesIO(described[_LISTS_AT:]), {}
-    width = int.from_bytes(described[_SYMBOL_BYTES_AT:][:2], "little")
-    width = _SYMBOL_BYTES_V1 if version == 1 else width
-
-    def count() -> int:
-        return int(struct.unpack("<I", stream.read(4))[0])
-
-    def text() -> str:
-        return stream.read(width).partition(b"\0")[0].decode("ascii", "replace")
-
-    with contextlib.suppress(struct.error):  # the metadata may end before the mappings
-        stream.read(count())  # the definition of the schema
-        for _ in ("requested", "partly found", "not found"):
-            stream.read(count() * width)
-        for _ in range(count()):
-            symbol = text()
-            for _ in range(count()):
-                count(), count()  # the dates between which the mapping holds
-                if (number := text()).isdigit():
-                    names[int(number)] = symbol
-    return names
-
-
 def records_of(data: bytes, name: str) -> npt.NDArray[np.void]:
-    records = np.frombuffer(data[: len(data) // RECORD.itemsize * RECORD.itemsize], RECORD)
+    records = np.frombuffer(data, RECORD, len(data) // RECORD.itemsize)
+    is_order = (records["rtype"] == _ORDERS_TYPE) & (records["length"] == RECORD.itemsize // 4)
+    if len(data) % RECORD.itemsize or not is_order.all():
+        raise refusal(name, "the DBN file contains records that are not orders", AS_CSV)
     if not _is_valid(records):
         why = "the DBN file contains invalid records"
         raise refusal(name, why, "download the file again, because it is damaged")
-    if len(data) % RECORD.itemsize or not (records["rtype"] == _ORDERS_TYPE).all():
-        raise refusal(name, "the DBN file contains records that are not orders", AS_CSV)
     return records

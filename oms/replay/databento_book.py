@@ -7,7 +7,10 @@ the filled orders. The conversion follows these rules:
 * A fill becomes an execution, and the change that follows removes only what is still shown.
 * M states the new size, whatever was filled. An order with a new price, or with more than it still
   shows, becomes a deletion and a new order.
-* A fill on the side of the trade belongs to the aggressor, and a fill without a side to an auction.
+* A fill on the side of the trade belongs to the aggressor, and a fill in a call to an auction.
+* A trade with an implied order has no side, and neither have its fills. Such a fill gets the side
+  of its order. An unknown order has the side of the trade's other fills, or of its own change.
+* A trade is unresolved if those rules give it no side, or if it has an aggressor in a call.
 * What a trade has beyond its displayed fills is a hidden execution.
 * An order that is canceled in the same event as a trade, and not filled, was gone before the trade.
   Exchanges list it afterwards when they cancel it to prevent a trade of a firm with itself.
@@ -23,6 +26,7 @@ import numpy as np
 import numpy.typing as npt
 
 from oms.replay import book
+from oms.replay.disorder import moment_text
 from oms.replay.lobster import Messages, Quotes
 
 # Time since 1970 (0: none), action, side, price (0: none), size, order.
@@ -42,6 +46,20 @@ class Orders:
     def skipped(self) -> dict[str, int]:
         count = self._book.earlier_cancels
         return {EARLIER_CANCEL: count} if count else {}
+
+    @property
+    def has_order_without_side(self) -> bool:
+        return self._book.orders_without_side > 0
+
+    def faults(self) -> tuple[str, ...]:
+        if not (count := self._book.unresolved_trades):
+            return ()
+        text = (
+            f"trades outside an auction whose resting orders cannot be determined: {count:,}, "
+            f"first at {moment_text(self._book.first_unresolved_ns)} UTC; your orders may lack "
+            "fills from these trades"
+        )
+        return (text,)
 
     def messages(self, events: Events) -> Messages:
         """The messages for these records, with times since 1970."""

@@ -2,7 +2,8 @@
 
 Called by `conversions.py`. Every record has the ten best levels of both sides. The record of a
 trade has the book before that trade, and a later record has the result. The side of a trade is that
-of the aggressor. Nasdaq's hidden executions have no side.
+of the aggressor. Hidden executions have no side, and neither have trades with implied orders. Only
+the latter change a displayed level within the same event, and they get the side of that level.
 """
 
 import functools
@@ -15,8 +16,10 @@ import numpy as np
 
 from oms.replay import databento
 from oms.replay.blocks import Blocks
-from oms.replay.columns import CellTypes
+from oms.replay.columns import CellTypes, Columns
 from oms.replay.converted import Converted
+from oms.replay.databento_gaps import FlaggedGaps
+from oms.replay.databento_metadata import Symbols, read_metadata
 from oms.replay.disorder import delays_of, disorder_of
 from oms.replay.instruments import OneSymbol
 from oms.replay.level_changes import (
@@ -31,11 +34,12 @@ from oms.replay.level_changes import (
 from oms.replay.level_conversion import DECIMAL_QUOTE, DecimalChanges, infer_orders
 from oms.replay.level_orders import Feed
 from oms.replay.lobster import NS, Quotes
+from oms.replay.packets import Integers
 from oms.replay.progress import Bar
 from oms.replay.refusal import refusal
 from oms.replay.scaling import INFERRED, Increments
 from oms.replay.stated_quotes import ends_second
-from oms.replay.table import Block, Column, Floats, Table
+from oms.replay.table import Block, Floats, Table
 from oms.replay.time_span import TimeSpan
 
 DEPTH: Final = 10
@@ -46,8 +50,9 @@ _RECORD_TYPE: Final = 0x0A
 _NO_PRICE: Final = float(databento.NO_PRICE)
 _RAW_PRICE_MIN: Final = 10_000_000  # Whole numbers from here on are in units of 10^-9.
 _SIDES: Final = {"bid": 1, "ask": -1}
-_ACTIONS: Final = {action: int(action == "t") for action in "acfmnrt"}
+_ACTIONS: Final = {action.lower(): ord(action) for action in databento.ACTIONS}
 _RESTING_SIDES: Final = {"a": 1, "b": -1, "n": 0}  # by the side of the aggressor
+_PRESUMED: Final = 2  # A direction times this factor holds only if the trade changes its level.
 _PAIR: Final = [
     ("bid_px", "<i8"), ("ask_px", "<i8"), ("bid_sz", "<u4"), ("ask_sz", "<u4"), ("bid_ct", "<u4"),
     ("ask_ct", "<u4"),
@@ -66,10 +71,10 @@ def has_columns(names: Sequence[str]) -> bool:
     return {"ts_event", "bid_px_00", "bid_px_01"} <= set(names)
 
 
-def dbn_table(stream: io.BufferedReader, name: str) -> Table:
-    """The records of a DBN file as a table, with a symbol if the metadata has one."""
-    symbols = databento.read_metadata(stream, name)
-    names = [field for field, _ in _FIELDS] + ["symbol"] * bool(symbols)
+def dbn_table(stream: io.BufferedReader, name: str, wanted: str | None) -> Table:
+    """The records of a DBN file as a table. Raises: SettingsError."""
+    symbols = read_metadata(stream, name, [wanted])
+    names = [*(field for field, _ in _FIELDS), "symbol"]
     return Table(name, names, functools.partial(_dbn_blocks, stream, name, symbols))
 
 
@@ -87,15 +92,21 @@ def read_mbp(
     names += [one for one in ("ts_recv", "flags") if one in table.names]
     sides = {side: Differences(direction, depth) for side, direction in _SIDES.items()}
     rows, blocks = OneSymbol(table, symbol), Blocks(table.name)
-    is_raw, quotes, span = None, [], TimeSpan()
+    is_raw, quotes, gaps, span = None, [], FlaggedGaps(), TimeSpan()
     for block in rows.blocks(names):
         is_raw = _has_raw_prices(block) if is_raw is None else is_raw
-        changes, best = _changes(block, sides, depth, NS if is_raw else 1)
+        actions = block.words("action", _ACTIONS, "one of A, C, F, M, N, R and T")
+        flags = _flags(block)
+        changes, best = _changes(block, actions, flags, sides, depth, NS if is_raw else 1)
+        is_restated = (actions == ord("R")) | (flags & databento.IN_SNAPSHOT != 0)
+        is_flagged = flags & databento.AFTER_GAP != 0
+        gaps.add(best["time_ns"], is_flagged=is_flagged, is_restated=is_restated)
         span.add(block, best["time_ns"])
         blocks.add(changes)
         quotes.append(_last_of_seconds(best))
     changes = blocks.joined()
     del blocks
+    _confirm_sides(changes)
     delays_ns = delays_of(changes["time_ns"])
     if (delays_ns > 60 * NS).any():
         why = "the records are not in order: ts_event goes back by more than a minute"
@@ -108,7 +119,21 @@ def read_mbp(
     best = _last_of_seconds(np.concatenate(quotes))
     converted = infer_orders(columns, FEED, table.name, queue, bar, increments, quotes=best)
     converted = converted.with_skipped(rows.skipped("records"))
-    return msgspec.structs.replace(converted, symbol=rows.symbol, disorder=disorder)
+    return msgspec.structs.replace(
+        converted, symbol=rows.symbol, disorder=disorder, faults=converted.faults + gaps.faults(),
+        flagged_gaps=gaps.bounds(),
+    )  # fmt: skip
+
+
+def _flags(block: Block) -> Integers:
+    """The flags of each record, which are 0 without that column. Raises: SettingsError."""
+    if "flags" not in block.columns:
+        return np.zeros(len(block), np.int64)
+    flags = block.unsigned("flags", 1 << 8).astype(np.int64)
+    if (flags & databento.TOP_OF_BOOK).any():
+        why = "the records have the flag F_TOB, so they have only the best prices"
+        raise refusal(block.name, why, databento.WITH_DEPTH)
+    return flags
 
 
 def _last_of_seconds(quotes: Quotes) -> Quotes:
@@ -126,8 +151,9 @@ def _has_raw_prices(block: Block) -> bool | None:
 
 
 def _changes(
-    block: Block, sides: dict[str, Differences], depth: int, unit: int
-) -> tuple[Changes, Quotes]:
+    block: Block, actions: Integers, flags: Integers, sides: dict[str, Differences], depth: int,
+    unit: int,
+) -> tuple[Changes, Quotes]:  # fmt: skip
     """The changes, and the best prices and sizes that each record states."""
     parts, best = [], np.zeros(len(block), DECIMAL_QUOTE)
     for side, differences in sides.items():
@@ -140,24 +166,47 @@ def _changes(
         block.require(is_sorted(prices, _SIDES[side]), f"{side}_px_00", expected)
         parts += differences.changes(prices, sizes)
         best[side], best[f"{side}_size"] = prices[:, 0], sizes[:, 0]
-    is_trade = block.words("action", _ACTIONS, "one of A, C, F, M, N, R and T").astype(bool)
+    is_trade = actions == ord("T")
     trades = block.only(is_trade)
     size = trades.amounts("size", may_be_zero=True)
+    trades.require(size != databento.NO_SIZE, "size", "the size of a trade")
     directions = trades.words("side", _RESTING_SIDES, "one of A, B and N")
     price = _prices(trades, "price", size) / unit
+    directions = np.where(directions, directions, _presumed_sides(price, best[is_trade]))
     traded = changes_of(np.flatnonzero(is_trade), Change.TRADE, directions, price, size)
     changes = in_order([*parts, traded[size > 0]])
-    best["time_ns"] = _times(block)
+    best["time_ns"] = _times(block, flags)
     changes["time_ns"] = best["time_ns"][changes["time_ns"]]
     return changes, best
 
 
-def _times(block: Block) -> Column:
+def _presumed_sides(prices: Floats, best: Quotes) -> Integers:
+    """The side of the book that each price lies in. A crossed book is in a call, and gives none."""
+    is_bid, is_ask = prices <= best["bid"], (prices >= best["ask"]) & (best["ask"] > 0)
+    is_crossed = (best["bid"] >= best["ask"]) & (best["ask"] > 0)
+    return np.where(is_crossed, 0, _PRESUMED * (is_bid.astype(np.int64) - is_ask))
+
+
+def _confirm_sides(changes: Changes) -> None:
+    """Keep a presumed side if the trade's level changes at the same time, or else remove it."""
+    trades = np.flatnonzero(np.abs(changes["direction"]) == _PRESUMED)
+    if not len(trades):
+        return
+    directions, times_ns = changes["direction"][trades] // _PRESUMED, changes["time_ns"]
+    is_level = (changes["kind"] == Change.LEVEL) & np.isin(times_ns, times_ns[trades])
+    levels = changes[is_level][["time_ns", "direction", "price"]].tolist()
+    last_places = dict(zip(levels, np.flatnonzero(is_level).tolist(), strict=True))
+    changes["direction"][trades] = directions
+    keys = changes[trades][["time_ns", "direction", "price"]].tolist()
+    is_hidden = np.array([last_places.get(key, -1) for key in keys]) < trades
+    changes["direction"][trades[is_hidden]] = 0
+
+
+def _times(block: Block, flags: Integers) -> Integers:
     """The time of each record. In a snapshot, ts_event is that of an old event."""
-    if not {"flags", "ts_recv"} <= block.columns.keys():
+    is_old = flags & databento.IN_SNAPSHOT != 0
+    if "ts_recv" not in block.columns or not is_old.any():
         return block.times("ts_event")
-    flags = block.amounts("flags", may_be_zero=True)
-    is_old = flags // databento.IN_SNAPSHOT % 2 == 1
     times = np.zeros(len(block), np.int64)
     times[is_old] = block.only(is_old).times("ts_recv")
     times[~is_old] = block.only(~is_old).times("ts_event")
@@ -173,7 +222,7 @@ def _prices(block: Block, column: str, sizes: Floats) -> Floats:
 
 
 def _dbn_blocks(
-    stream: io.BufferedReader, name: str, symbols: dict[int, str], wanted: CellTypes
+    stream: io.BufferedReader, name: str, symbols: Symbols, wanted: CellTypes
 ) -> Iterator[Block]:
     first = 1
     while data := stream.read(BLOCK * RECORD.itemsize):
@@ -184,12 +233,10 @@ def _dbn_blocks(
             raise refusal(name, why, databento.AS_CSV)
         if len(data) % RECORD.itemsize:
             raise refusal(name, "the DBN file ends within a record", "download the file again")
-        columns = {column: records[column] for column in wanted if column != "symbol"}
-        numbers, places = np.unique(records["instrument_id"], return_inverse=True)
-        columns["symbol"] = np.array([symbols.get(one, str(one)) for one in numbers.tolist()])[
-            places
-        ]
+        columns: Columns = {column: records[column] for column in wanted if column != "symbol"}
+        columns["symbol"] = symbols.of(records)
         for column in ("action", "side"):
             columns[column] = records[column].view(np.uint8).astype("<u4").view("<U1")
         yield Block(name, columns, np.arange(first, first + len(records)), "record")
         first += len(records)
+    symbols.require_wanted()

@@ -64,7 +64,8 @@ def place_on(day: date, data: Converted, time_zone: str) -> int:
 
 
 def _times_of(data: Converted) -> list[Integers]:
-    return [one["time_ns"] for one in (data.messages, data.best, data.edges) if one is not None]
+    tables = (data.messages, data.best, data.edges, data.flagged_gaps)
+    return [one["time_ns"] for one in tables if one is not None]
 
 
 def _date_in(name: str) -> date | None:

@@ -8,7 +8,7 @@ import functools
 import io
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from typing import Final
 
@@ -20,6 +20,7 @@ from oms.messages.decimals import in_own_context
 from oms.replay import databento
 from oms.replay.columns import CellType, CellTypes, Columns, Mask, Texts, texts_of
 from oms.replay.converted import Converted
+from oms.replay.databento_metadata import Symbols, read_metadata
 from oms.replay.instruments import Selection
 from oms.replay.lobster import NS
 from oms.replay.packets import Integers
@@ -51,9 +52,9 @@ def has_columns(names: Sequence[str]) -> bool:
     return set(names) >= IDENTIFYING_COLUMNS
 
 
-def dbn_table(stream: io.BufferedReader, name: str) -> Table:
+def dbn_table(stream: io.BufferedReader, name: str, wanted: Sequence[str | None]) -> Table:
     """The records of a DBN file as a table. Raises: SettingsError."""
-    symbols = databento.read_metadata(stream, name)
+    symbols = read_metadata(stream, name, wanted)
     names = [*COLUMNS, _RECORD, "symbol", "instrument_id", "publisher_id"]
     return Table(name, names, functools.partial(_dbn_blocks, stream, name, symbols))
 
@@ -168,16 +169,16 @@ def _times(block: Block, column: str) -> npt.NDArray[np.uint64]:
 
 
 def _dbn_blocks(
-    stream: io.BufferedReader, name: str, symbols: Mapping[int, str], _wanted: CellTypes
+    stream: io.BufferedReader, name: str, symbols: Symbols, _wanted: CellTypes
 ) -> Iterator[Block]:
     first = 1
     while data := stream.read(databento.BLOCK * databento.RECORD.itemsize):
         records = databento.records_of(data, name)
-        ids = texts_of(records["instrument_id"])
         columns: Columns = {
-            _RECORD: records, "action": records["action"], "instrument_id": ids,
-            "symbol": Texts([symbols.get(int(one), "") for one in ids.distinct], ids.codes),
+            _RECORD: records, "action": records["action"], "symbol": symbols.of(records),
+            "instrument_id": texts_of(records["instrument_id"]),
             "publisher_id": records["publisher_id"],
         }  # fmt: skip
         yield Block(name, columns, np.arange(first, first + len(records)), "record")
         first += len(records)
+    symbols.require_wanted()

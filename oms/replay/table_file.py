@@ -13,6 +13,7 @@ from oms.datafiles.unpacking import HEAD_BYTES, PARQUET_SIGN, OpenedFile
 from oms.replay import databento, databento_levels, layout, level_tables, mbo_table, other_forms
 from oms.replay.arrow_source import parquet_table
 from oms.replay.csv_source import CsvSource
+from oms.replay.databento_metadata import schema_of
 from oms.replay.header import HEAD_LINES, Header, find_header, header_with
 from oms.replay.order_table import is_order
 from oms.replay.refusal import DO, refusal
@@ -22,16 +23,18 @@ from oms.replay.zones import zone_of_time
 _USE_CSV: Final = "use a Parquet file, or a CSV file, which may be compressed"
 
 
-def recording_table(file: OpenedFile, name: str, *, has_trades: bool) -> Table:
+def recording_table(
+    file: OpenedFile, name: str, symbols: Sequence[str | None], *, has_trades: bool
+) -> Table:
     """The table of orders or of price levels. Raises: SettingsError."""
     head = file.stream.peek(HEAD_BYTES)
     if head.startswith(databento.SIGN):
-        schema = databento.schema_of(head)
+        schema = schema_of(head)
         if schema == databento_levels.SCHEMA:
-            return databento_levels.dbn_table(file.stream, name)
+            return databento_levels.dbn_table(file.stream, name, symbols[0])
         if schema:
             other_forms.refuse_schema(schema, name)
-        return mbo_table.dbn_table(file.stream, name)
+        return mbo_table.dbn_table(file.stream, name, symbols)
     if _is_parquet(file):
         table = parquet_table(file, name)
         names = layout.message_names(table.names)

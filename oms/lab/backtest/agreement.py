@@ -55,7 +55,9 @@ class Agreement:
     def is_confirmed(self) -> bool:
         """Whether the agreement is good: executions were compared, and there are no problems.
 
-        It is false for a file without visible executions, in which no fill can be checked.
+        It is false for a file without visible executions, in which no fill can be checked. It is
+        also false for a Databento file with a flagged gap, with a trade whose resting orders cannot
+        be determined, or with orders but no opening snapshot.
         """
         return self.executions > 0 and not self.problems
 

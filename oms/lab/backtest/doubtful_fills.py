@@ -40,6 +40,7 @@ def fill_warnings(day: "RecordedDay", fills: Rows, orders: Rows) -> list[str]:
         texts += _before_the_opening(day, one, others)
         texts += _after_the_end(day, one, others)
         texts += _in_gaps(day, one, others)
+        texts += _after_flagged_gaps(day, one, others)
         texts += _at_reopenings(day, one, others, orders)
         texts += _beyond_the_depth(day, one, others, orders)
         texts += _with_other_shares(day, one)
@@ -105,6 +106,22 @@ def _in_gaps(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -> list
     text = (
         f"{_counted(len(places), 'fill')} had a price from before a gap in the recording of "
         f"{instrument.symbol}, first in the gap from {start} to {end}"
+    )
+    return [text]
+
+
+def _after_flagged_gaps(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -> list[str]:
+    """Find the fills between a gap that the vendor has flagged and the next snapshot."""
+    bounds_ns = day.internals.timelines[instrument.instrument_id].flagged_gaps_ns
+    if not bounds_ns:
+        return []
+    times_ns = fills["time_ns"][np.searchsorted(bounds_ns, fills["time_ns"]) % 2 == 1]
+    if not len(times_ns):
+        return []
+    text = (
+        f"{_counted(len(times_ns), 'fill')} took place after a flagged gap in the recording of "
+        f"{instrument.symbol} and before the next snapshot, first at "
+        f"{_time_text(day, int(times_ns[0]))}"
     )
     return [text]
 

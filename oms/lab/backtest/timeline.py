@@ -23,6 +23,7 @@ class Timeline(NamedTuple):
     edges: Rows | None = None  # `Recording.edges`, with times since 1970
     snapshot_ns: int = 0  # of the first snapshot, if messages precede it
     opening_call_ns: int = 0  # the start of a call that no recorded trade precedes
+    flagged_gaps_ns: tuple[int, ...] = ()  # starts and ends in turn; the last gap may have no end
 
 
 def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]:
@@ -43,6 +44,7 @@ def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]
             _edges_of(recorded),
             start_ns + recorded.incomplete_ns if recorded.incomplete_ns else 0,
             _opening_call_ns(recorded),
+            _flagged_gaps_ns(recorded),
         )
     return found
 
@@ -53,6 +55,12 @@ def _opening_call_ns(recorded: Recording) -> int:
         return 0
     first = recorded.messages[np.argmax(recorded.messages["kind"] >= Kind.EXECUTE)]
     return recorded.midnight_ns + int(first["time_ns"]) if first["kind"] == Kind.HALT else 0
+
+
+def _flagged_gaps_ns(recorded: Recording) -> tuple[int, ...]:
+    if recorded.flagged_gaps is None:
+        return ()
+    return tuple((recorded.flagged_gaps["time_ns"] + recorded.midnight_ns).tolist())
 
 
 def _edges_of(recorded: Recording) -> Rows | None:

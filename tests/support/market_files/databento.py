@@ -55,8 +55,12 @@ def mbo(events: list[Event], folder: Path, container: str) -> Arguments:
     rows: list[Row] = []
     entered_ns = {one.order.order_id: one.time_ns for one in events if one.action == "new"}
     first_ids: dict[int, int] = {}
+    cleared: set[int] = set()
     for before, event in pairwise([events[0], *events]):
         records = _mbo_records(event)
+        if event.instrument.number not in cleared:  # A session begins with a cleared book.
+            cleared.add(event.instrument.number)
+            records.insert(0, ("R", _NO_ORDER))
         if event.is_replacement and event.action == "new":  # It is one record with the old ID.
             first_ids[event.order.order_id] = first_ids.get(old := before.order.order_id, old)
             records = [("M", event.order)]

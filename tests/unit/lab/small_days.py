@@ -18,9 +18,10 @@ def lobster(folder, lines, **options):
 
 def databento(folder, *records, **options):
     """Each record has the second after 14:30 UTC, action, side, price, size and order id."""
+    clear = (records[0][0], "R", "N", 0, 0, 0)
     lines = [
         f"2024-01-02T14:30:{second:02}Z,{action},{side},{price:.2f},{size},{order},0,TEST"
-        for second, action, side, price, size, order in records
+        for second, action, side, price, size, order in (clear, *records)
     ]
     path = folder / "mbo.csv"
     path.write_text("\n".join(["ts_event,action,side,price,size,order_id,flags,symbol", *lines]))

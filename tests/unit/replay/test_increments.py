@@ -30,7 +30,7 @@ def lobster(folder, orders, **options):
 
 
 def mbo(folder, orders, **options):
-    lines = ["ts_event,action,side,price,size,order_id\n"] + [
+    lines = ["ts_event,action,side,price,size,order_id\n", f"{START_NS},R,N,,0,0\n"] + [
         f"{START_NS},A,{'B' if side > 0 else 'A'},{Decimal(price):.9f},{size},{number}\n"
         for number, (side, price, size) in enumerate(orders, 1)
     ]

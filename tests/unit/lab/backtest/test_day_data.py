@@ -247,6 +247,7 @@ def test_rejected_aggressors_are_among_the_orders(tmp_path):
 def test_rows_of_other_symbols_are_counted(tmp_path):
     symbols = ("TEST", "TSET", "TEST")
     rows = [f"2024-01-02T14:30:0{n}Z,A,B,100.00,1,{n},{one}" for n, one in enumerate(symbols, 1)]
+    rows.insert(0, "2024-01-02T14:30:00Z,R,N,,0,0,TEST")
     path = tmp_path / "mbo.csv"
     path.write_text("\n".join(["ts_event,action,side,price,size,order_id,symbol", *rows]))
     said = str(Market.day(path, symbol="TEST").report())

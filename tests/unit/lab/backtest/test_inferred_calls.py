@@ -9,6 +9,7 @@ from tests.unit.lab.level_days import START_S, buy
 def crossed_day(until):
     """A bid crosses the ask from second 5 until that ask is canceled."""
     records = [
+        (0, "R", "N", 0, 0, 0),
         (0, "A", "B", 100.25, 500, 1), (0, "A", "A", 100.5, 500, 2), (0, "A", "A", 101.0, 500, 3),
         (5, "A", "B", 100.5, 20, 4), (until, "C", "A", 100.5, 500, 2), (9, "A", "B", 99.0, 1, 5),
     ]  # fmt: skip

@@ -24,6 +24,7 @@ def test_an_order_in_a_snapshot_keeps_its_place_unless_it_grew(
     tmp_path, size, ahead, flags, has_clear
 ):
     records = [
+        (-1, "R", "N", "", 0, 0, 0),
         (0, "A", "B", 100.25, 500, 1, 0), (0, "A", "A", 100.5, 500, 2, 0),
         *[(5, "R", "N", "", 0, 0, flags)] * has_clear,
         (0, "A", "B", 100.25, size, 1, flags), (0, "A", "A", 100.5, 500, 2, flags),

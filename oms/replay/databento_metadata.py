@@ -1,0 +1,143 @@
+"""Reads the metadata of a DBN file, and finds the symbol of each record.
+
+Called by the readers of `mbo` and `mbp-10`. An instrument ID can have another symbol on each date.
+As in Databento's libraries, the date of a record is that of its `ts_recv` in UTC.
+"""
+
+import contextlib
+import io
+import struct
+from collections.abc import Iterator, Sequence
+from datetime import date, timedelta
+from typing import Final, NamedTuple
+
+import numpy as np
+import numpy.typing as npt
+
+from oms.replay.columns import Texts, encoded
+from oms.replay.databento import AS_CSV, SIGN
+from oms.replay.lobster import DAY_S, NS
+from oms.replay.refusal import choose_symbol, refusal
+
+_VERSIONS: Final = range(1, 4)
+_SCHEMA_AT: Final = 24  # after the sign, the version, the length and the name of the data set
+# The symbol types of the request and of the result, `ts_out`, and the length of a symbol.
+_OPTIONS: Final = struct.Struct("<42xBB?H")
+_OPTIONS_V1: Final = struct.Struct("<50xBB?")
+_SYMBOL_BYTES_V1: Final = 22
+_LISTS_AT: Final = 100
+_BY_ID: Final = 0  # the symbol type `instrument_id`
+_DAY_NS: Final = DAY_S * NS
+_ID_BITS: Final = 32
+
+
+class _Period(NamedTuple):
+    """The dates of a symbol have the form 20240314. The end is excluded."""
+
+    start: int
+    end: int
+    symbol: str
+
+
+class Symbols:
+    """The symbols of one file. A `wanted` symbol is preferred where an instrument has several."""
+
+    def __init__(self, name: str, wanted: Sequence[str | None]) -> None:
+        self._name, self._wanted = name, wanted
+        self.periods: dict[int, list[_Period]] = {}  # by instrument ID
+        self.stated: set[str] = set()  # the symbols that are mapped, or that were not found
+        self._seen: set[str] = set()
+
+    def of(self, records: npt.NDArray[np.void]) -> Texts:
+        """The symbol of each record, which is empty if it has none. Raises: SettingsError."""
+        keys = records["ts_recv"] // np.uint64(_DAY_NS) << np.uint64(_ID_BITS)
+        keys |= records["instrument_id"]
+        if (keys == keys[:1]).all():
+            distinct, codes = keys[:1], np.zeros(len(keys), np.intp)
+        else:
+            distinct, codes = np.unique(keys, return_inverse=True)
+        symbols = encoded([self._symbol(*divmod(key, 1 << _ID_BITS)) for key in distinct.tolist()])
+        return Texts(symbols.distinct, symbols.codes[codes])
+
+    def require_wanted(self) -> None:
+        """Reject a stated symbol without records, which must not rename another instrument."""
+        for symbol in self._wanted:
+            if symbol in self.stated:
+                choose_symbol(self._seen, symbol, self._name)
+
+    def _symbol(self, days_since_1970: int, instrument_id: int) -> str:
+        day = date(1970, 1, 1) + timedelta(days_since_1970)
+        number = day.year * 10_000 + day.month * 100 + day.day
+        periods = self.periods.get(instrument_id, ())
+        symbols = [one.symbol for one in periods if one.start <= number < one.end]
+        wanted = sorted({one for one in symbols if one in self._wanted})
+        if len(wanted) > 1:
+            why = f"{' and '.join(wanted)} are the same instrument on {day}"
+            raise refusal(self._name, why, "choose only one of these symbols")
+        symbol = (wanted or symbols or [""])[-1]
+        self._seen.add(symbol or str(instrument_id))
+        return symbol
+
+
+def schema_of(head: bytes) -> int:
+    """The number of the schema of a DBN file that begins so. That of `mbo` is 0."""
+    return int.from_bytes(head[_SCHEMA_AT:][:2], "little")
+
+
+def read_metadata(stream: io.BufferedReader, name: str, wanted: Sequence[str | None]) -> Symbols:
+    """Read up to the first record. Raises: SettingsError."""
+    head = stream.read(8)
+    described = stream.read(int.from_bytes(head[4:], "little"))
+    if len(described) < _LISTS_AT:
+        raise refusal(name, "the DBN file ends within its metadata", AS_CSV)
+    version = head[len(SIGN)]
+    if version not in _VERSIONS:
+        why = f"the DBN file has version {version}, and only versions 1 to {_VERSIONS[-1]} are read"
+        raise refusal(name, why, AS_CSV)
+    if version == 1:
+        type_in, type_out, has_send_times = _OPTIONS_V1.unpack_from(described)
+        width = _SYMBOL_BYTES_V1
+    else:
+        type_in, type_out, has_send_times, width = _OPTIONS.unpack_from(described)
+    if has_send_times:
+        raise refusal(name, "the records of the DBN file have the extra field `ts_out`", AS_CSV)
+    lists, symbols = _Lists(described[_LISTS_AT:], width), Symbols(name, wanted)
+    with contextlib.suppress(struct.error):  # The metadata may end before the mappings.
+        lists.skip(1)  # the definition of the schema
+        lists.skip(width)  # the requested symbols, which can stand for groups of instruments
+        symbols.stated.update(lists.texts())  # the symbols that were not found on some dates
+        symbols.stated.update(lists.texts())  # the symbols that were not found at all
+        for given, start, end, found in lists.mappings():
+            symbol, number = (given, found) if type_out == _BY_ID else (found, given)
+            if _BY_ID in (type_in, type_out) and symbol and number.isdigit():
+                symbols.periods.setdefault(int(number), []).append(_Period(start, end, symbol))
+                symbols.stated.add(symbol)
+    return symbols
+
+
+class _Lists:
+    """Reads the lists at the end of the metadata. Raises: struct.error at its end."""
+
+    def __init__(self, data: bytes, width: int) -> None:
+        self._stream = io.BytesIO(data)
+        self._text_layout = struct.Struct(f"{max(width, 1)}s")
+
+    def skip(self, width: int) -> None:
+        self._stream.read(self._number() * width)
+
+    def texts(self) -> list[str]:
+        return [self._text() for _ in range(self._number())]
+
+    def mappings(self) -> Iterator[tuple[str, int, int, str]]:
+        """Yield the given symbol, the start date, the end date and the result of each period."""
+        for _ in range(self._number()):
+            given = self._text()
+            for _ in range(self._number()):
+                yield given, self._number(), self._number(), self._text()
+
+    def _number(self) -> int:
+        return int(struct.unpack("<I", self._stream.read(4))[0])
+
+    def _text(self) -> str:
+        (text,) = self._text_layout.unpack(self._stream.read(self._text_layout.size))
+        return bytes(text).partition(b"\0")[0].decode("ascii", "replace")

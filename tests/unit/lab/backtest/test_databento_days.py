@@ -1,0 +1,251 @@
+"""A backtest follows what a Databento file states about its trades, symbols and gaps."""
+
+import random
+
+import numpy as np
+import pytest
+
+from oms.config import SettingsError
+from oms.lab import BacktestWarning, Market, ReplayWarning
+from oms.replay import databento, databento_levels
+from oms.replay.databento_gaps import FlaggedGaps
+from oms.replay.lobster import Kind
+from oms.replay.recording import read
+from tests.unit.replay.dbn_files import DATES, DAY_S, FLAGS, dbn_file, levels, order
+
+GAP, SNAPSHOT = FLAGS["F_MAYBE_BAD_BOOK"], FLAGS["F_SNAPSHOT"]
+MIDNIGHT = DAY_S // 2  # in seconds after noon
+
+
+def book(second, price=100, **fields):
+    """A cleared book, a bid, an ask, and a purchase from that ask."""
+    bid, ask = (second, "A", "B", price, 50, 1), (second, "A", "A", price + 1, 50, 2)
+    trade = [(second + 1, action, side, price + 1, 1, 2) for action, side in ("TB", "FA", "CA")]
+    return [order(*one, **fields) for one in [(second, "R"), bid, ask, *trade]]
+
+
+def level_book(second, price=100, **fields):
+    bids, asks = {price: 50}, {price + 1: 50}
+    return [
+        levels(second, "R", "N", None, 0, bids={}, asks={}, **fields),
+        levels(second, "A", "B", price, 50, bids=bids, asks=asks, **fields),
+        levels(second + 1, "T", "B", price + 1, 1, bids=bids, asks=asks, **fields),
+        levels(second + 1, "C", "A", price + 1, 1, bids=bids, asks={price + 1: 49}, **fields),
+    ]
+
+
+each_schema = pytest.mark.parametrize("book_at", [book, level_book], ids=["mbo", "mbp-10"])
+
+
+@pytest.fixture(params=[1, 100], ids=["a block for each record", "one block"])
+def _blocks(request, monkeypatch):
+    monkeypatch.setattr(databento, "BLOCK", request.param)
+    monkeypatch.setattr(databento_levels, "BLOCK", request.param)
+
+
+def unconfirmed_day(path, cause, **options):
+    with pytest.warns(ReplayWarning, match=cause):
+        day = Market.day(path, **options)
+    assert day.agreements[0].reproduced == day.agreements[0].executions > 0
+    assert not day.agreements[0].is_confirmed
+    return day
+
+
+def warnings_of_purchase(day, second):
+    """The warnings of a run that buys at this time after the first record."""
+
+    def buy(s):
+        s.step(seconds=second)
+        s.buy(None, 1)
+
+    with pytest.warns((ReplayWarning, BacktestWarning)):
+        run = day.backtest(buy)
+    assert run.summary.fills == 1
+    return run.warnings
+
+
+def test_a_trade_with_an_implied_order_fills_a_better_bid(tmp_path):
+    implied = [order(5, "T", "N", 100, 2), order(5, "F", "N", 100, 2, 1)]
+    day = Market.day(dbn_file(tmp_path, [*book(0), *implied, order(5, "M", "B", 100, 48, 1)]))
+
+    def bid_higher(s):
+        s.step(seconds=2)
+        s.buy(s.bid + 1, 1)
+
+    run = day.backtest(bid_higher)
+    assert (list(run.fills["price"]), run.warnings) == ([100.01], ())
+    assert (day.agreements[0].executions, day.agreements[0].is_confirmed) == (2, True)
+
+
+SIDELESS_TRADES = {  # Each fill has a price, a size and an order. Order 1 bids 100, and 2 asks 101.
+    "known orders": ([(100, 2, 1)], [], [(1, 2, 1)]),
+    "an unknown order first": ([(100, 1, 9), (100, 1, 1)], [], [(1, 1, 1), (1, 1, 9)]),
+    "an unknown order last": ([(100, 1, 1), (100, 1, 9)], [], [(1, 1, 1), (1, 1, 9)]),
+    "a cancel shows the side": ([(100, 2, 9)], [("C", "B", 100, 2, 9)], [(1, 2, 9)]),
+    "the ask is modified": ([(100, 2, 2), (100, 2, 1)], [("C", "A", 101, 2, 2)], [(1, 2, 1)]),
+}
+
+
+@pytest.mark.usefixtures("_blocks")
+@pytest.mark.parametrize("case", SIDELESS_TRADES)
+def test_a_fill_without_a_side_gets_that_of_its_order(tmp_path, case):
+    fills, changes, expected = SIDELESS_TRADES[case]
+    rows = [("T", "N", 100, 2), *(("F", "N", *one) for one in fills), *changes]
+    recording = read(dbn_file(tmp_path, [*book(0), *(order(5, *one) for one in rows)]))
+    executions = recording.messages[recording.messages["kind"] >= Kind.EXECUTE][1:]
+    assert executions[["direction", "size", "order_id"]].tolist() == expected
+    assert recording.faults == ()
+
+
+UNRESOLVED_TRADES = {
+    "an unknown order": [(5, "T", "N", 100, 2), (5, "F", "N", 100, 2, 9), (5, "C", "B", 100, 1, 1)],
+    "a fill at a better price": [(5, "T", "N", 99, 2), (5, "F", "N", 99, 2, 1)],
+    "an aggressor in a crossed book": [
+        (3, "A", "A", 100, 2, 3), (5, "T", "A", 100, 2), (5, "F", "B", 100, 2, 1),
+    ],
+    "a book that is crossed only within the event": [
+        (5, "A", "A", 100, 2, 3), (5, "T", "N", 100, 2), (5, "F", "N", 100, 2, 1),
+        (5, "C", "A", 100, 2, 3),
+    ],
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("case", UNRESOLVED_TRADES)
+def test_an_unresolved_trade_has_a_warning(tmp_path, case):
+    records = [*book(0), *(order(*one) for one in UNRESOLVED_TRADES[case])]
+    cause = "cannot be determined: 1, first at 2024-03-14 12:00:05"
+    (text,) = warnings_of_purchase(unconfirmed_day(dbn_file(tmp_path, records), cause), 2)
+    assert cause in text
+
+
+@each_schema
+@pytest.mark.usefixtures("_blocks")
+def test_a_fill_between_a_flagged_gap_and_the_next_snapshot_has_a_warning(tmp_path, book_at):
+    flagged, later = book_at(4, flags=GAP)[-1], book_at(6)[-1]
+    path = dbn_file(tmp_path, [*book_at(0), flagged, later, *book_at(10)])
+    day = unconfirmed_day(path, "F_MAYBE_BAD_BOOK.*after 2024-03-14 12:00:01")
+    for second, is_doubtful in ((0.5, False), (3, True), (9, True), (10.5, False)):
+        about_file, *about_fill = warnings_of_purchase(day, second)
+        assert "flagged a gap" in about_file
+        assert ["1 fill took place after a flagged gap" in text for text in about_fill] == (
+            [True] * is_doubtful
+        )
+
+
+def test_a_cached_day_keeps_its_flagged_gap(tmp_path):
+    path = dbn_file(tmp_path, [*book(0), order(5, "N", flags=GAP), order(6, "C", "B", 100, 1, 1)])
+    days = [unconfirmed_day(path, "flagged a gap", cache=tmp_path / "cache") for _ in range(2)]
+    converted, cached = (warnings_of_purchase(day, 5) for day in days)
+    assert cached == converted
+    assert len(cached) == 2
+
+
+def test_a_gap_leaves_the_other_instruments_confirmed(tmp_path):
+    records = [*book(0), *book(0, instrument_id=2), order(5, "N", flags=GAP)]
+    mappings = {"ONE": [(*DATES[:2], 1)], "TWO": [(*DATES[:2], 2)]}
+    path = dbn_file(tmp_path, records, mappings=mappings)
+    day = unconfirmed_day(path, "ONE.*flagged a gap", symbol=["ONE", "TWO"])
+    assert day.agreements[1].is_confirmed
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_the_gaps_equal_those_of_a_naive_model(seed):
+    chance, gaps = random.Random(seed), FlaggedGaps()
+    rows = [
+        (chance.choice([0, place, place]), chance.random() < 0.1, chance.random() < 0.2)
+        for place in range(1, 60)
+    ]
+    expected, is_in_gap, latest_ns = [], False, 0
+    for time_ns, is_flagged, is_restated in rows:
+        is_in_gap = is_flagged or (is_in_gap and not is_restated)
+        if is_in_gap and len(expected) % 2 == 0:
+            expected.append(latest_ns)
+        elif not is_in_gap and len(expected) % 2 and time_ns:
+            expected.append(time_ns)
+        latest_ns = time_ns or latest_ns
+    for block in np.array_split(np.array(rows), chance.randint(1, 40)):
+        gaps.add(block[:, 0], is_flagged=block[:, 1] == 1, is_restated=block[:, 2] == 1)
+    assert gaps.bounds()["time_ns"].tolist() == expected
+
+
+def test_a_file_without_a_snapshot_has_a_warning(tmp_path):
+    day = unconfirmed_day(dbn_file(tmp_path, book(0)[1:]), "without a snapshot")
+    (text,) = warnings_of_purchase(day, 0.5)
+    assert "older orders are missing; request the data from 00:00 UTC" in text
+
+
+@pytest.mark.usefixtures("_blocks")
+def test_a_fill_before_a_later_snapshot_has_a_warning(tmp_path):
+    snapshot = [one | {"flags": SNAPSHOT} for one in book(-60)[:3]]
+    path = dbn_file(tmp_path, [*book(0)[1:], *snapshot, *book(9)[3:]])
+    day = unconfirmed_day(path, "missing until 2024-03-14 12:00:10")
+    assert "before the first snapshot of XYZ at 12:00:10" in warnings_of_purchase(day, 9)[1]
+    assert len(warnings_of_purchase(day, 10.5)) == 1
+
+
+@pytest.mark.usefixtures("_blocks")
+@pytest.mark.parametrize(
+    "opening",
+    [
+        book(0)[:3],
+        [order(0, "N"), *book(0)[:3]],
+        [one | {"flags": SNAPSHOT} for one in book(-60)[1:3]],
+    ],
+    ids=["a cleared book", "a record without an effect first", "a snapshot without a clear"],
+)
+def test_a_file_that_begins_with_a_complete_book_is_confirmed(tmp_path, opening):
+    day = Market.day(dbn_file(tmp_path, [*opening, *book(0)[3:]]))
+    assert day.agreements[0].is_confirmed
+
+
+def rolling_file(folder, book_at, mappings):
+    """Instruments 1 and 2 trade before midnight, and 2 and 3 after it. ID n has the bid 100 n."""
+    records = [
+        record
+        for second, numbers in ((MIDNIGHT - 5, (1, 2)), (MIDNIGHT, (2, 3)))
+        for number in numbers
+        for record in book_at(second, 100 * number, instrument_id=number)
+    ]
+    periods = {
+        symbol: [(*DATES[:2], before), (*DATES[1:], after)]
+        for symbol, (before, after) in mappings.items()
+    }
+    return dbn_file(folder, sorted(records, key=lambda one: one["ts_recv"]), mappings=periods)
+
+
+def bids_of(recording):
+    messages = recording.messages
+    is_new_bid = (messages["kind"] == Kind.NEW) & (messages["direction"] > 0)
+    return (messages["price"][is_new_bid] // 10_000).tolist()
+
+
+@each_schema
+@pytest.mark.usefixtures("_blocks")
+@pytest.mark.parametrize(
+    ("symbol", "bids"), [("ES.c.0", [100, 200]), ("ES.c.1", [200, 300]), ("ES.v.0", [200])]
+)
+def test_a_symbol_follows_its_mapping_across_a_roll(tmp_path, book_at, symbol, bids):
+    mappings = {"ES.c.0": (1, 2), "ES.v.0": (2, 2), "ES.c.1": (2, 3)}
+    found = bids_of(read(rolling_file(tmp_path, book_at, mappings), symbol=symbol))
+    assert list(dict.fromkeys(found)) == bids
+
+
+def test_two_symbols_roll_in_one_backtest(tmp_path):
+    path = rolling_file(tmp_path, book, {"ES.c.0": (1, 2), "ES.c.1": (2, 3)})
+    day = Market.day(path, symbol=["ES.c.0", "ES.c.1"])
+    assert [(one.executions, one.is_confirmed) for one in day.agreements] == [(2, True)] * 2
+
+
+def test_two_chosen_symbols_cannot_be_one_instrument(tmp_path):
+    path = rolling_file(tmp_path, book, {"ES.c.0": (1, 2), "ES.v.0": (2, 2)})
+    with pytest.raises(SettingsError, match="are the same instrument on 2024-03-15"):
+        Market.day(path, symbol=["ES.c.0", "ES.v.0"])
+
+
+@each_schema
+def test_a_mapped_symbol_without_records_does_not_rename_another_instrument(tmp_path, book_at):
+    mappings = {"XYZ": [(*DATES[:2], 1)], "QUIET": [(*DATES[:2], 2)]}
+    with pytest.raises(
+        SettingsError, match="no orders for QUIET; the symbols in the file are: XYZ"
+    ):
+        read(dbn_file(tmp_path, book_at(0), mappings=mappings), symbol="QUIET")
