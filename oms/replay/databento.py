@@ -122,7 +122,7 @@ def _is_one_of(letters: npt.NDArray[np.uint8], allowed: str) -> Mask:
 
 
 def _events_of(records: npt.NDArray[np.void], actions: npt.NDArray[np.uint8], name: str) -> Events:
-    prices, is_order = records["price"], _is_one_of(actions, PRICED)
+    prices, is_order = records["price"].copy(), _is_one_of(actions, PRICED)
     has_price = (prices > 0) & (prices < _PRICE_END)
     if (is_order & (prices <= 0)).any():
         why = "the file has orders with a zero or negative price"
@@ -136,7 +136,9 @@ def _events_of(records: npt.NDArray[np.void], actions: npt.NDArray[np.uint8], na
     events = np.empty(len(records), EVENT)
     events["time_ns"] = np.where(has_time, records["ts_event"], 0)
     events["price"] = np.where(has_price, prices, 0)
-    for column in ("action", "side", "size", "order_id"):
+    for column in ("action", "side"):  # numpy copies integers faster than strings.
+        events[column].view(np.uint8)[:] = records[column].view(np.uint8)
+    for column in ("size", "order_id"):
         events[column] = records[column]
     return events
 
