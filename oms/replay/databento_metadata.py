@@ -1,7 +1,8 @@
 """Reads the metadata of a DBN file, and finds the symbol of each record.
 
 Called by the readers of `mbo` and `mbp-10`. An instrument ID can have another symbol on each date.
-As in Databento's libraries, the date of a record is that of its `ts_recv` in UTC.
+As in Databento's libraries, the date of a record is that of its `ts_recv` in UTC. An ID and a
+symbol that are mapped only to each other also belong together on the dates that the metadata omits.
 """
 
 import contextlib
@@ -44,9 +45,17 @@ class Symbols:
 
     def __init__(self, name: str, wanted: Sequence[str | None]) -> None:
         self._name, self._wanted = name, wanted
-        self.periods: dict[int, list[_Period]] = {}  # by instrument ID
-        self.stated: set[str] = set()  # the symbols that are mapped, or that were not found
+        self._periods: dict[int, list[_Period]] = {}  # by instrument ID
+        self._ids: dict[str, set[int]] = {}  # by symbol
         self._seen: set[str] = set()
+
+    def add_unresolved(self, symbols: Sequence[str]) -> None:
+        for symbol in symbols:
+            self._ids.setdefault(symbol, set())
+
+    def add_period(self, instrument_id: int, period: _Period) -> None:
+        self._periods.setdefault(instrument_id, []).append(period)
+        self._ids.setdefault(period.symbol, set()).add(instrument_id)
 
     def of(self, records: npt.NDArray[np.void]) -> Texts:
         """The symbol of each record, which is empty if it has none. Raises: SettingsError."""
@@ -62,14 +71,16 @@ class Symbols:
     def require_wanted(self) -> None:
         """Reject a stated symbol without records, which must not rename another instrument."""
         for symbol in self._wanted:
-            if symbol in self.stated:
+            if symbol in self._ids:
                 choose_symbol(self._seen, symbol, self._name)
 
     def _symbol(self, days_since_1970: int, instrument_id: int) -> str:
         day = date(1970, 1, 1) + timedelta(days_since_1970)
         number = day.year * 10_000 + day.month * 100 + day.day
-        periods = self.periods.get(instrument_id, ())
+        periods = self._periods.get(instrument_id, ())
         symbols = [one.symbol for one in periods if one.start <= number < one.end]
+        if not symbols and len({one.symbol for one in periods}) == 1:
+            symbols = [one.symbol for one in periods if self._ids[one.symbol] == {instrument_id}]
         wanted = sorted({one for one in symbols if one in self._wanted})
         if len(wanted) > 1:
             why = f"{' and '.join(wanted)} are the same instrument on {day}"
@@ -105,13 +116,12 @@ def read_metadata(stream: io.BufferedReader, name: str, wanted: Sequence[str | N
     with contextlib.suppress(struct.error):  # The metadata may end before the mappings.
         lists.skip(1)  # the definition of the schema
         lists.skip(width)  # the requested symbols, which can stand for groups of instruments
-        symbols.stated.update(lists.texts())  # the symbols that were not found on some dates
-        symbols.stated.update(lists.texts())  # the symbols that were not found at all
+        symbols.add_unresolved(lists.texts())  # the symbols that were not found on some dates
+        symbols.add_unresolved(lists.texts())  # the symbols that were not found at all
         for given, start, end, found in lists.mappings():
             symbol, number = (given, found) if type_out == _BY_ID else (found, given)
             if _BY_ID in (type_in, type_out) and symbol and number.isdigit():
-                symbols.periods.setdefault(int(number), []).append(_Period(start, end, symbol))
-                symbols.stated.add(symbol)
+                symbols.add_period(int(number), _Period(start, end, symbol))
     return symbols
 
 

@@ -167,7 +167,11 @@ def metadata_rows():
         ),
         Honored(
             "end_date", "A symbol no longer has an ID on this date.",
-            metadata(name_of, mappings={"XYZ": [(first - 1, first, 1)]}), None,
+            metadata(name_of, mappings={"XYZ": [(first - 1, first, 1), (first, second, 2)]}), None,
+        ),
+        Harmless(
+            "end_date", "A symbol with one ID is unambiguous on every date.",
+            metadata(mappings={"XYZ": [(first - 1, first, 1)]}),
         ),
     ]  # fmt: skip
     for records in (ORDERS, LEVELS):
@@ -413,13 +417,14 @@ def mbp_rows(write):
 def binary_rows(plain):
     last, own = partial(last_with, dbn_file, plain), plain[0]["rtype"]
     other, message = "It is not a record of the file's schema.", "not orders|not a plain `mbp-10`"
+    renaming = {"OLD": [(*DATES[:2], 1)], "NEW": [(*DATES[1:], 1)]}
+    arrived_later = [one | {"ts_recv": at(DAY_S)} for one in plain]
     rows = [
         Rejected("length", other, last(length=plain[0]["length"] + 2), message),
         Rejected("length", other, last(length=1), message),
         Honored(
             "ts_recv", "Its date selects the mapping of the symbol.",
-            changing(dbn_file, plain, [one | {"ts_recv": at(-DAY_S)} for one in plain], name_of),
-            None,
+            changing(partial(dbn_file, mappings=renaming), plain, arrived_later, name_of), "NEW",
         ),
     ]  # fmt: skip
     for name, number in RECORD_TYPES.items():
