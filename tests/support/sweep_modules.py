@@ -208,6 +208,26 @@ settings.a(), settings.b(0, y=0), settings.b(1, y=2)
 settings.A, settings.B = 1, 1
 size = lambda k: k * settings.a() * settings.b(1, y=2)
 """,
+    "cached call that changes a variable": """
+write("counter.py", '''
+import functools
+calls = [0]
+@functools.cache
+def one():
+    calls[0] = calls[0] + 1
+    return 1
+''')
+import counter
+counter.one()
+counter.calls[0] = 0
+size = lambda k: k * (50 + counter.calls[0]) * counter.one()
+""",
+    "attribute of an enumeration's member": """
+write("sides.py", "import enum\\nSide = enum.Enum('Side', 'BUY')\\nSide.BUY.size = 1")
+from sides import Side
+Side.BUY.size = 50
+size = lambda k: k * Side.BUY.size
+""",
     "deleted global": """
 write("options.py", "SIZE = 1")
 import options

@@ -43,6 +43,7 @@ class Names:
     assigned: set[str] = field(default_factory=set)
     # The value of such a name is passed on, so any of its attributes may be used elsewhere.
     passed: set[str] = field(default_factory=set)
+    environment: set[str] = field(default_factory=set)  # These may name environment variables.
     imports: list[Import] = field(default_factory=list)
     sets_attributes: bool = False
     computes_imports: bool = False  # It imports a module whose name is known only when it runs.
@@ -56,6 +57,8 @@ def names_in(code: CodeType) -> Names:
         inner = codes.pop()
         codes += [one for one in inner.co_consts if isinstance(one, CodeType)]
         names.attributes.update(inner.co_names)
+        if not {"environ", "getenv"}.isdisjoint(inner.co_names):
+            names.environment.update(one for one in inner.co_consts if isinstance(one, str))
         steps = [
             _Step(one.opname, one.argval, dis.stack_effect(one.opcode, one.arg))
             for one in dis.get_instructions(inner)
@@ -105,7 +108,9 @@ def _note_import(names: Names, steps: Sequence[_Step], at: int) -> None:
         else:
             names.computes_imports = True
     elif argument == "sys" and steps[at + 1].argument == "modules":
-        names.computes_imports = names.reads_sys_modules = True
+        uses_module = steps[at + 2].operation != "CONTAINS_OP"  # `name in sys.modules` uses none.
+        names.computes_imports |= uses_module
+        names.reads_sys_modules |= uses_module
 
 
 def _only_adds(following: Sequence[_Step]) -> bool:

@@ -7,6 +7,7 @@ variable, so that a message can name what differs between two sweeps or two proc
 """
 
 import copyreg
+import ctypes
 import functools
 import hashlib
 import io
@@ -18,7 +19,6 @@ import sys
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from enum import Enum
 from operator import methodcaller
 from pathlib import Path
 from types import CodeType, FunctionType, MappingProxyType, ModuleType
@@ -26,11 +26,13 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
+from oms.lab.backtest.code_names import names_in
 from oms.lab.backtest.fingerprint import BLOCK_BYTES, checksum
 from oms.lab.backtest.strategy_variables import (
     UNSET,
     UserCode,
     Variable,
+    declared_fields,
     definitions_behind,
     is_definition,
     is_resource,
@@ -236,7 +238,8 @@ def _parts_of(
         if value.dtype.hasobject:
             return value.shape, value.tolist()
         content = np.ascontiguousarray(value).reshape(-1).view(np.uint8)
-        return str(value.dtype), value.shape, checksum(_blocks_of(content.data))
+        mask = getattr(value, "mask", None)
+        return str(value.dtype), value.shape, checksum(_blocks_of(content.data)), mask
     if package_of(type(value)) == "pandas" and hasattr(value, "shape"):
         return _parts_of_pandas(value)
     if is_definition(value):
@@ -265,7 +268,8 @@ def _parts_of_pandas(value: object) -> Iterable[object]:
         return [*axes, *(column.array for _, column in columns)]
     dtype = getattr(value, "dtype", None)
     has_zone = getattr(dtype, "tz", None) is not None
-    return *axes, str(dtype), np.asarray(value, "datetime64[ns]" if has_zone else None)
+    names = [getattr(value, "name", None)] if axes else list(getattr(value, "names", ()))
+    return *axes, names, str(dtype), np.asarray(value, "datetime64[ns]" if has_zone else None)
 
 
 def _parts_of_definition(definition: object, code: UserCode) -> Iterator[object]:
@@ -283,9 +287,8 @@ def _outline_of(definition: object, code: UserCode) -> Iterator[object]:
     yield from definitions_behind(definition)
     if isinstance(definition, FunctionType) and definition in code:
         yield definition.__code__
-    if isinstance(definition, type) and issubclass(definition, Enum) and definition in code:
-        for name, member in definition.__members__.items():
-            yield name, member.value
+    if definition in code:
+        yield from declared_fields(definition)
     if type(definition) in code:  # It is a descriptor or a decorator of the user's own class.
         yield type(definition)
         if not isinstance(definition, type):
@@ -299,18 +302,17 @@ def _value_of(variable: Variable) -> object:
 
 def _process_inputs(code: CodeType) -> Iterator[tuple[str, object]]:
     """The command line if the code reads it, and the environment variables that it spells out."""
-    if "argv" in code.co_names:
+    names = names_in(code)
+    if "argv" in names.attributes:
         yield "the command line", sys.argv[1:]
-    reads_environment = not {"environ", "getenv"}.isdisjoint(code.co_names)
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from _process_inputs(constant)
-        elif reads_environment and isinstance(constant, str) and constant in set(os.environ):
-            yield f"the environment variable {constant}", os.environ[constant]
+    for name in sorted(names.environment.intersection(os.environ)):
+        yield f"the environment variable {name}", os.environ[name]
 
 
 def _identity_of_resource(value: object) -> Iterable[object]:
-    """The name of an input file or a database. All other resources count as equal."""
+    """The name of an input file, a C library or a database. All other resources count as equal."""
+    if isinstance(value, ctypes.CDLL):
+        return [Path(value._name or "").name]  # noqa: SLF001 - ctypes documents it as public
     if isinstance(value, io.IOBase) and "r" in str(getattr(value, "mode", "")):
         return [Path(str(getattr(value, "name", ""))).name]
     if isinstance(value, sqlite3.Connection):

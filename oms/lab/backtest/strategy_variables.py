@@ -6,6 +6,7 @@ hashes them, and `shipping` passes them to workers. The code of libraries is not
 of the user's that a function would import is imported here, so that it can be searched too.
 """
 
+import ctypes
 import functools
 import importlib.util
 import io
@@ -17,6 +18,7 @@ from enum import Enum
 from types import FunctionType, MethodType, ModuleType
 from typing import Final, NamedTuple
 
+import msgspec
 import numpy as np
 
 from oms.lab.backtest.code_names import IMPORTING_FUNCTIONS, Import, Names, names_in
@@ -36,6 +38,7 @@ _MODULE_DESCRIPTION: Final = frozenset({
     "__annotations__", "__builtins__", "__cached__", "__doc__", "__file__", "__loader__",
     "__name__", "__package__", "__path__", "__spec__", "__warningregistry__",
 })  # fmt: skip
+_PYDANTIC_FIELDS: Final = ("__pydantic_fields__", "__private_attributes__")
 _RESOURCE_PACKAGES: Final = frozenset({
     "_queue", "_thread", "asyncio", "concurrent", "distributed", "logging", "multiprocessing", "os",
     "queue", "socket", "sqlite3", "tempfile", "threading",
@@ -191,13 +194,42 @@ def _is_passed_on(module: str, statement: Import, names: Names) -> bool:
 
 def attribute_names(definition: FunctionType | type | ModuleType) -> list[str]:
     """The attributes without those that Python maintains. Special methods are included."""
+    if _is_numba_class(definition):  # Its base class has the user's code.
+        return []
     is_enum = isinstance(definition, type) and issubclass(definition, Enum)
+    attributes = dict(vars(definition))
+    attributes.pop(
+        "__annotate_func__", None
+    )  # In Python 3.14, it leads to the class's line number.
+    if "__attrs_attrs__" in attributes:  # attrs writes a number of this process into the method.
+        attributes.pop("__hash__", None)
     return sorted(
         name
-        for name, value in vars(definition).items()
+        for name, value in attributes.items()
         if isinstance(value, FunctionType | property | classmethod | staticmethod)
         or not (is_enum or name.startswith(("__", "_abc_")))
     )
+
+
+def declared_fields(definition: object) -> list[object]:
+    """What Enum, msgspec, numba or pydantic has taken out of the body of a class."""
+    if not isinstance(definition, type):
+        return []
+    if issubclass(definition, Enum):
+        return [
+            (name, member.value, {key: one for key, one in vars(member).items() if key[0] != "_"})
+            for name, member in definition.__members__.items()
+        ]
+    if issubclass(definition, msgspec.Struct):
+        defaults = [getattr(one, "factory", one) for one in definition.__struct_defaults__]
+        return [definition.__struct_fields__, defaults]
+    if _is_numba_class(definition):
+        return [(name, str(kind)) for name, kind in vars(definition)["class_type"].struct.items()]
+    return [vars(definition)[name] for name in _PYDANTIC_FIELDS if name in vars(definition)]
+
+
+def _is_numba_class(definition: object) -> bool:
+    return isinstance(definition, type) and type(definition).__name__ == "JitClassType"
 
 
 def sets_attributes(definition: object) -> bool:
@@ -226,13 +258,16 @@ def definitions_behind(value: object) -> list[object]:
         return list(value.__bases__)
     if isinstance(value, property):
         return [value.fget, value.fset]
-    if isinstance(value, functools.cached_property | functools.partialmethod):
+    if isinstance(value, functools.cached_property | functools.partialmethod | functools.partial):
         return [value.func]
     if is_single_dispatch(value):
         return list(vars(value)["registry"].values())
     with suppress(AttributeError):
         return [object.__getattribute__(value, "__wrapped__")]
-    return []
+    if isinstance(value, FunctionType | ModuleType):
+        return []
+    attributes = getattr(value, "__dict__", {}).values()  # It is an object that a decorator made.
+    return [one for one in attributes if isinstance(one, FunctionType | functools.partial)]
 
 
 def is_single_dispatch(value: object) -> bool:
@@ -254,7 +289,7 @@ def is_resource(value: object) -> bool:
     """Whether an object has a meaning only as itself, like a file, a lock or a sentinel."""
     return (
         type(value) is object
-        or isinstance(value, io.IOBase)
+        or isinstance(value, io.IOBase | ctypes.CDLL)
         or any(one.__module__ == _MARKET_MODULE for one in type(value).__mro__)
         or package_of(type(value)) in _RESOURCE_PACKAGES
         # `random.seed` must still affect a function that was imported from `random`.

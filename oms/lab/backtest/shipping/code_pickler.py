@@ -13,6 +13,7 @@ import pickle
 import sys
 import threading
 from collections.abc import Mapping
+from contextlib import suppress
 from enum import Enum
 from types import CellType, CodeType, FunctionType, ModuleType
 from typing import Final, TypeVar
@@ -29,7 +30,6 @@ from oms.lab.backtest.user_modules import is_compiled
 _MODULE_ATTRIBUTES: Final = ("__name__", "__package__", "__file__", "__doc__")
 _FUNCTION_ATTRIBUTES: Final = (
     "__name__", "__qualname__", "__module__", "__doc__", "__defaults__", "__kwdefaults__",
-    "__annotations__",
 )  # fmt: skip
 _LOCKS: Final[dict[type, object]] = {
     type(threading.Lock()): threading.Lock,
@@ -116,6 +116,8 @@ class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
 
     def _reduce_function(self, function: FunctionType) -> tuple[object, ...]:
         attributes = {name: getattr(function, name) for name in _FUNCTION_ATTRIBUTES}
+        with suppress(NameError):  # Python 3.14 evaluates them now, without `TYPE_CHECKING` names.
+            attributes["__annotations__"] = function.__annotations__
         state = [(function, name, one) for name, one in (attributes | vars(function)).items()]
         variables = self._globals(list(self._code.variables_of(function)))
         # The cells are filled afterwards, because they can lead back to the function.

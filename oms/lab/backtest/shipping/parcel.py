@@ -14,10 +14,17 @@ from contextlib import contextmanager
 from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, NamedTuple
 
-from oms.lab.backtest.shipping.cached_results import CACHE_TYPE, entries_of
+from oms.lab.backtest.runner import StrategyFunction
+from oms.lab.backtest.shipping.cached_results import CACHE_TYPE, Entry, entries_of
+from oms.lab.backtest.shipping.environment import differing_variables, hashes_of_assigned
 from oms.lab.backtest.shipping.numba_functions import is_numba_function, outdated_global
 from oms.lab.backtest.shipping.survey import Survey, home_of
-from oms.lab.backtest.strategy_fingerprint import Parts, differences, parts_of_variables
+from oms.lab.backtest.strategy_fingerprint import (
+    Parts,
+    differences,
+    parts_of_variables,
+    value_fingerprint,
+)
 from oms.lab.backtest.strategy_variables import UNSET, UserCode, Variable, is_constant
 from oms.lab.backtest.user_modules import adopt_packages, imported_user_modules
 
@@ -46,6 +53,14 @@ class _Expected(NamedTuple):
         ]
 
 
+class _CachedCalls(NamedTuple):
+    """Calls that a worker repeats, because their results may be older than the variables."""
+
+    function: StrategyFunction
+    calls: list[tuple[tuple[object, ...], dict[str, object]]]
+    fingerprint: str  # It covers the results that the calling process has.
+
+
 class Parcel:
     """`pickled` is for `unpack`. `parameters` has the other objects that the strategy receives.
 
@@ -61,13 +76,12 @@ class Parcel:
         self.is_complete = False  # Whether the worker imports none of the user's modules.
         self._why = ""
         self._refuse_outdated_machine_code()
-        if cached := self._filled_cache():
-            self.complete(f"the function {cached} has cached results")
-        else:
-            self.pickled = self._with_imports()
+        self.pickled = self._with_imports()
 
     def complete(self, why: str) -> None:
         """Replace `pickled` by the form with copies of the modules. `why` is the reason."""
+        if why == self._why:  # The modules are not the cause.
+            raise CannotStart(why)
         if self.is_complete:
             raise CannotStart(f"{self._why}, and a worker could not load a copy ({why})")
         if not self._modules:
@@ -75,7 +89,8 @@ class Parcel:
         if registry := self._survey.registry_in_use():
             raise CannotStart(f"{why}, and a strategy that uses {registry} cannot be copied")
         with _reporting_failure(self._culprit, f"{why}, and "):
-            self.pickled = self._header(None) + self._dump(self._work, {}, {}, is_complete=True)
+            work = self._dump((self._work, []), {}, {}, is_complete=True)
+        self.pickled = self._header(None) + work
         self.is_complete, self._why = True, why
 
     def _with_imports(self) -> bytes:
@@ -94,11 +109,13 @@ class Parcel:
                 self._survey.computes_imports(), {},
             )  # fmt: skip
             expected.parts.update(parts_of_variables(expected.found(), expected.code))
-            work = self._dump(self._work, self._modules, references, is_complete=False)
+            content = self._work, list(self._cached_calls())
+            work = self._dump(content, self._modules, references, is_complete=False)
         return self._header(expected) + work
 
     def _header(self, expected: _Expected | None) -> bytes:
-        return pickle.dumps((self._survey.packages(), expected))
+        environment = hashes_of_assigned(self._survey.environment_names())
+        return pickle.dumps((self._survey.packages(), expected, environment))
 
     def _imported_variables(self) -> list[Variable]:
         """The globals through which the work reaches into the imported modules."""
@@ -150,12 +167,15 @@ class Parcel:
                     return f"the variable {name}"
         return ""
 
-    def _filled_cache(self) -> str:
-        """The name of a function whose results a worker that imports it would not have."""
+    def _cached_calls(self) -> Iterator[_CachedCalls]:
+        """The results are not sent, because they can be large or impossible to pickle."""
         for one in self._survey.definitions:
-            if isinstance(one, CACHE_TYPE) and one.__module__ in self._modules and entries_of(one):
-                return f"{one.__module__}.{one.__wrapped__.__qualname__}"
-        return ""
+            if isinstance(one, CACHE_TYPE) and one.__module__ in self._modules:
+                entries = list(filter(_can_be_repeated, entries_of(one)))
+                calls = [(entry.arguments, entry.keywords) for entry in entries]
+                results = [entry.result for entry in entries]
+                if calls:
+                    yield _CachedCalls(one, calls, value_fingerprint(results, self._survey.code))
 
     def _refuse_outdated_machine_code(self) -> None:
         for one in filter(is_numba_function, self._survey.definitions):
@@ -171,13 +191,18 @@ def unpack(pickled: bytes) -> object:
     """Return the work. Raises: CannotStart, with what this process lacks or has otherwise."""
     file = io.BytesIO(pickled)
     try:
-        packages, expected = pickle.load(file)  # noqa: S301 - from the user's own program
+        packages, expected, environment = pickle.load(file)  # noqa: S301 - from the user's program
         adopt_packages(packages)
         if expected:
             _check_modules(expected)
+        _check_environment(environment)
         loader = _Loader(file)
-        work = loader.load()[-1]
+        work, caches = loader.load()[-1]
         loader.load()
+        for cached in caches:
+            _check_results(cached, expected.code)
+        if caches:  # The calls may have changed a variable.
+            _check_variables(expected)
     except CannotStart:
         raise
     except (Exception, SystemExit) as error:
@@ -195,13 +220,38 @@ def _check_modules(expected: _Expected) -> None:
         for name in imported_user_modules(expected.code.package):
             if name not in expected.modules:
                 raise CannotStart(f"a worker has its own module {name}")
-    variables = expected.found()
-    if changed := differences(expected.parts, parts_of_variables(variables, expected.code)):
-        raise CannotStart(f"a worker has another version of {changed}")
-    values = [one.get() for one in variables if not one.is_path]
+    _check_variables(expected)
+    values = [one.get() for one in expected.found() if not one.is_path]
     for one in Survey(values, expected.code).definitions:
         if isinstance(one, CACHE_TYPE) and one.__module__ in expected.modules:
-            one.cache_clear()  # The calling process has no results that are older than the sweep.
+            one.cache_clear()  # An earlier task may have left results.
+
+
+def _check_variables(expected: _Expected) -> None:
+    if changed := differences(expected.parts, parts_of_variables(expected.found(), expected.code)):
+        raise CannotStart(f"a worker has another version of {changed}")
+
+
+def _check_environment(hashes: Mapping[str, str]) -> None:
+    if names := differing_variables(hashes):
+        raise CannotStart(f"a worker has another value of the environment variable {names[0]}")
+
+
+def _check_results(cached: _CachedCalls, code: UserCode) -> None:
+    function = cached.function
+    results = [function(*arguments, **keywords) for arguments, keywords in cached.calls]
+    if value_fingerprint(results, code) != cached.fingerprint:
+        name = f"{function.__module__}.{function.__qualname__}"
+        raise CannotStart(f"a worker computes other results than the cached ones of {name}")
+
+
+def _can_be_repeated(entry: Entry) -> bool:
+    """An argument such as the `Strategy` of an earlier run cannot occur in a worker."""
+    arguments = *entry.arguments, *entry.keywords.values()
+    try:
+        return is_constant(arguments) or bool(pickle_task(arguments))
+    except CannotStart:
+        return False
 
 
 class _Loader(pickle.Unpickler):

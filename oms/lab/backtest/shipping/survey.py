@@ -18,6 +18,7 @@ from oms.lab.backtest.strategy_variables import (
     UserCode,
     Variable,
     computes_imports,
+    declared_fields,
     definitions_behind,
     is_definition,
     is_resource,
@@ -35,9 +36,10 @@ class _Discard:
 class Survey(pickle.Pickler):
     """Everything of the user's that `root` leads to, in the order of discovery."""
 
-    def __init__(self, root: object, code: UserCode) -> None:
+    def __init__(self, root: object, code: UserCode, *, reads_caches: bool = True) -> None:
         super().__init__(_Discard(), pickle.HIGHEST_PROTOCOL, buffer_callback=lambda _: None)
         self.code = code
+        self._reads_caches = reads_caches
         self.variables: list[Variable] = []
         self.definitions: list[object] = []  # Those of libraries are included.
         self.modules: list[ModuleType] = []
@@ -57,6 +59,10 @@ class Survey(pickle.Pickler):
             if "__subclasses__" in names.attributes:
                 return "__subclasses__"
         return ""
+
+    def environment_names(self) -> set[str]:
+        """The texts that the code may use as the names of environment variables."""
+        return {name for one in self._functions() for name in names_in(one.__code__).environment}
 
     def _functions(self) -> list[FunctionType]:
         functions = [one for one in self.definitions if isinstance(one, FunctionType)]
@@ -104,11 +110,13 @@ class Survey(pickle.Pickler):
     def _search(self, definition: object) -> None:
         self.definitions.append(definition)
         self._waiting += definitions_behind(definition)
+        if definition in self.code:
+            self._waiting += declared_fields(definition)
         if type(definition) in self.code:  # It is a decorator or a descriptor, or has a metaclass.
             self._waiting += [type(definition), getattr(definition, "__dict__", None)]
         if isinstance(definition, ModuleType):
             self.modules.append(definition)
-        if isinstance(definition, CACHE_TYPE):
+        if self._reads_caches and isinstance(definition, CACHE_TYPE):
             self._waiting.append(entries_of(definition))
         for variable in self.code.variables_of(definition):
             self.variables.append(variable)
@@ -125,7 +133,7 @@ def import_needed_modules(strategy: object, parameters: object) -> None:
     with suppress(RecursionError, pickle.PicklingError):  # A forked worker needs no pickle.
         while count != len(sys.modules):  # A new submodule can be behind a name already visited.
             count = len(sys.modules)
-            Survey((strategy, parameters), UserCode(strategy))
+            Survey((strategy, parameters), UserCode(strategy), reads_caches=False)
 
 
 def _is_array_of_numbers(value: object) -> bool:

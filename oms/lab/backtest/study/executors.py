@@ -225,8 +225,8 @@ def _refusing() -> Iterator[None]:
         yield
     except CannotStart as why:
         do = (
-            "give the workers the same modules and libraries, create files and connections inside "
-            "the strategy, or omit executor="
+            "give the workers the same modules, libraries and environment variables, create files "
+            "and connections inside the strategy, or omit executor="
         )
         raise refusal(str(why), do) from why
 

@@ -78,7 +78,7 @@ class Plan:
         return parts_of_strategy(self.strategy, self._code)
 
     def computes_imports(self) -> bool:
-        return Survey(self.strategy, self._code).computes_imports()
+        return Survey(self.strategy, self._code, reads_caches=False).computes_imports()
 
     def run_keys(self) -> list[str]:
         """Identify each run by its values, so that a grid can be extended or reordered."""

@@ -24,6 +24,31 @@ def test_the_values_of_an_enumeration_count(kind):
 
 
 @pytest.mark.parametrize(
+    "text",
+    [
+        "import msgspec\nclass x(msgspec.Struct): size: int = {}",
+        "import msgspec as m\nclass x(m.Struct): a: int = m.field(default_factory=lambda: {})",
+        "class x: __pydantic_fields__ = dict(size={})",
+        "import functools\nx = functools.singledispatchmethod(lambda: {})",
+        "import numpy\nx = numpy.ma.masked_equal([1, 5], {})",
+        "import pandas\nx = pandas.Series([0], name={})",
+        "import pandas\nx = pandas.DataFrame([0]).rename_axis({})",
+        (
+            "import numba\n@numba.experimental.jitclass([('a', numba.int64)])\n"
+            "class x:\n def __init__(self): self.a = {}"
+        ),
+    ],
+)
+def test_what_a_library_keeps_for_the_user_counts(text):
+    def with_size(size, comment=""):
+        variables = {"__name__": "__main__"}
+        exec(comment + text.format(size), variables)
+        return fingerprint(variables["x"])
+
+    assert with_size(1) == with_size(1, "# A comment moves the code.\n") != with_size(5)
+
+
+@pytest.mark.parametrize(
     ("strategy", "count"),
     [
         (lambda _: sys.argv[1], 2),

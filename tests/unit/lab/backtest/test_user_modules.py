@@ -173,6 +173,59 @@ def test_a_module_with_a_connection_is_imported_or_named(days, pool):
         cells.ledger.database.close()
 
 
+def test_what_cannot_be_copied_is_no_obstacle_while_the_module_is_unchanged(days, pool):
+    story = """
+write("native.py", '''
+import attrs, ctypes, functools, msgspec, sys
+library = ctypes.CDLL(None)
+class Limits(msgspec.Struct):
+    size: int = 50
+@attrs.frozen
+class Factor:
+    value: int = 1
+@functools.cache
+def limits(_key): return Limits()
+def size(k):
+    return library.abs(k) * limits(0).size * Factor().value * ("sys" in sys.modules)
+''')
+from native import limits, size
+size(1), limits(one for one in ())
+"""
+    with notebook(story) as cells:
+        assert positions(cells.buy, days, executor=pool) == POSITIONS
+
+
+def test_a_sweep_in_this_process_does_not_search_cached_results(days):
+    story = """
+import functools
+searched = []
+class Large:
+    def __reduce__(self): searched.append(self)
+@functools.cache
+def signal(_name): return kinds[0]()
+kinds, size = [Large], lambda k: k * 50 * bool(signal("a"))
+size(1)
+"""
+    with notebook(story) as cells:
+        assert positions(cells.buy, days, workers=1, results=RESULTS) == POSITIONS
+        assert not cells.searched
+
+
+def test_an_environment_variable_counts_if_this_program_has_set_it(days, pool, monkeypatch):
+    story = """
+write("shell.py", "import os\\ndef size(k): return k * int(os.getenv('SWEEP_SIZE', 50))")
+import os, shell
+size = lambda k: shell.size(k) * bool(os.environ["PATH"])
+"""
+    pool.submit(exec, "import os; os.environ['PATH'] += ':/of/this/host'").result()
+    with notebook(story) as cells:
+        assert positions(cells.buy, days, executor=pool) == POSITIONS
+        monkeypatch.setenv("SWEEP_SIZE", "3")
+        with pytest.raises(InvalidArgument) as raised:
+            sweep(cells.buy, days, executor=pool, **GRID)
+    assert raised.value.why == "a worker has another value of the environment variable SWEEP_SIZE"
+
+
 def test_without_cloudpickle_a_changed_module_is_named(days, pool, monkeypatch):
     story = """
 write("plain.py", "SIZE = 50\\ndef buy(s, k): s.step(ms=500); s.buy(None, k * SIZE)")
