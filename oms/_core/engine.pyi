@@ -25,7 +25,20 @@ from oms.messages.views import (
 class Engine:
     """Orders, risk, accounts and matching of a whole venue; empty until a genesis entry."""
 
-    def __init__(self) -> None: ...
+    def __init__(self, *, is_embedded: bool = False) -> None:
+        """Without memory, an engine aborts the process, unless it `is_embedded`.
+
+        An embedded engine raises MemoryError instead. It is then either unchanged or abandoned. It
+        reserves addresses for its orders and client order IDs as they grow, and pauses to do so.
+        Its events, snapshots and digests are the same.
+        """
+
+    def abandon(self) -> None:
+        """Release the state. Every further use except `restore` raises MemoryError."""
+
+    def require_state(self) -> None:
+        """Raise MemoryError if the engine was abandoned."""
+
     def apply(self, log_index: int, entry: bytes) -> int:
         """Apply one committed log entry. Raises: ValueError for a venue with rules that this
         program does not have; never because of other content.
@@ -255,9 +268,14 @@ class Seat:
     def is_step_over(self) -> bool:
         """Whether the event that the running step waits for has happened."""
 
-    keeps_commands: bool
+    def start_keeping(self, earlier_events: bytearray) -> None:
+        """Keep the commands from now on, and the outcomes of these events and of all later ones."""
+
     def kept_commands(self) -> bytes:
-        """The commands that have arrived while `keeps_commands` was set, as they were sent."""
+        """The commands that have arrived since `start_keeping`, as they were sent."""
+
+    def kept_outcomes(self) -> tuple[bytes, bytes]:
+        """The executions and the events that backtest/outcomes.pxi describes."""
 
     def resend(self, commands: bytes) -> None:
         """Queue the kept commands of a seat in another fork, with their times of arrival."""

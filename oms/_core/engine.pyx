@@ -49,10 +49,12 @@ include "views.pxi"
 include "usage.pxi"
 include "queue_places.pxi"
 include "directory_part.pxi"
+include "embedded.pxi"
 include "backtest/steps.pxi"
 include "backtest/play.pxi"
 include "backtest/sampling.pxi"
 include "backtest/seat.pxi"
+include "backtest/outcomes.pxi"
 include "backtest/strategy.pxi"
 include "backtest/strategy_calls.pxi"
 
@@ -86,11 +88,20 @@ cdef class Engine:
 
     cdef State state
 
-    def __cinit__(self):
+    def __cinit__(self, *, bint is_embedded=False):
         state_clear(&self.state)
+        self.state.room.is_embedded = is_embedded
 
     def __dealloc__(self):
         state_close(&self.state)
+
+    def abandon(self):
+        """Release the state, and refuse every further use except `restore`."""
+        abandon(&self.state)
+
+    def require_state(self):
+        """Raises: MemoryError if the engine was abandoned."""
+        require_state(&self.state)
 
     def apply(self, uint64_t log_index, bytes entry not None):
         """Apply one committed log entry. Raises: ValueError when it was applied before, or starts a
@@ -100,7 +111,7 @@ cdef class Engine:
             raise ValueError(
                 f"log_index {log_index} was applied: {self.state.numbers.applied_index} is the last"
             )
-        apply_entry(
+        apply_to(
             &self.state, log_index, <const uint8_t*>PyBytes_AS_STRING(entry),
             <uint64_t>PyBytes_GET_SIZE(entry),
         )
@@ -115,12 +126,16 @@ cdef class Engine:
         """Apply entries of a tape up to that time, or up to one that `stop_on` selects."""
         cdef const BatchHeader* header = next_entry(tape)
         cdef int found = 0
+        require_state(&self.state)
         tape.log, tape.has_log = bytearray() if log is None else log, log is not None
         tape.events = events
-        look_at_best(&self.state, tape)  # entries applied since may have changed them
-        while header != NULL and header.timestamp_ns <= until_ns and not found & stop_on:
-            found = play_next(&self.state, tape, header)
-            header = next_entry(tape)
+        try:
+            look_at_best(&self.state, tape)  # entries applied since may have changed them
+            while header != NULL and header.timestamp_ns <= until_ns and not found & stop_on:
+                found = play_next(&self.state, tape, header)
+                header = next_entry(tape)
+        except MemoryError:
+            fail_in_play(&self.state)
         if UNLIKELY(not self.state.numbers.has_genesis and self.state.numbers.rule_version != 0):
             raise ValueError(_unknown_rules(self.state.numbers.rule_version))
         return found & stop_on
@@ -146,6 +161,7 @@ cdef class Engine:
 
     @property
     def last_timestamp_ns(self):
+        require_state(&self.state)
         return self.state.numbers.last_timestamp
 
     @property
@@ -160,39 +176,38 @@ cdef class Engine:
     @property
     def next_due_ns(self):
         """When the next order expires or the next call ends; 0: none does."""
+        require_state(&self.state)
         return next_due_ns(&self.state)
 
     @property
     def open_orders(self):
         """Live orders in the venue."""
+        require_state(&self.state)
         return self.state.pool.live
 
     def digest(self):
         """Chained hash of all entries and their events. 64 bits."""
+        require_state(&self.state)
         return folded(self.state.numbers.lanes)
 
     def state_digest(self):
         """Hash of the canonical state; a full walk. 64 bits."""
-        return state_digest(&self.state)
+        return walk_with(&self.state, run_digest)
 
     def scrub_digest(self, uint64_t step):
         """Hash of a bounded slice of the canonical state; the steps cover all of it. 64 bits."""
+        require_state(&self.state)
         return scrub_digest(&self.state, step)
 
     def verify(self):
         """Walk every structure. Raises: AssertionError with the number of the broken promise."""
-        cdef int broken = broken_promise(&self.state)
+        cdef uint64_t broken = walk_with(&self.state, run_checks)
         if broken:
             raise AssertionError(f"promise {broken} of oms/_core/image/walk.pxd is broken")
 
     def snapshot(self):
         """The whole state, versioned and checksummed."""
-        cdef Writer writer
-        write_snapshot(&writer, &self.state)
-        try:
-            return _bytes_of(writer.words, <Py_ssize_t>(writer.count * sizeof(uint64_t)))
-        finally:
-            free(writer.words)
+        return snapshot_of(&self.state)
 
     def snapshot_beside(self, int file):
         """Start a process that writes the present `snapshot()` into a file. Returns its id."""
@@ -213,6 +228,7 @@ cdef class Engine:
         return process
 
     def usage(self):
+        require_state(&self.state)
         return _usage(&self.state)
 
     def join_pages(self):
@@ -228,12 +244,7 @@ cdef class Engine:
         cdef uint64_t size = <uint64_t>PyBytes_GET_SIZE(data)
         cdef uint64_t version = version_of(words, size)
         cdef uint32_t rule_version
-        cdef bint is_read
-        state_clear(&fresh)
-        avoid_huge_pages(is_short_lived)
-        is_read = read_snapshot(&fresh, words, size, NULL)
-        avoid_huge_pages(False)
-        if not is_read:
+        if not read_into(&fresh, data, self.state.room.is_embedded, is_short_lived):
             rule_version = fresh.numbers.rule_version
             state_close(&fresh)
             if rule_version and not has_rules(rule_version):
@@ -250,9 +261,11 @@ cdef class Engine:
 
     def directory(self):
         """All instruments, parties, sessions and settings."""
+        require_state(&self.state)
         return _whole_directory(&self.state)
 
     def directory_part(self, wanted not None):
+        require_state(&self.state)
         return _directory_part(&self.state, wanted)
 
     def account(self, uint32_t account_id, instrument_ids=None):
@@ -260,6 +273,7 @@ cdef class Engine:
         cdef State* state = &self.state
         cdef const Account* account
         cdef wide exposure
+        require_state(&self.state)
         if not has_account(state, account_id):
             return None
         account = &state.accounts[account_id]
@@ -289,9 +303,11 @@ cdef class Engine:
 
     def session_orders(self, uint32_t session_id):
         """Live orders of a session, in order of entry."""
+        require_state(&self.state)
         return [_order_view(&self.state, slot) for slot in _session_slots(&self.state, session_id)]
 
     def quantities_ahead(self, uint32_t session_id):
+        require_state(&self.state)
         return _quantities_ahead(&self.state, session_id)
 
     @property
@@ -299,6 +315,7 @@ cdef class Engine:
         return self.state.numbers.sweep_slot != 0
 
     def order_details(self):
+        require_state(&self.state)
         return [
             _order_details(&self.state, slot)
             for slot in range(1, self.state.pool.highest + 1)
@@ -318,6 +335,7 @@ cdef class Engine:
 
     def topic_seq(self, uint32_t account_id, uint32_t instrument_id):
         """The last number of an account's topic, or without one of an instrument's; 0: none."""
+        require_state(&self.state)
         if has_account(&self.state, account_id):
             return self.state.accounts[account_id].topic_seq
         if has_instrument(&self.state, instrument_id):
@@ -326,6 +344,7 @@ cdef class Engine:
 
     def book(self, uint32_t instrument_id, uint32_t depth):
         """The best levels of a book; None: there is no such instrument."""
+        require_state(&self.state)
         if not has_instrument(&self.state, instrument_id):
             return None
         return BookView(
@@ -337,6 +356,7 @@ cdef class Engine:
     def issued(self, instrument_ids):
         cdef State* state = &self.state
         cdef uint32_t i
+        require_state(&self.state)
         chosen = sorted(_existing(instrument_ids, state.numbers.instrument_count, False))
         return (
             {i: state.currencies[i].issued for i in range(1, state.currency_count + 1)},
@@ -348,6 +368,7 @@ cdef class Engine:
         cdef State* state = &self.state
         cdef const Position* position
         cdef uint32_t i
+        require_state(&self.state)
         shares_issued = {
             i: state.instruments[i].shares_issued
             for i in range(1, state.numbers.instrument_count + 1)

@@ -10,6 +10,7 @@
 #define _GNU_SOURCE /* mremap */
 #endif
 
+#include <errno.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,6 +35,8 @@ __attribute__((noreturn, cold, unused)) static void quorate_invariant_failed(
     fflush(stderr);
     abort();
 }
+
+#include "memory_guard.h"
 
 /* Call say(into, word) for each of the following words, in order. */
 #define QUORATE_EACH(say, into, ...)                                      \
@@ -221,13 +224,13 @@ __attribute__((unused)) static void *quorate_take(size_t bytes)
 {
     if (QUORATE_SANITIZED) {
         void *guarded = calloc(1, bytes);
-        INVARIANT(guarded != NULL);
+        quorate_require_memory(guarded != NULL);
         return guarded;
     }
     static size_t taken;
     char *pages = mmap(NULL, bytes + QUORATE_PAGE, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    INVARIANT(pages != MAP_FAILED);
+    quorate_require_memory(pages != MAP_FAILED);
     quorate_want_huge(pages, bytes + QUORATE_PAGE); /* all of it: a part could not be stretched */
     return pages + taken++ * QUORATE_LINES_APART * QUORATE_LINE % QUORATE_PAGE;
 }
@@ -236,8 +239,8 @@ __attribute__((unused)) static void quorate_release(void *pages, size_t bytes)
 {
     if (QUORATE_SANITIZED)
         free(pages);
-    else if (pages != NULL)
-        INVARIANT(munmap(quorate_page_of(pages), bytes + QUORATE_PAGE) == 0);
+    else if (pages != NULL) /* ENOMEM means that the process has too many mappings to split one. */
+        INVARIANT(munmap(quorate_page_of(pages), bytes + QUORATE_PAGE) == 0 || errno == ENOMEM);
 }
 
 #ifndef MREMAP_MAYMOVE
@@ -268,7 +271,7 @@ __attribute__((unused)) static void *quorate_stretch(void *pages, size_t before,
         return quorate_take(bytes);
     if (QUORATE_SANITIZED) {
         stretched = realloc(pages, bytes);
-        INVARIANT(stretched != NULL);
+        quorate_require_memory(stretched != NULL);
         if (bytes > before)
             memset((char *)stretched + before, 0, bytes - before); /* as the system does */
         return stretched;
@@ -277,7 +280,7 @@ __attribute__((unused)) static void *quorate_stretch(void *pages, size_t before,
     const size_t place = (size_t)((char *)pages - quorate_page_of(pages));
     stretched = mremap(quorate_page_of(pages), before + QUORATE_PAGE, bytes + QUORATE_PAGE,
                        MREMAP_MAYMOVE);
-    INVARIANT(stretched != MAP_FAILED);
+    quorate_require_memory(stretched != MAP_FAILED);
     quorate_want_huge(stretched, bytes + QUORATE_PAGE);
     return stretched + place;
 #else
@@ -289,7 +292,7 @@ __attribute__((unused)) static void *quorate_stretch(void *pages, size_t before,
 __attribute__((unused)) static void *quorate_grow(void *array, size_t bytes)
 {
     void *grown = realloc(array, bytes);
-    INVARIANT(grown != NULL);
+    quorate_require_memory(grown != NULL);
     return grown;
 }
 

@@ -4,7 +4,6 @@ oms/reference/corporate_actions.py has the rule. The work of a command grows wit
 accounts and with the instrument's orders, but not with the positions in other instruments.
 """
 
-from libc.stdlib cimport free
 from libc.string cimport memset
 
 from oms._core.admin.dividend_orders cimport Dividend, lower_orders
@@ -168,7 +167,7 @@ cdef inline uint8_t carry_out_action(State* state, const CorporateRecord* record
             pay_dividend(state, record, listed, count)
         else:
             delist(state, record, listed, count)
-    free(listed)
+    release_scratch(listed)
     return reason
 
 

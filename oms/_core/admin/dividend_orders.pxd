@@ -4,8 +4,6 @@ It runs while the instrument still has its old prices. oms/reference/dividend_or
 rule.
 """
 
-from libc.stdlib cimport calloc, free
-
 from oms._core.admin.order_list cimport Listed, put_back, restate, take_out
 from oms._core.books.link_table cimport Link, given_stop_of, leg_slots, link_of
 from oms._core.books.order_pool cimport (
@@ -48,10 +46,9 @@ cdef struct Lowered:
 cdef inline void lower_orders(
     State* state, const Dividend* dividend, const Listed* listed, uint32_t count
 ) noexcept nogil:
-    cdef Lowered* plans = <Lowered*>calloc(count + 1, sizeof(Lowered))
+    cdef Lowered* plans = <Lowered*>take_scratch(count + 1, sizeof(Lowered))
     cdef Top before
     cdef uint32_t i
-    INVARIANT(plans != NULL)
     for i in range(count):
         plans[i].slot = listed[i].slot
         plan_order(state, dividend, &plans[i])
@@ -66,7 +63,7 @@ cdef inline void lower_orders(
             place_order(state, dividend, &plans[i])
     for i in range(count):
         follow_link(state, dividend, plans[i].slot)
-    free(plans)
+    release_scratch(plans)
     if dividend.instrument.is_crossable:
         sums_forget(state, dividend.instrument_id)
     top_changed(state, dividend.instrument, dividend.instrument_id, &before)

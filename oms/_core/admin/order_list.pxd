@@ -4,7 +4,7 @@ It serves the commands that change all orders of an instrument that does not tra
 sequence of oms/reference/order_list.py.
 """
 
-from libc.stdlib cimport malloc, qsort
+from libc.stdlib cimport qsort
 
 from oms._core.books.order_book cimport book_link, book_unlink
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_HIDDEN, ORDER_PEG, ORDER_STOP, Order
@@ -28,9 +28,8 @@ cdef struct Listed:
 cdef inline Listed* list_orders(
     const State* state, uint32_t instrument_id, uint32_t* count
 ) noexcept nogil:
-    """Return at most MATCHES_MAX + 1 orders. The caller frees the list."""
-    cdef Listed* listed = <Listed*>malloc((MATCHES_MAX + 1) * sizeof(Listed))
-    INVARIANT(listed != NULL)
+    """Return at most MATCHES_MAX + 1 orders. The caller releases the scratch array."""
+    cdef Listed* listed = <Listed*>take_scratch(MATCHES_MAX + 1, sizeof(Listed))
     count[0] = find_orders(state, instrument_id, listed)
     return listed
 

@@ -5,8 +5,6 @@ no order delivers more than before or holds more cash than its account has. Orde
 converted are canceled first. All happens in one entry, so the number of live orders is limited.
 """
 
-from libc.stdlib cimport calloc, free
-
 from oms._core.admin.link_basis cimport convert_link_basis
 from oms._core.admin.order_list cimport Listed, list_orders, put_back, restate, take_out
 from oms._core.admin.scale_admin cimport is_shut, position_of
@@ -93,16 +91,15 @@ cdef inline uint8_t apply_split_shares(State* state, const SplitRecord* record) 
     its.new_shares = record.new_shares
     its.old_shares = record.old_shares
     combine_splits(&its)
-    found = <SplitOrder*>calloc(MATCHES_MAX + 1, sizeof(SplitOrder))
-    INVARIANT(found != NULL)
+    found = <SplitOrder*>take_scratch(MATCHES_MAX + 1, sizeof(SplitOrder))
     listed = list_orders(state, its.instrument_id, &count)
     for i in range(count):
         found[i].slot = listed[i].slot
-    free(listed)
+    release_scratch(listed)
     reason = REJECT_CAPACITY if count > MATCHES_MAX else why_not(state, &its, record)
     if reason == REJECT_NONE:
         split_all(state, &its, found, count)
-    free(found)
+    release_scratch(found)
     return reason
 
 

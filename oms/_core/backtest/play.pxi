@@ -67,7 +67,7 @@ cdef class Tape:
         self.takers, self.takens = {}, {}
         self.is_own = <uint8_t*>calloc(PLAYED_SESSIONS, 1)
         if self.is_own == NULL:
-            raise MemoryError
+            raise _lack_of_memory()
 
     def __dealloc__(self):
         PyBuffer_Release(&self.data)
@@ -113,9 +113,13 @@ cdef class Tape:
         self.is_own[min(session_id, PLAYED_SESSIONS - 1)] = 1
 
     def notice_entry(self, Engine engine not None):
-        if self.seat is not None:
-            read_events(self.seat)
-        look_at_best(&engine.state, self)
+        require_state(&engine.state)
+        try:
+            if self.seat is not None:
+                read_events(self.seat)
+            look_at_best(&engine.state, self)
+        except MemoryError:
+            fail_in_play(&engine.state)
 
     def is_taken_over(self, uint32_t session_id):
         return self.is_own[min(session_id, PLAYED_SESSIONS - 1)] != 0
@@ -184,6 +188,12 @@ cdef void date_by_update(Tape tape, int64_t* times_ns, uint64_t count) noexcept:
             times_ns[i] = began_ns
 
 
+cdef int fail_in_play(State* state) except -1:
+    """Abandon the state after a MemoryError, because the tape may be behind or ahead of it."""
+    abandon(state)
+    raise _lack_of_memory() from None
+
+
 cdef int play_next(State* state, Tape tape, const BatchHeader* header) except -1:
     """Apply the next entry and the marks that are due. Returns what `stop_on` can select."""
     cdef const Mark* marks = <const Mark*>tape.marks.buf
@@ -236,7 +246,7 @@ cdef int play_entry(State* state, Tape tape, const BatchHeader* header, bint is_
     entry.reserved[0] = max(entry.reserved[0], state.numbers.applied_index + 1)
     if is_recorded:
         older = look_at_records(state, tape, entry)
-    apply_entry(state, entry.reserved[0], <const uint8_t*>entry, size)
+    apply_to(state, entry.reserved[0], <const uint8_t*>entry, size)
     if older is not None:
         note_taken_numbers(state, tape, older)
     for i in range(state.buffer.count):

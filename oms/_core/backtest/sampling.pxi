@@ -18,13 +18,17 @@ def sample_tape(
     cdef Sample* rows = <Sample*>PyByteArray_AS_STRING(samples)
     cdef const BatchHeader* header = next_entry(tape)
     tape.log, tape.has_log, tape.events = bytearray(), False, bytearray()
-    while header != NULL:
-        while taken < count and rows[taken].time_ns < header.timestamp_ns:
-            take_sample(&engine.state, &rows[taken])
-            taken += 1
-        play_next(&engine.state, tape, header)
-        keep_outcomes(tape.events, tape.last_events)
-        header = next_entry(tape)
+    require_state(&engine.state)
+    try:
+        while header != NULL:
+            while taken < count and rows[taken].time_ns < header.timestamp_ns:
+                take_sample(&engine.state, &rows[taken])
+                taken += 1
+            play_next(&engine.state, tape, header)
+            keep_outcomes(tape.events, tape.last_events)
+            header = next_entry(tape)
+    except MemoryError:
+        fail_in_play(&engine.state)
     while taken < count and tape.at >= <uint64_t>tape.data.len:
         take_sample(&engine.state, &rows[taken])
         taken += 1

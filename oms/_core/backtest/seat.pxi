@@ -80,8 +80,10 @@ cdef class Seat:
     cdef uint32_t account_id
     cdef int64_t round_trip_ns, back_ns, first_id, order_count
     cdef Rows commands, sent, own_fills, recent, open_ids, best
-    cdef public bint keeps_commands  # Whether `run_alone` copies each command to `kept`.
-    cdef Rows kept
+    cdef bint is_keeping  # Whether the next three arrays are filled.
+    cdef Rows kept  # The commands that `run_alone` has applied.
+    cdef Rows executions, own_events  # See outcomes.pxi.
+    cdef uint32_t last_account_id  # That of the last execution in `own_events`.
     cdef readonly bint has_seen_trip  # Whether a daily limit has tripped any account.
     cdef uint64_t arrived  # The bytes of `commands` that have been applied.
     cdef int wake_on, woken, steps_after_end
@@ -118,6 +120,8 @@ cdef class Seat:
     def __dealloc__(self):
         free(self.commands.data)
         free(self.kept.data)
+        free(self.executions.data)
+        free(self.own_events.data)
         free(self.sent.data)
         free(self.own_fills.data)
         free(self.recent.data)
@@ -129,6 +133,16 @@ cdef class Seat:
 
     def fills(self):
         return PyByteArray_FromStringAndSize(<char*>self.own_fills.data, self.own_fills.size)
+
+    def start_keeping(self, bytearray earlier_events not None):
+        note_earlier_outcomes(self, earlier_events)
+        self.is_keeping = True
+
+    def kept_outcomes(self):
+        return (
+            _bytes_of(self.executions.data, self.executions.size),
+            _bytes_of(self.own_events.data, self.own_events.size),
+        )
 
     def kept_commands(self):
         return _bytes_of(self.kept.data, self.kept.size)
@@ -144,6 +158,7 @@ cdef class Seat:
         return next_command_ns(self)
 
     def take_command(self):
+        require_state(self.state)
         if self.arrived == self.commands.size:
             raise IndexError("no command is on its way")
         return _bytes_of(arriving_command(self), sizeof(CommandEntry))
@@ -154,21 +169,28 @@ cdef class Seat:
 
 cdef void* add_row(Rows* rows, uint64_t size) except NULL:
     """Append a row of zeros. The addresses of earlier rows may change."""
+    reserve_row(rows, size)
+    rows.size += size
+    return memset(rows.data + rows.size - size, 0, size)
+
+
+cdef inline int reserve_row(Rows* rows, uint64_t size) except -1:
+    """Make sure that the next `add_row` cannot fail."""
     cdef uint64_t capacity = 2 * rows.capacity + 64 * size
     cdef void* data
     if rows.size + size > rows.capacity:
         data = realloc(rows.data, capacity)
         if data == NULL:
-            raise MemoryError
+            raise _lack_of_memory()
         rows.data, rows.capacity = <uint8_t*>data, capacity
-    rows.size += size
-    return memset(rows.data + rows.size - size, 0, size)
+    return 0
 
 
 cdef int step_seat(Seat seat, int64_t duration_ns, int wake_on) except -1:
     """Let time pass; a duration of 0 has no limit. Returns whether the recording continues."""
     cdef int64_t until_ns = seat.clock.now_ns + duration_ns if duration_ns else TIMESTAMP_MAX
     PyErr_CheckSignals()
+    require_state(seat.state)
     if seat.failure is not None:
         raise seat.failure
     seat.recent.size = 0
@@ -181,13 +203,13 @@ cdef int step_seat(Seat seat, int64_t duration_ns, int wake_on) except -1:
         seat.tape.log, seat.tape.events = seat.host.open_log()
         seat.tape.has_log = True
         try:
-            run_alone(seat, until_ns)
+            run_or_abandon(seat, until_ns)
         finally:
             seat.host.close_log()
     else:
         if seat.tape.has_log or seat.tape.log is None:
             seat.tape.log, seat.tape.has_log, seat.tape.events = bytearray(), False, None
-        run_alone(seat, until_ns)
+        run_or_abandon(seat, until_ns)
     seat.wake_on = 0
     if next_entry(seat.tape) != NULL:
         return 1
@@ -198,6 +220,13 @@ cdef int step_seat(Seat seat, int64_t duration_ns, int wake_on) except -1:
             "leave the loop when it returns False, as in `while s.step(ms=100):`"
         )
     return 0
+
+
+cdef int run_or_abandon(Seat seat, int64_t until_ns) except -1:
+    try:
+        return run_alone(seat, until_ns)
+    except MemoryError:
+        return fail_in_play(seat.state)
 
 
 cdef int run_alone(Seat seat, int64_t until_ns) except -1:
@@ -215,7 +244,7 @@ cdef int run_alone(Seat seat, int64_t until_ns) except -1:
             play_without_commands(state, tape, due_ns)
             finish_work(state, tape)
         elif command_ns <= until_ns:
-            if seat.keeps_commands:
+            if seat.is_keeping:
                 memcpy(
                     add_row(&seat.kept, sizeof(CommandEntry)), seat.commands.data + seat.arrived,
                     sizeof(CommandEntry),
@@ -280,6 +309,8 @@ cdef int read_events(Seat seat) except -1:
     cdef uint64_t i
     for i in range(state.buffer.count):
         event = &state.buffer.events[i]
+        if is_outcome(event.kind) and seat.is_keeping:
+            note_outcome(seat, event)
         if event.kind == EVENT_TRADE or event.kind == EVENT_AUCTION_TRADE:
             add_print(seat, event, 0)
         elif event.kind == EVENT_ACCOUNT_TRIPPED:
@@ -355,7 +386,9 @@ cdef int book_new_fills(Seat seat) except -1:
     rows = PyByteArray_FromStringAndSize(
         <char*>seat.own_fills.data + seat.booked_size, seat.own_fills.size - seat.booked_size
     )
-    seat.booked_units, seat.booked_cash = seat.book_fills(rows, is_first=seat.booked_size == 0)
+    is_first = seat.booked_size == 0
+    seat.booked_size = 0  # If this call fails halfway, the next one begins again.
+    seat.booked_units, seat.booked_cash = seat.book_fills(rows, is_first=is_first)
     seat.is_booked, seat.booked_size = True, seat.own_fills.size
     return 0
 
@@ -400,8 +433,11 @@ cdef int64_t send_order(
 ) except -1:
     """Send a new order, and return its id. `side` is 1 or -1, and a price of 0 means market."""
     cdef int64_t id = seat.first_id + seat.order_count
-    cdef OrderRecord* record = add_command(seat, COMMAND_NEW_ORDER, id)
+    cdef OrderRecord* record
     cdef SentOrder* order
+    reserve_row(&seat.sent, sizeof(SentOrder))  # Without memory, nothing at all is sent.
+    reserve_row(&seat.open_ids, sizeof(int64_t))
+    record = add_command(seat, COMMAND_NEW_ORDER, id)
     record.account_id, record.instrument_id = seat.account_id, instrument_id
     record.side = SIDE_BUY if side > 0 else SIDE_SELL
     record.ord_type = TYPE_LIMIT if price else TYPE_MARKET
@@ -474,6 +510,7 @@ cdef uint64_t count_open(Seat seat) noexcept:
 cdef OrderRecord* add_command(Seat seat, uint8_t kind, int64_t id) except NULL:
     cdef uint64_t waiting = seat.commands.size - seat.arrived
     cdef CommandEntry* entry
+    require_state(seat.state)
     if seat.failure is not None:
         raise seat.failure
     if waiting >= UNDER_WAY_MAX * sizeof(CommandEntry):

@@ -103,22 +103,27 @@ cdef class Strategy:
 
     @property
     def bid(self):
+        require_state(self.seat.state)
         return best_ticks(self, BOOK_BIDS)
 
     @property
     def ask(self):
+        require_state(self.seat.state)
         return best_ticks(self, BOOK_ASKS)
 
     @property
     def mid(self):
+        require_state(self.seat.state)
         return mid_ticks(self)
 
     @property
     def position(self):
+        require_state(self.seat.state)
         return lots_held(self)
 
     @property
     def cash(self):
+        require_state(self.seat.state)
         return cash_of(self)
 
     @property
@@ -148,6 +153,7 @@ cdef class Strategy:
             ask sizes. The best level is first, and missing levels are 0. The next call overwrites
             the array, so copy it if you want to keep it.
         """
+        require_state(self.seat.state)
         fill_depth(self, whole(levels, "levels"))
         return self.levels
 
@@ -159,6 +165,7 @@ cdef class Strategy:
             `qty`. `side` is 1 if the buyer took liquidity, -1 if the seller did, and 0 in an
             auction.
         """
+        require_state(self.seat.state)
         return prints_of(self, False)
 
     def fills(self):
@@ -168,6 +175,7 @@ cdef class Strategy:
             An array with the fields `time_ns` (at the venue), `id` (the order), `side` (1 for a
             purchase and -1 for a sale), `price` and `qty`.
         """
+        require_state(self.seat.state)
         return prints_of(self, True)
 
     def left(self, order):
@@ -179,6 +187,7 @@ cdef class Strategy:
         Returns:
             The quantity, which is 0 once the order is filled, canceled or rejected.
         """
+        require_state(self.seat.state)
         return left_by_id(self, id_of(order))
 
     def ahead(self, order):
@@ -190,6 +199,7 @@ cdef class Strategy:
         Returns:
             The displayed quantity before the order at its price, or -1 if it is not in the book.
         """
+        require_state(self.seat.state)
         return ahead_by_id(self, id_of(order))
 
     def buy(self, price, qty, tif="DAY", bint post_only=False):
@@ -250,6 +260,7 @@ cdef class Strategy:
             TypeError: `price` or `qty` is not an integer.
             ValueError: An argument is out of range.
         """
+        require_state(self.seat.state)
         return keep_order(
             self, id_of(order), word_of(side, "side", _SIDES), whole(price, "price"),
             whole(qty, "qty"),
@@ -276,6 +287,8 @@ cdef class Strategy:
         return instrument_at(self, whole(key, "the index of an instrument"))
 
     def __repr__(self):
+        if self.seat.state.room.is_abandoned:
+            return f"<Strategy in {self.symbol}, whose market has run out of memory>"
         return f"<Strategy in {self.symbol}: position {self.position:+,}, cash {self.cash:,.2f}>"
 
     @property

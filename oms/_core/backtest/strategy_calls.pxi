@@ -24,7 +24,9 @@ cdef int64_t call_strategy(
     void* handle, int64_t call, int64_t a, int64_t b, int64_t c, int64_t d, int64_t e
 ) except 0x7FFFFFFFFFFFFFFF nogil:
     """Carry out a call of compiled code. The most frequent ones need no interpreter lock."""
-    if call == CALL_BID:
+    if UNLIKELY((<Strategy>handle).seat.state.room.is_abandoned):
+        return call_with_lock(handle, call, a, b, c, d, e)  # It raises the error.
+    elif call == CALL_BID:
         return best_ticks(<Strategy>handle, BOOK_BIDS)
     elif call == CALL_ASK:
         return best_ticks(<Strategy>handle, BOOK_ASKS)
@@ -39,6 +41,7 @@ cdef int64_t call_with_lock(
     """Floats are passed and returned as their bits."""
     cdef Strategy view = <Strategy>handle
     cdef Result value
+    require_state(view.seat.state)
     if call == CALL_STEP:
         value.whole = a
         return take_step(view, value.real, b, <int>c)

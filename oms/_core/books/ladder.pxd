@@ -52,6 +52,7 @@ cdef struct ChunkPool:
     uint32_t used
     uint32_t capacity
     uint32_t free_head
+    uint32_t open_capacity  # It differs from `capacity` only if the memory has run out in between.
 
 cdef struct LadderPart:
     uint32_t low
@@ -82,16 +83,17 @@ cdef struct FarPlace:
 cdef inline void chunks_double(ChunkPool* pool) noexcept nogil:
     cdef size_t before = pool.capacity
     cdef size_t after = before * 2 if before else 16
-    pool.capacity = <uint32_t>after
     pool.chunks = <Chunk*>stretch_pages(pool.chunks, before * sizeof(Chunk), after * sizeof(Chunk))
+    pool.capacity = <uint32_t>after
     pool.open = <uint64_t*>stretch_pages(
         pool.open, before * sizeof(uint64_t), after * sizeof(uint64_t)
     )
+    pool.open_capacity = <uint32_t>after
 
 
 cdef inline void chunks_close(ChunkPool* pool) noexcept nogil:
     release_pages(pool.chunks, <size_t>pool.capacity * sizeof(Chunk))
-    release_pages(pool.open, <size_t>pool.capacity * sizeof(uint64_t))
+    release_pages(pool.open, <size_t>pool.open_capacity * sizeof(uint64_t))
 
 
 cdef inline void chunk_clear_from(Chunk* chunk, uint32_t first) noexcept nogil:

@@ -1,7 +1,5 @@
 """Writes and reads what trading/day_basis.pxd needs to measure from the previous close."""
 
-from libc.stdlib cimport free
-
 from oms._core.image.digest_parties cimport PositionKey, sorted_positions
 from oms._core.image.reader cimport Reader, get, get_money, get_up_to
 from oms._core.image.writer cimport Writer, put
@@ -31,7 +29,7 @@ cdef inline void write_day_basis(Writer* writer, const State* state) noexcept no
         position = &state.positions.positions[keys[i].slot]
         if is_measured(state, position):
             put(writer, <uint64_t>day_cost_of(state, position))
-    free(keys)
+    release_scratch(keys)
     for match_id in range(first_trade(state), state.numbers.match_id + 1):
         for i in range(2):
             before = day_before(state, match_id, i)
@@ -60,7 +58,7 @@ cdef inline void read_day_basis(State* state, Reader* reader) noexcept nogil:
         position = &state.positions.positions[keys[i].slot]
         if is_measured(state, position):
             store_day(state, position, position.qty, get_money(reader))
-    free(keys)
+    release_scratch(keys)
     for match_id in range(first_trade(state), state.numbers.match_id + 1):
         for i in range(2):
             before = day_before(state, match_id, i)

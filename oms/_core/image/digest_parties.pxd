@@ -3,7 +3,7 @@
 Called by the digest and by the scrub.
 """
 
-from libc.stdlib cimport calloc, free, qsort
+from libc.stdlib cimport qsort
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.image.officer_image cimport hash_officer
@@ -82,12 +82,11 @@ cdef inline int compare_positions(const void* left, const void* right) noexcept 
 
 
 cdef inline PositionKey* sorted_positions(const State* state) noexcept nogil:
-    """Positions' slots by (account, instrument); the caller frees the array."""
+    """Positions' slots by (account, instrument); the caller releases the scratch array."""
     cdef const Position* position
     cdef uint32_t count = state.positions.count
     cdef uint32_t i
-    cdef PositionKey* keys = <PositionKey*>calloc(<size_t>count + 1, sizeof(PositionKey))
-    INVARIANT(keys != NULL)
+    cdef PositionKey* keys = <PositionKey*>take_scratch(<size_t>count + 1, sizeof(PositionKey))
     for i in range(count):
         position = &state.positions.positions[state.positions.made[i]]
         keys[i].key = <uint64_t>position.account_id << 32 | position.instrument_id
@@ -102,7 +101,7 @@ cdef inline void hash_positions(Hash* hash_, const State* state) noexcept nogil:
     take(hash_, state.positions.count)
     for i in range(state.positions.count):
         hash_position(hash_, state, &state.positions.positions[keys[i].slot])
-    free(keys)
+    release_scratch(keys)
 
 
 cdef inline void hash_position(

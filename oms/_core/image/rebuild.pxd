@@ -1,4 +1,4 @@
-"""Applies raised capacities between two entries.
+"""Applies raised capacities, or more room (state/room.pxd), between two entries.
 
 A snapshot has IDs instead of addresses, so the state is written and read again with the new sizes.
 That takes time in proportion to the state, and is the stated exception to bounded work. A failed
@@ -13,9 +13,17 @@ from oms._core.image.aside cimport end_aside, fork_aside
 from oms._core.image.restore cimport read_snapshot
 from oms._core.image.snapshot cimport Writer, write_snapshot
 from oms._core.layout.types cimport *
+from oms._core.state.room cimport Room, names_needed, orders_needed, room_for
 from oms._core.state.state cimport (
     Capacities, State, state_clear, state_close, trades_close, trades_open,
 )
+
+cdef struct Rebuilding:
+    const State* state
+    const Capacities* sizes
+    uint32_t commands
+    Writer writer
+    State* fresh
 
 
 cdef inline void apply_raised(State* state) noexcept nogil:
@@ -33,25 +41,51 @@ cdef inline void apply_raised(State* state) noexcept nogil:
     state.raised_currencies_max = 0
     state.is_raised = 0
     if needs_memory:
-        rebuild(state, &sizes)
+        require_memory(rebuild(state, &sizes, 0))
     else:
         state.capacities = sizes
 
 
-cdef inline void rebuild(State* state, const Capacities* sizes) noexcept nogil:
-    """Replace the state by an equal one with those sizes. The entry's events stay."""
-    cdef State* fresh = <State*>take_pages(sizeof(State))
-    cdef Writer writer
+cdef inline bint rebuild(State* state, const Capacities* sizes, uint32_t commands) noexcept nogil:
+    """Replace the state by an equal one with those sizes, and with room for so many commands.
+
+    The entry's events stay. Returns False, and changes nothing, if there is not enough memory.
+    """
+    cdef Rebuilding job
+    cdef bint is_built
+    memset(&job, 0, sizeof(Rebuilding))
+    job.state, job.sizes, job.commands = state, sizes, commands
+    is_built = guarded(build_copy, &job)
+    free(job.writer.words)
+    if is_built:
+        job.fresh.buffer, state.buffer = state.buffer, job.fresh.buffer
+        state_close(state)
+        memcpy(state, job.fresh, sizeof(State))
+    elif job.fresh != NULL:
+        state_close(job.fresh)
+    release_pages(job.fresh, sizeof(State))
+    return is_built
+
+
+cdef inline void build_copy(void* rebuilding) noexcept nogil:
+    cdef Rebuilding* job = <Rebuilding*>rebuilding
     cdef bint is_read
-    write_snapshot(&writer, state)
-    state_clear(fresh)
-    is_read = read_snapshot(fresh, writer.words, writer.count * sizeof(uint64_t), sizes)
+    job.fresh = <State*>take_pages(sizeof(State))
+    state_clear(job.fresh)
+    job.fresh.room = wanted_room(job.state, job.commands)
+    write_snapshot(&job.writer, job.state)
+    is_read = read_snapshot(
+        job.fresh, job.writer.words, job.writer.count * sizeof(uint64_t), job.sizes
+    )
     INVARIANT(is_read)
-    free(writer.words)
-    fresh.buffer, state.buffer = state.buffer, fresh.buffer
-    state_close(state)
-    memcpy(state, fresh, sizeof(State))
-    release_pages(fresh, sizeof(State))
+
+
+cdef inline Room wanted_room(const State* state, uint32_t commands) noexcept nogil:
+    """The room for twice the state's orders and IDs after so many commands."""
+    cdef Room room = state.room
+    room.orders = room_for(orders_needed(state.pool.highest, commands))
+    room.names = room_for(names_needed(state.order_names.highest, commands))
+    return room
 
 
 cdef inline int rehearse_beside(

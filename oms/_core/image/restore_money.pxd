@@ -9,6 +9,7 @@ from oms._core.admin.postings cimport is_money
 from oms._core.admin.risk_admin cimport wrong_of_rate
 from oms._core.books.order_pool cimport FeeTerms, Order
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_money, get_up_to
+from oms._core.image.restore_room cimport reserved_place
 from oms._core.layout.types cimport *
 from oms._core.state.ledger cimport Account, position_find
 from oms._core.state.limits cimport Limits, Recent
@@ -114,7 +115,7 @@ cdef inline void read_trades(State* state, Reader* reader) noexcept nogil:
             expect(reader, side.is_measured <= (state.numbers.rule_version >= RULES_BUST_REPLAY))
             expect(reader, side.fee_account_id <= state.numbers.account_count)
             expect(reader, session_of(state, side.session_id) != NULL)
-            expect(reader, side.name <= state.order_names.names_max)
+            reserved_place(state, reader, side.name)
             if not reader.is_sound or (
                 position_find(&state.positions, side.account_id, image.instrument_id) == 0
             ):

@@ -5,7 +5,6 @@ Called by the restore. Promises: an impossible order makes the snapshot unsound,
 structure.
 """
 
-from libc.stdlib cimport calloc, free
 from libc.string cimport memcpy
 
 from oms._core.admin.admin cimport is_within
@@ -24,6 +23,7 @@ from oms._core.checks.hidden cimport hidden_link
 from oms._core.checks.stop_terms cimport is_peg, is_stop, is_trailing, ratio_of
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_up_to
 from oms._core.image.restore_money cimport read_fee_terms
+from oms._core.image.restore_room cimport reserved_slot
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport FOLLOWED_BY_PEGS, FOLLOWED_BY_STOPS, Instrument, price_key
 from oms._core.state.ledger cimport ledger_hold, position_find
@@ -31,12 +31,11 @@ from oms._core.state.state cimport State, balance_of
 from oms._core.trading.peg_book cimport peg_link
 
 cdef inline void read_orders(State* state, Reader* reader) noexcept nogil:
-    cdef uint32_t highest = <uint32_t>get_up_to(reader, state.capacities.orders_max)
+    cdef uint32_t highest = reserved_slot(state, reader, get(reader))
     cdef uint32_t free_count = <uint32_t>get_up_to(reader, highest)
-    cdef uint8_t* is_seen = <uint8_t*>calloc(<size_t>highest + 1, 1)
+    cdef uint8_t* is_seen = <uint8_t*>take_scratch(<size_t>highest + 1, 1)
     cdef uint32_t before = 0
     cdef uint32_t slot, live, _i
-    INVARIANT(is_seen != NULL)
     state.pool.highest = highest
     for _i in range(free_count):
         slot = <uint32_t>get_up_to(reader, highest)
@@ -55,7 +54,7 @@ cdef inline void read_orders(State* state, Reader* reader) noexcept nogil:
             read_order(state, reader, is_seen)
             if not reader.is_sound:
                 break
-    free(is_seen)
+    release_scratch(is_seen)
 
 
 cdef inline void read_order(State* state, Reader* reader, uint8_t* is_seen) noexcept nogil:

@@ -8,7 +8,8 @@ present one and the text to echo. Promises: a snapshot with the id of a missing 
 from libc.string cimport memcpy
 
 from oms._core.books.order_pool cimport ORDER_HAS_ECHO, ORDER_NAMED
-from oms._core.image.reader cimport Reader, expect, get_block, get_up_to
+from oms._core.image.reader cimport Reader, expect, get, get_block, get_up_to
+from oms._core.image.restore_room cimport reserved_place
 from oms._core.image.writer cimport Writer, put, put_block
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport (
@@ -88,7 +89,7 @@ cdef inline void read_names(State* state, Reader* reader) noexcept nogil:
     cdef uint32_t* link = &names.free_head
     cdef uint32_t free_count = 0
     cdef uint32_t place
-    names.highest = <uint32_t>get_up_to(reader, names.names_max)
+    names.highest = reserved_place(state, reader, get(reader))
     names.looked_at = <uint32_t>get_up_to(reader, names.highest)
     place = <uint32_t>get_up_to(reader, names.highest)
     while place and free_count < names.highest:

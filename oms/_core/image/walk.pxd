@@ -5,8 +5,6 @@ no walk run after every entry in every build. Promises: reads only; returns 0, o
 first broken promise (the numbers are beside the checks).
 """
 
-from libc.stdlib cimport calloc, free
-
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport free_slots
 from oms._core.checks.gate cimport are_gates_right
@@ -29,13 +27,17 @@ cdef inline int broken_promise(State* state) noexcept nogil:
     cdef int broken
     if not state.numbers.has_genesis:
         return 0
-    sums.holds = <int64_t*>calloc(place_of(state, state.currency_count + 1, 0), sizeof(int64_t))
-    sums.exposures = <wide*>calloc(place_of(state, state.currency_count + 1, 0), sizeof(wide))
-    sums.live_of_accounts = <uint32_t*>calloc(
+    sums.holds = <int64_t*>take_scratch(
+        place_of(state, state.currency_count + 1, 0), sizeof(int64_t)
+    )
+    sums.exposures = <wide*>take_scratch(place_of(state, state.currency_count + 1, 0), sizeof(wide))
+    sums.live_of_accounts = <uint32_t*>take_scratch(
         <size_t>state.numbers.account_count + 1, sizeof(uint32_t)
     )
-    sums.live_orders = <uint32_t*>calloc(<size_t>state.numbers.session_count + 1, sizeof(uint32_t))
-    sums.positions = <Position*>calloc(position_slots(&state.positions), sizeof(Position))
+    sums.live_orders = <uint32_t*>take_scratch(
+        <size_t>state.numbers.session_count + 1, sizeof(uint32_t)
+    )
+    sums.positions = <Position*>take_scratch(position_slots(&state.positions), sizeof(Position))
     sums.orders = 0
     sums.levels = 0
     sums.timers = 0
@@ -44,8 +46,6 @@ cdef inline int broken_promise(State* state) noexcept nogil:
     sums.listed = 0
     sums.pegs = 0
     sums.linked = 0
-    INVARIANT(sums.exposures != NULL and sums.live_of_accounts != NULL)
-    INVARIANT(sums.holds != NULL and sums.live_orders != NULL and sums.positions != NULL)
     broken = 0 if are_gates_right(state) else 28
     if broken == 0:
         broken = broken_book(state, &sums)
@@ -57,11 +57,11 @@ cdef inline int broken_promise(State* state) noexcept nogil:
         broken = broken_ledger(state, &sums)
     if broken == 0:
         broken = broken_names(state)
-    free(sums.holds)
-    free(sums.live_orders)
-    free(sums.exposures)
-    free(sums.live_of_accounts)
-    free(sums.positions)
+    release_scratch(sums.holds)
+    release_scratch(sums.live_orders)
+    release_scratch(sums.exposures)
+    release_scratch(sums.live_of_accounts)
+    release_scratch(sums.positions)
     return broken
 
 
@@ -147,8 +147,7 @@ cdef inline int broken_ledger(const State* state, const Sums* sums) noexcept nog
     for i in range(1, state.numbers.instrument_count + 1):
         if state.instruments[i].balances != state.balances[state.instruments[i].currency_id]:
             return 37
-    shares = <int64_t*>calloc(<size_t>state.numbers.instrument_count + 1, sizeof(int64_t))
-    INVARIANT(shares != NULL)
+    shares = <int64_t*>take_scratch(<size_t>state.numbers.instrument_count + 1, sizeof(int64_t))
     for i in range(state.positions.count):
         position = &state.positions.positions[state.positions.made[i]]
         summed = &sums.positions[state.positions.made[i]]
@@ -166,5 +165,5 @@ cdef inline int broken_ledger(const State* state, const Sums* sums) noexcept nog
     for i in range(1, state.numbers.instrument_count + 1):
         if shares[i] != state.instruments[i].shares_issued:
             broken = 34
-    free(shares)
+    release_scratch(shares)
     return broken

@@ -4,8 +4,6 @@ Called by the walk over the state. Promises: reads only; returns 0, or the numbe
 broken promise.
 """
 
-from libc.stdlib cimport calloc, free
-
 from oms._core.books.order_pool cimport ORDER_HAS_ECHO, ORDER_NAMED
 from oms._core.events.known_names cimport has_id
 from oms._core.layout.types cimport *
@@ -16,13 +14,12 @@ from oms._core.state.state cimport State
 cdef inline int broken_names(const State* state) noexcept nogil:
     """Check that each id is found by its key, and that live orders and ids fit together."""
     cdef const OrderNames* names = &state.order_names
-    cdef uint32_t* held = <uint32_t*>calloc(<size_t>names.users_max + 1, sizeof(uint32_t))
+    cdef uint32_t* held = <uint32_t*>take_scratch(<size_t>names.users_max + 1, sizeof(uint32_t))
     cdef uint32_t place = names.free_head
     cdef uint32_t count = 0
     cdef uint32_t living = 0
     cdef uint32_t i
     cdef int broken = 0
-    INVARIANT(held != NULL)
     while place and count <= names.highest and names.names[place].owner == 0:
         count += 1
         place = names.names[place].chain
@@ -46,7 +43,7 @@ cdef inline int broken_names(const State* state) noexcept nogil:
             not state.pool.orders[i].flags & ORDER_NAMED or is_silent(&names.echoes[i])
         ):
             broken = 85
-    free(held)
+    release_scratch(held)
     return broken if broken or living == 0 else 84
 
 

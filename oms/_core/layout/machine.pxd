@@ -31,6 +31,10 @@ cdef extern from "machine.h" nogil:
     void release_pages "quorate_release"(void* pages, size_t size) noexcept
     void* stretch_pages "quorate_stretch"(void* pages, size_t before, size_t size) noexcept
     void* grow_array "quorate_grow"(void* array, size_t size) noexcept
+    void* take_scratch "quorate_take_scratch"(size_t count, size_t size) noexcept
+    void release_scratch "quorate_release_scratch"(void* array) noexcept
+    void require_memory "quorate_require_memory"(bint is_allocated) noexcept
+    bint guarded "quorate_guarded"(void (*work)(void*) noexcept nogil, void* job) noexcept
     const uint64_t MIX "QUORATE_MIX"
     const uint64_t PAIR "QUORATE_PAIR"
     const uint64_t U64_MAX "QUORATE_U64_MAX"

@@ -90,13 +90,15 @@ cdef struct OrderNames:
     uint32_t names_max
     uint32_t orders_max
     uint32_t users_max
+    uint32_t names_size  # This and the next differ from `names_max` only while the arrays grow.
+    uint32_t last_echoes_size
 
 
 cdef inline void order_names_open(
     OrderNames* names, uint32_t names_max, uint32_t orders_max, uint32_t users_max
 ) noexcept nogil:
     INVARIANT(sizeof(OrderName) == 96)
-    names.names_max = names_max
+    names.names_max = names.names_size = names.last_echoes_size = names_max
     names.orders_max = orders_max
     names.users_max = users_max
     names.names = <OrderName*>take_pages((<size_t>names_max + 1) * sizeof(OrderName))
@@ -109,10 +111,10 @@ cdef inline void order_names_open(
 
 
 cdef inline void order_names_close(OrderNames* names) noexcept nogil:
-    release_pages(names.names, (<size_t>names.names_max + 1) * sizeof(OrderName))
+    release_pages(names.names, (<size_t>names.names_size + 1) * sizeof(OrderName))
     release_pages(names.in_force, (<size_t>names.orders_max + 1) * sizeof(NameInForce))
     release_pages(names.echoes, (<size_t>names.orders_max + 1) * sizeof(Echo))
-    release_pages(names.last_echoes, (<size_t>names.names_max + 1) * sizeof(Echo))
+    release_pages(names.last_echoes, (<size_t>names.last_echoes_size + 1) * sizeof(Echo))
     release_pages(names.terms, (<size_t>names.names_max + 1) * sizeof(OrderTerms))
     release_pages(names.held, (<size_t>names.users_max + 1) * sizeof(uint32_t))
     chain_close(&names.index)
@@ -124,10 +126,12 @@ cdef inline void order_names_stretch(OrderNames* names, uint32_t names_max) noex
         names.names, (<size_t>names.names_max + 1) * sizeof(OrderName),
         (<size_t>names_max + 1) * sizeof(OrderName),
     )
+    names.names_size = names_max
     names.last_echoes = <Echo*>stretch_pages(
         names.last_echoes, (<size_t>names.names_max + 1) * sizeof(Echo),
         (<size_t>names_max + 1) * sizeof(Echo),
     )
+    names.last_echoes_size = names_max
     names.terms = <OrderTerms*>stretch_pages(
         names.terms, (<size_t>names.names_max + 1) * sizeof(OrderTerms),
         (<size_t>names_max + 1) * sizeof(OrderTerms),

@@ -33,6 +33,7 @@ from oms._core.state.movements cimport Movements, movements_close, movements_ope
 from oms._core.state.names cimport Names, names_close, names_open
 from oms._core.state.officer_values cimport OfficerValues
 from oms._core.state.order_names cimport OrderNames, order_names_close, order_names_open
+from oms._core.state.room cimport Room, reserved_size
 from oms._core.state.sessions cimport Session, WINDOW_WORDS
 from oms._core.state.state_parts cimport (
     ActOutcome, Copies, Currency, EndedName, FeeSchedule, History, KeyedPosting, Moving,
@@ -160,6 +161,7 @@ cdef struct State:
     uint32_t raised_currencies_max  # This and `raised` apply after this entry, unless they are 0.
     Capacities raised
     uint8_t is_raised  # One of those is not 0.
+    Room room  # It is not state.
 
 
 cdef inline size_t grants_size(const State* state) noexcept nogil:
@@ -188,20 +190,24 @@ cdef inline void state_clear(State* state) noexcept nogil:
 
 cdef inline void state_open(State* state, const Capacities* capacities) noexcept nogil:
     """Take the memory that a genesis asks for."""
+    cdef uint32_t orders = reserved_size(&state.room, state.room.orders, capacities.orders_max)
+    cdef uint32_t names = reserved_size(
+        &state.room, state.room.names, capacities.client_order_ids_max
+    )
     state.capacities = capacities[0]
-    pool_open(&state.pool, capacities.orders_max)
-    timers_open(&state.timers, capacities.orders_max)
-    calls_open(&state.calls, capacities.instruments_max, capacities.orders_max)
-    triggers_open(&state.triggers, capacities.orders_max, capacities.instruments_max)
-    pegs_open(&state.pegs, capacities.orders_max, capacities.instruments_max)
-    levels_open(&state.levels, capacities.orders_max, capacities.instruments_max)
+    pool_open(&state.pool, orders)
+    timers_open(&state.timers, orders)
+    calls_open(&state.calls, capacities.instruments_max, orders)
+    triggers_open(&state.triggers, orders, capacities.instruments_max)
+    pegs_open(&state.pegs, orders, capacities.instruments_max)
+    levels_open(&state.levels, orders, capacities.instruments_max)
     positions_open(
         &state.positions, capacities.positions_max, capacities.instruments_max,
         capacities.accounts_max,
     )
     key_table_open(&state.payment_keys, capacities.payment_keys_max)
-    chain_open(&state.index, capacities.orders_max)
-    links_open(&state.links, capacities.orders_max)
+    chain_open(&state.index, orders)
+    links_open(&state.links, orders)
     close_only_open(&state.close_only, capacities.accounts_max)
     state.dormant = <Dormant*>take_pages((<size_t>capacities.instruments_max + 1) * sizeof(Dormant))
     day_usage_open(&state.day_usage, capacities.accounts_max, &state.positions)
@@ -213,10 +219,7 @@ cdef inline void state_open(State* state, const Capacities* capacities) noexcept
     state.earlier_scales = <EarlierScales*>take_pages(
         (<size_t>capacities.instruments_max + 1) * sizeof(EarlierScales)
     )
-    order_names_open(
-        &state.order_names, capacities.client_order_ids_max, capacities.orders_max,
-        capacities.users_max,
-    )
+    order_names_open(&state.order_names, names, orders, capacities.users_max)
     state.copies.news = <uint32_t*>take_pages(
         (<size_t>capacities.accounts_max + 1) * sizeof(uint32_t)
     )
@@ -294,80 +297,82 @@ cdef inline void trades_close(State* state) noexcept nogil:
     release_pages(state.entry_fills, 2 * <size_t>state.trades_max * sizeof(EntryFill))
     release_pages(state.days_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
     release_pages(state.positions_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
+    # If the next `trades_open` fails halfway, the rest must not be released twice.
+    state.trades, state.movements.ring, state.traded_instruments = NULL, NULL, NULL
+    state.ended_names, state.entry_fills = NULL, NULL
+    state.days_before, state.positions_before = NULL, NULL
 
 
 cdef inline void state_close(State* state) noexcept nogil:
-    """Release all memory; the state is then as after `state_clear`."""
+    """Release all memory; the state is then as after `state_clear`.
+
+    The state may be half built or half changed, if the memory has run out.
+    """
+    cdef bint has_books = state.instruments != NULL and state.hidden_books != NULL
+    cdef uint32_t instrument_count = state.numbers.instrument_count if has_books else 0
     cdef uint32_t i
     buffer_close(&state.buffer)
-    if state.instruments != NULL:
-        for i in range(1, state.numbers.instrument_count + 1):
-            ladder_close(&state.instruments[i].book.ladders[0])
-            ladder_close(&state.instruments[i].book.ladders[1])
-            ladder_close(&state.hidden_books[i].ladders[0])
-            ladder_close(&state.hidden_books[i].ladders[1])
-        pool_close(&state.pool)
-        timers_close(&state.timers)
-        calls_close(&state.calls)
-        triggers_close(&state.triggers, state.numbers.instrument_count)
-        pegs_close(&state.pegs)
-        levels_close(&state.levels)
-        positions_close(&state.positions)
-        chain_close(&state.index)
-        links_close(&state.links)
-        close_only_close(&state.close_only)
-        release_pages(
-            state.dormant, (<size_t>state.capacities.instruments_max + 1) * sizeof(Dormant)
-        )
-        release_pages(state.officers, state.day_usage.accounts * sizeof(OfficerValues))
-        release_pages(
-            state.earlier_scales,
-            (<size_t>state.capacities.instruments_max + 1) * sizeof(EarlierScales),
-        )
-        day_basis_close(&state.day_basis)
-        day_usage_close(&state.day_usage)
-        order_names_close(&state.order_names)
-        release_pages(
-            state.copies.news, (<size_t>state.capacities.accounts_max + 1) * sizeof(uint32_t)
-        )
-        release_pages(
-            state.copies.accounts, (<size_t>state.capacities.accounts_max + 1) * sizeof(uint32_t)
-        )
-        identities_close(&state.identities)
-        names_close(&state.symbols)
-        names_close(&state.firms)
-        names_close(&state.user_names)
-        release_pages(
-            state.instruments,
-            (<size_t>state.capacities.instruments_max + 1) * sizeof(Instrument),
-        )
-        release_pages(
-            state.hidden_books, (<size_t>state.capacities.instruments_max + 1) * sizeof(Book)
-        )
-        release_pages(state.sessions, (<size_t>state.capacities.sessions_max + 1) * sizeof(Session))
-        for i in range(1, state.currency_count + 1):
-            release_pages(state.balances[i], accounts_size(state))
-        release_pages(
-            state.account_limits,
-            (<size_t>state.capacities.accounts_max + 1) * sizeof(Limits),
-        )
-        release_pages(
-            state.session_limits,
-            (<size_t>state.capacities.sessions_max + 1) * sizeof(Limits),
-        )
-        release_pages(state.recents, recents_size(state))
-        release_pages(state.groups, (<size_t>state.capacities.accounts_max + 1) * sizeof(uint32_t))
-        release_pages(
-            state.participants,
-            (<size_t>state.capacities.participants_max + 1) * sizeof(Participant),
-        )
-        release_pages(state.users, (<size_t>state.capacities.users_max + 1) * sizeof(User))
-        release_pages(state.grants, grants_size(state))
-        release_pages(state.windows, windows_size(state))
-        release_pages(state.keyed, POSTING_KEYS_MAX * sizeof(KeyedPosting))
-        release_pages(state.acts, ACT_KEYS_MAX * sizeof(ActOutcome))
-        key_table_close(&state.payment_keys)
-        trades_close(state)
+    for i in range(1, instrument_count + 1):
+        ladder_close(&state.instruments[i].book.ladders[0])
+        ladder_close(&state.instruments[i].book.ladders[1])
+        ladder_close(&state.hidden_books[i].ladders[0])
+        ladder_close(&state.hidden_books[i].ladders[1])
+    pool_close(&state.pool)
+    timers_close(&state.timers)
+    calls_close(&state.calls)
+    triggers_close(&state.triggers, instrument_count)
+    pegs_close(&state.pegs)
+    levels_close(&state.levels)
+    positions_close(&state.positions)
+    chain_close(&state.index)
+    links_close(&state.links)
+    close_only_close(&state.close_only)
+    release_pages(state.dormant, (<size_t>state.capacities.instruments_max + 1) * sizeof(Dormant))
+    release_pages(state.officers, state.day_usage.accounts * sizeof(OfficerValues))
+    release_pages(
+        state.earlier_scales,
+        (<size_t>state.capacities.instruments_max + 1) * sizeof(EarlierScales),
+    )
+    day_basis_close(&state.day_basis)
+    day_usage_close(&state.day_usage)
+    order_names_close(&state.order_names)
+    release_pages(state.copies.news, (<size_t>state.capacities.accounts_max + 1) * sizeof(uint32_t))
+    release_pages(
+        state.copies.accounts, (<size_t>state.capacities.accounts_max + 1) * sizeof(uint32_t)
+    )
+    identities_close(&state.identities)
+    names_close(&state.symbols)
+    names_close(&state.firms)
+    names_close(&state.user_names)
+    release_pages(
+        state.instruments,
+        (<size_t>state.capacities.instruments_max + 1) * sizeof(Instrument),
+    )
+    release_pages(state.hidden_books, (<size_t>state.capacities.instruments_max + 1) * sizeof(Book))
+    release_pages(state.sessions, (<size_t>state.capacities.sessions_max + 1) * sizeof(Session))
+    for i in range(1, state.currency_count + 1):
+        release_pages(state.balances[i], accounts_size(state))
+    release_pages(
+        state.account_limits,
+        (<size_t>state.capacities.accounts_max + 1) * sizeof(Limits),
+    )
+    release_pages(
+        state.session_limits,
+        (<size_t>state.capacities.sessions_max + 1) * sizeof(Limits),
+    )
+    release_pages(state.recents, recents_size(state))
+    release_pages(state.groups, (<size_t>state.capacities.accounts_max + 1) * sizeof(uint32_t))
+    release_pages(
+        state.participants,
+        (<size_t>state.capacities.participants_max + 1) * sizeof(Participant),
+    )
+    release_pages(state.users, (<size_t>state.capacities.users_max + 1) * sizeof(User))
+    release_pages(state.grants, grants_size(state))
+    release_pages(state.windows, windows_size(state))
+    release_pages(state.keyed, POSTING_KEYS_MAX * sizeof(KeyedPosting))
+    release_pages(state.acts, ACT_KEYS_MAX * sizeof(ActOutcome))
+    key_table_close(&state.payment_keys)
+    trades_close(state)
     state_clear(state)
 
 

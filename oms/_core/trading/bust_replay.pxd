@@ -4,8 +4,6 @@ One pass corrects all accounts, so the work depends on the number of steps and n
 recipients. oms/reference/bust_replay.py has the rule, which applies from version 11 on.
 """
 
-from libc.stdlib cimport calloc, free
-
 from oms._core.layout.types cimport *
 from oms._core.state.day_basis_table cimport DayBasis
 from oms._core.state.day_usage cimport has_day_limit, set_day_due, skip_realised
@@ -50,8 +48,7 @@ cdef inline uint8_t replay_without(State* state, const TradeRecord* busted) noex
     cdef uint32_t account_id
     cdef Replay replay
     replay.busted = busted
-    replay.accounts = <Replayed*>calloc(state.numbers.account_count + 1, sizeof(Replayed))
-    INVARIANT(replay.accounts != NULL)
+    replay.accounts = <Replayed*>take_scratch(state.numbers.account_count + 1, sizeof(Replayed))
     replay.last_price = busted.price_before
     replay.reference_price = state.instruments[busted.instrument_id].reference_price
     replay.uncorrected = 0
@@ -69,7 +66,7 @@ cdef inline uint8_t replay_without(State* state, const TradeRecord* busted) noex
     for account_id in range(1, state.numbers.account_count + 1):
         if is_followed(&replay.accounts[account_id]):
             finish_replay(state, &replay, account_id)
-    free(replay.accounts)
+    release_scratch(replay.accounts)
     return replay.uncorrected
 
 

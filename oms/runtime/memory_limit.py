@@ -1,0 +1,102 @@
+"""Turns a lack of memory into a MemoryError that names the process's limit.
+
+Called by an embedded engine and by the entry points of the lab. Only a refusal by the system can be
+reported. If a container's limit or the host's memory is exceeded, the kernel ends the process.
+"""
+
+import errno
+import gc
+import resource
+import traceback
+from collections.abc import Callable
+from types import TracebackType
+from typing import Final
+
+_MIB: Final = 1 << 20
+_LIMITS: Final = (
+    (resource.RLIMIT_AS, "address space", "ulimit -v"),
+    (resource.RLIMIT_DATA, "data segment", "ulimit -d"),
+)
+_READ: Final = "docs/backtesting.md, Memory"
+_LACK: Final = "not enough memory"
+_ABANDONED: Final = "this market cannot be used, because it ran out of memory while it was changing"
+# Libraries report a lack of memory with these texts, in exceptions of other types.
+_SIGNS: Final = (
+    "failed to map segment from shared object",
+    "cannot map zero-fill pages",
+    "Cannot allocate memory",
+    "Allocation error",
+)
+
+
+def lack_of_memory() -> MemoryError:
+    """Return the error for an allocation that has just failed."""
+    return MemoryError(f"{_LACK}: {_cause_and_remedy()}")
+
+
+def abandoned_market() -> MemoryError:
+    """Return the error for the use of an engine that has released its state."""
+    return MemoryError(f"{_ABANDONED}: {_cause_and_remedy()}")
+
+
+def _cause_and_remedy() -> str:
+    limits = [
+        f"the {what} of this process is limited to {size // _MIB:,} MiB (`{command}`)"
+        for number, what, command in _LIMITS
+        if (size := resource.getrlimit(number)[0]) != resource.RLIM_INFINITY
+    ]
+    cause = " and ".join(limits) or "the system has refused an allocation"
+    remedy = "raise the limit" if limits else "use a host with more memory"
+    return f"{cause}; {remedy}, or keep fewer days and runs ({_READ})"
+
+
+def report_lack_of_memory(error: BaseException, abandon: Callable[[], None] | None = None) -> None:
+    """Handle an exception if it reports a lack of memory. The caller then raises it again.
+
+    `abandon` disables an object that may be half changed. The variables of the failed calls are
+    released, because a notebook keeps the last traceback, which would hold their memory.
+
+    Raises:
+        MemoryError: The exception reports a lack of memory, but does not name the limit.
+    """
+    if not is_lack_of_memory(error):
+        return
+    if abandon is not None:
+        abandon()
+    earlier: BaseException | None = error
+    while earlier is not None and is_lack_of_memory(earlier):
+        traceback.clear_frames(earlier.__traceback__)
+        earlier = earlier.__context__
+    gc.collect()
+    if not str(error).startswith((_LACK, _ABANDONED)):
+        raise lack_of_memory() from error
+
+
+def is_lack_of_memory(error: BaseException | None) -> bool:
+    """Whether an exception of any type, or its cause, reports that memory was refused."""
+    if not isinstance(error, Exception):
+        return False
+    if isinstance(error, OSError) and error.errno == errno.ENOMEM:
+        return True
+    if isinstance(error, MemoryError) or any(sign in str(error) for sign in _SIGNS):
+        return True
+    return error.__cause__ is not error and is_lack_of_memory(error.__cause__)
+
+
+class ReportingMemory:
+    """A context that passes its exception to `report_lack_of_memory`.
+
+    Unlike a decorator, it adds no frame to the stack, by which warnings find the user's line.
+    """
+
+    def __init__(self, abandon: Callable[[], None] | None = None) -> None:
+        self._abandon = abandon
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(
+        self, _kind: object, error: BaseException | None, _trace: TracebackType | None
+    ) -> None:
+        if error is not None:
+            report_lack_of_memory(error, self._abandon)
