@@ -30,6 +30,7 @@ from oms.lab.user_path import user_path
 from oms.lab.venue import Venue, open_venue
 from oms.lab.wire import Wire, read_latency
 from oms.messages.views import AccountView, BookView, print_with_scale
+from oms.runtime.memory_limit import ReportingMemory
 from oms.testvenue.faults.queue import FaultQueue
 from oms.testvenue.price_paths.interface import PricePaths
 
@@ -74,6 +75,8 @@ class Market(FaultInjection):
         InvalidConfiguration: The configuration is invalid, or the simulated traders cannot trade
             one of its instruments.
         ValueError: `latency_ms` or `robots` is out of range.
+        MemoryError: The system has refused memory. Any method can raise this error. If the market
+            was changing at that moment, all later calls raise it too.
     """
 
     _saved_description: Description | None = None  # of the log that the market was opened from
@@ -99,11 +102,12 @@ class Market(FaultInjection):
             check_robots(self.config)
             self.config = with_logins(self.config)
         self._latency = read_latency(latency_ms)
-        venue = open_venue(self.config)
-        self._use_venue(venue)
-        if robots:
-            crowd = make_a_market(venue, self.config, self.client, rate=robots, seed=seed)
-            self._paths = PricePaths(LabPaths(venue, crowd))
+        with ReportingMemory():
+            venue = open_venue(self.config)
+            self._use_venue(venue)
+            if robots:
+                crowd = make_a_market(venue, self.config, self.client, rate=robots, seed=seed)
+                self._paths = PricePaths(LabPaths(venue, crowd))
 
     def _use_venue(self, venue: Venue) -> None:
         self._venue = venue
@@ -187,15 +191,17 @@ class Market(FaultInjection):
             QuorateError: The file cannot be read, does not contain `symbol`, or does not cover the
                 time `at`.
             ValueError: `latency_ms` is out of range.
+            MemoryError: The system has refused memory, for example because of `ulimit -v`.
         """
-        from oms.lab.backtest.read_day import read_day  # noqa: PLC0415 - it is a market itself
+        with ReportingMemory():
+            from oms.lab.backtest.read_day import read_day  # noqa: PLC0415 - it is a market itself
 
-        return read_day(
-            recording, symbol=symbol, latency_ms=latency_ms, at=at, tick=tick, time_zone=time_zone,
-            maker_bps=maker_bps, taker_bps=taker_bps, lot=lot, multiplier=multiplier,
-            inverse=inverse, maker_fee=maker_fee, taker_fee=taker_fee, cache=cache,
-            progress=progress, **options,
-        )  # fmt: skip
+            return read_day(
+                recording, symbol=symbol, latency_ms=latency_ms, at=at, tick=tick,
+                time_zone=time_zone, maker_bps=maker_bps, taker_bps=taker_bps, lot=lot,
+                multiplier=multiplier, inverse=inverse, maker_fee=maker_fee, taker_fee=taker_fee,
+                cache=cache, progress=progress, **options,
+            )  # fmt: skip
 
     def client(
         self, user: str = GUEST, *, from_seq: int = 1, strict_prices: bool = False
@@ -416,7 +422,8 @@ class Market(FaultInjection):
         if isinstance(order, BlockingOrder):
             refused = order.urn, order.client.session.user  # a refused order has no other number
             order, user = (order.order_id, "") if order.order_id else refused
-        return explain(KeptLog(self._venue), str(order), user, self.log_description())
+        with ReportingMemory():
+            return explain(KeptLog(self._venue), str(order), user, self.log_description())
 
     def log_description(self) -> Description:
         """The facts that a reader needs in addition to the log's entries.
@@ -498,7 +505,8 @@ class Market(FaultInjection):
             connected clients and no running simulated traders.
         """
         fork = copy(self)
-        fork._use_venue(self._venue.fork())  # noqa: SLF001 - it is of this class
+        with ReportingMemory():
+            fork._use_venue(self._venue.fork())  # noqa: SLF001 - it is of this class
         return fork
 
     def save(self, path: Path | str) -> None:
@@ -538,7 +546,8 @@ class Market(FaultInjection):
         """
         from oms.lab.past_market import PastMarket  # noqa: PLC0415 - it is a market itself
 
-        return PastMarket(user_path(log), at)
+        with ReportingMemory():
+            return PastMarket(user_path(log), at)
 
     def connect(self, _address: tuple[str, int], *, has_others: bool) -> Wire:
         """Open an in-memory connection. The client library calls this instead of opening a socket.

@@ -70,7 +70,7 @@ class Past:
             deque(LogFile(path).entries(), 0)  # its error names the damaged entry
             raise
         self.first_ns = Tape(self.data).next_ns
-        self._last = Engine()
+        self._last = Engine(is_embedded=True)
         self._last.restore(self._moments[-1].state)
 
     def moment_ns(self, at: str) -> int:
@@ -84,7 +84,7 @@ class Past:
         def events_before() -> bytearray:
             events, before = bytearray(), Tape(self.data)
             before.end = tape.at
-            Engine().play(before, FOREVER_NS, 0, None, events)
+            Engine(is_embedded=True).play(before, FOREVER_NS, 0, None, events)
             return events
 
         tape = Tape(self.data)
@@ -113,7 +113,11 @@ class Past:
         for start, end in reversed(list(pairwise([Moment(0, 0, b""), *self._moments]))):
             if len(self.data) - start.end > size_max:
                 return
-            engine, tape, earlier = Engine(), Tape(self.data, at=start.end), bytearray()
+            engine, tape, earlier = (
+                Engine(is_embedded=True),
+                Tape(self.data, at=start.end),
+                bytearray(),
+            )
             if start.state:
                 engine.restore(start.state)
             skipped, tape.end = engine.event_seq, end.end
@@ -217,7 +221,7 @@ def _find_moments(path: Path, data: LogBytes) -> list[Moment]:
     kept, changed_ns = path.with_name(f"{path.name}.moments"), path.stat().st_mtime_ns
     with suppress(OSError, ValueError):  # msgspec's errors are ValueErrors
         moments = msgspec.msgpack.decode(kept.read_bytes(), type=Moments)
-        Engine().restore(moments.found[-1].state)
+        Engine(is_embedded=True).restore(moments.found[-1].state)
         if (moments.size, moments.changed_ns) == (len(data), changed_ns):
             return moments.found
     found = _make_moments(data)
@@ -237,7 +241,7 @@ def _has_moments(path: Path) -> bool:
 
 
 def _make_moments(data: LogBytes) -> list[Moment]:
-    engine, tape = Engine(), Tape(data)
+    engine, tape = Engine(is_embedded=True), Tape(data)
     found: list[Moment] = []
     while tape.at < len(data):
         if sum(len(one.state) for one in found) > MOMENTS_BYTES_MAX:

@@ -114,7 +114,7 @@ class Alone(NamedTuple):
 
 def play_alone(begin: bytes, tape: Tape) -> Alone:
     """Play the tape, beginning with the snapshot `begin`."""
-    engine, log, events = Engine(), bytearray(), bytearray()
+    engine, log, events = Engine(is_embedded=True), bytearray(), bytearray()
     engine.restore(begin)
     found: list[tuple[Rows, Integers]] = []
     tape.noted = bytearray()

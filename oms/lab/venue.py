@@ -7,6 +7,7 @@ neither the machine's clock nor chance, so equal calls make equal logs.
 
 import heapq
 from collections.abc import Callable, Iterable, Iterator, Sequence, Sized
+from contextlib import suppress
 from typing import Final, NoReturn, Protocol
 
 from oms._core.engine import Clock, Engine, Tape
@@ -32,6 +33,7 @@ from oms.messages.records import BATCH_HEADER
 from oms.node.event_index import EventIndex
 from oms.node.queries import Queries
 from oms.node.symbols import Symbols
+from oms.runtime.memory_limit import ReportingMemory, report_lack_of_memory
 from oms.wire.event_runs import event_runs
 
 PLAYED_OWN: Final = 1  # events that stop the compiled loop (oms/_core/engine.pyi)
@@ -88,9 +90,15 @@ class Reader(Protocol):
 
 def open_venue(config: VenueConfig, now_ns: int = START_NS) -> "Venue":
     """A new venue. Passwords are not checked: a hash takes 16 ms. Raises: SettingsError."""
-    venue = Venue(now_ns)
     without = (bytes(SALT_BYTES), bytes(KEY_BYTES))
     entries = build_genesis(config, CLUSTER_ID, now_ns, hashed=lambda _password: without)
+    with suppress(MemoryError):  # A failure collects unused markets, which hold their engines.
+        return _venue_after(entries, now_ns)
+    return _venue_after(entries, now_ns)
+
+
+def _venue_after(entries: Iterable[bytes], now_ns: int) -> "Venue":
+    venue = Venue(now_ns)
     venue.play(enumerate(entries, 1))
     return venue
 
@@ -105,10 +113,14 @@ def _refuse_without_log() -> NoReturn:
 
 
 class Venue(Clock):
-    """The matching engine with its log, a simulated clock, and a queue of timed calls."""
+    """The matching engine with its log, a simulated clock, and a queue of timed calls.
+
+    If the memory runs out while the venue changes, its log, its events and its connections may
+    disagree with the engine. It then abandons the engine, which refuses further use.
+    """
 
     def __init__(self, now_ns: int, events: Events | None = None) -> None:
-        self.engine = Engine()
+        self.engine = Engine(is_embedded=True)
         self.log = bytearray()  # in the format of a log file (oms/history/log_files.py)
         self.before: bytes | memoryview = b""  # what the log had before, of a venue as it was
         self.tape: Tape | None = None  # a recording that is played here
@@ -143,9 +155,10 @@ class Venue(Clock):
         self._members: dict[int, tuple[Member, int]] = {}  # by session, with the login's epoch
 
     def play(self, entries: Iterable[tuple[int, bytes]]) -> None:
-        for log_index, entry in entries:
-            self._append_entry(entry, log_index)
-        self.go_on()
+        with ReportingMemory(self.engine.abandon):
+            for log_index, entry in entries:
+                self._append_entry(entry, log_index)
+            self.go_on()
 
     def go_on(self, before: bytes | memoryview = b"") -> None:
         """Continue from the engine's state. `before`: the log that led to it."""
@@ -197,6 +210,7 @@ class Venue(Clock):
         self.events = Events(_refuse_without_log, self.events.event_seq)
 
     def check_log(self) -> None:
+        self.engine.require_state()
         if not self.has_log:
             _refuse_without_log()
 
@@ -237,9 +251,13 @@ class Venue(Clock):
             growth = min(max(0, self._glances - GLANCES), GLANCE_GROWTH_MAX)
             duration_ns = GLANCE_NS << growth
         until_ns = self.now_ns + duration_ns
-        while self._do_next(until_ns, stop_on):
-            if reader is not None and reader.has_news:
-                return
+        try:
+            while self._do_next(until_ns, stop_on):
+                if reader is not None and reader.has_news:
+                    return
+        except Exception as error:
+            report_lack_of_memory(error, self.engine.abandon)
+            raise
         self.now_ns = max(self.now_ns, until_ns)
         if reader is not None and self.now_ns - self.engine.last_timestamp_ns > QUIET_NS_MAX:
             raise CommandRejected(
@@ -251,10 +269,14 @@ class Venue(Clock):
 
     def run(self, until_ns: int, is_enough: Callable[[], bool]) -> bool:
         """Let time pass until `is_enough` is true, or `until_ns`. Returns whether it is true."""
-        while not is_enough():
-            if not self._do_next(until_ns, PLAYED_EACH):
-                self.now_ns = max(self.now_ns, until_ns)
-                return is_enough()
+        try:
+            while not is_enough():
+                if not self._do_next(until_ns, PLAYED_EACH):
+                    self.now_ns = max(self.now_ns, until_ns)
+                    return is_enough()
+        except Exception as error:
+            report_lack_of_memory(error, self.engine.abandon)
+            raise
         return True
 
     def _do_next(self, until_ns: int, stop_on: int) -> bool:
@@ -338,6 +360,9 @@ class Venue(Clock):
                 batch = self._waiting[:BATCH_COMMANDS_MAX]
                 del self._waiting[:BATCH_COMMANDS_MAX]
                 self._apply_as_entry(batch)
+        except Exception as error:
+            report_lack_of_memory(error, self.engine.abandon)
+            raise
         finally:
             self._is_busy = False
 
@@ -346,10 +371,13 @@ class Venue(Clock):
         if self.tape is not None and isinstance(command, Login):
             self.tape.take_over(command.session_id)
         self.submit([command])
-        events = self.events.read(before + 1, self.events.event_seq - before)
-        self.directory = self._read_directory(patched_after(events, self.directory, self.engine))
-        for member, _ in list(self._members.values()):
-            member.use_directory(self.directory)
+        with ReportingMemory(self.engine.abandon):
+            events = self.events.read(before + 1, self.events.event_seq - before)
+            self.directory = self._read_directory(
+                patched_after(events, self.directory, self.engine)
+            )
+            for member, _ in list(self._members.values()):
+                member.use_directory(self.directory)
         return self.events.read(before + 1, self.events.event_seq - before)
 
     def _apply_as_entry(self, commands: list[Command]) -> None:

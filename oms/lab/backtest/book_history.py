@@ -36,7 +36,7 @@ def book_table(
 
 def _states_at(venue: Venue, times_ns: Nanoseconds) -> Iterator[Engine]:
     """One engine, after all entries up to each time."""
-    engine, at = Engine(), 0
+    engine, at = Engine(is_embedded=True), 0
     if near := venue.moments.last_before(int(times_ns[0])):
         near.restore(engine)
         at = near.end

@@ -99,7 +99,7 @@ class _Player:
     """Plays a tape in blocks, and keeps only the figures of each block."""
 
     def __init__(self, begin: bytes, tape: Tape) -> None:
-        self._engine = Engine()
+        self._engine = Engine(is_embedded=True)
         self._engine.restore(begin)
         self._tape = tape
         self._steps: Steps = np.frombuffer(memoryview(tape.entries), STEP)  # type: ignore[arg-type]

@@ -12,6 +12,7 @@ from oms.bounds import EVENT_BYTES
 from oms.history.contract_values import CONTRACT_DECIMALS
 from oms.lab.backtest.agreement import Agreement, poor_agreement
 from oms.lab.backtest.day_state import DayState
+from oms.lab.backtest.outcomes import Outcomes
 from oms.lab.backtest.terms import Terms
 from oms.lab.backtest.valuation import Ledger
 from oms.lab.tape import (
@@ -21,13 +22,12 @@ from oms.lab.tape import (
     fills_of,
     other_best_of,
     rejections_of,
-    trades_of,
     trips_of,
 )
-from oms.messages.decimals import SCALE, in_own_context
+from oms.messages.decimals import in_own_context
 from oms.messages.event_records import unpack_event
 from oms.messages.printing import object_text
-from oms.messages.refusals import refusal_at
+from oms.messages.refusals import EXACT_REFUSALS
 from oms.messages.trips import trip_at
 from oms.replay.packets import Integers
 from oms.replay.units import Units, decimal_text
@@ -217,14 +217,13 @@ def _trimmed(number: str) -> str:
     return f"{whole}.{fraction.rstrip('0'):0<2}"
 
 
-def report_of(day: DayState, own_fills: Rows) -> Report:
+def report_of(day: DayState, own_fills: Rows, outcomes: Outcomes) -> Report:
     """The report up to the venue's current time. The fills have the columns of `runner.Record`."""
-    venue, tape, undisturbed, events = day.venue, day.tape, day.undisturbed, day.venue.events.open()
+    venue, tape, undisturbed, events = day.venue, day.tape, day.undisturbed, outcomes.events
     alone, now_ns = undisturbed.alone, venue.now_ns
     fills, rejections = fills_of(events), rejections_of(events, tape.is_taken_over)
-    first = refusal_at(bytes(events), rejections[0], (SCALE, 0)).reason if rejections else ""
+    first = _reason_at(events, rejections[0]) if rejections else ""
     recorded = alone.trades[(undisturbed.start_ns < alone.times_ns) & (alone.times_ns <= now_ns)]
-    not_traded = ~np.isin(recorded, trades_of(fills)[0])
     own = [one for one in np.unique(fills["session_id"]).tolist() if tape.is_taken_over(one)]
     fills = fills[np.isin(fills["session_id"], own)]
     signed = own_fills["side"] * own_fills["qty"]
@@ -237,7 +236,7 @@ def report_of(day: DayState, own_fills: Rows) -> Report:
     return Report(
         symbol=", ".join(positions), fills=len(own_fills), bought=int(signed[signed > 0].sum()),
         sold=-int(signed[signed < 0].sum()), position=int(signed.sum()), profit=profit,
-        gave_way=tape.gave_way, not_traded=int(not_traded.sum()), trades=len(recorded),
+        gave_way=tape.gave_way, not_traded=outcomes.count_missing(recorded), trades=len(recorded),
         different=different, rejected=len(rejections), first_reject_reason=first,
         trips=_trips(day, events, fills["account_id"]), positions=positions,
         midpoints=midpoints, fees=fees, agreements=undisturbed.agreements, units=units,
@@ -275,12 +274,20 @@ def different_in(day: DayState) -> float:
     return different
 
 
-def _trips(day: DayState, events: bytearray, account_ids: Integers) -> tuple[str, ...]:
+def _trips(day: DayState, events: bytes | bytearray, account_ids: Integers) -> tuple[str, ...]:
     directory, texts = day.venue.engine.directory(), []
     for offset in trips_of(events, account_ids):
-        event = bytes(events[offset : offset + EVENT_BYTES])
+        event = _record_at(events, offset)
         trip = trip_at(event, 0)
         firm = directory.accounts[trip.account_id - 1].firm.strip("\0 ")
         time = day.time_text(unpack_event(event, 0).timestamp_ns)
         texts.append(f"a daily limit tripped {firm} to close-only at {time}: {trip.figures}")
     return tuple(texts)
+
+
+def _reason_at(events: bytes | bytearray, offset: int) -> str:
+    return EXACT_REFUSALS[unpack_event(_record_at(events, offset), 0).reason]
+
+
+def _record_at(events: bytes | bytearray, offset: int) -> bytes:
+    return bytes(events[offset : offset + EVENT_BYTES])

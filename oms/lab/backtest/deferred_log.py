@@ -19,14 +19,20 @@ class DeferredLog:
     """`start` is a fork of the day from before the run, and the run has kept its commands."""
 
     def __init__(self, start: "RecordedDay", record: Record) -> None:
-        self._start = start
+        self._start, self._engine = start, start.internals.venue.engine
+        self._snapshot = self._engine.snapshot()
+        self._engine.abandon()  # An engine reserves far more address space than its snapshot has.
         self._commands = record.day.internals.seat.kept_commands()
         self._end_ns = record.end_ns
 
     @cached_property
     def day(self) -> "RecordedDay":
         """The day after the run, with its log."""
-        day = self._start.fork()  # An interrupted attempt can be repeated.
+        self._engine.restore(self._snapshot, is_short_lived=True)
+        try:
+            day = self._start.fork()  # An interrupted attempt can be repeated.
+        finally:
+            self._engine.abandon()
         s, venue = day.strategy(), day.internals.venue
         day.internals.seat.resend(self._commands)
         # The venue takes the snapshots for `why` between steps.

@@ -11,6 +11,7 @@ from oms.lab.backtest.recorded import RecordedDay
 from oms.lab.backtest.run_of import priced_instruments
 from oms.lab.events import Events
 from oms.lab.moments import KeptMoments
+from oms.runtime.memory_limit import ReportingMemory
 
 FORKS_MAX: Final = 16
 _NS: Final = 1_000_000_000
@@ -23,7 +24,8 @@ class Episodes:
     def __init__(self, day: RecordedDay, length_ns: int) -> None:
         """Raises: ValueError if the rest of the recording is shorter than an episode."""
         first = day.fork()
-        self._instruments = priced_instruments(day)
+        with ReportingMemory():
+            self._instruments = priced_instruments(day)
         priced_ns = max(
             (int(one.best["time_ns"][:1].sum()) for one in self._instruments), default=0
         )

@@ -24,6 +24,7 @@ from oms.lab.backtest.agreement import warn_if_poor
 from oms.lab.backtest.day_report import Report, attach_run, report_of
 from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.day_venue import DayInstrument
+from oms.lab.backtest.outcomes import Outcomes
 from oms.lab.backtest.own_events import fills_in, own_events
 from oms.lab.backtest.run import Run
 from oms.lab.backtest.run_of import BacktestWarning, run_of_events, run_of_record, warn_about_fills
@@ -44,6 +45,7 @@ from oms.lab.venue import Venue
 from oms.lab.wire import Latency, read_latency
 from oms.messages.views import AccountView, SessionView
 from oms.replay.units import USUAL_DECIMALS, Units
+from oms.runtime.memory_limit import ReportingMemory, is_lack_of_memory
 
 if TYPE_CHECKING:
     from oms.lab.backtest.open_day import Origin
@@ -204,8 +206,9 @@ class RecordedDay(Market):
         Args:
             strategy: A function that takes a `Strategy` and the parameters. It may be compiled
                 with `numba.njit`.
-            log: Whether the run has a log, which `why`, `book`, `report` and `day` need. The log
-                is written when it is first used, and takes about 300 bytes for each message.
+            log: Whether the run has `report`, `why`, `book` and `day`. It then keeps its commands
+                and 24 bytes for each trade. The last three need the log, which is written when it
+                is first used, and takes about 300 bytes for each message.
             **parameters: The keyword arguments to pass to the strategy.
 
         Returns:
@@ -214,11 +217,14 @@ class RecordedDay(Market):
 
         Raises:
             CommandRejected: The strategy used 20 seconds of CPU time without a step.
+            MemoryError: The system has refused memory. The day and earlier runs are unchanged.
         """
         refuse_terms_of_the_day(strategy, parameters)
-        start = self.fork() if log and self._venue.has_log else None
-        record = play_backtest(self, strategy, parameters, log=False, keeps_commands=log)
-        return run_of_record(record, strategy, parameters, start)
+        log = log and self._venue.has_log
+        with ReportingMemory():
+            start = self.fork() if log else None
+            record = play_backtest(self, strategy, parameters, log=False, keeps_commands=log)
+            return run_of_record(record, strategy, parameters, start)
 
     def sweep(
         self, strategy: StrategyFunction, /, *, workers: int | None = None,
@@ -256,7 +262,8 @@ class RecordedDay(Market):
         """
         from oms.lab.backtest.sweep import sweep  # noqa: PLC0415 - it imports process modules
 
-        return sweep(self, strategy, grid, workers=workers, progress=progress)
+        with ReportingMemory():
+            return sweep(self, strategy, grid, workers=workers, progress=progress)
 
     def result(self) -> Run:
         """Collect the tables and the summary of a day that you have advanced yourself.
@@ -285,10 +292,14 @@ class RecordedDay(Market):
         Raises:
             InvalidArgument: The user does not exist, or the day already has a strategy.
         """
-        host = SeatHost(
-            self._venue, user.upper(), self._session_of(user), self._contracts, self._delays,
-            has_log=log,
-        )  # fmt: skip
+        return self._seated(user, log=log, is_kept=False)
+
+    def _seated(self, user: str, *, log: bool, is_kept: bool) -> Strategy:
+        with ReportingMemory(self._venue.engine.abandon):
+            host = SeatHost(
+                self._venue, user.upper(), self._session_of(user), self._contracts, self._delays,
+                has_log=log, is_kept=is_kept,
+            )  # fmt: skip
         first = host.seat.strategies[0]
         if self._tape.at == 0 or self._is_before_the_first_price():
             first.step(until="best")
@@ -379,7 +390,8 @@ class RecordedDay(Market):
         except DayOver:
             pass
         except Exception as error:
-            error.add_note(f"Backtest report up to {self._time_of_day()}:\n{self._report()}")
+            if not is_lack_of_memory(error):
+                error.add_note(f"Backtest report up to {self._time_of_day()}:\n{self._report()}")
             raise
         finally:
             self._venue.before_wait = None
@@ -430,4 +442,7 @@ class RecordedDay(Market):
 
     def _report(self) -> Report:
         warn_if_poor(self.agreements, stacklevel=3)
-        return report_of(self.internals, fills_in(own_events(self.internals)))
+        with ReportingMemory():
+            self._venue.check_log()
+            fills = fills_in(own_events(self.internals))
+            return report_of(self.internals, fills, Outcomes.in_log(self._venue.events.open()))

@@ -22,6 +22,7 @@ from oms.lab.backtest.terms import Terms
 from oms.lab.performance import Nanoseconds, Performance, Summary
 from oms.lab.tables import Table
 from oms.messages.decimals import in_own_context
+from oms.runtime.memory_limit import ReportingMemory
 
 if TYPE_CHECKING:
     from oms.lab.backtest.day_report import Report
@@ -68,12 +69,14 @@ class Run:
 
     @cached_property
     def _performance(self) -> Performance:
-        return self._make_performance()
+        with ReportingMemory():
+            return self._make_performance()
 
     @cached_property
     def summary(self) -> Summary:
         """The key figures, such as the profit, the fees and the drawdown."""
-        return self._performance.summary()
+        with ReportingMemory():
+            return self._performance.summary()
 
     @property
     def terms(self) -> tuple[Terms, ...]:
@@ -84,11 +87,14 @@ class Run:
     def report(self) -> "Report":
         """The report of the replay, which compares it with the recording.
 
+        It is computed from what the run has kept, without writing the log.
+
         Raises:
-            CommandRejected: The run has no log.
+            CommandRejected: The run was made with `log=False`.
         """
         if callable(self._report):
-            return self._report()
+            with ReportingMemory():
+                return self._report()
         return self._report or self.day.report()
 
     @property
@@ -98,7 +104,8 @@ class Run:
         Raises:
             InvalidArgument: The run belongs to `play`, and the program has not kept the day.
         """
-        day = self._day()
+        with ReportingMemory():
+            day = self._day()
         if day is None:
             raise InvalidArgument(
                 what="the market of this run no longer exists",
@@ -118,7 +125,8 @@ class Run:
         each unit at that midpoint so much later. It is NaN for a self-trade, and if the recording
         of the instrument ends before that time.
         """
-        return self._performance.fills_table()
+        with ReportingMemory():
+            return self._performance.fills_table()
 
     @property
     def orders(self) -> Table:
@@ -128,7 +136,8 @@ class Run:
         for a market order), `qty`, `tif`, `filled`, `state`, `ended`, `reject_reason` and
         `order_id` (assigned by the venue).
         """
-        return self._performance.orders_table()
+        with ReportingMemory():
+            return self._performance.orders_table()
 
     def equity(self, every: str | float | timedelta = "1s") -> Table:
         """Return the profit and the position over time.
@@ -145,7 +154,8 @@ class Run:
         Raises:
             ValueError: `every` is not a positive interval, or gives more than ten million rows.
         """
-        return self._performance.equity_table(self._times_ns(every))
+        with ReportingMemory():
+            return self._performance.equity_table(self._times_ns(every))
 
     def book(
         self, every: str | float | timedelta = "1s", levels: int = 5, symbol: str = ""
@@ -171,7 +181,8 @@ class Run:
             raise ValueError(f"levels must be at least 1, not {levels!r}")
         venue = self.day._venue  # noqa: SLF001 - it is of this package
         venue.check_log()
-        return book_table(venue, self._performance, self._times_ns(every), int(levels), symbol)
+        with ReportingMemory():
+            return book_table(venue, self._performance, self._times_ns(every), int(levels), symbol)
 
     def why(self, order: int, *, user: str = "") -> "Why":
         """Explain why an order was rejected, filled or not filled.

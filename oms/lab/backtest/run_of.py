@@ -14,6 +14,7 @@ from oms.lab.backtest.day_report import Report, different_in, report_of, strateg
 from oms.lab.backtest.deferred_log import DeferredLog
 from oms.lab.backtest.doubtful_fills import fill_warnings
 from oms.lab.backtest.midpoints import UPDATE_NS_MAX, recorded_times
+from oms.lab.backtest.outcomes import Outcomes
 from oms.lab.backtest.own_events import fills_in, orders_in, own_events
 from oms.lab.backtest.run import Run
 from oms.lab.backtest.runner import Record, StrategyFunction
@@ -41,14 +42,11 @@ def run_of_record(
 
     @cache
     def report() -> Report:
-        assert log is not None, "only a run with a log has a report"
-        return report_of(log.day.internals, _covered_fills(record))
+        played = record.day.internals
+        return report_of(played, _covered_fills(record), Outcomes.kept_by(played.seat))
 
     def day() -> "RecordedDay":
-        if log is None:
-            return record.day
-        report()  # The caller may change the day.
-        return log.day
+        return record.day if log is None else log.day
 
     trips = report().trips if log is not None and record.day.internals.seat.has_seen_trip else ()
     run = Run(

@@ -16,7 +16,9 @@ import numpy as np
 import numpy.typing as npt
 
 from oms._core.engine import Strategy
+from oms.admin.samples import GUEST
 from oms.lab.backtest.seat import FILL, ORDER, SeatHost
+from oms.runtime.memory_limit import is_lack_of_memory
 
 if TYPE_CHECKING:
     from oms.lab.backtest.recorded import RecordedDay
@@ -88,15 +90,14 @@ def play_backtest(
             "a strategy must be an ordinary function that calls s.step(...), without async or yield"
         )
     fork = day.fork()
-    s = fork.strategy(log=log)
-    if keeps_commands:
-        fork.internals.seat.keeps_commands = True
+    s = fork._seated(GUEST, log=log, is_kept=keeps_commands)
     token = RUNNING.set((known_as or day, fork))
     try:
         with fork._watched("s.step(ms=100)"):
             strategy(s, **parameters)
     except Exception as error:
-        error.add_note(_progress(fork, s))
+        if not is_lack_of_memory(error):  # Otherwise, the position may be lost.
+            error.add_note(_progress(fork, s))
         raise
     finally:
         RUNNING.reset(token)

@@ -43,11 +43,14 @@ READ: Final = "docs/backtesting.md"
 
 
 class SeatHost(Member):
-    """The login of a strategy. A day has at most one."""
+    """The login of a strategy. A day has at most one.
+
+    With `is_kept`, the seat keeps what the log and the report of a run are later made from.
+    """
 
     def __init__(
         self, venue: Venue, user: str, session: SessionView,
-        contracts: Sequence[Contract], latency: Latency, *, has_log: bool,
+        contracts: Sequence[Contract], latency: Latency, *, has_log: bool, is_kept: bool,
     ) -> None:  # fmt: skip
         assert venue.tape is not None, "a strategy trades in a recorded day"
         if venue.tape.seat is not None:
@@ -83,6 +86,8 @@ class SeatHost(Member):
             self.seat.book_fills = self.book_fills
         self.seat.aliases = venue.broker.aliases if venue.broker else {}
         venue.strategy_host = self
+        if is_kept:
+            self.seat.start_keeping(venue.events.open())
         if not has_log:
             venue.stop_logging()
 

@@ -422,7 +422,7 @@ class Why:
 
     def _try_price(self, tape: Tape, price: int) -> None:
         """Play the same events with another price of the order."""
-        engine, events = Engine(), bytearray()
+        engine, events = Engine(is_embedded=True), bytearray()
         engine.restore(self._before)
         engine.play(tape, _FOREVER_NS, 0, None, events)
         fills = fills_of(events)

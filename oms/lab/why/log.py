@@ -113,7 +113,11 @@ class StreamedLog:
         self._indexes: dict[int, int] = {}  # of the entries with a matching order, by time
 
     def find(self, name: str, user: str) -> tuple[Found | None, Directory]:
-        engine, found, number = Engine(), dict[int, Found](), _number_in(name)  # by session
+        engine, found, number = (
+            Engine(is_embedded=True),
+            dict[int, Found](),
+            _number_in(name),
+        )  # by session
         written = [name.encode(), *([number.to_bytes(8, "little")[:4]] if number else [])]
         for log_index, entry in existing_entries(engine, self._entries, self.missing):
             before = engine.event_seq
@@ -131,7 +135,7 @@ class StreamedLog:
         return max(mine, key=lambda one: one.event_seq, default=None), directory
 
     def replay_from(self, time_ns: int) -> Replay:
-        engine, first = Engine(), self._indexes[time_ns]
+        engine, first = Engine(is_embedded=True), self._indexes[time_ns]
         for log_index, entry in existing_entries(engine, self._entries, []):
             if log_index == first:
                 break
@@ -242,7 +246,7 @@ class _KeptReplay:
     """Its positions count the bytes of `Venue.before` and `Venue.log` together."""
 
     def __init__(self, venue: Venue, skipped: int, time_ns: int) -> None:
-        self.engine = Engine()
+        self.engine = Engine(is_embedded=True)
         self._skipped = skipped
         self._venue = venue
         self._at = 0
