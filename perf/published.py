@@ -44,7 +44,10 @@ BENCHMARKS: Final = {
         )
     ],
     "strategies": [Command("bench_lab.py --recording $APPLE", modules=("hftbacktest", "numba"))],
-    "long-day": [Command("day_memory.py", has_target=True, modules=("pyarrow",), limit_s=300)],
+    "long-day": [
+        Command("day_memory.py", has_target=True, modules=("pyarrow",), limit_s=300),
+        Command("report_memory.py", has_target=True, modules=("pyarrow",), limit_s=600),
+    ],
     "agreement": [
         Command("compare_mbo.py $EMINI", has_target=True),
         Command("level_agreement.py $BTC_FUTURE --binance"),

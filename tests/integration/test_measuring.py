@@ -152,3 +152,10 @@ def test_a_long_day_is_measured_with_and_without_the_cache(tmp_path):
     cached = table(figures, "from the cache")
     assert cached["reproduced"] == table(figures, "without a cache")["executions"] > 0
     assert cached["load_ratio"]
+
+
+def test_a_backtest_is_measured_with_and_without_its_report(tmp_path):
+    figures = run(tmp_path, "report_memory.py", "2000", "--rounds", "1")
+    for name in ("price levels", "orders"):
+        assert table(figures, name)["with"]["trades"] > 0
+        assert table(figures, name)["ratio"].keys() == {"peak_gb", "cpu_s"}
