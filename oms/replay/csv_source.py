@@ -21,11 +21,14 @@ from oms.replay.columns import CellType, CellTypes, Columns, Texts, encoded, tex
 from oms.replay.header import Header
 from oms.replay.refusal import MEND, refusal
 from oms.replay.table import Block, Table, column_name
+from oms.runtime.memory_limit import is_near_limit
 
 BLOCK_CHARACTERS: Final = 1 << 21
 ARROW_CHARACTERS_MIN: Final = 3 << 20  # For less text, importing pyarrow costs more than it saves.
 _HEAD_LINES: Final = 200
 _CELL_CHARACTERS_MAX: Final = 160
+# pyarrow reserves over 1 GB of addresses, and aborts the process if it cannot start a thread.
+_ARROW_ADDRESS_BYTES: Final = 2 << 30
 _TEXT_WIDTH: Final = 40  # numpy would cut off a longer cell.
 _TEXT: Final = f"U{_TEXT_WIDTH}"
 _DTYPES: Final = {CellType.INTEGER: "i8", CellType.UNSIGNED: "u8", CellType.FLOAT: "f8"}
@@ -130,7 +133,7 @@ class _Lines:
             is_integer = kind is CellType.TIME and sample[place].isdigit()
             dtypes[place] = "i8" if is_integer else _DTYPES.get(kind, _TEXT)
         columns = None
-        if prefers_arrow:
+        if prefers_arrow and not is_near_limit(_ARROW_ADDRESS_BYTES):
             columns = arrow_source.parse_csv(text, self.header, dtypes, self.count)
         columns = columns or _parse_with_numpy(text, self.header, dtypes)
         if columns is None and _TEXT not in dtypes.values():  # pandas may append .0 to integers.

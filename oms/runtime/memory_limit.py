@@ -9,14 +9,18 @@ import gc
 import resource
 import traceback
 from collections.abc import Callable
+from pathlib import Path
 from types import TracebackType
 from typing import Final
+
+from oms.runtime import system
 
 _MIB: Final = 1 << 20
 _LIMITS: Final = (
     (resource.RLIMIT_AS, "address space", "ulimit -v"),
     (resource.RLIMIT_DATA, "data segment", "ulimit -d"),
 )
+_FIELDS_OF_STATM: Final = {resource.RLIMIT_AS: 0, resource.RLIMIT_DATA: 5}
 _READ: Final = "docs/backtesting.md, Memory"
 _LACK: Final = "not enough memory"
 _ABANDONED: Final = "this market cannot be used, because it ran out of memory while it was changing"
@@ -48,6 +52,17 @@ def _cause_and_remedy() -> str:
     cause = " and ".join(limits) or "the system has refused an allocation"
     remedy = "raise the limit" if limits else "use a host with more memory"
     return f"{cause}; {remedy}, or keep fewer days and runs ({_READ})"
+
+
+def is_near_limit(margin_bytes: int) -> bool:
+    """Whether the process has a limit, of which less than so many bytes are left."""
+    for number, field in _FIELDS_OF_STATM.items():
+        limit = resource.getrlimit(number)[0]
+        if limit != resource.RLIM_INFINITY and system.has_proc():
+            pages = int(Path("/proc/self/statm").read_text("ascii").split()[field])
+            if limit - pages * resource.getpagesize() < margin_bytes:
+                return True
+    return False
 
 
 def report_lack_of_memory(error: BaseException, abandon: Callable[[], None] | None = None) -> None:

@@ -17,6 +17,10 @@ from pathlib import Path
 
 from oms.lab import Market
 from oms.lab.gym import MarketMakingEnv
+from oms.messages import admin_commands as ac
+from oms.messages.packing import pack_batch
+from tests.unit.core.test_embedded import Pair
+from tests.unit.core.venue import BUYER, NEVER
 from tests.unit.lab.strategy_days import at_random
 
 MIB = 1 << 20
@@ -93,17 +97,24 @@ def steps(day, limit):
 
 
 def capacity(_day, limit):
-    """An entry stretches some tables, and then rebuilds the whole state."""
-    made = Market()
+    """Entries stretch some tables, rebuild the whole state, and replace the table of trades."""
+    pair = Pair(client_order_ids_max=20_000)
+    sizes = {"client_order_ids_max": 200_000, "accounts_max": 5_000, "trades_max": 200_000}
+    commands = (
+        ac.SetCapacity(BUYER, 1, 1, NEVER, **sizes), ac.EndDay(BUYER, 1, 2, NEVER),
+        ac.StartDay(BUYER, 1, 3, NEVER, 20260106, 0),
+    )  # fmt: skip
     with limit:
-        made.admin("capacity", "--client-order-ids", 1_000_001, "--accounts", 2_000)
-        return made.digest()
+        for log_index, command in enumerate(commands, pair.index + 1):
+            pair.embedded.apply(log_index, pack_batch(0, [command]))
+        assert sizes.items() <= pair.embedded.directory().capacities.items()
+        return pair.embedded.state_digest()
 
 
 def gym(day, limit):
     with limit:
         environment = MarketMakingEnv(day, episode_seconds=1)
-        environment.reset(seed=1)
+        environment.reset(options={"start": 1})
         return environment.step([1, 1])[0].tolist()
 
 
@@ -113,7 +124,7 @@ def sweep(day, limit):
 
 
 # Each use, with an amount of free address space in MiB that is more than it needs.
-USES = {market: 260, load: 160, backtest: 260, steps: 120, capacity: 480, gym: 200, sweep: 260}
+USES = {market: 400, load: 160, backtest: 260, steps: 100, capacity: 200, gym: 200, sweep: 160}
 
 
 def try_with_limits(use, day, count, draw):

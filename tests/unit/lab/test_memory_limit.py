@@ -12,6 +12,7 @@ from oms.datadir.last_words import ending
 from oms.lab import Market
 from oms.lab.events import Events
 from oms.runtime.memory_limit import ReportingMemory
+from perf.recorded_files import write_tardis
 from tests.support.seeds import seed_of_this_run
 
 linux_only = pytest.mark.skipif(
@@ -62,6 +63,25 @@ print(sum(run.report.bought + run.day.report().bought for run in runs))
 """
     done = python("-c", program)
     assert done.stdout == "40\n", done.stderr
+
+
+@linux_only
+def test_near_the_limit_a_csv_file_is_read_without_pyarrow(tmp_path):
+    """pyarrow would abort the process if it could not start a thread."""
+    pytest.importorskip("pyarrow")
+    program = """
+import sys
+from oms.lab import Market
+from oms.replay import csv_source
+from tests.unit.lab.short_of_memory import MIB, limited
+csv_source.ARROW_CHARACTERS_MIN = 0
+for free_bytes in 500 * MIB, 5_000 * MIB:
+    with limited(free_bytes):
+        Market.day(sys.argv[1], trades=sys.argv[2])
+    print("pyarrow" in sys.modules)
+"""
+    done = python("-c", program, *write_tardis(tmp_path, 300))
+    assert done.stdout.split() == ["False", "True"], done.stderr
 
 
 @linux_only
