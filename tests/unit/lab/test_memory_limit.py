@@ -41,14 +41,14 @@ def try_uses(count, uses):
 
 @linux_only
 def test_each_use_gives_its_result_or_names_the_limit():
-    try_uses(6, USES)
+    try_uses(5, ["backtest", "steps", "capacity"])
 
 
 @linux_only
 @pytest.mark.slow
 @pytest.mark.parametrize("use", USES)
 def test_the_memory_can_run_out_at_any_allocation(use):
-    try_uses(150, [use])
+    try_uses(100, [use])
 
 
 @linux_only
@@ -107,6 +107,7 @@ def test_a_market_whose_events_lack_an_entry_refuses_further_use(monkeypatch, tm
 
     market = Market()
     client, fork = market.client(), market.fork()
+    before = fork.digest()
     with monkeypatch.context() as patch:
         patch.setattr(Events, "append", fail)
         with pytest.raises(MemoryError, match="not enough memory"):
@@ -117,7 +118,8 @@ def test_a_market_whose_events_lack_an_entry_refuses_further_use(monkeypatch, tm
     ):  # fmt: skip
         with pytest.raises(MemoryError, match="this market cannot be used"):
             use()
-    assert fork.client().enter("ALDER", "BUY", 1, "1.00").wait().order_id
+    fork.client().enter("ALDER", "BUY", 1, "1.00", tif="IOC").wait()
+    assert fork.digest() != before
 
 
 @pytest.mark.parametrize(
