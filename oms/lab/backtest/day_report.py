@@ -27,8 +27,8 @@ from oms.lab.tape import (
 from oms.messages.decimals import in_own_context
 from oms.messages.event_records import unpack_event
 from oms.messages.printing import object_text
-from oms.messages.refusals import EXACT_REFUSALS
 from oms.messages.trips import trip_at
+from oms.messages.words import EXACT_REFUSALS
 from oms.replay.packets import Integers
 from oms.replay.units import Units, decimal_text
 
