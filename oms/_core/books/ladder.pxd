@@ -79,6 +79,8 @@ cdef struct FarPlace:
     uint32_t part  # of the ladder
     uint32_t at  # in its chunk
 
+ctypedef void (*Doubling)(ChunkPool* pool) noexcept nogil
+
 
 cdef inline void chunks_double(ChunkPool* pool) noexcept nogil:
     cdef size_t before = pool.capacity
@@ -109,7 +111,7 @@ cdef inline uint32_t chunk_take(ChunkPool* pool) noexcept nogil:
     else:
         pool.used += 1
         if pool.used >= pool.capacity:
-            chunks_double(pool)
+            (<Doubling>apart(<void*>chunks_double))(pool)
         chunk = pool.used
     pool.chunks[chunk].count = 0
     chunk_clear_from(&pool.chunks[chunk], 0)
