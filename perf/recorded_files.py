@@ -1,6 +1,7 @@
 """Writes generated order flow as a LOBSTER file or as a pair of Tardis files.
 
-Called by bench_load.py and day_memory.py. The same number of rows always gives the same files.
+Called by bench_load.py, day_memory.py and report_memory.py. The same number of rows always gives
+the same files.
 """
 
 from collections import Counter
