@@ -233,7 +233,8 @@ def _serve_and_exit(pipe: "Connection[object, int]", work: Work[T]) -> NoReturn:
     """Answer tasks until the parent has closed the pipe or died. The parent handles Ctrl-C."""
     try:
         signal.signal(signal.SIGINT, signal.SIG_IGN)
-        threading.Thread(target=_exit_with_parent, args=(os.getppid(),), daemon=True).start()
+        with suppress(RuntimeError):  # Without memory for a thread, the tasks report that lack.
+            threading.Thread(target=_exit_with_parent, args=(os.getppid(),), daemon=True).start()
         while True:
             answer = _answer(work, pipe.recv())
             _flush()
