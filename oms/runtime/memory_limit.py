@@ -7,7 +7,6 @@ reported. If a container's limit or the host's memory is exceeded, the kernel en
 import errno
 import gc
 import resource
-import traceback
 from collections.abc import Callable
 from pathlib import Path
 from types import TracebackType
@@ -80,11 +79,21 @@ def report_lack_of_memory(error: BaseException, abandon: Callable[[], None] | No
         abandon()
     earlier: BaseException | None = error
     while earlier is not None and is_lack_of_memory(earlier):
-        traceback.clear_frames(earlier.__traceback__)
+        _clear_frames(earlier.__traceback__)
         earlier = earlier.__context__
     gc.collect()
     if not str(error).startswith((_LACK, _ABANDONED)):
         raise lack_of_memory() from error
+
+
+def _clear_frames(trace: TracebackType | None) -> None:
+    """Do what `traceback.clear_frames` does, even if there is no memory for its RuntimeError."""
+    while trace is not None:
+        try:  # noqa: SIM105 - `suppress` would need memory.
+            trace.tb_frame.clear()
+        except (RuntimeError, MemoryError):  # The frame is still running.
+            pass
+        trace = trace.tb_next
 
 
 def is_lack_of_memory(error: BaseException | None) -> bool:
