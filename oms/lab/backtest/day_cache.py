@@ -1,8 +1,9 @@
 """The directory of converted days that `Market.day(cache=...)` uses.
 
-An entry's name is a hash of the release, the data and the options of the conversion. One process
-converts a day while the others wait for its lock. An entry is never changed in place, because other
-processes may have mapped it. Reading an intact entry needs no lock and no permission to write.
+An entry's name is a hash of the release, its build, the data and the options of the conversion. One
+process converts a day while the others wait for its lock. An entry is never changed in place,
+because other processes may have mapped it. Reading an intact entry needs no lock and no permission
+to write.
 """
 
 import contextlib
@@ -16,7 +17,7 @@ from typing import Final
 
 from oms.errors import InvalidArgument
 from oms.lab.backtest import cache_file
-from oms.lab.backtest.fingerprint import release_fingerprint
+from oms.lab.backtest.fingerprint import build_fingerprint, release_fingerprint
 from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.user_path import user_path
 from oms.replay.progress import Bar
@@ -36,7 +37,8 @@ def cached_day(
     if not isinstance(cache, str | os.PathLike) or not os.fspath(cache):
         raise _unusable(cache, "it is not the path of a directory", 'write cache="prepared"')
     data = fingerprint()
-    key = hashlib.sha256(f"{release_fingerprint()} {data}".encode()).hexdigest()[:32]
+    described = f"{release_fingerprint()} {build_fingerprint()} {data}"
+    key = hashlib.sha256(described.encode()).hexdigest()[:32]
     path = user_path(cache) / f"{key}.day"
     with contextlib.suppress(OSError, cache_file.DamagedFile):  # Both recur under the lock.
         return cache_file.read(path, key)

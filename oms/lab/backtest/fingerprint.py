@@ -15,7 +15,9 @@ from typing import BinaryIO, Final
 
 import numpy as np
 
+from oms._core import engine
 from oms.lab.backtest.day_arguments import invalid, is_by_symbol
+from oms.replay import book
 from oms.replay.frames import Frame, frame_content, is_frame
 from oms.replay.packed_file import refusing_unreadable
 from oms.runtime.release import installed_version
@@ -23,7 +25,7 @@ from oms.runtime.release import installed_version
 BLOCK_BYTES: Final = 1 << 18
 _BLOCK_ROWS: Final = 1 << 15
 DATA_OPTIONS: Final = ("trades", "orderbook")
-_SOURCES: Final = ("replay", "lab/backtest")
+_SOURCES: Final = ("datafiles", "replay", "lab/backtest")
 
 
 def data_fingerprint(source: object, options: Mapping[str, object]) -> str:
@@ -42,10 +44,19 @@ def data_fingerprint(source: object, options: Mapping[str, object]) -> str:
 
 @functools.cache
 def release_fingerprint() -> str:
-    """The version, with a checksum that distinguishes installations from different commits."""
+    """The version, with a checksum that distinguishes installations from different commits.
+
+    It omits the compiled modules, so that it is the same on hosts with different compilers.
+    """
     package = Path(__file__).parents[2]
     paths = [path for name in _SOURCES for path in sorted((package / name).rglob("*.py"))]
     return f"{installed_version()}+{checksum(path.read_bytes() for path in paths)[:8]}"
+
+
+@functools.cache
+def build_fingerprint() -> str:
+    """A checksum of the compiled modules that convert a day. A wheel does not have their source."""
+    return checksum(Path(str(module.__file__)).read_bytes() for module in (book, engine))
 
 
 def checksum(blocks: Iterable[bytes | memoryview]) -> str:

@@ -11,6 +11,8 @@ import pytest
 from oms.errors import InvalidArgument
 from oms.lab import Market
 from oms.lab.backtest import cache_file, day_cache, read_day
+from oms.lab.backtest.fingerprint import build_fingerprint
+from oms.replay import book
 from tests.unit.replay.recordings import LINES
 
 NAME = "TEST_2012-06-21_message.csv"
@@ -110,6 +112,15 @@ def test_each_option_of_the_conversion_and_each_release_has_an_entry(conversions
     monkeypatch.setattr(day_cache, "release_fingerprint", lambda: "99.0.0")
     Market.day(LEVELS, trades="trades.csv", cache="cache")
     assert len(conversions) == len(choices) + 1
+
+
+def test_another_build_of_the_compiled_book_has_its_own_entry(conversions, monkeypatch, tmp_path):
+    monkeypatch.setattr(day_cache, "build_fingerprint", build_fingerprint.__wrapped__)
+    monkeypatch.setattr(book, "__file__", str(tmp_path / "book.so"))
+    for content in (b"one", b"other", b"one"):
+        (tmp_path / "book.so").write_bytes(content)
+        Market.day(LEVELS, trades="trades.csv", cache="cache")
+    assert len(conversions) == 2
 
 
 def test_every_changed_or_missing_byte_is_detected(recording, tmp_path):
