@@ -7,6 +7,7 @@ from typing import Self
 import msgspec
 
 from oms.replay.databento_gaps import GapBounds
+from oms.replay.databento_rolls import RollTimes
 from oms.replay.disorder import Disorder
 from oms.replay.edges import Edges
 from oms.replay.lobster import Messages, Quotes
@@ -34,6 +35,7 @@ class Converted(msgspec.Struct, frozen=True):
     edges: Edges | None = None  # the last prices that depth-limited data shows
     incomplete_ns: int = 0  # the time from the first message to the first snapshot
     flagged_gaps: GapBounds | None = None  # the periods in which the vendor doubts the book
+    rolls: RollTimes | None = None  # the times from which the symbol stands for another contract
 
     def with_skipped(self, counts: Mapping[str, int]) -> Self:
         """Add to the skipped records. A reason with the count 0 is not listed."""

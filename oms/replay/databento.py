@@ -17,6 +17,7 @@ from oms.replay.blocks import Blocks
 from oms.replay.converted import Converted
 from oms.replay.databento_book import EVENT, Events, Orders
 from oms.replay.databento_gaps import FirstSnapshot, FlaggedGaps
+from oms.replay.databento_rolls import Rolls
 from oms.replay.disorder import delays_of, disorder_of
 from oms.replay.halts import hold_during_halts, without_momentary_halts
 from oms.replay.lobster import Kind, Messages
@@ -64,15 +65,18 @@ class Converter:
         self._orders = Orders()
         self._blocks = Blocks(name)
         self._gaps, self._snapshot = FlaggedGaps(), FirstSnapshot()
+        self.rolls = Rolls()
 
-    def add(self, records: npt.NDArray[np.void]) -> None:
-        """Convert an array of RECORD. Raises: SettingsError."""
+    def add(self, records: npt.NDArray[np.void], *, follows_flag: Mask, has_new_id: Mask) -> None:
+        """Convert an array of RECORD. See `ChannelGaps` and `Rolls`. Raises: SettingsError."""
         actions, flags = records["action"].view(np.uint8).copy(), records["flags"].copy()
         is_order, is_clear = _is_one_of(actions, "ACM"), actions == ord("R")
         _require_orders(flags[is_order], self._name)
         events = _events_of(records, actions, self._name)
         times_ns = events["time_ns"]
-        self._gaps.add(times_ns, is_flagged=flags & AFTER_GAP != 0, is_restated=is_clear)
+        is_flagged = (flags & AFTER_GAP != 0) | (follows_flag & ~is_clear)
+        self._gaps.add(times_ns, is_flagged=is_flagged, is_restated=is_clear)
+        self.rolls.add(times_ns, has_new_id)
         is_snapshot = is_clear | (flags & IN_SNAPSHOT != 0)
         self._snapshot.add(times_ns, is_snapshot=is_snapshot, is_order=is_order)
         self._blocks.add(self._orders.messages(events))

@@ -6,6 +6,7 @@ of the aggressor. Hidden executions have no side, and neither have trades with i
 the latter change a displayed level within the same event, and they get the side of that level.
 """
 
+import dataclasses
 import functools
 import io
 from collections.abc import Iterator, Sequence
@@ -18,8 +19,10 @@ from oms.replay import databento
 from oms.replay.blocks import Blocks
 from oms.replay.columns import CellTypes, Columns
 from oms.replay.converted import Converted
+from oms.replay.databento_channels import ChannelGaps, with_channel_gaps
 from oms.replay.databento_gaps import FlaggedGaps
 from oms.replay.databento_metadata import Symbols, read_metadata
+from oms.replay.databento_rolls import Rolls
 from oms.replay.disorder import delays_of, disorder_of
 from oms.replay.instruments import OneSymbol
 from oms.replay.level_changes import (
@@ -39,7 +42,7 @@ from oms.replay.progress import Bar
 from oms.replay.refusal import refusal
 from oms.replay.scaling import INFERRED, Increments
 from oms.replay.stated_quotes import ends_second
-from oms.replay.table import Block, Floats, Table
+from oms.replay.table import Block, Floats, Mask, Table
 from oms.replay.time_span import TimeSpan
 
 DEPTH: Final = 10
@@ -91,15 +94,20 @@ def read_mbp(
     table.require(names, "export all columns of the schema `mbp-10`")
     names += [one for one in ("ts_recv", "flags") if one in table.names]
     sides = {side: Differences(direction, depth) for side, direction in _SIDES.items()}
-    rows, blocks = OneSymbol(table, symbol), Blocks(table.name)
+    rows, blocks = OneSymbol(with_channel_gaps(table), symbol), Blocks(table.name)
     is_raw, quotes, gaps, span = None, [], FlaggedGaps(), TimeSpan()
-    for block in rows.blocks(names):
+    channel, rolls = ChannelGaps(), Rolls()
+    for stated in rows.blocks(names):
+        block, is_added = _with_clears(stated, rows.has_new_id(stated))
         is_raw = _has_raw_prices(block) if is_raw is None else is_raw
         actions = block.words("action", _ACTIONS, "one of A, C, F, M, N, R and T")
+        actions[is_added] = ord("R")
         flags = _flags(block)
         changes, best = _changes(block, actions, flags, sides, depth, NS if is_raw else 1)
         is_restated = (actions == ord("R")) | (flags & databento.IN_SNAPSHOT != 0)
         is_flagged = flags & databento.AFTER_GAP != 0
+        is_flagged |= channel.follows_flag(block) & ~is_restated
+        rolls.add(best["time_ns"], is_added)
         gaps.add(best["time_ns"], is_flagged=is_flagged, is_restated=is_restated)
         span.add(block, best["time_ns"])
         blocks.add(changes)
@@ -122,7 +130,24 @@ def read_mbp(
     return msgspec.structs.replace(
         converted, symbol=rows.symbol, disorder=disorder, faults=converted.faults + gaps.faults(),
         flagged_gaps=gaps.bounds(),
+        rolls=rolls.times(rows.symbol, rows.identity.get("publisher_id")),
     )  # fmt: skip
+
+
+def _with_clears(block: Block, has_new_id: Mask) -> tuple[Block, Mask]:
+    """Add a record with an empty book before each new instrument ID, and return which were added.
+
+    Otherwise, the old instrument's levels would stay in the book beyond the depth of the data.
+    """
+    if not has_new_id.any():
+        return block, has_new_id
+    rows = np.repeat(np.arange(len(block)), 1 + has_new_id)
+    is_added = np.append(rows[1:] == rows[:-1], False)
+    block = block.only(rows)
+    sizes = {
+        one: np.where(is_added, 0, block.numbers(one)) for one in block.columns if "_sz_" in one
+    }
+    return dataclasses.replace(block, columns={**block.columns, **sizes}), is_added
 
 
 def _flags(block: Block) -> Integers:

@@ -40,6 +40,15 @@ class _Period(NamedTuple):
     symbol: str
 
 
+class _Use(NamedTuple):
+    """The records of an instrument ID on one date. `first` and `last` are their numbers."""
+
+    first: int
+    last: int
+    day: date
+    symbol: str
+
+
 class Symbols:
     """The symbols of one file. A `wanted` symbol is preferred where an instrument has several."""
 
@@ -48,6 +57,8 @@ class Symbols:
         self._periods: dict[int, list[_Period]] = {}  # by instrument ID
         self._ids: dict[str, set[int]] = {}  # by symbol
         self._seen: set[str] = set()
+        self._last_uses: dict[int, _Use] = {}  # by instrument ID
+        self._count = 0  # of the records so far
 
     def add_unresolved(self, symbols: Sequence[str]) -> None:
         for symbol in symbols:
@@ -63,9 +74,20 @@ class Symbols:
         keys |= records["instrument_id"]
         if (keys == keys[:1]).all():
             distinct, codes = keys[:1], np.zeros(len(keys), np.intp)
+            firsts, lasts = codes[:1], codes[:1] + len(keys) - 1
         else:
-            distinct, codes = np.unique(keys, return_inverse=True)
-        symbols = encoded([self._symbol(*divmod(key, 1 << _ID_BITS)) for key in distinct.tolist()])
+            distinct, firsts, codes = np.unique(keys, return_index=True, return_inverse=True)
+            lasts = firsts.copy()
+            np.maximum.at(lasts, codes, np.arange(len(keys)))
+        found, start = [""] * len(distinct), self._count + 1
+        for code in np.argsort(firsts).tolist():
+            days, instrument_id = divmod(int(distinct[code]), 1 << _ID_BITS)
+            day = date(1970, 1, 1) + timedelta(days)
+            found[code] = self._symbol(day, instrument_id)
+            use = _Use(start + int(firsts[code]), start + int(lasts[code]), day, found[code])
+            self._require_order(instrument_id, use)
+        self._count += len(keys)
+        symbols = encoded(found)
         return Texts(symbols.distinct, symbols.codes[codes])
 
     def require_wanted(self) -> None:
@@ -74,8 +96,20 @@ class Symbols:
             if symbol in self._ids:
                 choose_symbol(self._seen, symbol, self._name)
 
-    def _symbol(self, days_since_1970: int, instrument_id: int) -> str:
-        day = date(1970, 1, 1) + timedelta(days_since_1970)
+    def _require_order(self, instrument_id: int, use: _Use) -> None:
+        """A wrong `ts_recv` must not move a record to another symbol, or leave it without one."""
+        before = self._last_uses.get(instrument_id, use)
+        self._last_uses[instrument_id] = use
+        is_in_order = before.day < use.day and before.last < use.first
+        if before.symbol != use.symbol and not (is_in_order and before.symbol and use.symbol):
+            why = (
+                f"the ts_recv of record {before.last} is on {before.day}, when the instrument ID "
+                f"{instrument_id} has {before.symbol or 'no symbol'}, but that of record "
+                f"{use.first} is on {use.day}, when it has {use.symbol or 'no symbol'}"
+            )
+            raise refusal(self._name, why, "download the file again, because it is damaged")
+
+    def _symbol(self, day: date, instrument_id: int) -> str:
         number = day.year * 10_000 + day.month * 100 + day.day
         periods = self._periods.get(instrument_id, ())
         symbols = [one.symbol for one in periods if one.start <= number < one.end]

@@ -64,7 +64,7 @@ def place_on(day: date, data: Converted, time_zone: str) -> int:
 
 
 def _times_of(data: Converted) -> list[Integers]:
-    tables = (data.messages, data.best, data.edges, data.flagged_gaps)
+    tables = (data.messages, data.best, data.edges, data.flagged_gaps, data.rolls)
     return [one["time_ns"] for one in tables if one is not None]
 
 

@@ -8,11 +8,13 @@ instruments never becomes one book.
 import dataclasses
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import Final
 
 import numpy as np
 
 from oms.replay.columns import CellType, CellTypes, Mask, Texts, encoded, usual_types
+from oms.replay.lobster import DAY_S, NS
 from oms.replay.refusal import LISTED_MAX, choose_symbol, of_other_symbols, printed, refusal
 from oms.replay.table import Block, Table
 
@@ -45,6 +47,8 @@ class Selection:
         self._counts = Counter[str]()
         self.identities: dict[str, dict[str, str]] = {}  # the identifying values of each name
         self.has_symbols = False
+        self._new_ids: list[int] = []  # the places of the rows at which a name gets another ID
+        self._last_rows: dict[str, Block] = {}  # the time of each name's last `mbp-10` record
 
     def blocks(self, types: CellTypes) -> Iterator[tuple[str, Block]]:
         """Yield the rows of each name that `chosen` may return. Raises: SettingsError."""
@@ -63,7 +67,12 @@ class Selection:
                 if name in self._wanted or self._accepts_any():
                     rows = block if len(present) == 1 else block.only(names.codes == code)
                     self._require_one_book(name, rows)
+                    self._keep_last_row(name, rows)
                     yield name, rows
+
+    def has_new_id(self, block: Block) -> Mask:
+        """Whether the instrument ID changes at each row of a block that `blocks` has yielded."""
+        return np.isin(block.places, self._new_ids)
 
     def chosen(self) -> list[str]:
         """The name of each wanted instrument, after all rows were read. Raises: SettingsError."""
@@ -114,8 +123,8 @@ class Selection:
                 continue
             changes = np.append(first != before, values.codes[1:] != values.codes[:-1])
             if column == _ID and changes.any() and "action" in block.columns:
-                # A symbol can have another ID on the next day, which begins by clearing the book.
-                changes &= ~_rows_with(_values(block, "action"), ["R", "r"])
+                self._new_ids += block.places[changes].tolist()
+                changes &= ~self._begins_book(name, block)
             if changes.any():
                 found = sorted({before, *(values.distinct[one] for one in np.unique(values.codes))})
                 listed = ", ".join(map(printed, found[:LISTED_MAX]))
@@ -126,6 +135,22 @@ class Selection:
                 )
                 choice = ", or give that ID as the symbol" if column == _ID else ""
                 raise refusal(block.name, why, f"keep the records of one {column}{choice}")
+
+    def _begins_book(self, name: str, block: Block) -> Mask:
+        """A Databento symbol can get another ID on each day, which in `mbo` begins with a clear.
+
+        Every `mbp-10` record states the whole book, so the first one of a UTC date is sufficient.
+        """
+        is_clear = _rows_with(_values(block, "action"), ["R", "r"])
+        if not (clock := _clock_of_levels(block)) or is_clear[self.has_new_id(block)].all():
+            return is_clear
+        times_ns = np.append(self._last_rows.get(name, block).times(clock)[0], block.times(clock))
+        return is_clear | (np.diff(times_ns // (DAY_S * NS)) > 0)
+
+    def _keep_last_row(self, name: str, block: Block) -> None:
+        if clock := _clock_of_levels(block):
+            times = dataclasses.replace(block, columns={clock: block.columns[clock]}, origin=None)
+            self._last_rows[name] = times.only(block.places == block.places[-1])
 
 
 class OneSymbol:
@@ -143,6 +168,9 @@ class OneSymbol:
 
     def skipped(self, rows: str) -> dict[str, int]:
         return self._selection.skipped(rows)
+
+    def has_new_id(self, block: Block) -> Mask:
+        return self._selection.has_new_id(block)
 
     def blocks(self, names: Sequence[str]) -> Iterator[Block]:
         """The blocks that are not empty. Raises: SettingsError, which lists the symbols."""
@@ -168,6 +196,19 @@ class OneSymbol:
         if self._wanted is None or name in ("", self._wanted):
             return False
         return self._wanted.isdigit() or not name.isdigit()
+
+
+def partitions_of(path: str) -> dict[str, str]:
+    """The identifying values that a file's directories state, as in `symbol=AAPL/0.parquet`."""
+    pairs = (part.partition("=") for part in Path(path).parent.parts if "=" in part)
+    return {column.lower(): value for column, _, value in pairs if column.lower() in IDENTIFIERS}
+
+
+def _clock_of_levels(block: Block) -> str:
+    """The column that dates the records of `mbp-10`. It is empty for any other format."""
+    if "bid_px_00" not in block.columns:
+        return ""
+    return "ts_recv" if "ts_recv" in block.columns else "ts_event"
 
 
 def _values(block: Block, column: str) -> Texts:

@@ -20,6 +20,7 @@ from oms.messages.decimals import in_own_context
 from oms.replay import databento
 from oms.replay.columns import CellType, CellTypes, Columns, Mask, Texts, texts_of
 from oms.replay.converted import Converted
+from oms.replay.databento_channels import ChannelGaps, with_channel_gaps
 from oms.replay.databento_metadata import Symbols, read_metadata
 from oms.replay.instruments import Selection
 from oms.replay.lobster import NS
@@ -55,7 +56,7 @@ def has_columns(names: Sequence[str]) -> bool:
 def dbn_table(stream: io.BufferedReader, name: str, wanted: Sequence[str | None]) -> Table:
     """The records of a DBN file as a table. Raises: SettingsError."""
     symbols = read_metadata(stream, name, wanted)
-    names = [*COLUMNS, _RECORD, "symbol", "instrument_id", "publisher_id"]
+    names = [*COLUMNS, _RECORD, "symbol", "instrument_id", "publisher_id", "channel_id", "flags"]
     return Table(name, names, functools.partial(_dbn_blocks, stream, name, symbols))
 
 
@@ -66,9 +67,11 @@ def read_mbo(
     table.require(COLUMNS, "export all columns of the schema `mbo`")
     is_dbn = _RECORD in table.names
     types = COLUMNS | ({"flags": CellType.UNSIGNED} if "flags" in table.names else {})
-    selection, prices = Selection(table, symbols, may_rename=is_dbn), _Prices()
+    selection, prices = Selection(with_channel_gaps(table), symbols, may_rename=is_dbn), _Prices()
     converters: dict[str, databento.Converter] = {}
     spans = defaultdict[str, TimeSpan](TimeSpan)
+    snapshots = defaultdict[str, _UnflaggedSnapshot](_UnflaggedSnapshot)
+    channels = defaultdict[str, ChannelGaps](ChannelGaps)
     for name, block in selection.blocks(types):
         if name not in converters:
             stated = increments[symbols.index(name) if name in symbols else 0]
@@ -76,21 +79,40 @@ def read_mbo(
         records = block.cells(_RECORD).view(databento.RECORD) if is_dbn else _records(block, prices)
         times_ns = records["ts_event"].astype(np.int64)  # NO_TIME becomes -1.
         is_current = records["flags"] & databento.IN_SNAPSHOT == 0
+        if "flags" not in table.names:
+            is_current = ~snapshots[name].is_old(records["action"], times_ns)
         spans[name].add(block, times_ns, is_current & (times_ns > 0))
-        converters[name].add(records)
+        converters[name].add(
+            records, follows_flag=channels[name].follows_flag(block),
+            has_new_id=selection.has_new_id(block),
+        )  # fmt: skip
     found = []
     for name in selection.chosen():
         if name not in converters:
             raise refusal(table.name, "the file has no messages")
         converted, symbol = converters[name].finish(), selection.symbol(name)
+        rolls = converters[name].rolls.times(name, selection.identities[name].get("publisher_id"))
         found.append(
             msgspec.structs.replace(
-                converted, symbol=None if is_dbn else symbol,
+                converted, symbol=None if is_dbn else symbol, rolls=rolls,
                 named=name if selection.has_symbols else symbol,
                 skipped=converted.skipped | selection.skipped("records"),
             )
         )  # fmt: skip
     return found
+
+
+class _UnflaggedSnapshot:
+    """Without flags, a snapshot is a clear and the orders that follow it with older times."""
+
+    def __init__(self) -> None:
+        self._clear_ns = 0  # 0: the last record that is not an order is not a clear either
+
+    def is_old(self, actions: npt.NDArray[np.bytes_], times_ns: Integers) -> Mask:
+        others = actions != b"A"
+        clears_ns = np.append(self._clear_ns, np.where(actions == b"R", times_ns, 0)[others])
+        self._clear_ns = int(clears_ns[-1])
+        return np.asarray(times_ns < clears_ns[np.cumsum(others)])
 
 
 class _Prices:
@@ -177,7 +199,8 @@ def _dbn_blocks(
         columns: Columns = {
             _RECORD: records, "action": records["action"], "symbol": symbols.of(records),
             "instrument_id": texts_of(records["instrument_id"]),
-            "publisher_id": records["publisher_id"],
+            "publisher_id": records["publisher_id"], "channel_id": records["channel_id"],
+            "flags": records["flags"],
         }  # fmt: skip
         yield Block(name, columns, np.arange(first, first + len(records)), "record")
         first += len(records)

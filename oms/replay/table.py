@@ -75,7 +75,7 @@ class Block:
     def __len__(self) -> int:
         return len(self.places)
 
-    def only(self, rows: Mask) -> "Block":
+    def only(self, rows: Mask | Integers) -> "Block":
         columns = {name: column[rows] for name, column in self.columns.items()}
         return replace(self, columns=columns, places=self.places[rows])
 

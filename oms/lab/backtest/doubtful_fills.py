@@ -41,6 +41,7 @@ def fill_warnings(day: "RecordedDay", fills: Rows, orders: Rows) -> list[str]:
         texts += _after_the_end(day, one, others)
         texts += _in_gaps(day, one, others)
         texts += _after_flagged_gaps(day, one, others)
+        texts += _across_rolls(day, one, others, orders)
         texts += _at_reopenings(day, one, others, orders)
         texts += _beyond_the_depth(day, one, others, orders)
         texts += _with_other_shares(day, one)
@@ -124,6 +125,24 @@ def _after_flagged_gaps(day: "RecordedDay", instrument: DayInstrument, fills: Ro
         f"{_time_text(day, int(times_ns[0]))}"
     )
     return [text]
+
+
+def _across_rolls(
+    day: "RecordedDay", instrument: DayInstrument, fills: Rows, orders: Rows
+) -> list[str]:
+    """Find the first roll that a position was carried across, or an order that then filled."""
+    for roll_ns in day.internals.timelines[instrument.instrument_id].rolls_ns:
+        is_before = fills["time_ns"] < roll_ns
+        position = (fills["side"] * fills["qty"])[is_before].sum()
+        is_carried = np.isin(fills["id"][~is_before], orders["id"][orders["time_ns"] < roll_ns])
+        if roll_ns <= day.internals.venue.now_ns and (position or is_carried.any()):
+            text = (
+                f"{'a position' if position else 'an order that filled later'} was open when "
+                f"{instrument.symbol} rolled to another contract at {_time_text(day, roll_ns)}, so "
+                "the profit includes the price difference between the contracts"
+            )
+            return [text]
+    return []
 
 
 def _at_reopenings(

@@ -81,10 +81,11 @@ def warn_about_fills(day: "RecordedDay") -> None:
 
 
 def _fill_warnings_in(day: "RecordedDay", events: Rows) -> list[str]:
-    """Only halts and incomplete books need the orders, which take long to collect."""
+    """Only halts, rolls and incomplete books need the orders, which take long to collect."""
     timelines = day.internals.timelines.values()
     needs_orders = any(
-        one.resumed_ns or one.snapshot_ns or one.edges is not None for one in timelines
+        one.resumed_ns or one.rolls_ns or one.snapshot_ns or one.edges is not None
+        for one in timelines
     )
     return fill_warnings(day, fills_in(events), orders_in(events if needs_orders else events[:0]))
 

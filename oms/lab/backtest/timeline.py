@@ -24,6 +24,7 @@ class Timeline(NamedTuple):
     snapshot_ns: int = 0  # of the first snapshot, if messages precede it
     opening_call_ns: int = 0  # the start of a call that no recorded trade precedes
     flagged_gaps_ns: tuple[int, ...] = ()  # starts and ends in turn; the last gap may have no end
+    rolls_ns: tuple[int, ...] = ()  # From each of these times, the symbol is another contract.
 
 
 def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]:
@@ -44,7 +45,8 @@ def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]
             _edges_of(recorded),
             start_ns + recorded.incomplete_ns if recorded.incomplete_ns else 0,
             _opening_call_ns(recorded),
-            _flagged_gaps_ns(recorded),
+            _times_ns(recorded, recorded.flagged_gaps),
+            _times_ns(recorded, recorded.rolls),
         )
     return found
 
@@ -57,10 +59,8 @@ def _opening_call_ns(recorded: Recording) -> int:
     return recorded.midnight_ns + int(first["time_ns"]) if first["kind"] == Kind.HALT else 0
 
 
-def _flagged_gaps_ns(recorded: Recording) -> tuple[int, ...]:
-    if recorded.flagged_gaps is None:
-        return ()
-    return tuple((recorded.flagged_gaps["time_ns"] + recorded.midnight_ns).tolist())
+def _times_ns(recorded: Recording, rows: Rows | None) -> tuple[int, ...]:
+    return () if rows is None else tuple((rows["time_ns"] + recorded.midnight_ns).tolist())
 
 
 def _edges_of(recorded: Recording) -> Rows | None:

@@ -1,17 +1,18 @@
 """A backtest follows what a Databento file states about its trades, symbols and gaps."""
 
 import random
+import warnings
 
 import numpy as np
 import pytest
 
 from oms.config import SettingsError
 from oms.lab import BacktestWarning, Market, ReplayWarning
-from oms.replay import databento, databento_levels
+from oms.replay import csv_source, databento, databento_levels
 from oms.replay.databento_gaps import FlaggedGaps
 from oms.replay.lobster import Kind
 from oms.replay.recording import read
-from tests.unit.replay.dbn_files import DATES, DAY_S, FLAGS, dbn_file, levels, order
+from tests.unit.replay.dbn_files import DATES, DAY_S, FLAGS, at, csv_file, dbn_file, levels, order
 
 GAP, SNAPSHOT = FLAGS["F_MAYBE_BAD_BOOK"], FLAGS["F_SNAPSHOT"]
 MIDNIGHT = DAY_S // 2  # in seconds after noon
@@ -140,12 +141,31 @@ def test_a_cached_day_keeps_its_flagged_gap(tmp_path):
     assert len(cached) == 2
 
 
-def test_a_gap_leaves_the_other_instruments_confirmed(tmp_path):
-    records = [*book(0), *book(0, instrument_id=2), order(5, "N", flags=GAP)]
-    mappings = {"ONE": [(*DATES[:2], 1)], "TWO": [(*DATES[:2], 2)]}
-    path = dbn_file(tmp_path, records, mappings=mappings)
-    day = unconfirmed_day(path, "ONE.*flagged a gap", symbol=["ONE", "TWO"])
-    assert day.agreements[1].is_confirmed
+@pytest.mark.usefixtures("_blocks")
+@pytest.mark.parametrize("write", [dbn_file, csv_file])
+@pytest.mark.parametrize(
+    ("book_at", "source", "is_affected"),
+    [
+        (book, {}, True), (book, {"channel_id": 1}, False), (book, {"publisher_id": 2}, False),
+        (level_book, {}, True), (level_book, {"publisher_id": 2}, False),
+    ],
+)  # fmt: skip
+def test_a_gap_affects_the_instruments_on_its_channel(
+    tmp_path, write, book_at, source, is_affected
+):
+    flagged = book_at(3, instrument_id=2, flags=GAP, **source)[-1]
+    path = write(tmp_path, [*book_at(0), flagged, book_at(6)[-1], *book_at(10)])
+    recording = read(path, symbol="1")
+    assert any("flagged a gap" in fault for fault in recording.faults) == is_affected
+    if is_affected:
+        bounds_ns = recording.midnight_ns + recording.flagged_gaps["time_ns"]
+        assert bounds_ns.tolist() == [at(1), at(10)]
+
+
+@each_schema
+def test_a_gap_before_the_opening_snapshot_has_no_effect(tmp_path, book_at):
+    path = dbn_file(tmp_path, [book_at(-5, instrument_id=2, flags=GAP)[-1], *book_at(0)])
+    assert read(path, symbol="XYZ").faults == ()
 
 
 @pytest.mark.parametrize("seed", range(20))
@@ -234,6 +254,121 @@ def test_two_symbols_roll_in_one_backtest(tmp_path):
     path = rolling_file(tmp_path, book, {"ES.c.0": (1, 2), "ES.c.1": (2, 3)})
     day = Market.day(path, symbol=["ES.c.0", "ES.c.1"])
     assert [(one.executions, one.is_confirmed) for one in day.agreements] == [(2, True)] * 2
+
+
+def snapshot_book(second, price, **fields):
+    """The book of an `mbo` snapshot has old times, and takes effect with the next record."""
+    old = book(second - 3_600, price, flags=SNAPSHOT, ts_recv=at(second), **fields)
+    return [*old[:3], *book(second, price, **fields)[3:]]
+
+
+def level_book_without_clear(second, price, **fields):
+    return level_book(second, price, **fields)[1:]
+
+
+def holds(s):
+    s.buy(None, 1)
+
+
+def closes_in_time(s):
+    s.buy(None, 1)
+    s.sell(None, 1)
+
+
+def offers_across(s):
+    s.sell(s.ask + 1, 1)
+
+
+def buys_afterward(s):
+    s.step(seconds=6)
+    s.buy(None, 1)
+
+
+@pytest.mark.parametrize("book_at", [book, snapshot_book, level_book, level_book_without_clear])
+def test_a_position_or_an_order_across_a_roll_has_a_warning(tmp_path, book_at):
+    path = rolling_file(tmp_path, book_at, {"ES.c.0": (1, 2), "ES.c.1": (2, 3)})
+    day = Market.day(path, symbol="ES.c.0", cache=tmp_path / "cache")
+    for strategy, subject in ((holds, "a position"), (offers_across, "an order that filled later")):
+        with pytest.warns(BacktestWarning) as issued:
+            day.backtest(strategy)
+        expected = f"{subject} was open when ES.c.0 rolled to another contract at "
+        assert any(expected in str(one.message) for one in issued)
+    with warnings.catch_warnings(action="ignore", category=BacktestWarning):
+        runs = [day.backtest(strategy) for strategy in (closes_in_time, buys_afterward)]
+    assert [run.summary.fills for run in runs] == [2, 1]
+    assert not [text for run in runs for text in run.warnings if "rolled" in text]
+
+
+@pytest.mark.usefixtures("_blocks")
+@pytest.mark.parametrize(
+    ("book_at", "second"), [(book, 0), (snapshot_book, 1), (level_book_without_clear, 0)]
+)
+@pytest.mark.parametrize(
+    ("symbol", "publisher_id", "is_roll"),
+    [("B.v.0", 57, True), ("ES", 1, True), ("AAPL", 2, False)],
+)
+def test_the_new_id_of_a_stock_is_no_roll(tmp_path, book_at, second, symbol, publisher_id, is_roll):
+    named = {"symbol": symbol, "publisher_id": publisher_id}
+    records = [*book_at(0, 100, **named), *book_at(MIDNIGHT, 200, instrument_id=2, **named)]
+    recording = read(csv_file(tmp_path, records))
+    rolls_ns = [] if recording.rolls is None else recording.rolls["time_ns"] + recording.midnight_ns
+    assert list(rolls_ns) == [at(MIDNIGHT + second)] * is_roll
+
+
+@pytest.mark.usefixtures("_blocks")
+def test_no_level_of_the_old_contract_survives_a_roll_without_a_clear(tmp_path):
+    def deep(second, bid, **fields):
+        bids, asks = ({bid + sign * step: 5 for step in range(1, 11)} for sign in (-1, 1))
+        return levels(second, "A", "B", bid, 5, bids=bids, asks=asks, symbol="ES.c.0", **fields)
+
+    messages = read(
+        csv_file(tmp_path, [deep(0, 100), deep(MIDNIGHT, 200, instrument_id=2)])
+    ).messages
+    entered, deleted = (
+        messages["price"][messages["kind"] == one] for one in (Kind.NEW, Kind.DELETE)
+    )
+    assert sorted(set(entered // 10_000) - set(deleted // 10_000)) == [
+        *range(190, 200), *range(201, 211),
+    ]  # fmt: skip
+    with pytest.raises(SettingsError, match="the books of 2 instrument IDs"):
+        read(csv_file(tmp_path, [deep(0, 100), deep(1, 200, instrument_id=2)]))
+
+
+@each_schema
+@pytest.mark.usefixtures("_blocks")
+@pytest.mark.parametrize("stray_ns", [0, at(DAY_S), (1 << 64) - 1])
+@pytest.mark.parametrize("row", [0, 2])
+def test_a_stray_ts_recv_does_not_move_a_record_to_another_symbol(tmp_path, book_at, stray_ns, row):
+    records = book_at(0)
+    records[row]["ts_recv"] = stray_ns
+    path = dbn_file(tmp_path, records, mappings={"A": [(*DATES[:2], 1)], "B": [(*DATES[1:], 1)]})
+    with pytest.raises(SettingsError, match=f"ts_recv of .*record {row + 1} is on"):
+        read(path, symbol="A")
+    assert bids_of(read(dbn_file(tmp_path, records), symbol="XYZ")) == [100]
+
+
+@each_schema
+def test_a_stray_ts_event_is_rejected_only_for_the_symbol_of_its_date(tmp_path, book_at):
+    def with_stray_time(second, price, instrument_id):
+        records = book_at(second, price, instrument_id=instrument_id)
+        if (second, instrument_id) == (MIDNIGHT, 2):
+            records[-1]["ts_event"] += 1 << 56
+        return records
+
+    path = rolling_file(tmp_path, with_stray_time, {"ES.c.0": (1, 2), "ES.c.1": (2, 3)})
+    assert bids_of(read(path, symbol="ES.c.1")) == [200, 300]
+    with pytest.raises(SettingsError, match="at most 21 days apart"):
+        read(path, symbol="ES.c.0")
+
+
+@pytest.mark.parametrize("lines", [1, 100])
+def test_a_snapshot_without_flags_may_have_old_orders(tmp_path, monkeypatch, lines):
+    monkeypatch.setattr(csv_source, "BLOCK_CHARACTERS", 50 * lines)
+    records = [book(0)[0], *book(-40 * DAY_S)[1:3], *book(0)[3:]]
+    for record in records:
+        del record["flags"]
+    recording = read(csv_file(tmp_path, records))
+    assert (recording.midnight_ns + recording.messages["time_ns"]).tolist() == [at(0), at(0), at(1)]
 
 
 def test_two_chosen_symbols_cannot_be_one_instrument(tmp_path):

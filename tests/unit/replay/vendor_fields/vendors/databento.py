@@ -233,6 +233,10 @@ def mbo_rows(write):
     def after_book(*records):
         return changing(write, ORDERS, [*BOOK, *records], later_messages)
 
+    def after_gap(channel_id):
+        flagged = order(1, "N", flags=FLAGS["F_MAYBE_BAD_BOOK"], instrument_id=2)
+        return [*BOOK, flagged | {"channel_id": channel_id}, ORDERS[-1]]
+
     def trade(trade_side, fill_side):
         fill = order(1, "F", fill_side, 100, 4, 1)
         return after_book(order(1, "T", trade_side, 100, 4), fill, order(1, "C", "B", 100, 4, 1))
@@ -244,7 +248,10 @@ def mbo_rows(write):
             "order_id", "It names the order.",
             last(lambda one: one.messages["order_id"][-1], order_id=77), 77,
         ),
-        Harmless("channel_id", "The records of all channels are in order.", last(channel_id=3)),
+        Honored(
+            "channel_id", "A flagged gap affects every instrument on its channel.",
+            changing(write, after_gap(3), after_gap(0), has_fault("flagged a gap"), "1"), True,
+        ),
         Honored(
             "price", "It counts units of 10^-9.", last(later_messages, price=fixed(98.5)),
             [(Kind.NEW, 1, 5, 985_000)],
