@@ -17,7 +17,7 @@ from oms.replay.columns import CellTypes, Column, Columns, Mask, Texts
 from oms.replay.header import Header
 from oms.replay.index_levels import IndexLevels, refuse_column_levels
 from oms.replay.lobster import NS
-from oms.replay.pandas_metadata import stored_index, without_index
+from oms.replay.pandas_metadata import has_texts, stored_index, without_index
 from oms.replay.refusal import refusal
 from oms.replay.table import TIME_COLUMNS, Block, Table, column_name
 from oms.replay.zones import zone_of_time
@@ -113,7 +113,7 @@ def _table(schema: "pa.Schema", rows: int, batches: _Batches, name: str, form: s
     refuse_column_levels(stored.column_levels, name)
     own = [field for field in schema.names if field not in stored.sources]
     names = list(map(column_name, own))
-    index = IndexLevels(names, stored.levels)
+    index = IndexLevels(names, stored.levels, lambda place: has_texts(schema, own[place]))
     names += index.names
     sources = dict(zip(names, [*own, *stored.sources], strict=True))
 

@@ -6,7 +6,7 @@ the caller's data.
 
 import contextlib
 import functools
-from collections.abc import Iterable, Iterator, Mapping, Sized
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
 from typing import Final, Protocol, TypeGuard
 
 import numpy as np
@@ -50,7 +50,7 @@ def frame_table(frame: Frame, name: str) -> Table:
         return arrow_table(frame, name)
     refuse_column_levels(getattr(getattr(frame, "columns", None), "nlevels", 1), name)
     named = [(column_name(str(key)), values) for key, values in _columns(frame)]
-    index, levels = _index(frame, [column for column, _ in named])
+    index, levels = _index(frame, named)
     named += levels
     names = [column for column, _ in named]
     columns = dict(named)
@@ -72,7 +72,7 @@ def frame_content(frame: Frame, name: str) -> list[tuple[object, object]]:
         columns = zip(schema.names, getattr(frame, "columns", ()), strict=True)
         return [*columns, ("schema", described)]
     named = _columns(frame)
-    return [*named, *_index(frame, [column_name(str(key)) for key, _ in named])[1]]
+    return [*named, *_index(frame, named)[1]]
 
 
 def _columns(frame: Frame) -> list[tuple[object, object]]:
@@ -80,19 +80,26 @@ def _columns(frame: Frame) -> list[tuple[object, object]]:
     return [(key, frame[key]) for key in keys]
 
 
-def _index(frame: Frame, columns: list[str]) -> tuple[IndexLevels, list[tuple[str, object]]]:
+def _index(
+    frame: Frame, columns: Sequence[tuple[object, object]]
+) -> tuple[IndexLevels, list[tuple[str, object]]]:
     """The levels of a pandas index, and the values of those that are read."""
     index = getattr(frame, "index", None)
     parts = [index] if hasattr(index, "name") else []
     if index is not None and hasattr(index, "levels"):
         parts = [index.get_level_values(number) for number in range(len(index.levels))]
-    found = IndexLevels(columns, list(map(_level_of, parts)))
+    names = [column_name(str(key)) for key, _ in columns]
+    found = IndexLevels(names, list(map(_level_of, parts)), lambda at: _has_texts(columns[at][1]))
     return found, [one for one in zip(found.names, parts, strict=True) if found.is_read(one[0])]
 
 
 def _level_of(values: object) -> Level:
-    name, kind = getattr(values, "name", None), getattr(getattr(values, "dtype", None), "kind", "")
-    return Level(name if isinstance(name, str) else "", has_texts=kind in ("O", "U"))
+    name = getattr(values, "name", None)
+    return Level(name if isinstance(name, str) else "", _has_texts(values))
+
+
+def _has_texts(values: object) -> bool:
+    return isinstance(values, Iterable) and isinstance(next(iter(values), None), str)
 
 
 def _is_of_arrow(value: object) -> bool:

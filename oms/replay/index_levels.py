@@ -1,11 +1,11 @@
-"""Reads the levels of a pandas index as columns, for DataFrames, Arrow tables and Parquet files.
+"""Reads the levels of a pandas index as columns, for every kind of table.
 
-Called by `frames.py` and `arrow_source.py`. Pure. A level can identify the instrument, so ignoring
-it could merge several books into one.
+Called by `frames.py`, `arrow_source.py` and `table_file.py`. Pure. A level can identify the
+instrument, so ignoring it could merge several books into one.
 """
 
 import dataclasses
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -16,6 +16,8 @@ from oms.replay.refusal import printed, refusal
 from oms.replay.table import Block, Table, column_name
 
 _LEVEL: Final = "index level {}"  # `column_name` returns no name with a space.
+UNNAMED: Final = "unnamed:_{}"  # `pandas.read_csv` gives such names to the columns of an index.
+_SIDES: Final = frozenset({"bid", "ask", "bids", "asks", "buy", "sell"})
 
 
 class Level(NamedTuple):
@@ -26,12 +28,19 @@ class Level(NamedTuple):
 
 
 class IndexLevels:
-    """Gives each level a name that no column has, and checks the levels while they are read."""
+    """Gives each level a name that no column has, and checks the levels while they are read.
 
-    def __init__(self, columns: Sequence[str], levels: Sequence[Level]) -> None:
+    The first columns count as levels if their names are UNNAMED. `has_texts` takes the place of
+    such a column.
+    """
+
+    def __init__(
+        self, columns: Sequence[str], levels: Sequence[Level], has_texts: Callable[[int], bool]
+    ) -> None:
         self.names: list[str] = []
         self._copies: dict[str, str] = {}  # the identifying column that a level repeats
-        self._keys: list[str] = []  # levels without a name that might identify instruments
+        # The levels without a name that might identify instruments, with their titles in errors.
+        self._keys = _unnamed_columns(columns, has_texts)
         for number, level in enumerate(levels):
             name = column_name(level.name)
             if name and name not in (*columns, *self.names):
@@ -41,7 +50,7 @@ class IndexLevels:
             if name in IDENTIFIERS:
                 self._copies[self.names[-1]] = name
             elif not name and (level.has_texts or number < len(levels) - 1):
-                self._keys.append(self.names[-1])  # The last level usually numbers the rows.
+                self._keys[self.names[-1]] = self.names[-1]  # The last level usually numbers rows.
         if set(NAMING_COLUMNS) & {*columns, *self.names}:
             self._keys.clear()
         self._checked = [*self._copies, *self._copies.values(), *self._keys]
@@ -56,15 +65,25 @@ class IndexLevels:
 
         def blocks(types: CellTypes) -> Iterator[Block]:
             runs: dict[str, list[str]] = {level: [] for level in self._keys}
-            for block in table.blocks({**dict.fromkeys(self._checked, CellType.TEXT), **types}):
+            more = {name: CellType.TEXT for name in self._checked if name not in types}
+            for block in table.blocks({**types, **more}):
                 for level, column in self._copies.items():
                     _require_equal(block, level, column)
                 for level, values in runs.items():
-                    _require_consecutive(block, level, values)
+                    _require_consecutive(block, level, self._keys[level], values)
                 yield block
 
         names = [name for name in table.names if name not in self._hidden]
         return dataclasses.replace(table, names=names, blocks=blocks)
+
+
+def _unnamed_columns(columns: Sequence[str], has_texts: Callable[[int], bool]) -> dict[str, str]:
+    count = 0
+    while count < len(columns) and columns[count] == UNNAMED.format(count):
+        count += 1
+    if count and not has_texts(count - 1):
+        count -= 1
+    return {columns[place]: f"column {place + 1}" for place in range(count)}
 
 
 def _require_equal(block: Block, level: str, column: str) -> None:
@@ -79,23 +98,26 @@ def _require_equal(block: Block, level: str, column: str) -> None:
         raise refusal(block.name, why, "remove or rename the one that is wrong")
 
 
-def _require_consecutive(block: Block, level: str, runs: list[str]) -> None:
+def _require_consecutive(block: Block, level: str, title: str, runs: list[str]) -> None:
     """Keys that follow each other label the parts of one recording, but keys that alternate do not.
 
-    `runs` has the keys of the earlier blocks in their order, and is extended.
+    `runs` has the keys of the earlier blocks in their order, and is extended. The two sides of one
+    book may alternate.
     """
     texts, seen = block.texts(level), set(runs)
     for row in np.flatnonzero(np.diff(texts.codes, prepend=-1)).tolist():
         key = texts.distinct[texts.codes[row]]
         if runs[-1:] == [key]:
             continue
-        if key in seen:
+        if key in seen and not {key.lower(), runs[-1].lower()} <= _SIDES:
             why = (
-                f"{level} has no name, and may identify several instruments: {printed(key)} "
-                f"returns in row {block.places[row]} after {printed(runs[-1])}"
+                f"{title} has no name, and may identify several instruments: {printed(key)} "
+                f"returns in {block.place_word} {block.places[row]} after {printed(runs[-1])}"
             )
-            do = "name the level `symbol`, or remove it with `reset_index(drop=True)`"
+            do = "name it `symbol`, or remove it, for example with `reset_index(drop=True)`"
             raise refusal(block.name, why, do)
+        if key in seen:
+            runs.remove(key)
         seen.add(key)
         runs.append(key)
 

@@ -6,7 +6,7 @@ trade after the update that it caused. With equal times, the trade comes first.
 """
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from typing import Final, NamedTuple
 
@@ -18,7 +18,7 @@ from oms.replay.blocks import Blocks
 from oms.replay.columns import Column
 from oms.replay.converted import Converted
 from oms.replay.disorder import Disorder, delays_of, disorder_of, moment_text, refuse_unsorted
-from oms.replay.instruments import OneSymbol
+from oms.replay.instruments import OneSymbol, partitions_of
 from oms.replay.level_changes import CHANGE, Change, Changes, changes_of, in_order
 from oms.replay.level_conversion import DecimalChanges, infer_orders
 from oms.replay.level_orders import Feed
@@ -72,11 +72,8 @@ def read_levels(
         traded, skipped_trades = _trades(trades, trade_rows)
     rows = OneSymbol(table, symbol)
     levels, early, disorder = _levels(table, rows, keeps_early=increments.are_stated)
-    for column, ours in rows.identity.items():
-        theirs = trade_rows.identity.get(column)
-        if ours and theirs and ours != theirs:
-            why = f"the {column} of the levels is {ours}, and that of the trades is {theirs}"
-            raise refusal(table.name, why, _PAIR)
+    _check_identities(rows.identity, trade_rows.identity, table.name)
+    _check_identities(partitions_of(table.name), partitions_of(trades.name), table.name)
     first_ns, last_ns = levels.times_ns[[0, -1]].tolist()
     is_within = (traded["time_ns"] > first_ns) & (traded["time_ns"] <= last_ns + NS)
     _check_pair(levels, traded, is_within.any(), table.name)
@@ -212,6 +209,14 @@ def _trades(table: Table, rows: OneSymbol) -> tuple[Changes, dict[str, int]]:
         skipped["trades that are listed again"] = int(repeats.sum())
         is_kept &= ~repeats
     return trades[is_kept], skipped
+
+
+def _check_identities(levels: Mapping[str, str], trades: Mapping[str, str], name: str) -> None:
+    for column, ours in levels.items():
+        theirs = trades.get(column)
+        if ours and theirs and ours != theirs:
+            why = f"the {column} of the levels is {ours}, and that of the trades is {theirs}"
+            raise refusal(name, why, _PAIR)
 
 
 def _check_pair(levels: _Levels, trades: Changes, do_overlap: np.bool_, name: str) -> None:

@@ -59,15 +59,19 @@ def stored_index(schema: "pa.Schema", rows: int) -> StoredIndex:
     for field in fields:
         if schema.names.count(field) == 1:
             name = names.get(field) if field.startswith(_GENERATED) else field
-            kind = str(schema.field(field).type)
-            has_texts = "string" in kind or "dictionary" in kind
-            found.levels.append(Level(name if isinstance(name, str) else "", has_texts))
+            name = name if isinstance(name, str) else ""
+            found.levels.append(Level(name, has_texts(schema, field)))
             found.sources.append(field)
     for one in metadata.index_columns:
         if isinstance(one, _Range) and column_name(str(one.name)) in _COUNTING and _fits(one, rows):
             found.levels.append(Level(str(one.name), has_texts=False))
             found.sources.append(range(one.start, one.stop, one.step))
     return found
+
+
+def has_texts(schema: "pa.Schema", field: str) -> bool:
+    kind = str(schema.types[schema.names.index(field)])
+    return "string" in kind or "dictionary" in kind
 
 
 def without_index(schema: "pa.Schema") -> "pa.Schema":

@@ -5,6 +5,7 @@ here, because its files have none. A file is read only once, so it may be a pipe
 """
 
 import dataclasses
+import re
 from collections.abc import Sequence
 from typing import Final
 
@@ -15,12 +16,14 @@ from oms.replay.arrow_source import parquet_table
 from oms.replay.csv_source import CsvSource
 from oms.replay.databento_metadata import schema_of
 from oms.replay.header import HEAD_LINES, Header, find_header, header_with
+from oms.replay.index_levels import UNNAMED, IndexLevels
 from oms.replay.order_table import is_order
 from oms.replay.refusal import DO, refusal
-from oms.replay.table import Table
+from oms.replay.table import Table, column_name
 from oms.replay.zones import zone_of_time
 
 _USE_CSV: Final = "use a Parquet file, or a CSV file, which may be compressed"
+_NUMBER_OR_TIME: Final = re.compile(r"[-+\d.,:/TZ ]*|\d+ days .*")
 
 
 def recording_table(
@@ -51,7 +54,7 @@ def trades_table(file: OpenedFile, name: str) -> Table:
     if header is None:
         why = "the file has no header with the names of its columns"
         raise refusal(name, why, "name the columns time, side, price and size")
-    return text.table(header)
+    return _with_index(text, header)
 
 
 def orderbook_table(file: OpenedFile, name: str) -> Table:
@@ -81,7 +84,7 @@ def _text(file: OpenedFile, name: str, do: str) -> CsvSource:
 def _text_table(text: CsvSource, name: str, *, has_trades: bool) -> Table:
     other_forms.refuse_text(text.head, name)
     if header := find_header(text.head):
-        table, rows = text.table(header), _first_rows(text, header)
+        table, rows = _with_index(text, header), _first_rows(text, header)
         if has_trades and set(header.names) < level_tables.OWN_COLUMNS:
             table.require(sorted(level_tables.OWN_COLUMNS), "add the columns")
         if has_levels(header.names) or any(map(is_order, rows)):
@@ -90,7 +93,25 @@ def _text_table(text: CsvSource, name: str, *, has_trades: bool) -> Table:
         if "order_id" not in header.names:
             other_forms.refuse_columns(header.names, name)
     header = header_with(mbo_table.IDENTIFYING_COLUMNS, text.head)
-    return text.table(header or layout.message_header(text.head[:HEAD_LINES], name))
+    return _with_index(text, header or layout.message_header(text.head[:HEAD_LINES], name))
+
+
+def _with_index(text: CsvSource, header: Header) -> Table:
+    """The table of a text. pandas writes an index without names as columns without names."""
+    written = cells_of(text.head[header.lines - 1], header.separator) if header.lines else []
+    names = list(header.names)
+    for place, (cell, name) in enumerate(zip(written, header.names, strict=False)):
+        unnamed = UNNAMED.format(place)
+        if not {column_name(cell), name} <= {"", unnamed} or unnamed in names[place + 1 :]:
+            break
+        names[place] = unnamed
+    header = header._replace(names=names)
+
+    def has_texts(place: int) -> bool:
+        rows = _first_rows(text, header)
+        return bool(rows) and not _NUMBER_OR_TIME.fullmatch(rows[0].get(names[place], ""))
+
+    return IndexLevels(names, [], has_texts).checked(text.table(header))
 
 
 def _first_rows(text: CsvSource, header: Header) -> list[dict[str, str]]:

@@ -1,5 +1,7 @@
 """No source hides the columns that identify an instrument, and Arrow data is read like a file."""
 
+import datetime as dt
+
 import pandas as pd
 import pyarrow as pa
 import pytest
@@ -74,10 +76,62 @@ def test_an_ambiguous_table_is_rejected(stored, frame, why):
         A.set_axis([0, 1, 2] * 4),
         A.set_axis(["x", "y"] * 6).assign(symbol="A"),
         A.set_axis(pd.to_timedelta(A["time"], unit="s")),
+        A.set_axis([dt.time(9), dt.time(10)] * 6),
+        A.set_axis(["bid", "ask"] * 6),
     ],
 )
 def test_an_index_that_identifies_no_instrument_is_ignored(stored, frame):
     assert result(read(stored(frame))) == RESULT
+
+
+@pytest.fixture(params=["CSV file", "read_csv", "read_csv to Arrow"])
+def saved(request, tmp_path):
+    def save(frame):
+        frame.to_csv(tmp_path / "day.csv")
+        if request.param == "CSV file":
+            return tmp_path / "day.csv"
+        frame = pd.read_csv(tmp_path / "day.csv")
+        return frame if request.param == "read_csv" else pa.Table.from_pandas(frame)
+
+    return save
+
+
+@pytest.mark.parametrize("frame", [both(), both().droplevel(1), both(keys=(7, 8))])
+def test_alternating_keys_in_an_unnamed_column_are_rejected(saved, frame):
+    with pytest.raises(SettingsError, match="column 1 has no name, and may identify several"):
+        read(saved(frame))
+
+
+def test_alternating_keys_before_the_columns_of_lobster_are_rejected(tmp_path):
+    lines = [f"{key},{at},3420{at},1,{at},5,500000,1\n" for at, key in enumerate("ABA")]
+    text = ",,time,type,order_id,size,price,direction\n" + "".join(lines)
+    with pytest.raises(SettingsError, match="'A' returns in line 4 after 'B'"):
+        read(written(tmp_path, "day.csv", text))
+
+
+@pytest.mark.parametrize(
+    "frame",
+    [
+        A.set_axis([0, 1, 2] * 4),
+        pd.concat({"morning": A[:6], "afternoon": A[6:]}),
+        A.set_axis(["x", "y"] * 6).assign(symbol="A"),
+        A.set_axis([0, 1, 2] * 4).reset_index(names="Unnamed: 0"),
+    ],
+)
+def test_an_unnamed_column_that_identifies_no_instrument_is_ignored(saved, frame):
+    assert result(read(saved(frame))) == RESULT
+
+
+def test_levels_and_trades_must_be_of_the_same_partition(tmp_path):
+    def partition(kind, data, symbol):
+        frame = pd.DataFrame(data).assign(symbol=symbol)
+        frame.to_parquet(tmp_path / kind, partition_cols=["symbol"], index=False)
+        return next((tmp_path / kind / f"symbol={symbol}").iterdir())
+
+    levels = partition("levels", LEVELS, "A")
+    assert told(read(levels, trades=partition("trades", TRADES, "A"))) == TOLD
+    with pytest.raises(SettingsError, match="of the levels is A, and that of the trades is B"):
+        read(levels, trades=partition("trades", TRADES, "B"))
 
 
 def test_evenly_spaced_times_may_be_only_in_the_metadata(stored):
