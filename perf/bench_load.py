@@ -10,7 +10,7 @@ requires hftbacktest and Polars. day_memory.py measures the cached opening of a 
 All ways take turns in one process. A time is the median of the rounds, and a ratio is the median of
 the ratios within a round. Imports and compiling are excluded. The targets apply with pyarrow, both
 with default options and without a log. The exit code is 1 if one is missed. The time with the
-report has no target, and includes the log, which a backtest writes when it is first needed.
+report has its target in report_memory.py.
 """
 
 import argparse
