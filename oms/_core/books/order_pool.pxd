@@ -100,12 +100,12 @@ cdef struct OrderPool:
 
 cdef inline void pool_open(OrderPool* pool, uint32_t orders_max) noexcept nogil:
     INVARIANT(sizeof(Order) == 64 and sizeof(OrderWords) == 64)
+    pool.orders_max = orders_max  # `pool_close` needs it, even if an allocation below fails.
     pool.orders = <Order*>take_pages((<size_t>orders_max + 1) * sizeof(Order))
     pool.reserves = <Reserve*>take_pages((<size_t>orders_max + 1) * sizeof(Reserve))
     pool.public_ids = <uint64_t*>take_pages((<size_t>orders_max + 1) * sizeof(uint64_t))
     pool.fees = <FeeTerms*>take_pages((<size_t>orders_max + 1) * sizeof(FeeTerms))
     pool.terms = <OrderTerms*>take_pages((<size_t>orders_max + 1) * sizeof(OrderTerms))
-    pool.orders_max = orders_max
 
 
 cdef inline void pool_close(OrderPool* pool) noexcept nogil:

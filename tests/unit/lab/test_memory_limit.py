@@ -66,6 +66,32 @@ print(sum(run.report.bought + run.day.report().bought for run in runs))
 
 
 @linux_only
+def test_an_engine_that_fails_in_its_first_tables_releases_them():
+    """The first table of orders takes 0.5 MiB, and the second one does not fit."""
+    program = """
+import gc
+from oms._core.engine import Engine
+from oms.lab import Market
+from tests.unit.lab.short_of_memory import limited, mapped_bytes
+snapshot, engine = Market()._venue.engine.snapshot(), Engine(is_embedded=True)
+gc.freeze()
+before, failures = mapped_bytes(), 0
+for _ in range(50):
+    try:
+        with limited(550 << 10):
+            engine.restore(snapshot)
+    except MemoryError:
+        failures += 1
+print(failures, (mapped_bytes() - before) >> 20)
+"""
+    done = python("-c", program)
+    assert done.returncode == 0, done.stderr
+    failures, kept_mib = map(int, done.stdout.split())
+    assert failures == 50
+    assert kept_mib <= 2
+
+
+@linux_only
 def test_near_the_limit_a_csv_file_is_read_without_pyarrow(tmp_path):
     """pyarrow would abort the process if it could not start a thread."""
     pytest.importorskip("pyarrow")
