@@ -80,6 +80,11 @@ class Limits:
             bucket.left -= 1
         return is_allowed, self._describe(bucket, kind)
 
+    def give_back(self, user_id: int, kind: str) -> None:
+        """Stop counting a request that `take` has allowed."""
+        if bucket := self._buckets.get((user_id, kind)):
+            bucket.left += 1  # The next `_refill` removes any excess.
+
     def _refill(self, user_id: int, kind: str, now_ns: int) -> _Bucket:
         most, window_s = self.allowances[kind]
         bucket = self._buckets.get((user_id, kind))

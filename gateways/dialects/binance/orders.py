@@ -3,6 +3,7 @@
 The table in `dialect.py` includes `ORDERS`, and `replace.py` combines the steps of this module.
 """
 
+from decimal import Decimal
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -62,6 +63,9 @@ async def enter(request: DialectRequest, new: NewOrder) -> JsonObject:
     async with market_buys.within_cash(request, new.body) as terms:
         order = await client_ids.submit(request, own_names, partial(send, terms))
     check_rested(order)
+    if not request.has_safeguards and Decimal(order.cum_qty):
+        # Binance's limit applies only to orders that have not traded.
+        request.limits.give_back(request.call.asker.user.user_id, "orders")
     return await reports.entered_json(request, order, new.form)
 
 

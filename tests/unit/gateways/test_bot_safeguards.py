@@ -198,6 +198,19 @@ def test_binance_limits_new_orders_to_100_in_ten_seconds(hooks, is_safe):
     play(scenario, hooks=hooks)
 
 
+def test_binance_does_not_count_an_order_that_trades_at_once(hooks, is_safe):
+    async def scenario(served):
+        await other_enters(served, "SELL", 100, 102)
+        stop_clocks(served)
+        order = MARKET | {"quantity": 1, "newOrderRespType": "ACK"}
+        for nth in range(102):
+            answer = await send(served, "POST", "order", **order, newClientOrderId=f"id-{nth}")
+            assert answer.status == 200, answer.body
+        assert answer.headers["x-mbx-order-count-10s"] == ("102" if is_safe else "1")
+
+    play(scenario, hooks=hooks)
+
+
 def test_alpaca_limits_the_trading_api_to_200_requests_in_a_minute(hooks, is_safe):
     async def scenario(served):
         stop_clocks(served)
