@@ -113,11 +113,8 @@ class Past:
         for start, end in reversed(list(pairwise([Moment(0, 0, b""), *self._moments]))):
             if len(self.data) - start.end > size_max:
                 return
-            engine, tape, earlier = (
-                Engine(is_embedded=True),
-                Tape(self.data, at=start.end),
-                bytearray(),
-            )
+            engine = Engine(is_embedded=True)
+            tape, earlier = Tape(self.data, at=start.end), bytearray()
             if start.state:
                 engine.restore(start.state)
             skipped, tape.end = engine.event_seq, end.end

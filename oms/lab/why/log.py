@@ -113,11 +113,8 @@ class StreamedLog:
         self._indexes: dict[int, int] = {}  # of the entries with a matching order, by time
 
     def find(self, name: str, user: str) -> tuple[Found | None, Directory]:
-        engine, found, number = (
-            Engine(is_embedded=True),
-            dict[int, Found](),
-            _number_in(name),
-        )  # by session
+        engine = Engine(is_embedded=True)
+        found, number = dict[int, Found](), _number_in(name)  # by session
         written = [name.encode(), *([number.to_bytes(8, "little")[:4]] if number else [])]
         for log_index, entry in existing_entries(engine, self._entries, self.missing):
             before = engine.event_seq
