@@ -12,15 +12,15 @@ from oms.replay.level_changes import Changes
 from oms.replay.packets import Integers
 from oms.replay.table import MISSING, Block
 
-_NO_ID: Final = frozenset((*MISSING, "0", "0.0"))
+_NO_ID: Final = (*MISSING, "NaN", "None", "NULL", "<NA>", "0", "0.0")
 _EXACT_FLOAT_END: Final = 2.0**53
 
 
 def id_keys(block: Block) -> Integers:
     """A hash of each row's `id`, or 0 if the row has no reliable ID."""
     ids = block.texts("id")
-    hashes = [0 if text.lower() in _NO_ID else hash(text) for text in ids.distinct]
-    keys = np.array(hashes, np.int64)[ids.codes]
+    keys = np.fromiter(map(hash, ids.distinct), np.int64, len(ids.distinct))[ids.codes]
+    keys[np.isin(keys, [hash(text) for text in _NO_ID])] = 0
     cells = block.columns["id"]
     if isinstance(cells, np.ndarray) and cells.dtype.kind == "f":
         keys[cells.astype(np.float64) >= _EXACT_FLOAT_END] = 0  # These have lost digits.
@@ -29,12 +29,14 @@ def id_keys(block: Block) -> Integers:
 
 def is_repeated(trades: Changes, keys: Integers) -> Mask:
     """Whether an earlier row has the same ID, time, side, price and size."""
+    repeats = np.zeros(len(trades), bool)
+    if np.diff(np.sort(keys[keys != 0])).all():
+        return repeats  # Usually no ID occurs twice, which is faster to check.
     columns = [*(trades[name] for name in ("size", "price", "direction", "time_ns")), keys]
     order = np.lexsort(columns)
     later, earlier = order[1:], order[:-1]
     is_equal = keys[later] != 0
     for column in columns:
         is_equal &= column[later] == column[earlier]
-    repeats = np.zeros(len(trades), bool)
     repeats[later[is_equal]] = True
     return repeats
