@@ -30,6 +30,8 @@ from oms.replay.units import Units
 BLOCK: Final = 1 << 16  # records
 SIGN: Final = b"DBN"
 AS_CSV: Final = "convert the file to CSV with Databento's library (`to_csv`), and use the CSV file"
+CUT_RECORD: Final = "the DBN file is incomplete, because it ends within a record"
+AGAIN: Final = "download or copy the file again"
 WITH_DEPTH: Final = "download a data set that has the depth of the book"
 _ORDERS_TYPE: Final = 0xA0
 _RAW_UNITS: Final = Units(price_decimals=9)
@@ -178,8 +180,12 @@ def _is_valid(records: npt.NDArray[np.void]) -> bool:
 def records_of(data: bytes, name: str) -> npt.NDArray[np.void]:
     records = np.frombuffer(data, RECORD, len(data) // RECORD.itemsize)
     is_order = (records["rtype"] == _ORDERS_TYPE) & (records["length"] == RECORD.itemsize // 4)
-    if len(data) % RECORD.itemsize or not is_order.all():
+    rest = data[records.nbytes :]
+    is_cut = bool(rest) and len(rest) < 4 * rest[0]  # A record begins with its length in words.
+    if not is_order.all() or (rest and not is_cut):
         raise refusal(name, "the DBN file contains records that are not orders", AS_CSV)
+    if is_cut:
+        raise refusal(name, CUT_RECORD, AGAIN)
     if not _is_valid(records):
         why = "the DBN file contains invalid records"
         raise refusal(name, why, "download the file again, because it is damaged")

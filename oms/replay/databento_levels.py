@@ -257,7 +257,7 @@ def _dbn_blocks(
             why = f"record {first + int(np.argmin(is_level))} is not a plain `mbp-10` record"
             raise refusal(name, why, databento.AS_CSV)
         if len(data) % RECORD.itemsize:
-            raise refusal(name, "the DBN file ends within a record", "download the file again")
+            raise refusal(name, databento.CUT_RECORD, databento.AGAIN)
         columns: Columns = {column: records[column] for column in wanted if column != "symbol"}
         columns["symbol"] = symbols.of(records)
         for column in ("action", "side"):

@@ -16,7 +16,7 @@ import numpy as np
 import numpy.typing as npt
 
 from oms.replay.columns import Texts, encoded
-from oms.replay.databento import AS_CSV, SIGN
+from oms.replay.databento import AGAIN, AS_CSV, SIGN
 from oms.replay.lobster import DAY_S, NS
 from oms.replay.refusal import choose_symbol, refusal
 
@@ -132,9 +132,11 @@ def schema_of(head: bytes) -> int:
 def read_metadata(stream: io.BufferedReader, name: str, wanted: Sequence[str | None]) -> Symbols:
     """Read up to the first record. Raises: SettingsError."""
     head = stream.read(8)
-    described = stream.read(int.from_bytes(head[4:], "little"))
-    if len(described) < _LISTS_AT:
-        raise refusal(name, "the DBN file ends within its metadata", AS_CSV)
+    length = int.from_bytes(head[4:], "little")
+    described = stream.read(length)
+    if len(described) < max(length, _LISTS_AT):
+        why = "the DBN file is incomplete, because it ends within its metadata"
+        raise refusal(name, why, AGAIN)
     version = head[len(SIGN)]
     if version not in _VERSIONS:
         why = f"the DBN file has version {version}, and only versions 1 to {_VERSIONS[-1]} are read"

@@ -161,10 +161,13 @@ FINE = [(MIDNIGHT_NS, "A", "B", 1, 1, 1)]
 @pytest.mark.parametrize(
     ("content", "why", "cure"),
     [
-        (b"DBN\x03", "ends within its metadata", "convert the file to CSV"),
+        (b"DBN\x03", "ends within its metadata", "download or copy the file again"),
+        (b"DBN\x03\xff\0\0\0" + bytes(200), "is incomplete", "download or copy the file again"),
         (dbn(day(), schema=1), "is not `mbo`", "schema `mbo`"),
         (dbn(day(), instruments=(5, 6)), "symbols in the file are: 5, 6", "choose a symbol"),
-        (dbn(day())[:-9], "records that are not orders", "convert the file to CSV"),
+        (dbn(day())[:-9], "is incomplete", "download or copy the file again"),
+        (dbn(day())[:-55], "is incomplete", "download or copy the file again"),
+        (dbn(day()) + b"\x0a\x12" + bytes(38), "records that are not orders", "to CSV"),
         (
             dbn(FINE).replace(struct.pack("<q", 100_000), struct.pack("<q", NO_PRICE)),
             "orders without a price",
