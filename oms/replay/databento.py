@@ -16,6 +16,7 @@ import numpy.typing as npt
 from oms.replay.blocks import Blocks
 from oms.replay.converted import Converted
 from oms.replay.databento_book import EVENT, Events, Orders
+from oms.replay.databento_fills import LoneFills
 from oms.replay.databento_gaps import FirstSnapshot, FlaggedGaps
 from oms.replay.databento_rolls import Rolls
 from oms.replay.disorder import delays_of, disorder_of
@@ -67,6 +68,7 @@ class Converter:
         self._orders = Orders()
         self._blocks = Blocks(name)
         self._gaps, self._snapshot = FlaggedGaps(), FirstSnapshot()
+        self._lone_fills = LoneFills()
         self.rolls = Rolls()
 
     def add(self, records: npt.NDArray[np.void], *, follows_flag: Mask, has_new_id: Mask) -> None:
@@ -81,6 +83,8 @@ class Converter:
         self.rolls.add(times_ns, has_new_id)
         is_snapshot = is_clear | (flags & IN_SNAPSHOT != 0)
         self._snapshot.add(times_ns, is_snapshot=is_snapshot, is_order=is_order)
+        trades, fills = np.flatnonzero(actions == ord("T")), np.flatnonzero(actions == ord("F"))
+        events["action"][self._lone_fills.find(events, trades=trades, fills=fills)] = b"N"
         self._blocks.add(self._orders.messages(events))
 
     def finish(self) -> Converted:
@@ -94,7 +98,8 @@ class Converter:
         converted = with_increments(converted, self._increments, self._name)
         snapshot_ns = self._snapshot.time_ns
         start_ns = int(converted.messages["time_ns"][:1].min(initial=snapshot_ns))
-        faults = (*self._snapshot.faults(), *self._gaps.faults(), *self._orders.faults())
+        checks = (self._snapshot, self._gaps, self._orders, self._lone_fills)
+        faults = tuple(fault for check in checks for fault in check.faults())
         return msgspec.structs.replace(
             converted, faults=converted.faults + faults, flagged_gaps=self._gaps.bounds(),
             incomplete_ns=snapshot_ns - start_ns,
@@ -108,7 +113,8 @@ class Converter:
         self._blocks.add(last)
         messages = hold_during_halts(fill_times(self._blocks.joined()))
         messages = without_momentary_halts(messages)
-        return Converted(messages, units=_RAW_UNITS, best=best).with_skipped(self._orders.skipped)
+        skipped = self._orders.skipped | self._lone_fills.skipped
+        return Converted(messages, units=_RAW_UNITS, best=best).with_skipped(skipped)
 
 
 def _require_orders(flags: npt.NDArray[np.uint8], name: str) -> None:

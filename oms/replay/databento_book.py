@@ -7,6 +7,7 @@ the filled orders. The conversion follows these rules:
 * A fill becomes an execution, and the change that follows removes only what is still shown.
 * M states the new size, whatever was filled. An order with a new price, or with more than it still
   shows, becomes a deletion and a new order.
+* A fill without a trade has no effect. `databento_fills.py` finds such fills.
 * A fill on the side of the trade belongs to the aggressor, and a fill in a call to an auction.
 * A trade with an implied order has no side, and neither have its fills. Such a fill gets the side
   of its order. An unknown order has the side of the trade's other fills, or of its own change.

@@ -119,6 +119,48 @@ def test_an_unresolved_trade_has_a_warning(tmp_path, case):
     assert cause in text
 
 
+def purchases(seconds, actions="TFC"):
+    """The records with these actions of a purchase from the ask in each of the seconds."""
+    sides = {"T": "B", "F": "A", "C": "A"}
+    return [order(second, one, sides[one], 101, 1, 2) for second in seconds for one in actions]
+
+
+@pytest.mark.parametrize(
+    ("records", "cause"),
+    [
+        (purchases([5], "FC"), r"without a trade \(action T\): 1, first at 2024-03-14 12:00:05"),
+        (purchases(range(1, 5)) + purchases(range(5, 15), "FC"), r"\(action T\): 10, first at"),
+        (purchases(range(1, 11), "TC"), "none of 10 trades executes a displayed order"),
+    ],
+    ids=["no trades", "some trades", "no fills"],
+)
+def test_data_without_its_trades_or_fills_has_a_warning(tmp_path, records, cause):
+    with pytest.warns(ReplayWarning, match=cause):
+        day = Market.day(dbn_file(tmp_path, [*book(0)[:3], *records]))
+    assert not day.agreements[0].is_confirmed
+
+
+@pytest.mark.usefixtures("_blocks")
+@pytest.mark.parametrize("side", "AN")
+def test_the_fills_of_a_cross_need_no_trade(tmp_path, side):
+    """Each cross follows a hidden trade, and fills an order behind the best at a better price."""
+    records = [*book(0), order(2, "A", "A", 102, 50, 3)]
+    for second in range(10, 130, 10):
+        records += [
+            order(second - 1, "T", "N", 100.5, 1), order(second, "F", side, 103, 1, 3),
+            order(second, "C", "A", 102, 1, 3), order(second, "T", "N", 103, 1),
+        ]  # fmt: skip
+    (agreement,) = Market.day(dbn_file(tmp_path, records)).agreements
+    assert (agreement.executions, agreement.is_confirmed) == (1, True)
+    assert agreement.skipped["fills without a trade, as in a cross"] == 12
+
+
+@pytest.mark.usefixtures("_blocks")
+def test_a_fill_that_follows_its_trade_may_have_a_later_time(tmp_path):
+    records = [*book(0), *purchases([5], "T"), *purchases([5.001], "FF")]
+    assert (read(dbn_file(tmp_path, records)).messages["kind"] == Kind.EXECUTE).sum() == 3
+
+
 @each_schema
 @pytest.mark.usefixtures("_blocks")
 def test_a_fill_between_a_flagged_gap_and_the_next_snapshot_has_a_warning(tmp_path, book_at):

@@ -291,6 +291,11 @@ def mbo_rows(write):
             after_book(order(1, "T", "B", 100.5, 4)), [(Kind.EXECUTE_HIDDEN, -1, 4, 1_005_000)],
         ),
         Honored("action F", "It executes a resting order.", trade("A", "B"), bid_executed),
+        Honored(
+            "action F", "Without a trade, it is an execution in a cross.",
+            after_book(order(1, "F", "B", 100, 4, 1), order(1, "C", "B", 100, 4, 1)),
+            [(Kind.REDUCE, 1, 4, 1_000_000)],
+        ),
         Harmless(
             "action N", "It does not affect the book.",
             changing(write, ORDERS, [*ORDERS, order(1, "N", "B", 100, 3, 1)]),
