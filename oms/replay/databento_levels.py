@@ -43,7 +43,7 @@ from oms.replay.refusal import refusal
 from oms.replay.scaling import INFERRED, Increments
 from oms.replay.stated_quotes import ends_second
 from oms.replay.table import Block, Floats, Mask, Table
-from oms.replay.time_span import TimeSpan
+from oms.replay.time_span import LatestTime, TimeSpan
 
 DEPTH: Final = 10
 SCHEMA: Final = 2
@@ -96,29 +96,27 @@ def read_mbp(
     sides = {side: Differences(direction, depth) for side, direction in _SIDES.items()}
     rows, blocks = OneSymbol(with_channel_gaps(table), symbol), Blocks(table.name)
     is_raw, quotes, gaps, span = None, [], FlaggedGaps(), TimeSpan()
-    channel, rolls = ChannelGaps(), Rolls()
+    channel, rolls, latest = ChannelGaps(), Rolls(), LatestTime()
     for stated in rows.blocks(names):
         block, is_added = _with_clears(stated, rows.has_new_id(stated))
         is_raw = _has_raw_prices(block) if is_raw is None else is_raw
         actions = block.words("action", _ACTIONS, "one of A, C, F, M, N, R and T")
         actions[is_added] = ord("R")
         flags = _flags(block)
-        changes, best = _changes(block, actions, flags, sides, depth, NS if is_raw else 1)
+        changes, sources, best = _changes(block, actions, flags, sides, depth, NS if is_raw else 1)
         is_restated = (actions == ord("R")) | (flags & databento.IN_SNAPSHOT != 0)
         is_flagged = flags & databento.AFTER_GAP != 0
         is_flagged |= channel.follows_flag(block) & ~is_restated
         rolls.add(best["time_ns"], is_added)
         gaps.add(best["time_ns"], is_flagged=is_flagged, is_restated=is_restated)
         span.add(block, best["time_ns"])
+        latest.add(block, changes["time_ns"], sources)
         blocks.add(changes)
         quotes.append(_last_of_seconds(best))
     changes = blocks.joined()
     del blocks
     _confirm_sides(changes)
     delays_ns = delays_of(changes["time_ns"])
-    if (delays_ns > 60 * NS).any():
-        why = "the records are not in order: ts_event goes back by more than a minute"
-        raise refusal(table.name, why, "keep the records in the order of the download")
     changes["time_ns"] += delays_ns
     disorder = disorder_of(delays_ns)
     del delays_ns
@@ -178,8 +176,8 @@ def _has_raw_prices(block: Block) -> bool | None:
 def _changes(
     block: Block, actions: Integers, flags: Integers, sides: dict[str, Differences], depth: int,
     unit: int,
-) -> tuple[Changes, Quotes]:  # fmt: skip
-    """The changes, and the best prices and sizes that each record states."""
+) -> tuple[Changes, Integers, Quotes]:  # fmt: skip
+    """The changes, the row of each, and the best prices and sizes that each record states."""
     parts, best = [], np.zeros(len(block), DECIMAL_QUOTE)
     for side, differences in sides.items():
         prices, sizes = np.zeros((len(block), depth)), np.zeros((len(block), depth))
@@ -201,8 +199,9 @@ def _changes(
     traded = changes_of(np.flatnonzero(is_trade), Change.TRADE, directions, price, size)
     changes = in_order([*parts, traded[size > 0]])
     best["time_ns"] = _times(block, flags)
-    changes["time_ns"] = best["time_ns"][changes["time_ns"]]
-    return changes, best
+    rows = changes["time_ns"].copy()
+    changes["time_ns"] = best["time_ns"][rows]
+    return changes, rows, best
 
 
 def _presumed_sides(prices: Floats, best: Quotes) -> Integers:

@@ -10,7 +10,7 @@ import msgspec
 import numpy as np
 
 from oms.replay.converted import Converted
-from oms.replay.disorder import moment_text
+from oms.replay.disorder import delays_of, moment_text
 from oms.replay.lobster import DAY_S, EPOCH_S, NS
 from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
@@ -19,6 +19,7 @@ from oms.replay.table import Block, Mask
 PAUSE_DAYS_MAX: Final = 21  # The longest holidays close an exchange for about two weeks.
 DURATION_DAYS_MAX: Final = 366
 DAY_NS: Final = DAY_S * NS
+_DELAY_MAX_NS: Final = 60 * NS
 
 
 class TimeSpan:
@@ -68,6 +69,37 @@ class TimeSpan:
                 f"which the recording lasts more than {DURATION_DAYS_MAX} days"
             )
             raise refusal(block.name, why, "split the data into shorter periods")
+
+
+class LatestTime:
+    """Rejects a time that is more than a minute before the latest one so far."""
+
+    def __init__(self) -> None:
+        self._time_ns, self._place = 0, 0
+
+    def add(self, block: Block, times_ns: Integers, rows: Integers) -> None:
+        """Check the times of these rows of a block. Raises: SettingsError."""
+        times_ns = np.append(self._time_ns, times_ns)
+
+        def place(at: int) -> int:
+            return int(block.places[rows[at - 1]]) if at else self._place
+
+        is_early = delays_of(times_ns) > _DELAY_MAX_NS
+        if is_early.any():
+            early, word = int(is_early.argmax()), block.place_word
+            late = int(times_ns[:early].argmax())
+            why = (
+                f"{word} {place(late)} has the time {_time_text(times_ns[late])}, and {word} "
+                f"{place(early)} has {_time_text(times_ns[early])}; the time may go back by at "
+                "most a minute"
+            )
+            do = (
+                f"correct or remove the {word} with the wrong time, and keep the records in the "
+                "order of the download"
+            )
+            raise refusal(block.name, why, do)
+        latest = int(times_ns.argmax())
+        self._time_ns, self._place = int(times_ns[latest]), place(latest)
 
 
 def with_longest_pause(data: Converted) -> Converted:

@@ -9,7 +9,7 @@ import pytest
 from oms.config import SettingsError
 from oms.lab import Market
 from oms.lab.backtest.compared_seconds import compared_seconds
-from oms.replay import frames
+from oms.replay import databento_levels, frames
 from oms.replay.lobster import MESSAGE, QUOTE
 from oms.replay.recording import Recording, read
 from tests.support.seeds import seed_of_this_run
@@ -71,6 +71,16 @@ def test_a_stray_time_is_rejected_with_its_row(tmp_path, monkeypatch, form, row,
     year = 2022 if shift_ns < 0 else 2026
     with pytest.raises(SettingsError, match=rf"{word} {first + row} has (the time )?{year}-"):
         read(**form(tmp_path, times))
+
+
+@pytest.mark.parametrize("block", [1, 2, 100])
+def test_an_mbp_time_that_goes_back_is_rejected_with_both_rows(tmp_path, monkeypatch, block):
+    monkeypatch.setattr(databento_levels, "BLOCK", block)
+    times = [START_NS + second * NS for second in (0, 62, 2, 1)]
+    read(**mbp(tmp_path, times[:3]))
+    why = "record 2 has the time 2024-05-01 10:01:02 UTC, and record 4 has 2024-05-01 10:00:01 UTC"
+    with pytest.raises(SettingsError, match=why):
+        read(**mbp(tmp_path, times))
 
 
 @pytest.mark.parametrize("form", PLACES)
