@@ -63,11 +63,11 @@ RECORD: Final = np.dtype(
 class Converter:
     """Converts the records of one instrument, block by block."""
 
-    def __init__(self, name: str, increments: Increments) -> None:
+    def __init__(self, name: str, increments: Increments, *, has_flags: bool) -> None:
         self._name, self._increments = name, increments
         self._orders = Orders()
         self._blocks = Blocks(name)
-        self._gaps, self._snapshot = FlaggedGaps(), FirstSnapshot()
+        self._gaps, self._snapshot = FlaggedGaps(), FirstSnapshot(has_flags=has_flags)
         self._lone_fills = LoneFills()
         self.rolls = Rolls()
 

@@ -56,7 +56,8 @@ class FlaggedGaps:
 class FirstSnapshot:
     """A file of orders is incomplete until its first snapshot, or until its book is cleared."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, has_flags: bool) -> None:
+        self._has_flags = has_flags
         self._is_found = False
         self._is_late = False  # whether a record about an order precedes it
         self.time_ns = 0  # 0: none is known
@@ -74,5 +75,11 @@ class FirstSnapshot:
         if not self._is_late:
             return ()
         until = f" until {moment_text(self.time_ns)} UTC" if self.time_ns else ""
+        if not self._has_flags:
+            text = (
+                "the column `flags` is missing, so an opening snapshot cannot be recognized, and "
+                f"older orders may be missing{until}; export the data with that column"
+            )
+            return (text,)
         cause = "the file begins without a snapshot or a cleared book"
         return (f"{cause}, so older orders are missing{until}; request the data from 00:00 UTC",)

@@ -65,8 +65,8 @@ def read_mbo(
 ) -> list[Converted]:
     """Convert the instruments with these symbols in one pass. Raises: SettingsError."""
     table.require(COLUMNS, "export all columns of the schema `mbo`")
-    is_dbn = _RECORD in table.names
-    types = COLUMNS | ({"flags": CellType.UNSIGNED} if "flags" in table.names else {})
+    is_dbn, has_flags = _RECORD in table.names, "flags" in table.names
+    types = COLUMNS | ({"flags": CellType.UNSIGNED} if has_flags else {})
     selection, prices = Selection(with_channel_gaps(table), symbols, may_rename=is_dbn), _Prices()
     converters: dict[str, databento.Converter] = {}
     spans = defaultdict[str, TimeSpan](TimeSpan)
@@ -75,11 +75,11 @@ def read_mbo(
     for name, block in selection.blocks(types):
         if name not in converters:
             stated = increments[symbols.index(name) if name in symbols else 0]
-            converters[name] = databento.Converter(table.name, stated)
+            converters[name] = databento.Converter(table.name, stated, has_flags=has_flags)
         records = block.cells(_RECORD).view(databento.RECORD) if is_dbn else _records(block, prices)
         times_ns = records["ts_event"].astype(np.int64)  # NO_TIME becomes -1.
         is_current = records["flags"] & databento.IN_SNAPSHOT == 0
-        if "flags" not in table.names:
+        if not has_flags:
             is_current = ~snapshots[name].is_old(records["action"], times_ns)
         spans[name].add(block, times_ns, is_current & (times_ns > 0))
         converters[name].add(

@@ -236,6 +236,15 @@ def test_a_file_without_a_snapshot_has_a_warning(tmp_path):
     assert "older orders are missing; request the data from 00:00 UTC" in text
 
 
+def test_the_warning_about_a_snapshot_names_the_missing_flags(tmp_path):
+    records = book(0)[1:]
+    for record in records:
+        del record["flags"]
+    (fault,) = read(csv_file(tmp_path, records)).faults
+    assert "the column `flags` is missing" in fault
+    assert "00:00" not in fault
+
+
 @pytest.mark.usefixtures("_blocks")
 def test_a_fill_before_a_later_snapshot_has_a_warning(tmp_path):
     snapshot = [one | {"flags": SNAPSHOT} for one in book(-60)[:3]]
