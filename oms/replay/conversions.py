@@ -129,6 +129,7 @@ def _convert_table(
         options.allow_only(table.name, "levels")
         found = mbo_table.read_mbo(table, symbols, increments)
     else:
+        other_forms.refuse_partial_schema(table.names, table.name)
         if "order_id" not in table.names:
             other_forms.refuse_columns(table.names, table.name)
         found = [read_orders(table, symbols[0], increments[0])]

@@ -33,6 +33,16 @@ _FORMS: Final = (
     ({"ts_event", "bid_px_00"}, "only the best level, as in Databento's `mbp-1`", _DATABENTO),
     ({"ts_event", "action", "depth"}, "Databento trades, without a book", _DATABENTO),
 )
+_MBO: Final = ("mbo", ("ts_event", "action", "side", "price", "size", "order_id"))
+_MBP: Final = ("mbp-10", ("ts_event", "action", "side", "price", "size", "bid_px_00", "bid_px_01"))
+# Columns that suggest a schema of Databento, the name of that schema, and columns that it needs.
+_RESEMBLED: Final = (
+    ({"ask_px_01"}, *_MBP),
+    ({"action", "order_id"}, *_MBO),
+    ({"ts_event", "order_id"}, *_MBO),
+    ({"ts_event", "action", "channel_id"}, *_MBO),
+    ({"ts_recv", "order_id"}, *_MBO),
+)
 _SCHEMAS: Final = (
     "mbo", "mbp-1", "mbp-10", "tbbo", "trades", "ohlcv-1s", "ohlcv-1m", "ohlcv-1h", "ohlcv-1d",
     "definition", "statistics", "status", "imbalance", "ohlcv-eod", "cmbp-1", "cbbo-1s", "cbbo-1m",
@@ -45,6 +55,20 @@ def refuse_columns(names: Collection[str], name: str) -> None:
     for columns, form, do in _FORMS:
         if columns <= set(names):
             raise refusal(name, f"the data has {form}", do)
+
+
+def refuse_partial_schema(names: Collection[str], name: str) -> None:
+    """Refuse a table that has only a part of a schema of Databento. Raises: SettingsError."""
+    if "type" in names or ("time" in names and "ts_recv" not in names):
+        return  # It is more like a user's own table of orders.
+    for columns, schema, needed in _RESEMBLED:
+        missing = [one for one in needed if one not in names]
+        if missing and columns <= set(names):
+            why = (
+                f"the data resembles Databento's `{schema}`, but these columns are missing: "
+                f"{', '.join(missing)}"
+            )
+            raise refusal(name, why, f"export all columns of the schema `{schema}`")
 
 
 def refuse_text(lines: Sequence[str], name: str) -> None:

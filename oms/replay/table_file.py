@@ -90,6 +90,9 @@ def _text_table(text: CsvSource, name: str, *, has_trades: bool) -> Table:
         if has_levels(header.names) or any(map(is_order, rows)):
             time = rows[0].get("time") if rows else None
             return dataclasses.replace(table, time_zone=zone_of_time(time))
+        # The columns of a LOBSTER file may have similar names, but these two are Databento's own.
+        if {"ts_recv", "rtype"} & set(header.names) and not mbo_table.has_columns(header.names):
+            other_forms.refuse_partial_schema(header.names, name)
         if "order_id" not in header.names:
             other_forms.refuse_columns(header.names, name)
     header = header_with(mbo_table.IDENTIFYING_COLUMNS, text.head)

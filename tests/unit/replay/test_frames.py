@@ -11,6 +11,7 @@ import pytest
 from oms.config import SettingsError
 from oms.replay.frames import is_frame
 from oms.replay.recording import read
+from tests.unit.replay.dbn_files import csv_file
 from tests.unit.replay.level_data import (
     SNAPSHOT,
     START_US,
@@ -21,6 +22,7 @@ from tests.unit.replay.level_data import (
     told,
 )
 from tests.unit.replay.recordings import RESULT, ROWS, result, written
+from tests.unit.replay.vendor_fields.vendors import databento as vendor
 
 KINDS = [dict, pd.DataFrame, pl.DataFrame]
 WORDS = {"1": "new", "2": "reduce", "3": "delete", "4": "execute", "5": "hidden"}
@@ -104,6 +106,20 @@ def test_the_frames_of_tardis_and_databento_equal_their_files(tmp_path, library)
     text = mbp_csv(mbp_records(random_market(2)))
     frame = read(library.read_csv(io.BytesIO(text.encode())))
     assert frame.messages.tolist() == read(written(tmp_path, "day.csv", text)).messages.tolist()
+
+
+@pytest.mark.parametrize(
+    ("schema", "column"),
+    [
+        ("mbo", "ts_event"), ("mbo", "action"), ("mbo", "order_id"), ("mbp-10", "ts_event"),
+        ("mbp-10", "bid_px_00"), ("mbp-10", "bid_px_01"),
+    ],
+)  # fmt: skip
+def test_a_missing_column_of_databento_is_named(tmp_path, schema, column):
+    frame = pd.DataFrame(vendor.ORDERS if schema == "mbo" else vendor.LEVELS).drop(columns=column)
+    for source in (frame, csv_file(tmp_path, frame.to_dict("records"))):
+        with pytest.raises(SettingsError, match=f"missing: {column}\nhint: .*`{schema}`"):
+            read(source)
 
 
 def test_a_dictionary_of_recordings_is_not_a_table():
