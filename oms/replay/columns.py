@@ -60,6 +60,8 @@ def texts_of(cells: Column | Texts) -> Texts:
     if isinstance(cells, Texts):
         return cells
     if cells.dtype == object:
+        if len(cells) and isinstance(cells[0], bytes):
+            return encoded([_decoded(cell) for cell in cells.tolist()])
         return encoded([str(cell) for cell in cells.tolist()])
     if (cells == cells[:1]).all():
         return Texts(cells[:1].astype(str).tolist(), np.zeros(len(cells), np.intp))
@@ -72,3 +74,7 @@ def texts_of(cells: Column | Texts) -> Texts:
 def encoded(texts: Sequence[str]) -> Texts:
     codes = {text: code for code, text in enumerate(dict.fromkeys(texts))}
     return Texts(list(codes), np.fromiter(map(codes.__getitem__, texts), np.intp, len(texts)))
+
+
+def _decoded(cell: object) -> str:
+    return cell.decode(errors="backslashreplace") if isinstance(cell, bytes) else str(cell)

@@ -9,9 +9,10 @@ import polars as pl
 import pytest
 
 from oms.config import SettingsError
+from oms.replay import databento, databento_levels
 from oms.replay.frames import is_frame
 from oms.replay.recording import read
-from tests.unit.replay.dbn_files import csv_file
+from tests.unit.replay.dbn_files import csv_file, dbn_file
 from tests.unit.replay.level_data import (
     SNAPSHOT,
     START_US,
@@ -120,6 +121,19 @@ def test_a_missing_column_of_databento_is_named(tmp_path, schema, column):
     for source in (frame, csv_file(tmp_path, frame.to_dict("records"))):
         with pytest.raises(SettingsError, match=f"missing: {column}\nhint: .*`{schema}`"):
             read(source)
+
+
+@pytest.mark.parametrize("kind", [pd.DataFrame, pl.DataFrame])
+@pytest.mark.parametrize(
+    ("records", "dtype"),
+    [(vendor.ORDERS, databento.RECORD), (vendor.LEVELS, databento_levels.RECORD)],
+    ids=["mbo", "mbp-10"],
+)
+def test_a_frame_of_raw_dbn_records_equals_the_file(tmp_path, kind, records, dtype):
+    """Databento's `to_ndarray()` has bytes for letters, and integers for prices and times."""
+    path = dbn_file(tmp_path, records)
+    array = np.frombuffer(path.read_bytes()[-len(records) * dtype.itemsize :], dtype)
+    assert read(kind(array)).messages.tolist() == read(path).messages.tolist()
 
 
 def test_a_dictionary_of_recordings_is_not_a_table():
