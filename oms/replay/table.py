@@ -45,6 +45,7 @@ _TIME: Final = (
     "a date and time in ISO 8601, or a number of seconds, milliseconds, microseconds or "
     "nanoseconds since 1970 with all its digits"
 )
+_PLAUSIBLE: Final = "a plausible time, which lies between 9 September 2001 and the end of 2099"
 _DECIMAL: Final = re.compile(r"\+?\d{1,19}(\.\d{1,9})?", re.ASCII)
 _MOMENT: Final = re.compile(
     r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))? ?(Z|UTC|[+-]\d\d:?\d\d)?", re.ASCII
@@ -143,13 +144,17 @@ class Block:
         if isinstance(cells, Texts) or cells.dtype.kind not in "iufM":
             texts = texts_of(cells)
             if (moments := _utc_moments(texts.distinct)) is None:
-                return self._each(column, _time_of_text, expected, np.int64)
-            times = _times_of_moments(moments)[texts.codes]
+                times = self._each(column, _time_of_text, expected, np.int64)
+            else:
+                times = _times_of_moments(moments)[texts.codes]
         elif cells.dtype.kind == "M":
             times = _times_of_moments(cells)
         else:
             times = _times_of_numbers(cells)
-        self.require(times >= 0, column, expected)
+        if (times < 0).any():
+            row = int(np.argmax(times < 0))
+            is_moment = _MOMENT.fullmatch(self.written(row, [column])[0].strip())
+            raise self.wrong(row, column, _PLAUSIBLE if is_moment else expected)
         return times
 
     def require(self, is_valid: Mask, column: str, expected: str) -> None:
@@ -274,12 +279,14 @@ def _utc_moments(cells: Sequence[str]) -> Column | None:
 
 @in_own_context
 def _time_of_text(text: str) -> int:
+    """The time of a text, or -1 for an implausible date. Raises: ValueError."""
     if moment := _MOMENT.fullmatch(text):
         zone = "Z" if moment[3] in (None, "UTC") else moment[3]
         seconds = round(datetime.fromisoformat(moment[1] + zone).timestamp())
-        if EPOCH_S <= seconds < _EPOCH_END_S:
-            return seconds * NS + int((moment[2] or "").ljust(9, "0"))
-    elif _DECIMAL.fullmatch(text):
+        if not EPOCH_S <= seconds < _EPOCH_END_S:
+            return -1
+        return seconds * NS + int((moment[2] or "").ljust(9, "0"))
+    if _DECIMAL.fullmatch(text):
         number = Decimal(text)
         if number < 2 * DAY_S:
             return int(number * NS)
