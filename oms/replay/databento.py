@@ -17,7 +17,7 @@ from oms.replay.blocks import Blocks
 from oms.replay.converted import Converted
 from oms.replay.databento_book import EVENT, Events, Orders
 from oms.replay.databento_fills import LoneFills
-from oms.replay.databento_gaps import FirstSnapshot, FlaggedGaps
+from oms.replay.databento_gaps import FirstSnapshot, FlaggedGaps, UntimedRecords
 from oms.replay.databento_rolls import Rolls
 from oms.replay.disorder import delays_of, disorder_of
 from oms.replay.halts import hold_during_halts, without_momentary_halts
@@ -68,7 +68,7 @@ class Converter:
         self._orders = Orders()
         self._blocks = Blocks(name)
         self._gaps, self._snapshot = FlaggedGaps(), FirstSnapshot(has_flags=has_flags)
-        self._lone_fills = LoneFills()
+        self._lone_fills, self._untimed = LoneFills(), UntimedRecords()
         self.rolls = Rolls()
 
     def add(self, records: npt.NDArray[np.void], *, follows_flag: Mask, has_new_id: Mask) -> None:
@@ -83,6 +83,7 @@ class Converter:
         self.rolls.add(times_ns, has_new_id)
         is_snapshot = is_clear | (flags & IN_SNAPSHOT != 0)
         self._snapshot.add(times_ns, is_snapshot=is_snapshot, is_order=is_order)
+        self._untimed.add(times_ns, is_snapshot=is_snapshot)
         trades, fills = np.flatnonzero(actions == ord("T")), np.flatnonzero(actions == ord("F"))
         events["action"][self._lone_fills.find(events, trades=trades, fills=fills)] = b"N"
         self._blocks.add(self._orders.messages(events))
@@ -98,11 +99,12 @@ class Converter:
         converted = with_increments(converted, self._increments, self._name)
         snapshot_ns = self._snapshot.time_ns
         start_ns = int(converted.messages["time_ns"][:1].min(initial=snapshot_ns))
-        checks = (self._snapshot, self._gaps, self._orders, self._lone_fills)
+        checks = (self._snapshot, self._gaps, self._orders, self._lone_fills, self._untimed)
         faults = tuple(fault for check in checks for fault in check.faults())
         return msgspec.structs.replace(
             converted, faults=converted.faults + faults, flagged_gaps=self._gaps.bounds(),
             incomplete_ns=snapshot_ns - start_ns,
+            remarks=converted.remarks + self._untimed.remarks(),
         )  # fmt: skip
 
     def _in_raw_units(self) -> Converted:

@@ -9,7 +9,7 @@ from typing import Final
 import numpy as np
 import numpy.typing as npt
 
-from oms.replay.disorder import moment_text
+from oms.replay.disorder import NOTICEABLE_SHARE_MAX, moment_text
 from oms.replay.packets import Integers
 from oms.replay.table import Mask
 
@@ -83,3 +83,27 @@ class FirstSnapshot:
             return (text,)
         cause = "the file begins without a snapshot or a cleared book"
         return (f"{cause}, so older orders are missing{until}; request the data from 00:00 UTC",)
+
+
+class UntimedRecords:
+    """Counts the records without a time. A snapshot and a clear need none."""
+
+    def __init__(self) -> None:
+        self._count = 0
+        self._total = 0
+
+    def add(self, times_ns: Integers, *, is_snapshot: Mask) -> None:
+        self._count += int(np.count_nonzero((times_ns == 0) & ~is_snapshot))
+        self._total += len(times_ns) - int(np.count_nonzero(is_snapshot))
+
+    def remarks(self) -> tuple[str, ...]:
+        return (self._text(),) if self._count and not self.faults() else ()
+
+    def faults(self) -> tuple[str, ...]:
+        return (self._text(),) if self._count > NOTICEABLE_SHARE_MAX * self._total else ()
+
+    def _text(self) -> str:
+        return (
+            f"records whose ts_event is undefined or 0: {self._count:,}; each is replayed at the "
+            "time of the next message"
+        )

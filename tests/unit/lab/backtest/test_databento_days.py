@@ -422,6 +422,15 @@ def test_a_snapshot_without_flags_may_have_old_orders(tmp_path, monkeypatch, lin
     assert (recording.midnight_ns + recording.messages["time_ns"]).tolist() == [at(0), at(0), at(1)]
 
 
+def test_a_rare_record_without_a_time_gets_the_next_time_and_a_note(tmp_path):
+    bids = [order(second, "A", "B", 99, 1, second) for second in range(10, 110)]
+    bids[0]["ts_event"] = 0
+    recording = read(dbn_file(tmp_path, [*book(0), *bids]))
+    assert recording.midnight_ns + recording.messages["time_ns"][3] == at(11)
+    assert recording.faults == ()
+    assert any("ts_event is undefined or 0: 1;" in note for note in recording.notes())
+
+
 def test_two_chosen_symbols_cannot_be_one_instrument(tmp_path):
     path = rolling_file(tmp_path, book, {"ES.c.0": (1, 2), "ES.v.0": (2, 2)})
     with pytest.raises(SettingsError, match="are the same instrument on 2024-03-15"):

@@ -245,6 +245,14 @@ def mbo_rows(write):
     return [
         *common_rows(write, ORDERS),
         Honored(
+            "ts_event", "UNDEF_TIMESTAMP is no time.",
+            last(has_fault("undefined or 0: 1;"), ts_event=(1 << 64) - 1), True,
+        ),
+        Honored(
+            "ts_event", "0 is no time either.", last(has_fault("undefined or 0: 1;"), ts_event=0),
+            True,
+        ),
+        Honored(
             "order_id", "It names the order.",
             last(lambda one: one.messages["order_id"][-1], order_id=77), 77,
         ),
