@@ -185,7 +185,7 @@ FINE = [(MIDNIGHT_NS, "A", "B", 1, 1, 1)]
             "",
         ),
         (HEADER, "the file has no messages", "use a LOBSTER"),
-        ("Orders\v" + HEADER.removeprefix("ts_recv,"), "no lines with the columns", ""),
+        ("Orders\v" + HEADER.removeprefix("ts_recv,"), "are missing: ts_event", "schema `mbo`"),
         (HEADER.replace("side", "way"), "columns are missing: side", "schema `mbo`"),
         (
             HEADER + as_csv(day(), is_pretty=True).replace(",TEST", ',"TEST', 1),
