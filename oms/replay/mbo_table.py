@@ -39,7 +39,8 @@ _RECORD: Final = "DBN record"  # This column has complete records, which need no
 _ACTIONS: Final = {one.lower(): ord(one) for one in databento.ACTIONS}
 _SIDES: Final = {one.lower(): ord(one) for one in databento.SIDES}
 _TIME: Final = "a date and time in UTC or with an offset, or nanoseconds since 1970"
-_NO_TIME: Final = re.compile(r"|NaT|None|1970-01-01[T ]00:00:00[.,]?0*(Z|\+00:00)?")
+_NAT: Final = -(1 << 63)  # NaT as an integer
+_NO_TIME: Final = re.compile(r"|NaT|None|nan|<NA>|1970-01-01[T ]00:00:00[.,]?0*(Z|\+00:00)?")
 # A large exponent is not accepted, because a spreadsheet has then rounded the number.
 _PRICE: Final = re.compile(r"[+-]?(\d{1,19}(\.\d*)?|\.\d+)(e-\d\d?|e\+?0?[0-8])?", re.ASCII)
 _NO_PRICES: Final = {*MISSING, str(databento.NO_PRICE), str(float(databento.NO_PRICE))}
@@ -181,7 +182,7 @@ def _times(block: Block, column: str) -> npt.NDArray[np.uint64]:
         is_none = np.array([bool(_NO_TIME.fullmatch(one)) for one in distinct], bool)[texts.codes]
     else:
         is_count = np.full(len(block), cells.dtype.kind != "M")
-        is_none = ~is_count & (cells.astype(np.int64) <= 0)  # NaT is the lowest integer.
+        is_none = ~is_count & np.isin(cells.astype(np.int64), (0, _NAT))
     times, is_moment = np.zeros(len(block), np.uint64), ~(is_count | is_none)
     if is_count.any():
         times[is_count] = block.only(is_count).unsigned(column, 1 << 64, _TIME)

@@ -136,6 +136,17 @@ def test_a_frame_of_raw_dbn_records_equals_the_file(tmp_path, kind, records, dty
     assert read(kind(array)).messages.tolist() == read(path).messages.tolist()
 
 
+def test_an_empty_time_of_mbo_is_undefined_but_one_before_1970_is_wrong():
+    frame = pd.DataFrame(vendor.ORDERS)
+    moments = pd.to_datetime(frame["ts_event"])
+    for times in (moments, moments.astype(str)):
+        (fault,) = read(frame.assign(ts_event=times.mask(frame.index == 2))).faults
+        assert "ts_event is undefined or 0: 1;" in fault
+    moments[2] = pd.Timestamp("1969-12-31")
+    with pytest.raises(SettingsError, match=r"row 2, column ts_event .* not a plausible time"):
+        read(frame.assign(ts_event=moments))
+
+
 def test_a_dictionary_of_recordings_is_not_a_table():
     assert not is_frame({"A": "a.csv", "B": pd.DataFrame(ORDERS), "C": ORDERS})
     assert not is_frame("a.csv")
