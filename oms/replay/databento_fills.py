@@ -54,7 +54,7 @@ class LoneFills:
         self._trade_seconds.update(_seconds(trades_ns))
         self._fill_seconds.update(_seconds(fills_ns))
         self._lone_seconds.update(_seconds(fills_ns[is_lone]))
-        return fills[is_lone]
+        return np.asarray(fills[is_lone])
 
     def faults(self) -> tuple[str, ...]:
         seconds = self._lone_seconds - self._trade_seconds
