@@ -76,7 +76,7 @@ class Converter:
         actions, flags = records["action"].view(np.uint8).copy(), records["flags"].copy()
         is_order, is_clear = _is_one_of(actions, "ACM"), actions == ord("R")
         _require_orders(flags[is_order], self._name)
-        events = _events_of(records, actions, self._name)
+        events = _events_of(records, actions, flags, self._name)
         times_ns = events["time_ns"]
         is_flagged = (flags & AFTER_GAP != 0) | (follows_flag & ~is_clear)
         self._gaps.add(times_ns, is_flagged=is_flagged, is_restated=is_clear)
@@ -135,7 +135,12 @@ def _is_one_of(letters: npt.NDArray[np.uint8], allowed: str) -> Mask:
     return is_allowed.take(letters)
 
 
-def _events_of(records: npt.NDArray[np.void], actions: npt.NDArray[np.uint8], name: str) -> Events:
+def _events_of(
+    records: npt.NDArray[np.void],
+    actions: npt.NDArray[np.uint8],
+    flags: npt.NDArray[np.uint8],
+    name: str,
+) -> Events:
     prices, is_order = records["price"].copy(), _is_one_of(actions, PRICED)
     has_price = (prices > 0) & (prices < _PRICE_END)
     if (is_order & (prices <= 0)).any():
@@ -146,9 +151,10 @@ def _events_of(records: npt.NDArray[np.void], actions: npt.NDArray[np.uint8], na
     if _is_one_of(actions[records["size"] == NO_SIZE], PRICED + TRADED).any():
         why = "the file has orders or trades without a size"
         raise refusal(name, why, "replay another instrument")
-    has_time = (records["flags"] & IN_SNAPSHOT == 0) & (records["ts_event"] != NO_TIME)
+    times_ns = records["ts_event"].copy()
+    times_ns[(flags & IN_SNAPSHOT != 0) | (times_ns == NO_TIME)] = 0
     events = np.empty(len(records), EVENT)
-    events["time_ns"] = np.where(has_time, records["ts_event"], 0)
+    events["time_ns"] = times_ns
     events["price"] = np.where(has_price, prices, 0)
     for column in ("action", "side"):  # numpy copies integers faster than strings.
         events[column].view(np.uint8)[:] = records[column].view(np.uint8)

@@ -19,7 +19,7 @@ def hold_during_halts(messages: Messages) -> Messages:
     """The same messages, without any new order between a halt and its end."""
     if not (messages["kind"] == Kind.HALT).any():
         return messages
-    return np.concatenate(list(held_blocks(messages)))
+    return np.concatenate(list(map(_as_bytes, held_blocks(messages)))).view(messages.dtype)
 
 
 def with_implied_halts(messages: Messages) -> Messages:
@@ -48,7 +48,8 @@ def without_momentary_halts(messages: Messages) -> Messages:
     is_momentary = (halts["price"][:-1] == HALTED) & (np.diff(halts["time_ns"]) == 0)
     if not is_momentary.any():
         return messages
-    return np.delete(messages, np.append(places[:-1][is_momentary], places[1:][is_momentary]))
+    rows = np.append(places[:-1][is_momentary], places[1:][is_momentary])
+    return np.delete(_as_bytes(messages), rows).view(messages.dtype)
 
 
 def held_blocks(messages: Messages) -> Iterator[Messages]:
@@ -69,3 +70,8 @@ def held_blocks(messages: Messages) -> Iterator[Messages]:
 
 def _blocks(messages: Messages) -> Iterator[Messages]:
     return (messages[start : start + BLOCK] for start in range(0, len(messages), BLOCK))
+
+
+def _as_bytes(messages: Messages) -> Messages:
+    """A view without fields, which numpy copies several times faster."""
+    return messages.view(f"V{messages.itemsize}")
