@@ -137,6 +137,30 @@ def size(k):
     SIZES["a"] = 50
     return k * read()
 """,
+    "equal containers that a reload has separated": """
+write("split.py", "SIZES = {'a': 50}")
+write("reader.py", "from split import SIZES\\ndef read(): return SIZES['a']")
+import reader, split
+importlib.reload(split)
+def size(k):
+    split.SIZES["a"] = 1
+    return k * reader.read()
+""",
+    "separated container that is only written": """
+write("store.py", "SIZES = {'a': 50}")
+write("writer.py", "from store import SIZES\\ndef put(): SIZES['a'] = 1")
+import store, writer
+importlib.reload(store)
+size = lambda k: writer.put() or k * store.SIZES["a"]
+""",
+    "name for a part of a container": """
+write("nested.py", "SIZES = {'a': [1], 'b': [1]}\\ndef read(): return SIZES['b'][0]")
+import nested
+part = nested.SIZES["b"]
+def size(k):
+    part[0] = 50
+    return k * nested.read()
+""",
     "lock, logger and unused connection": """
 write("settings.py", '''
 import logging, sqlite3, threading

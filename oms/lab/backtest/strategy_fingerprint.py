@@ -28,6 +28,7 @@ import numpy as np
 
 from oms.lab.backtest.code_names import names_in
 from oms.lab.backtest.fingerprint import BLOCK_BYTES, checksum
+from oms.lab.backtest.shared_objects import Place, Places, has_ordered_parts
 from oms.lab.backtest.strategy_variables import (
     UNSET,
     UserCode,
@@ -60,12 +61,12 @@ def parts_of_strategy(strategy: object, code: UserCode) -> Parts:
     return describer.finish()
 
 
-def parts_of_variables(variables: Iterable[Variable], code: UserCode) -> Parts:
-    """The values of some globals, and everything that they lead to."""
+def parts_of_variables(variables: Iterable[Variable], code: UserCode) -> tuple[Parts, Places]:
+    """The values of some globals and everything that they lead to, and where each object is."""
     describer = _Describer(code, is_for_resuming=False)
     for variable in variables:
         describer.add_global(variable)
-    return describer.finish()
+    return describer.finish(), describer.places
 
 
 def differences(old: Parts, new: Parts) -> str:
@@ -86,15 +87,17 @@ class _Describer:
 
     def __init__(self, code: UserCode, *, is_for_resuming: bool) -> None:
         self._code, self._is_for_resuming = code, is_for_resuming
-        self._parts: Parts = {}
+        self._parts: Parts = {_MAIN: {}}
         self._known: dict[int, tuple[str, object]] = {}
         self._waiting = deque[tuple[str, str, FunctionType | type | ModuleType]]()
         self._names = Counter[str]()
         self._globals: set[tuple[int, str, bool]] = set()
+        self._outputs: list[tuple[str, object]] = []
+        self.places = Places(code)
 
     def add(self, module: str, description: str, value: object) -> None:
         parts = self._parts.setdefault(module, {})
-        digest = _digest([value], self._name_of, self._known)[:16]
+        digest = _digest([value], self._name_of, self._known, self.places, (description, 0))[:16]
         if parts.get(description, digest) != digest:  # Two modules can have the same name.
             digest = _digest([parts[description], digest], self._name_of, {})[:16]
         parts[description] = digest
@@ -123,6 +126,16 @@ class _Describer:
     def finish(self) -> Parts:
         while self._waiting:
             self._describe(*self._waiting.popleft())
+        for description, value in self._outputs:  # Another variable may read such a container.
+            if id(value) in self._known:
+                self.places.note(value, (description, 0))
+        sharing: dict[str, list[list[Place]]] = {}
+        for group in self.places.groups():
+            names = " and ".join(sorted({description for description, _ in group}))
+            sharing.setdefault(f"the sharing of an object by {names}", []).append(group)
+        for description, groups in sharing.items():
+            digest = hashlib.sha256(ascii(sorted(groups)).encode()).hexdigest()[:16]
+            self._parts[_MAIN][description] = digest
         return self._parts
 
     def _name_of(self, definition: object) -> Iterable[object]:
@@ -155,8 +168,9 @@ class _Describer:
                     self.add(_MAIN, description, value)
         for variable in self._code.variables_of(definition):
             if variable.is_output:
-                continue
-            if isinstance(variable.owner, dict):
+                label = closure.get(id(variable.owner), variable.name)
+                self._outputs.append((f"the variable {label} of {name}", variable.get()))
+            elif isinstance(variable.owner, dict):
                 self.add_global(variable)
             elif id(variable.owner) in closure:
                 description = f"the variable {closure[id(variable.owner)]} of {name}"
@@ -171,20 +185,27 @@ class _Describer:
 
 def _digest(
     root: object, parts_of_definition: Callable[[object], Iterable[object]],
-    known: dict[int, tuple[str, object]],
+    known: dict[int, tuple[str, object]], places: Places | None = None, start: Place | None = None,
 ) -> str:  # fmt: skip
     """`known` keeps each visited object alive, so that its ID is not used again."""
-    stack = [_Unfinished([], iter([root]), [])]
+    stack = [_Unfinished([], iter([root]), [], start)]
     while True:
         current = stack[-1]
         for part in current.parts:
             if text := _text_of_scalar(part):
                 current.texts.append(text)
-            elif id(part) in known:
+                continue
+            place = None
+            if places and current.place:
+                place = current.place[0], hash((current.place[1], len(current.texts)))
+                places.note(part, place)
+            if id(part) in known:
                 current.texts.append(known[id(part)][0])
             else:
                 known[id(part)] = f"cycle {len(stack)}", part
-                stack.append(_Unfinished(part, iter(_parts_of(part, parts_of_definition)), []))
+                parts = iter(_parts_of(part, parts_of_definition))
+                place = place if place and has_ordered_parts(part) else None
+                stack.append(_Unfinished(part, parts, [], place))
                 break
         else:
             digest = stack.pop().digest()
@@ -200,6 +221,7 @@ class _Unfinished(NamedTuple):
     value: object
     parts: Iterator[object]
     texts: list[str]
+    place: Place | None  # It is None if the places of the parts are not recorded.
 
     def digest(self) -> str:
         texts = sorted(self.texts) if isinstance(self.value, set | frozenset) else self.texts

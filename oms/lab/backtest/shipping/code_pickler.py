@@ -51,13 +51,13 @@ class _Call:
 class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
     """Copies all of the user's code, except the modules in `imported`.
 
-    `references` names the globals of those modules, by the IDs of their values.
+    `references` tells a worker where it finds the objects of those modules, by their IDs.
     `is_complete` means that the worker must not import any of the user's modules.
     """
 
     def __init__(
         self, file: io.BytesIO, survey: Survey, imported: Mapping[str, ModuleType],
-        references: Mapping[int, tuple[str, str]], *, is_complete: bool,
+        references: Mapping[int, object], *, is_complete: bool,
     ) -> None:  # fmt: skip
         super().__init__(file, pickle.HIGHEST_PROTOCOL)
         self._survey, self._code, self._is_complete = survey, survey.code, is_complete

@@ -15,6 +15,7 @@ from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, NamedTuple
 
 from oms.lab.backtest.runner import StrategyFunction
+from oms.lab.backtest.shared_objects import Place, Places
 from oms.lab.backtest.shipping.cached_results import CACHE_TYPE, Entry, entries_of
 from oms.lab.backtest.shipping.environment import differing_variables, hashes_of_assigned
 from oms.lab.backtest.shipping.numba_functions import is_numba_function, outdated_global
@@ -30,6 +31,9 @@ from oms.lab.backtest.user_modules import adopt_packages, imported_user_modules
 
 if TYPE_CHECKING:
     from oms.lab.backtest.shipping.code_pickler import CodePickler
+
+# The module and the name of a global, or the place of an object within one.
+Reference = tuple[str, str] | Place
 
 
 class CannotStart(Exception):
@@ -98,7 +102,7 @@ class Parcel:
         names = [(_module_name(one), one.name, one.is_path) for one in variables]
         reached = set(map(id, self._survey.definitions))
         whole = [name for name, module in self._modules.items() if id(module) in reached]
-        references = {
+        references: dict[int, Reference] = {
             id(one.get()): (_module_name(one), one.name)
             for one in variables
             if _needs_identity(one.get())
@@ -108,7 +112,11 @@ class Parcel:
                 self._survey.code, list(self._modules), names, whole,
                 self._survey.computes_imports(), {},
             )  # fmt: skip
-            expected.parts.update(parts_of_variables(expected.found(), expected.code))
+            parts, places = parts_of_variables(expected.found(), expected.code)
+            expected.parts.update(parts)
+            for key, (place, value) in places.first.items():
+                if places.is_mutable(value):
+                    references.setdefault(key, place)
             content = self._work, list(self._cached_calls())
             work = self._dump(content, self._modules, references, is_complete=False)
         return self._header(expected) + work
@@ -134,7 +142,7 @@ class Parcel:
 
     def _dump(
         self, work: object, imported: Mapping[str, ModuleType],
-        references: Mapping[int, tuple[str, str]], *, is_complete: bool,
+        references: Mapping[int, Reference], *, is_complete: bool,
     ) -> bytes:  # fmt: skip
         file = io.BytesIO()
         if _has_cloudpickle():
@@ -148,7 +156,7 @@ class Parcel:
 
     def _pickler(
         self, file: io.BytesIO, imported: Mapping[str, ModuleType],
-        references: Mapping[int, tuple[str, str]], *, is_complete: bool,
+        references: Mapping[int, Reference], *, is_complete: bool,
     ) -> "CodePickler":  # fmt: skip
         from oms.lab.backtest.shipping import code_pickler  # noqa: PLC0415 - it needs cloudpickle
 
@@ -193,10 +201,10 @@ def unpack(pickled: bytes) -> object:
     try:
         packages, expected, environment = pickle.load(file)  # noqa: S301 - from the user's program
         adopt_packages(packages)
-        if expected:
-            _check_modules(expected)
-        _check_environment(environment)
         loader = _Loader(file)
+        if expected:
+            loader.objects = dict(_check_modules(expected).first.values())
+        _check_environment(environment)
         work, caches = loader.load()[-1]
         loader.load()
         for cached in caches:
@@ -210,7 +218,7 @@ def unpack(pickled: bytes) -> object:
     return work
 
 
-def _check_modules(expected: _Expected) -> None:
+def _check_modules(expected: _Expected) -> Places:
     for name in expected.modules:
         try:
             importlib.import_module(name)
@@ -220,16 +228,19 @@ def _check_modules(expected: _Expected) -> None:
         for name in imported_user_modules(expected.code.package):
             if name not in expected.modules:
                 raise CannotStart(f"a worker has its own module {name}")
-    _check_variables(expected)
+    places = _check_variables(expected)
     values = [one.get() for one in expected.found() if not one.is_path]
     for one in Survey(values, expected.code).definitions:
         if isinstance(one, CACHE_TYPE) and one.__module__ in expected.modules:
             one.cache_clear()  # An earlier task may have left results.
+    return places
 
 
-def _check_variables(expected: _Expected) -> None:
-    if changed := differences(expected.parts, parts_of_variables(expected.found(), expected.code)):
+def _check_variables(expected: _Expected) -> Places:
+    parts, places = parts_of_variables(expected.found(), expected.code)
+    if changed := differences(expected.parts, parts):
         raise CannotStart(f"a worker has another version of {changed}")
+    return places
 
 
 def _check_environment(hashes: Mapping[str, str]) -> None:
@@ -255,9 +266,11 @@ def _can_be_repeated(entry: Entry) -> bool:
 
 
 class _Loader(pickle.Unpickler):
-    def persistent_load(self, reference: tuple[str, str]) -> object:
-        module, name = reference
-        return vars(sys.modules[module])[name]
+    objects: Mapping[Place, object]
+
+    def persistent_load(self, reference: Reference) -> object:
+        owner, key = reference
+        return vars(sys.modules[owner])[key] if isinstance(key, str) else self.objects[owner, key]
 
 
 def pickle_task(task: object) -> bytes:

@@ -289,6 +289,15 @@ def size(k):
     assert RESULTS.read_bytes() == before
 
 
+def test_a_resume_notices_that_two_variables_no_longer_share_an_object(days):
+    with notebook("A = B = ([1],)\nsize = lambda k: A[0].append(1) or len(B[0])") as cells:
+        assert positions(cells.buy, days, results=RESULTS, workers=1, k=1) == [2]
+        cells.B = ([1],)
+        with pytest.raises(InvalidArgument) as raised:
+            sweep(cells.buy, days, results=RESULTS, workers=1, **GRID)
+    assert raised.value.why.endswith("sharing of an object by the variable A and the variable B")
+
+
 def test_a_file_is_checked_even_without_its_first_row(days):
     with notebook(STORIES["global"]) as cells:
         positions(cells.buy, days, results=RESULTS, workers=1)
