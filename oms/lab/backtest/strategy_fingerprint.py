@@ -46,6 +46,8 @@ _DIFFERENCES_NAMED_MAX: Final = 5
 _PLAIN_TYPES: Final = frozenset({type(None), bool, int, float, complex, str})
 _LONG_LIST: Final = 1_000
 _MAIN: Final = "__main__"
+_STRATEGY: Final = "the function or object that is passed as the strategy"
+_VALUES: Final = ("the variable", "the attribute", "the default", "the sharing", _STRATEGY)
 
 
 def value_fingerprint(root: object, code: UserCode) -> str:
@@ -57,7 +59,7 @@ def parts_of_strategy(strategy: object, code: UserCode) -> Parts:
     """Everything that a resumed sweep compares."""
     describer = _Describer(code, is_for_resuming=True)
     describer.add(_MAIN, "the version of Python", platform.python_version_tuple()[:2])
-    describer.add(_MAIN, "the function or object that is passed as the strategy", strategy)
+    describer.add(_MAIN, _STRATEGY, strategy)
     return describer.finish()
 
 
@@ -70,16 +72,27 @@ def parts_of_variables(variables: Iterable[Variable], code: UserCode) -> tuple[P
 
 
 def differences(old: Parts, new: Parts) -> str:
-    """Name the parts that differ. A further module matters only if an old part now leads to it."""
+    """Name the parts that differ."""
+    names = _differing_parts(old, new)
+    text = ", ".join(names[:_DIFFERENCES_NAMED_MAX])
+    others = len(names) - _DIFFERENCES_NAMED_MAX
+    return f"{text} and {others} more" if others > 0 else text
+
+
+def differ_only_in_values(old: Parts, new: Parts) -> bool:
+    """Whether running the strategy could have caused the differences."""
+    names = _differing_parts(old, new)
+    return bool(names) and all(name.startswith(_VALUES) for name in names)
+
+
+def _differing_parts(old: Parts, new: Parts) -> list[str]:
+    """A further module matters only if an old part now leads to it."""
     changed, added_or_removed = [], []
     for module, before in old.items():
         after = new.get(module, {})
         changed += [name for name in before if after.get(name, before[name]) != before[name]]
         added_or_removed += sorted(before.keys() ^ after.keys())
-    names = changed or added_or_removed
-    text = ", ".join(names[:_DIFFERENCES_NAMED_MAX])
-    others = len(names) - _DIFFERENCES_NAMED_MAX
-    return f"{text} and {others} more" if others > 0 else text
+    return changed or added_or_removed
 
 
 class _Describer:

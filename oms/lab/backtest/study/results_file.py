@@ -24,7 +24,7 @@ import numpy as np
 
 from oms.errors import InvalidArgument, StorageError
 from oms.lab.backtest.fingerprint import release_fingerprint
-from oms.lab.backtest.strategy_fingerprint import Parts, differences
+from oms.lab.backtest.strategy_fingerprint import Parts, differ_only_in_values, differences
 from oms.lab.backtest.study.plan import Conversion, Plan
 from oms.lab.backtest.study.tasks import DayFacts, changed_arguments
 from oms.lab.backtest.sweep_rows import FIGURES, Outcome
@@ -33,6 +33,12 @@ from oms.lab.performance import Summary
 
 _LINE_START: Final = b'{"_sweep":'
 _LABEL_CHARACTERS_MAX: Final = 200
+_START_AGAIN: Final = "name another file in results=, or delete this file to start again"
+_RESTORE: Final = (
+    "a call of backtest may have changed these values, for example by filling a cache; to resume, "
+    "restore them or restart the kernel or program; if you intended the change, name another file "
+    "in results="
+)
 _OPEN_FILES: Final = weakref.WeakSet[io.FileIO]()
 
 
@@ -144,10 +150,10 @@ class ResultsFile:
         elif not changed:
             changed = ", ".join(f"the module {name}" for name in self._parts if name not in stored)
         if changed:
-            raise self._mismatch(f"another strategy, with a change in {changed}")
+            do = _RESTORE if differ_only_in_values(stored, self._parts) else _START_AGAIN
+            raise self._mismatch(f"another strategy, with a change in {changed}", do)
 
-    def _mismatch(self, what: str) -> InvalidArgument:
-        do = "name another file in results=, or delete this file to start again"
+    def _mismatch(self, what: str, do: str = _START_AGAIN) -> InvalidArgument:
         return refusal(f"{self._path} has the results of {what}", do)
 
 

@@ -298,6 +298,31 @@ def test_a_resume_notices_that_two_variables_no_longer_share_an_object(days):
     assert raised.value.why.endswith("sharing of an object by the variable A and the variable B")
 
 
+@pytest.mark.parametrize(
+    "story",
+    [
+        "import functools\nclass Model:\n size = functools.cached_property(lambda _: 1)\n"
+        "model = Model()\nsize = lambda k: model.size",
+        "model = None\ndef size(k):\n global model\n model = model or [1]\n return model[0]",
+        "def size(k, memo={}): return memo.setdefault(k, 1)",
+    ],
+)
+def test_a_refusal_after_a_backtest_says_how_to_resume(days, story):
+    with notebook(story) as cells:
+        positions(cells.buy, days, results=RESULTS, workers=1, k=1)
+        load(days["mon"]).backtest(cells.buy, k=1)
+        with pytest.raises(InvalidArgument) as raised:
+            sweep(cells.buy, days, results=RESULTS, workers=1, **GRID)
+    assert "backtest may have changed" in raised.value.do
+    assert "delete" not in raised.value.do
+    with notebook(story) as cells:
+        assert positions(cells.buy, days, results=RESULTS, workers=1) == [1, 1, 1]
+        cells.size.__code__ = (lambda k: -k).__code__
+        with pytest.raises(InvalidArgument) as raised:
+            sweep(cells.buy, days, results=RESULTS, workers=1, **GRID)
+    assert "backtest" not in raised.value.do
+
+
 def test_a_file_is_checked_even_without_its_first_row(days):
     with notebook(STORIES["global"]) as cells:
         positions(cells.buy, days, results=RESULTS, workers=1)
