@@ -55,17 +55,19 @@ def value_fingerprint(root: object, code: UserCode) -> str:
     return _digest(root, functools.partial(_parts_of_definition, code=code), {})
 
 
-def parts_of_strategy(strategy: object, code: UserCode) -> Parts:
+def parts_of_strategy(strategy: object, code: UserCode, *, with_subclasses: bool) -> Parts:
     """Everything that a resumed sweep compares."""
-    describer = _Describer(code, is_for_resuming=True)
+    describer = _Describer(code, is_for_resuming=True, with_subclasses=with_subclasses)
     describer.add(_MAIN, "the version of Python", platform.python_version_tuple()[:2])
     describer.add(_MAIN, _STRATEGY, strategy)
     return describer.finish()
 
 
-def parts_of_variables(variables: Iterable[Variable], code: UserCode) -> tuple[Parts, Places]:
+def parts_of_variables(
+    variables: Iterable[Variable], code: UserCode, *, with_subclasses: bool
+) -> tuple[Parts, Places]:
     """The values of some globals and everything that they lead to, and where each object is."""
-    describer = _Describer(code, is_for_resuming=False)
+    describer = _Describer(code, is_for_resuming=False, with_subclasses=with_subclasses)
     for variable in variables:
         describer.add_global(variable)
     return describer.finish(), describer.places
@@ -98,7 +100,8 @@ def _differing_parts(old: Parts, new: Parts) -> list[str]:
 class _Describer:
     """Within one part, the user's definitions count by name, and become parts of their own."""
 
-    def __init__(self, code: UserCode, *, is_for_resuming: bool) -> None:
+    def __init__(self, code: UserCode, *, is_for_resuming: bool, with_subclasses: bool) -> None:
+        self._with_subclasses = with_subclasses
         self._code, self._is_for_resuming = code, is_for_resuming
         self._parts: Parts = {_MAIN: {}}
         self._known: dict[int, tuple[str, object]] = {}
@@ -172,6 +175,8 @@ class _Describer:
     ) -> None:
         kind = "class" if isinstance(definition, type) else type(definition).__name__
         self.add(module, f"the {kind} {name}", list(_outline_of(definition, self._code)))
+        if self._with_subclasses and isinstance(definition, type):
+            self.add(module, f"the subclasses of {name}", type.__subclasses__(definition))
         closure = {}
         if isinstance(definition, FunctionType):
             cells = map(id, definition.__closure__ or ())

@@ -27,7 +27,7 @@ from oms.lab.backtest.strategy_fingerprint import (
     value_fingerprint,
 )
 from oms.lab.backtest.strategy_variables import UNSET, UserCode, Variable, is_constant
-from oms.lab.backtest.user_modules import adopt_packages, imported_user_modules
+from oms.lab.backtest.user_modules import MAIN_MODULES, adopt_packages, imported_user_modules
 
 if TYPE_CHECKING:
     from oms.lab.backtest.shipping.code_pickler import CodePickler
@@ -48,7 +48,11 @@ class _Expected(NamedTuple):
     variables: list[tuple[str, str, bool]]  # The module, the name and `is_path`.
     whole_modules: list[str]  # Any global of these may be used.
     computes_imports: bool
+    lists_subclasses: bool
     parts: Parts
+
+    def describe(self) -> tuple[Parts, Places]:
+        return parts_of_variables(self.found(), self.code, with_subclasses=self.lists_subclasses)
 
     def found(self) -> list[Variable]:
         return [Variable(sys.modules, name) for name in self.whole_modules] + [
@@ -80,6 +84,7 @@ class Parcel:
         self.is_complete = False  # Whether the worker imports none of the user's modules.
         self._why = ""
         self._refuse_outdated_machine_code()
+        self._refuse_copied_subclasses()
         self.pickled = self._with_imports()
 
     def complete(self, why: str) -> None:
@@ -110,9 +115,9 @@ class Parcel:
         with _reporting_failure():
             expected = _Expected(
                 self._survey.code, list(self._modules), names, whole,
-                self._survey.computes_imports(), {},
+                self._survey.computes_imports(), self._survey.lists_subclasses(), {},
             )  # fmt: skip
-            parts, places = parts_of_variables(expected.found(), expected.code)
+            parts, places = expected.describe()
             expected.parts.update(parts)
             for key, (place, value) in places.first.items():
                 if places.is_mutable(value):
@@ -185,6 +190,16 @@ class Parcel:
                 if calls:
                     yield _CachedCalls(one, calls, value_fingerprint(results, self._survey.code))
 
+    def _refuse_copied_subclasses(self) -> None:
+        """Copies would be listed in another order, and beside those of a worker's earlier tasks."""
+        for base in self._survey.classes() if self._survey.lists_subclasses() else ():
+            for one in type.__subclasses__(base):
+                if one.__module__ in MAIN_MODULES:
+                    raise CannotStart(
+                        f"the strategy uses __subclasses__, and the subclass {one.__qualname__} of "
+                        f"{base.__qualname__} is not in a module that a worker can import"
+                    )
+
     def _refuse_outdated_machine_code(self) -> None:
         for one in filter(is_numba_function, self._survey.definitions):
             function = one.py_func  # type: ignore[attr-defined]
@@ -237,7 +252,7 @@ def _check_modules(expected: _Expected) -> Places:
 
 
 def _check_variables(expected: _Expected) -> Places:
-    parts, places = parts_of_variables(expected.found(), expected.code)
+    parts, places = expected.describe()
     if changed := differences(expected.parts, parts):
         raise CannotStart(f"a worker has another version of {changed}")
     return places

@@ -44,21 +44,36 @@ class Survey(pickle.Pickler):
         self.definitions: list[object] = []  # Those of libraries are included.
         self.modules: list[ModuleType] = []
         self._waiting = [root]
+        self._walk()
+        while self.lists_subclasses() and (others := self._other_subclasses()):
+            self._waiting += others
+            self._walk()
+        self.clear_memo()
+
+    def _walk(self) -> None:
         while self._waiting:
             self.dump(self._waiting.pop())
-        self.clear_memo()
+
+    def _other_subclasses(self) -> list[type]:
+        found = set(map(id, self.definitions))
+        subclasses = [one for base in self.classes() for one in type.__subclasses__(base)]
+        return [one for one in subclasses if id(one) not in found]
+
+    def classes(self) -> list[type]:
+        return [one for one in self.definitions if isinstance(one, type) and one in self.code]
+
+    def lists_subclasses(self) -> bool:
+        names = (names_in(one.__code__) for one in self._functions())
+        return any("__subclasses__" in one.attributes for one in names)
 
     def computes_imports(self) -> bool:
         return any(map(computes_imports, self._functions()))
 
     def registry_in_use(self) -> str:
         """A list of the interpreter's that the code reads, and that would not have the copies."""
-        for names in (names_in(one.__code__) for one in self._functions()):
-            if names.reads_sys_modules:
-                return "sys.modules"
-            if "__subclasses__" in names.attributes:
-                return "__subclasses__"
-        return ""
+        if any(names_in(one.__code__).reads_sys_modules for one in self._functions()):
+            return "sys.modules"
+        return "__subclasses__" if self.lists_subclasses() else ""
 
     def environment_names(self) -> set[str]:
         """The texts that the code may use as the names of environment variables."""
@@ -72,8 +87,7 @@ class Survey(pickle.Pickler):
         """The top-level names of the user's modules."""
         names = [one.__name__ for one in self.modules if one in self.code]
         names += [str(one.__globals__.get("__name__")) for one in self._functions()]
-        classes = [one for one in self.definitions if isinstance(one, type)]
-        names += [one.__module__ for one in classes if one in self.code]
+        names += [one.__module__ for one in self.classes()]
         return {name.partition(".")[0] for name in names}
 
     def importable_modules(self) -> dict[str, ModuleType]:

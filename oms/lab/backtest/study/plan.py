@@ -75,7 +75,10 @@ class Plan:
         return {"day": run.conversion.label, **terms, **parameters}
 
     def strategy_parts(self) -> Parts:
-        return parts_of_strategy(self.strategy, self._code)
+        survey = Survey(self.strategy, self._code, reads_caches=False)
+        return parts_of_strategy(
+            self.strategy, self._code, with_subclasses=survey.lists_subclasses()
+        )
 
     def computes_imports(self) -> bool:
         return Survey(self.strategy, self._code, reads_caches=False).computes_imports()

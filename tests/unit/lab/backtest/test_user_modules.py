@@ -323,6 +323,24 @@ def test_a_refusal_after_a_backtest_says_how_to_resume(days, story):
     assert "backtest" not in raised.value.do
 
 
+def test_the_subclasses_that_a_strategy_lists_are_those_of_this_process(days, pool):
+    story = """
+write("signals.py", "class Signal: ...\\nclass A(Signal): n = 1")
+write("plugin.py", "import signals\\nclass B(signals.Signal): n = 2")
+import plugin, signals
+size = lambda k: sum(one.n for one in signals.Signal.__subclasses__())
+"""
+    with notebook(story) as cells:
+        assert positions(cells.buy, days, executor=pool, results=RESULTS, k=1) == [3]
+        exec("class C(signals.Signal): n = 4", vars(cells))
+        with pytest.raises(InvalidArgument, match=r"subclass\s+C\s+of\s+Signal"):
+            sweep(cells.buy, days, executor=pool, k=1)
+        with pytest.raises(InvalidArgument, match=r"subclasses\s+of\s+signals.Signal"):
+            sweep(cells.buy, days, results=RESULTS, workers=1, k=1)
+        with pytest.warns(RuntimeWarning, match="only one core.*subclass C"):
+            assert positions(cells.buy, days, workers=2, k=1) == [7]
+
+
 def test_a_file_is_checked_even_without_its_first_row(days):
     with notebook(STORIES["global"]) as cells:
         positions(cells.buy, days, results=RESULTS, workers=1)
