@@ -17,6 +17,7 @@ from typing import Final, Generic, NamedTuple, TypeVar, cast
 
 from oms.lab.backtest.fingerprint import release_fingerprint
 from oms.lab.backtest.shipping.parcel import CannotStart, Parcel, pickle_task, unpack
+from oms.lab.backtest.shipping.working_directory import noting_misread_paths, working_directory
 from oms.lab.backtest.study.tasks import Shared
 from oms.lab.backtest.user_modules import UnknownModules, refusal
 from oms.lab.backtest.workers import Failed, in_processes, in_this_process, worker_count
@@ -37,8 +38,14 @@ class _NotLoaded(NamedTuple):
     why: str
 
 
+class _MisreadPath(NamedTuple):
+    """The answer of a worker in which a relative path has led to another file."""
+
+    why: str
+
+
 # An answer other than a task's result. A text describes a worker with another release.
-_Other = str | _NotLoaded | UnknownModules
+_Other = str | _NotLoaded | _MisreadPath | UnknownModules
 
 
 class LocalWorkers:
@@ -186,7 +193,15 @@ def perform_request(release: str, shared: bytes, task: bytes) -> object:
     if isinstance(loaded, _NotLoaded):
         return loaded
     function = pickle.loads(task)  # noqa: S301 - from the user's own program
-    return _perform(function, cast("Shared", loaded))
+    work = cast("Shared", loaded)
+    with noting_misread_paths(work.directory) as paths:
+        result = _perform(function, work)
+    if paths:
+        return _MisreadPath(
+            f"the strategy reads the relative path {paths[0]}, and the working directory is "
+            f"{work.directory} here but {working_directory()} in a worker"
+        )
+    return result
 
 
 def _perform(task: Task[T], shared: Shared) -> T | UnknownModules:
@@ -216,6 +231,8 @@ def _result_of(future: Future[T | _Other]) -> T | _NotLoaded | Failed:
     if isinstance(result, str):
         why = f"{result}, but this program has {_release()}"
         raise refusal(why, "install the same release on every host, and restart the workers")
+    if isinstance(result, _MisreadPath):
+        raise refusal(result.why, "use an absolute path, or start the workers in this directory")
     return Failed(result) if isinstance(result, UnknownModules) else result
 
 

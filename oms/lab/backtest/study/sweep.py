@@ -20,6 +20,7 @@ from oms.lab.backtest.run import parameters_text
 from oms.lab.backtest.run_of import BacktestWarning
 from oms.lab.backtest.runner import StrategyFunction
 from oms.lab.backtest.shipping.survey import import_needed_modules
+from oms.lab.backtest.shipping.working_directory import working_directory
 from oms.lab.backtest.study.executors import ExecutorWorkers, LocalWorkers
 from oms.lab.backtest.study.plan import Conversion, Plan
 from oms.lab.backtest.study.results_file import ResultsFile, open_results
@@ -93,7 +94,9 @@ def sweep(
 
     def play_missing_runs() -> list[Outcome]:
         import_needed_modules(strategy, plan.parameters.values)
-        shared = Shared(uuid.uuid4().hex, strategy, plan.terms, plan.parameters)
+        shared = Shared(
+            uuid.uuid4().hex, strategy, plan.terms, plan.parameters, working_directory()
+        )
         pool = (
             LocalWorkers(shared, workers) if executor is None else ExecutorWorkers(shared, executor)
         )

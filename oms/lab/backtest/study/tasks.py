@@ -60,6 +60,7 @@ class Shared(NamedTuple):
     strategy: StrategyFunction
     terms: Grid
     parameters: Grid
+    directory: str  # The working directory of the calling process.
 
 
 @dataclass(frozen=True)

@@ -341,6 +341,25 @@ size = lambda k: sum(one.n for one in signals.Signal.__subclasses__())
             assert positions(cells.buy, days, workers=2, k=1) == [7]
 
 
+def test_a_relative_path_is_refused_if_a_worker_would_read_another_file(days, pool, monkeypatch):
+    story = """
+write("model.txt", "1")
+write("other/model.txt", "3")
+def size(k):
+    pathlib.Path("written.txt").write_text("")
+    return int(pathlib.Path(k).read_text())
+"""
+    with notebook(story) as cells, monkeypatch.context() as patch:
+        assert positions(cells.buy, days, executor=pool, k="model.txt") == [1]
+        before = Path.cwd()
+        patch.chdir("other")
+        assert positions(cells.buy, days, executor=pool, k=str(before / "other/model.txt")) == [3]
+        with pytest.raises(InvalidArgument, match=r"relative\s+path\s+model.txt"):
+            sweep(cells.buy, days, executor=pool, results=RESULTS, k="model.txt")
+        assert not RESULTS.read_text()
+        assert pool.submit(Path("model.txt").read_text).result() == "1"
+
+
 def test_a_file_is_checked_even_without_its_first_row(days):
     with notebook(STORIES["global"]) as cells:
         positions(cells.buy, days, results=RESULTS, workers=1)
