@@ -12,6 +12,7 @@ from oms.lab.backtest.runner import StrategyFunction
 from oms.lab.backtest.shipping.survey import Survey
 from oms.lab.backtest.strategy_fingerprint import Parts, parts_of_strategy, value_fingerprint
 from oms.lab.backtest.strategy_variables import UserCode
+from oms.lab.backtest.study.cached_settings import CachedSettings
 from oms.lab.backtest.sweep_grid import Grid, terms_among
 from oms.lab.backtest.sweep_rows import FIGURES
 from oms.lab.market import Market
@@ -79,6 +80,10 @@ class Plan:
         return parts_of_strategy(
             self.strategy, self._code, with_subclasses=survey.lists_subclasses()
         )
+
+    def cached_settings(self) -> CachedSettings:
+        own = self.strategy, self.parameters.values
+        return CachedSettings(Survey(own, self._code, reads_caches=False))
 
     def computes_imports(self) -> bool:
         return Survey(self.strategy, self._code, reads_caches=False).computes_imports()

@@ -49,6 +49,7 @@ class _Identity(msgspec.Struct, frozen=True, omit_defaults=True):
     day: DayFacts
     run: str
     parts: Parts | None = None
+    cached: dict[str, str] = {}
 
 
 class ResultsFile:
@@ -59,6 +60,7 @@ class ResultsFile:
         self._parts = plan.strategy_parts()
         text = json.dumps(self._parts, sort_keys=True)
         self._strategy = hashlib.sha256(text.encode()).hexdigest()[:32]
+        self._cached = plan.cached_settings()
         self._described: set[str] = set()  # The strategies whose parts are in the file and fit.
         self.finished: dict[str, Outcome] = {}
         self.days: dict[str, DayFacts] = {}
@@ -78,7 +80,13 @@ class ResultsFile:
     ) -> None:  # fmt: skip
         parts = None if outcome.error or self._strategy in self._described else self._parts
         identity = _Identity(
-            release_fingerprint(), self._strategy, conversion.key, facts, run, parts
+            release_fingerprint(),
+            self._strategy,
+            conversion.key,
+            facts,
+            run,
+            parts,
+            self._cached.hashes,
         )
         cells = {**labels, **{name: getattr(outcome.summary, name, None) for name in FIGURES}}
         row = {
@@ -126,6 +134,9 @@ class ResultsFile:
             raise self._mismatch(f"Quorate {release}, and this is {release_fingerprint()}")
         identity = msgspec.convert(row["_sweep"], _Identity)
         self._check_strategy(identity)
+        if names := self._cached.changed_since(identity.cached):
+            what = f"another strategy, with a change in the cached result of {names[0]}"
+            raise self._mismatch(what, _RESTORE)
         figures = {name: math.nan if row[name] is None else row[name] for name in FIGURES}
         summary = msgspec.convert(figures, Summary, strict=False)
         warnings = msgspec.convert(row["warnings"], tuple[str, ...])

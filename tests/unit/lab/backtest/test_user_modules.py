@@ -360,6 +360,30 @@ def size(k):
         assert pool.submit(Path("model.txt").read_text).result() == "1"
 
 
+def test_a_resume_notices_a_change_in_cached_settings(days):
+    story = """
+import functools
+@functools.lru_cache
+def settings(): return {"size": 1}
+size = lambda k: settings()["size"]
+"""
+    options, refused = {"results": RESULTS, "workers": 1}, r"cached\s+result\s+of\s+settings"
+    with notebook(story) as cells:
+        assert positions(cells.buy, days, k=1, **options) == [1]
+        assert positions(cells.buy, days, k=[1, 2], **options) == [1, 1]
+        cells.settings.cache_clear()
+        assert positions(cells.buy, days, k=[1, 2, 3], **options) == [1, 1, 1]
+        cells.settings()["size"] = 3
+        with pytest.raises(InvalidArgument, match=refused):
+            sweep(cells.buy, days, k=4, **options)
+        RESULTS.unlink()
+        assert positions(cells.buy, days, k=1, **options) == [3]
+        assert positions(cells.buy, days, k=[1, 2], **options) == [3, 3]
+        cells.settings.cache_clear()
+        with pytest.raises(InvalidArgument, match=refused):
+            sweep(cells.buy, days, k=4, **options)
+
+
 def test_a_file_is_checked_even_without_its_first_row(days):
     with notebook(STORIES["global"]) as cells:
         positions(cells.buy, days, results=RESULTS, workers=1)
