@@ -14,6 +14,7 @@ _LOADS: Final = ("LOAD_GLOBAL", "LOAD_NAME", "LOAD_DEREF", "LOAD_CLASSDEREF")
 _STORES: Final = ("STORE_GLOBAL", "DELETE_GLOBAL", "STORE_DEREF", "DELETE_DEREF")
 _ATTRIBUTE_LOADS: Final = ("LOAD_ATTR", "LOAD_METHOD")
 _ADDING_METHODS: Final = ("append", "extend", "add", "update")
+ENVIRONMENT_READERS: Final = frozenset({"environ", "getenv"})
 IMPORTING_FUNCTIONS: Final = ("import_module", "__import__")
 
 
@@ -44,6 +45,7 @@ class Names:
     # The value of such a name is passed on, so any of its attributes may be used elsewhere.
     passed: set[str] = field(default_factory=set)
     environment: set[str] = field(default_factory=set)  # These may name environment variables.
+    texts: set[str] = field(default_factory=set)  # The string constants.
     imports: list[Import] = field(default_factory=list)
     sets_attributes: bool = False
     computes_imports: bool = False  # It imports a module whose name is known only when it runs.
@@ -57,7 +59,10 @@ def names_in(code: CodeType) -> Names:
         inner = codes.pop()
         codes += [one for one in inner.co_consts if isinstance(one, CodeType)]
         names.attributes.update(inner.co_names)
-        if not {"environ", "getenv"}.isdisjoint(inner.co_names):
+        for constant in inner.co_consts:
+            items = constant if isinstance(constant, tuple | frozenset) else [constant]
+            names.texts.update(one for one in items if isinstance(one, str))
+        if not ENVIRONMENT_READERS.isdisjoint(inner.co_names):
             names.environment.update(one for one in inner.co_consts if isinstance(one, str))
         steps = [
             _Step(one.opname, one.argval, dis.stack_effect(one.opcode, one.arg))

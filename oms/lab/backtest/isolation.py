@@ -29,6 +29,7 @@ from oms.lab.backtest.strategy_variables import (
     is_resource,
     package_of,
     sets_attributes,
+    thread_values,
 )
 from oms.lab.backtest.user_modules import UnknownModules, forget_module, imported_user_modules
 
@@ -142,6 +143,10 @@ class _Copier(pickle.Pickler):
             return NotImplemented
         if is_definition(value):
             self._search(value)
+        elif isinstance(value, threading.local):
+            self._search(type(value))
+            names = thread_values(value)
+            self._found += [Variable(vars(value), name, is_assigned=True) for name in names]
         elif not (is_resource(value) or _is_read_only(value)):
             if self._can_copy(value):
                 return NotImplemented

@@ -16,6 +16,7 @@ import os
 import platform
 import sqlite3
 import sys
+import threading
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
@@ -38,6 +39,7 @@ from oms.lab.backtest.strategy_variables import (
     is_definition,
     is_resource,
     package_of,
+    thread_values,
 )
 
 Parts = dict[str, dict[str, str]]  # For each module, the hash of each part by its description.
@@ -55,11 +57,15 @@ def value_fingerprint(root: object, code: UserCode) -> str:
     return _digest(root, functools.partial(_parts_of_definition, code=code), {})
 
 
-def parts_of_strategy(strategy: object, code: UserCode, *, with_subclasses: bool) -> Parts:
-    """Everything that a resumed sweep compares."""
+def parts_of_strategy(
+    strategy: object, code: UserCode, environment: set[str], *, with_subclasses: bool
+) -> Parts:
+    """Everything that a resumed sweep compares. `environment` has the names that it may read."""
     describer = _Describer(code, is_for_resuming=True, with_subclasses=with_subclasses)
     describer.add(_MAIN, "the version of Python", platform.python_version_tuple()[:2])
     describer.add(_MAIN, _STRATEGY, strategy)
+    for name in sorted(environment.intersection(os.environ)):
+        describer.add(_MAIN, f"the environment variable {name}", os.environ[name])
     return describer.finish()
 
 
@@ -284,6 +290,8 @@ def _parts_of(
         return _parts_of_pandas(value)
     if is_definition(value):
         return parts_of_definition(value)
+    if isinstance(value, threading.local):
+        return type(value), thread_values(value)
     return _identity_of_resource(value) if is_resource(value) else _state_of(value)
 
 

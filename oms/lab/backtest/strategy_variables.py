@@ -12,6 +12,7 @@ import importlib.util
 import io
 import random
 import sys
+import threading
 from collections.abc import Iterator
 from contextlib import suppress
 from enum import Enum
@@ -295,6 +296,11 @@ def is_resource(value: object) -> bool:
         # `random.seed` must still affect a function that was imported from `random`.
         or any(value is getattr(one, "__self__", UNSET) for one in (random.random, np.random.rand))
     )
+
+
+def thread_values(local: threading.local) -> dict[str, object]:
+    """This thread's attributes without connections and the like, which each thread makes itself."""
+    return {name: one for name, one in vars(local).items() if not is_resource(one)}
 
 
 def package_of(definition: object) -> str:

@@ -6,13 +6,14 @@ Python code for large containers. Unlike a real pickler, it passes over what can
 
 import pickle
 import sys
+import threading
 from contextlib import suppress
 from types import FunctionType, MappingProxyType, ModuleType
 from typing import Final
 
 import numpy as np
 
-from oms.lab.backtest.code_names import names_in
+from oms.lab.backtest.code_names import ENVIRONMENT_READERS, names_in
 from oms.lab.backtest.shipping.cached_results import CACHE_TYPE, entries_of
 from oms.lab.backtest.strategy_variables import (
     UserCode,
@@ -22,6 +23,7 @@ from oms.lab.backtest.strategy_variables import (
     definitions_behind,
     is_definition,
     is_resource,
+    thread_values,
 )
 from oms.lab.backtest.user_modules import MAIN_MODULES, is_compiled
 
@@ -43,6 +45,7 @@ class Survey(pickle.Pickler):
         self.variables: list[Variable] = []
         self.definitions: list[object] = []  # Those of libraries are included.
         self.modules: list[ModuleType] = []
+        self.thread_locals: list[threading.local] = []
         self._waiting = [root]
         self._walk()
         while self.lists_subclasses() and (others := self._other_subclasses()):
@@ -77,7 +80,16 @@ class Survey(pickle.Pickler):
 
     def environment_names(self) -> set[str]:
         """The texts that the code may use as the names of environment variables."""
-        return {name for one in self._functions() for name in names_in(one.__code__).environment}
+        used = [names_in(one.__code__) for one in self._functions()]
+        if all(ENVIRONMENT_READERS.isdisjoint(one.attributes) for one in used):
+            return set()
+        # Any function can pass a name to the one that reads the environment.
+        texts = {text for one in used for text in one.texts}
+        for value in (one.get() for one in self.variables):
+            items = value if isinstance(value, tuple) else [value]  # Default arguments are a tuple.
+            texts.update(one for one in items if isinstance(one, str))
+        texts.discard("_")  # A shell sets this variable to the path of the program.
+        return texts.union(*(one.environment for one in used))
 
     def _functions(self) -> list[FunctionType]:
         functions = [one for one in self.definitions if isinstance(one, FunctionType)]
@@ -111,6 +123,9 @@ class Survey(pickle.Pickler):
             self._search(value)
         elif isinstance(value, MappingProxyType):
             self._waiting.append(dict(value))
+        elif isinstance(value, threading.local):
+            self.thread_locals.append(value)
+            self._waiting += [type(value), thread_values(value)]
         elif not (is_resource(value) or _is_array_of_numbers(value)):
             try:
                 reduced = value.__reduce_ex__(pickle.HIGHEST_PROTOCOL)

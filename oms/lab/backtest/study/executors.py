@@ -17,7 +17,10 @@ from typing import Final, Generic, NamedTuple, TypeVar, cast
 
 from oms.lab.backtest.fingerprint import release_fingerprint
 from oms.lab.backtest.shipping.parcel import CannotStart, Parcel, pickle_task, unpack
+from oms.lab.backtest.shipping.survey import Survey
+from oms.lab.backtest.shipping.thread_locals import using_thread_values, values_of_this_thread
 from oms.lab.backtest.shipping.working_directory import noting_misread_paths, working_directory
+from oms.lab.backtest.strategy_variables import UserCode
 from oms.lab.backtest.study.tasks import Shared
 from oms.lab.backtest.user_modules import UnknownModules, refusal
 from oms.lab.backtest.workers import Failed, in_processes, in_this_process, worker_count
@@ -91,12 +94,15 @@ class ExecutorWorkers:
                 f"executor must be a concurrent.futures.Executor, not {type(executor).__name__}; "
                 "for Dask, pass client.get_executor(pure=False)"
             )
+        own = shared.strategy, shared.parameters.values
+        survey = Survey(own, UserCode(shared.strategy), reads_caches=False)
+        shared = shared._replace(thread_values=values_of_this_thread(survey))
         self._executor = executor
         self._shared = shared
         self._parcel = None
         if not isinstance(executor, ThreadPoolExecutor):
             with _refusing():
-                self._parcel = Parcel(shared, shared.strategy, shared.parameters.values)
+                self._parcel = Parcel(shared, *own)
 
     def runs_per_task(self, runs: int) -> int:
         return max(1, min(runs // _TASKS_MIN, _RUNS_PER_TASK_MAX))
@@ -206,7 +212,8 @@ def perform_request(release: str, shared: bytes, task: bytes) -> object:
 
 def _perform(task: Task[T], shared: Shared) -> T | UnknownModules:
     try:
-        return task(shared)
+        with using_thread_values(shared.thread_values or []):
+            return task(shared)
     except UnknownModules as unknown:  # An executor may end its worker for a BaseException.
         return unknown
 

@@ -78,7 +78,10 @@ class Plan:
     def strategy_parts(self) -> Parts:
         survey = Survey(self.strategy, self._code, reads_caches=False)
         return parts_of_strategy(
-            self.strategy, self._code, with_subclasses=survey.lists_subclasses()
+            self.strategy,
+            self._code,
+            survey.environment_names(),
+            with_subclasses=survey.lists_subclasses(),
         )
 
     def cached_settings(self) -> CachedSettings:

@@ -19,6 +19,7 @@ from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.backtest.read_day import open_day, prepare_day
 from oms.lab.backtest.recorded import RecordedDay
 from oms.lab.backtest.runner import StrategyFunction
+from oms.lab.backtest.shipping.thread_locals import ThreadValues
 from oms.lab.backtest.study.plan import Conversion
 from oms.lab.backtest.sweep_grid import Grid
 from oms.lab.backtest.sweep_rows import Outcome, play_run
@@ -61,6 +62,7 @@ class Shared(NamedTuple):
     terms: Grid
     parameters: Grid
     directory: str  # The working directory of the calling process.
+    thread_values: ThreadValues | None = None  # Only an executor needs them.
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,7 @@ import multiprocessing
 import site
 import subprocess
 import sys
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from pathlib import Path
 
 import cloudpickle
@@ -382,6 +382,44 @@ size = lambda k: settings()["size"]
         cells.settings.cache_clear()
         with pytest.raises(InvalidArgument, match=refused):
             sweep(cells.buy, days, k=4, **options)
+
+
+def test_a_run_has_the_values_of_the_calling_thread(days, pool):
+    story = """
+write("context.py", '''
+import threading
+own = threading.local()
+own.size = 49
+def size(k):
+    own.size = getattr(own, "size", 0) + 1
+    return k * own.size
+''')
+from context import own, size
+"""
+    with notebook(story) as cells, ThreadPoolExecutor(1) as threads:
+        assert positions(cells.buy, days, executor=pool, results=RESULTS) == POSITIONS
+        cells.own.size = 2
+        assert positions(cells.buy, days, executor=threads) == [3, 6, 3]
+        assert threads.submit(lambda: dict(vars(cells.own))).result() == {}
+        for options in {"executor": pool}, {"workers": 1, "results": RESULTS}:
+            with pytest.raises(InvalidArgument, match=r"variable\s+context\.own"):
+                sweep(cells.buy, days, **GRID, **options)
+
+
+@pytest.mark.parametrize("name", ["'SWEEP_SIZE'", "NAME"])
+def test_an_environment_variable_counts_if_a_helper_reads_it(days, pool, monkeypatch, name):
+    story = f"""
+import os
+NAME = "SWEEP_SIZE"
+def setting(name, default): return int(os.getenv(name, default))
+size = lambda k: k * setting({name}, 50)
+"""
+    with notebook(story) as cells:
+        assert positions(cells.buy, days, executor=pool, results=RESULTS) == POSITIONS
+        monkeypatch.setenv("SWEEP_SIZE", "3")
+        for options in {"executor": pool}, {"workers": 1, "results": RESULTS}:
+            with pytest.raises(InvalidArgument, match=r"environment\s+variable\s+SWEEP_SIZE"):
+                sweep(cells.buy, days, **GRID, **options)
 
 
 def test_a_file_is_checked_even_without_its_first_row(days):
