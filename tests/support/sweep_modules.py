@@ -86,6 +86,10 @@ import settings
 settings.SIZE_1, settings.SIZE_2 = 50, 100
 size = lambda k: getattr(settings, f"SIZE_{k}", 1)
 """,
+    "name in globals()": """
+SIZE = 50
+size = lambda k: k * globals().get("SIZE", 1)
+""",
     "module in an object": """
 write("settings.py", "SIZE = 1")
 import settings, types

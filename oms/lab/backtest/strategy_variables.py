@@ -134,6 +134,12 @@ class UserCode:
             yield from self._in_module(value, names, ())
         if names.globals & {"globals", "eval", "exec"} or "__subclasses__" in names.attributes:
             yield from _all_globals(function.__globals__)
+        if "globals" in names.globals:  # In the main program, only these can be found.
+            for name in sorted(
+                names.texts.intersection(function.__globals__) - _MODULE_DESCRIPTION
+            ):
+                if not name.startswith("_"):  # A notebook keeps its output under such names.
+                    yield Variable(function.__globals__, name, is_assigned=True)
 
     def _imported_in(self, function: FunctionType) -> Iterator[Variable]:
         """The modules that the function imports, as items of `sys.modules`, and their globals."""
