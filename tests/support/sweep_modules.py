@@ -90,6 +90,12 @@ size = lambda k: getattr(settings, f"SIZE_{k}", 1)
 SIZE = 50
 size = lambda k: k * globals().get("SIZE", 1)
 """,
+    "attribute of the main program": """
+import types
+main = types.ModuleType("__main__")
+main.SIZE = 50
+size = lambda k: k * getattr(main, "SIZE", 1)
+""",
     "module in an object": """
 write("settings.py", "SIZE = 1")
 import settings, types

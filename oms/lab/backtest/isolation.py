@@ -60,6 +60,8 @@ def isolated(strategy: StrategyFunction, parameters: Mapping[str, object]) -> It
             copier.uncopied = {f"the strategy's state ({type(error).__name__})"}
         for definition in copier.definitions:
             restore.callback(_remove_new_attributes, definition, attribute_names(definition))
+        for local in copier.thread_locals:
+            restore.callback(_remove_new_values, local, set(vars(local)))
         for variable, copy in copies:
             restore.callback(variable.set, variable.get())
             variable.set(copy)
@@ -78,6 +80,11 @@ def _remove_new_attributes(definition: FunctionType | type | ModuleType, before:
     for name in attribute_names(definition):
         if name not in before and not isinstance(vars(definition)[name], ModuleType):
             Variable(definition, name).set(UNSET)
+
+
+def _remove_new_values(local: threading.local, before: set[str]) -> None:
+    for name in thread_values(local).keys() - before:
+        del vars(local)[name]
 
 
 @contextmanager
@@ -113,6 +120,7 @@ class _Copier(pickle.Pickler):
         self._originals: list[object] = []
         self._found: list[Variable] = []
         self.definitions: list[FunctionType | type | ModuleType] = []
+        self.thread_locals: list[threading.local] = []
         self.uncopied: set[str] = set()
 
     def copy(
@@ -145,6 +153,7 @@ class _Copier(pickle.Pickler):
             self._search(value)
         elif isinstance(value, threading.local):
             self._search(type(value))
+            self.thread_locals.append(value)
             names = thread_values(value)
             self._found += [Variable(vars(value), name, is_assigned=True) for name in names]
         elif not (is_resource(value) or _is_read_only(value)):

@@ -6,11 +6,11 @@ dictionaries where a new process has one, and a change through one name then has
 
 from collections.abc import Iterator
 from enum import Enum
-from types import BuiltinMethodType, MethodType
+from types import BuiltinMethodType, CodeType, MethodType
 
 import numpy as np
 
-from oms.lab.backtest.strategy_variables import UserCode, is_definition, package_of
+from oms.lab.backtest.strategy_variables import UserCode, is_constant, is_definition, package_of
 
 # The description of a variable, and a hash of the way from its value to the object.
 Place = tuple[str, int]
@@ -35,11 +35,13 @@ class Places:
 
     def is_mutable(self, value: object) -> bool:
         """A library's object that is hashed by its content, such as a date, counts as constant."""
+        if type(value) in {list, dict}:
+            return True
         if isinstance(value, tuple):
             return any(map(self.is_mutable, value))
         if isinstance(value, MethodType | BuiltinMethodType):
             return self.is_mutable(value.__self__)
-        if value is None or isinstance(value, Enum) or is_definition(value):
+        if is_constant(value) or isinstance(value, Enum) or is_definition(value):
             return False
         if isinstance(value, np.ndarray):
             return value.flags.writeable
@@ -50,5 +52,7 @@ class Places:
 
 
 def has_ordered_parts(value: object) -> bool:
-    """A set's order differs between processes, and pandas shares its arrays as it sees fit."""
-    return not isinstance(value, set | frozenset) and package_of(type(value)) != "pandas"
+    """A set's order differs between processes, and so does what pandas and the compiler share."""
+    if type(value) in {list, dict, tuple}:
+        return True
+    return not isinstance(value, set | frozenset | CodeType) and package_of(type(value)) != "pandas"

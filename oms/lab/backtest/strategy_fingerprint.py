@@ -222,7 +222,8 @@ def _digest(
             place = None
             if places and current.place:
                 place = current.place[0], hash((current.place[1], len(current.texts)))
-                places.note(part, place)
+                if type(current.value) is not dict:  # Its parts are two temporary lists.
+                    places.note(part, place)
             if id(part) in known:
                 current.texts.append(known[id(part)][0])
             else:

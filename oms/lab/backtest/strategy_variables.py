@@ -134,12 +134,9 @@ class UserCode:
             yield from self._in_module(value, names, ())
         if names.globals & {"globals", "eval", "exec"} or "__subclasses__" in names.attributes:
             yield from _all_globals(function.__globals__)
-        if "globals" in names.globals:  # In the main program, only these can be found.
-            for name in sorted(
-                names.texts.intersection(function.__globals__) - _MODULE_DESCRIPTION
-            ):
-                if not name.startswith("_"):  # A notebook keeps its output under such names.
-                    yield Variable(function.__globals__, name, is_assigned=True)
+        if "globals" in names.globals:
+            for name in sorted(_spelled_out(names, function.__globals__)):
+                yield Variable(function.__globals__, name, is_assigned=True)
 
     def _imported_in(self, function: FunctionType) -> Iterator[Variable]:
         """The modules that the function imports, as items of `sys.modules`, and their globals."""
@@ -165,7 +162,8 @@ class UserCode:
     ) -> Iterator[Variable]:
         """The globals that code can reach as `module.name`, including those that do not exist."""
         if isinstance(module, ModuleType) and module in self and module not in parents:
-            for name in sorted(names.attributes - _MODULE_DESCRIPTION | {"__getattr__"}):
+            attributes = names.attributes | _spelled_out(names, vars(module))
+            for name in sorted(attributes - _MODULE_DESCRIPTION | {"__getattr__"}):
                 value = vars(module).get(name)
                 is_path = isinstance(value, ModuleType) and name not in names.passed
                 yield Variable(vars(module), name, is_assigned=True, is_path=is_path)
@@ -177,6 +175,13 @@ def _all_globals(variables: dict[str, object]) -> Iterator[Variable]:
     if variables.get("__name__") not in MAIN_MODULES:
         for name in sorted(variables.keys() - _MODULE_DESCRIPTION):
             yield Variable(variables, name, is_assigned=True)
+
+
+def _spelled_out(names: Names, variables: dict[str, object]) -> set[str]:
+    """The main program's globals that the code has as strings, without a notebook's output."""
+    if variables.get("__name__") not in MAIN_MODULES:
+        return set()
+    return {name for name in names.texts if name in variables and not name.startswith("_")}
 
 
 def _modules_of(statement: Import, function: FunctionType) -> list[str]:

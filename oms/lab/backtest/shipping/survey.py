@@ -36,12 +36,16 @@ class _Discard:
 
 
 class Survey(pickle.Pickler):
-    """Everything of the user's that `root` leads to, in the order of discovery."""
+    """Everything of the user's that `root` leads to, in the order of discovery.
 
-    def __init__(self, root: object, code: UserCode, *, reads_caches: bool = True) -> None:
+    Only `for_copying` reads the results of cached functions, and fails if objects are nested too
+    deeply for pickle.
+    """
+
+    def __init__(self, root: object, code: UserCode, *, for_copying: bool = True) -> None:
         super().__init__(_Discard(), pickle.HIGHEST_PROTOCOL, buffer_callback=lambda _: None)
         self.code = code
-        self._reads_caches = reads_caches
+        self._for_copying = for_copying
         self.variables: list[Variable] = []
         self.definitions: list[object] = []  # Those of libraries are included.
         self.modules: list[ModuleType] = []
@@ -55,7 +59,11 @@ class Survey(pickle.Pickler):
 
     def _walk(self) -> None:
         while self._waiting:
-            self.dump(self._waiting.pop())
+            try:
+                self.dump(self._waiting.pop())
+            except RecursionError:
+                if self._for_copying:
+                    raise
 
     def _other_subclasses(self) -> list[type]:
         found = set(map(id, self.definitions))
@@ -145,7 +153,7 @@ class Survey(pickle.Pickler):
             self._waiting += [type(definition), getattr(definition, "__dict__", None)]
         if isinstance(definition, ModuleType):
             self.modules.append(definition)
-        if self._reads_caches and isinstance(definition, CACHE_TYPE):
+        if self._for_copying and isinstance(definition, CACHE_TYPE):
             self._waiting.append(entries_of(definition))
         for variable in self.code.variables_of(definition):
             self.variables.append(variable)
@@ -159,10 +167,10 @@ class Survey(pickle.Pickler):
 def import_needed_modules(strategy: object, parameters: object) -> None:
     """Import the modules that the user's functions would import, so that all runs see the same."""
     count = 0
-    with suppress(RecursionError, pickle.PicklingError):  # A forked worker needs no pickle.
+    with suppress(pickle.PicklingError):  # A forked worker needs no pickle.
         while count != len(sys.modules):  # A new submodule can be behind a name already visited.
             count = len(sys.modules)
-            Survey((strategy, parameters), UserCode(strategy), reads_caches=False)
+            Survey((strategy, parameters), UserCode(strategy), for_copying=False)
 
 
 def _is_array_of_numbers(value: object) -> bool:

@@ -95,7 +95,7 @@ class ExecutorWorkers:
                 "for Dask, pass client.get_executor(pure=False)"
             )
         own = shared.strategy, shared.parameters.values
-        survey = Survey(own, UserCode(shared.strategy), reads_caches=False)
+        survey = Survey(own, UserCode(shared.strategy), for_copying=False)
         shared = shared._replace(thread_values=values_of_this_thread(survey))
         self._executor = executor
         self._shared = shared

@@ -76,7 +76,7 @@ class Plan:
         return {"day": run.conversion.label, **terms, **parameters}
 
     def strategy_parts(self) -> Parts:
-        survey = Survey(self.strategy, self._code, reads_caches=False)
+        survey = Survey(self.strategy, self._code, for_copying=False)
         return parts_of_strategy(
             self.strategy,
             self._code,
@@ -86,10 +86,10 @@ class Plan:
 
     def cached_settings(self) -> CachedSettings:
         own = self.strategy, self.parameters.values
-        return CachedSettings(Survey(own, self._code, reads_caches=False))
+        return CachedSettings(Survey(own, self._code, for_copying=False))
 
     def computes_imports(self) -> bool:
-        return Survey(self.strategy, self._code, reads_caches=False).computes_imports()
+        return Survey(self.strategy, self._code, for_copying=False).computes_imports()
 
     def run_keys(self) -> list[str]:
         """Identify each run by its values, so that a grid can be extended or reordered."""

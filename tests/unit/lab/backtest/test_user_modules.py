@@ -15,6 +15,7 @@ import pytest
 from oms.errors import InvalidArgument
 from oms.lab import sweep
 from oms.lab.backtest import workers
+from oms.lab.backtest.run_of import BacktestWarning
 from oms.runtime.children import child_environment
 from tests.support.page_examples import ROOT
 from tests.support.sweep_days import load, write_day
@@ -301,8 +302,10 @@ def test_a_resume_notices_that_two_variables_no_longer_share_an_object(days):
 @pytest.mark.parametrize(
     "story",
     [
-        "import functools\nclass Model:\n size = functools.cached_property(lambda _: 1)\n"
-        "model = Model()\nsize = lambda k: model.size",
+        (
+            "import functools\nclass Model:\n size = functools.cached_property(lambda _: 1)\n"
+            "model = Model()\nsize = lambda k: model.size"
+        ),
         "model = None\ndef size(k):\n global model\n model = model or [1]\n return model[0]",
         "def size(k, memo={}): return memo.setdefault(k, 1)",
     ],
@@ -392,7 +395,8 @@ own = threading.local()
 own.size = 49
 def size(k):
     own.size = getattr(own, "size", 0) + 1
-    return k * own.size
+    own.calls = getattr(own, "calls", 0) + 1
+    return k * own.size * own.calls
 ''')
 from context import own, size
 """
@@ -420,6 +424,16 @@ size = lambda k: k * setting({name}, 50)
         for options in {"executor": pool}, {"workers": 1, "results": RESULTS}:
             with pytest.raises(InvalidArgument, match=r"environment\s+variable\s+SWEEP_SIZE"):
                 sweep(cells.buy, days, **GRID, **options)
+
+
+def test_deeply_nested_lists_do_not_prevent_a_sweep_with_threads(days):
+    story = "deep = []\nfor _ in range(20_000): deep = [deep]\nsize = lambda k: len(deep)"
+    with (
+        notebook(story) as cells,
+        ThreadPoolExecutor(1) as threads,
+        pytest.warns(BacktestWarning, match="cannot be copied"),
+    ):
+        assert positions(cells.buy, days, executor=threads, results=RESULTS, k=1) == [1]
 
 
 def test_a_file_is_checked_even_without_its_first_row(days):
