@@ -17,7 +17,7 @@ Place = tuple[str, int]
 
 
 class Places:
-    """The caller keeps the objects alive. `first` has the first place of each, by its ID."""
+    """Records where each object is found. `first` has its first place and itself, by its ID."""
 
     def __init__(self, code: UserCode) -> None:
         self._code = code

@@ -193,7 +193,8 @@ class Parcel:
     def _refuse_copied_subclasses(self) -> None:
         """Copies would be listed in another order, and beside those of a worker's earlier tasks."""
         for base in self._survey.classes() if self._survey.lists_subclasses() else ():
-            for one in type.__subclasses__(base):
+            subclasses: list[type] = type.__subclasses__(base)
+            for one in subclasses:
                 if one.__module__ in MAIN_MODULES:
                     raise CannotStart(
                         f"the strategy uses __subclasses__, and the subclass {one.__qualname__} of "
