@@ -16,7 +16,7 @@ from oms.lab.backtest.strategy_variables import UserCode, is_constant, is_defini
 Place = tuple[str, int]
 
 
-class Places:
+class ObjectIndex:
     """Records where each object is found. `first` has its first place and itself, by its ID."""
 
     def __init__(self, code: UserCode) -> None:

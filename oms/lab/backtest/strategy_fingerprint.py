@@ -29,7 +29,7 @@ import numpy as np
 
 from oms.lab.backtest.code_names import names_in
 from oms.lab.backtest.fingerprint import BLOCK_BYTES, checksum
-from oms.lab.backtest.shared_objects import Place, Places, has_ordered_parts
+from oms.lab.backtest.shared_objects import ObjectIndex, Place, has_ordered_parts
 from oms.lab.backtest.strategy_variables import (
     UNSET,
     UserCode,
@@ -71,7 +71,7 @@ def parts_of_strategy(
 
 def parts_of_variables(
     variables: Iterable[Variable], code: UserCode, *, with_subclasses: bool
-) -> tuple[Parts, Places]:
+) -> tuple[Parts, ObjectIndex]:
     """The values of some globals and everything that they lead to, and where each object is."""
     describer = _Describer(code, is_for_resuming=False, with_subclasses=with_subclasses)
     for variable in variables:
@@ -115,7 +115,7 @@ class _Describer:
         self._names = Counter[str]()
         self._globals: set[tuple[int, str, bool]] = set()
         self._outputs: list[tuple[str, object]] = []
-        self.places = Places(code)
+        self.places = ObjectIndex(code)
 
     def add(self, module: str, description: str, value: object) -> None:
         parts = self._parts.setdefault(module, {})
@@ -209,7 +209,8 @@ class _Describer:
 
 def _digest(
     root: object, parts_of_definition: Callable[[object], Iterable[object]],
-    known: dict[int, tuple[str, object]], places: Places | None = None, start: Place | None = None,
+    known: dict[int, tuple[str, object]], places: ObjectIndex | None = None,
+    start: Place | None = None,
 ) -> str:  # fmt: skip
     """`known` keeps each visited object alive, so that its ID is not used again."""
     stack = [_Unfinished([], iter([root]), [], start)]

@@ -15,7 +15,7 @@ from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, NamedTuple
 
 from oms.lab.backtest.runner import StrategyFunction
-from oms.lab.backtest.shared_objects import Place, Places
+from oms.lab.backtest.shared_objects import ObjectIndex, Place
 from oms.lab.backtest.shipping.cached_results import CACHE_TYPE, Entry, entries_of
 from oms.lab.backtest.shipping.environment import differing_variables, hashes_of_assigned
 from oms.lab.backtest.shipping.numba_functions import is_numba_function, outdated_global
@@ -51,7 +51,7 @@ class _Expected(NamedTuple):
     lists_subclasses: bool
     parts: Parts
 
-    def describe(self) -> tuple[Parts, Places]:
+    def describe(self) -> tuple[Parts, ObjectIndex]:
         return parts_of_variables(self.found(), self.code, with_subclasses=self.lists_subclasses)
 
     def found(self) -> list[Variable]:
@@ -234,7 +234,7 @@ def unpack(pickled: bytes) -> object:
     return work
 
 
-def _check_modules(expected: _Expected) -> Places:
+def _check_modules(expected: _Expected) -> ObjectIndex:
     for name in expected.modules:
         try:
             importlib.import_module(name)
@@ -252,7 +252,7 @@ def _check_modules(expected: _Expected) -> Places:
     return places
 
 
-def _check_variables(expected: _Expected) -> Places:
+def _check_variables(expected: _Expected) -> ObjectIndex:
     parts, places = expected.describe()
     if changed := differences(expected.parts, parts):
         raise CannotStart(f"a worker has another version of {changed}")

@@ -67,7 +67,9 @@ class Survey(pickle.Pickler):
 
     def _other_subclasses(self) -> list[type]:
         found = set(map(id, self.definitions))
-        subclasses: list[type] = [one for base in self.classes() for one in type.__subclasses__(base)]
+        subclasses: list[type] = []
+        for base in self.classes():
+            subclasses += type.__subclasses__(base)
         return [one for one in subclasses if id(one) not in found]
 
     def classes(self) -> list[type]:
