@@ -69,7 +69,10 @@ def up(
     nodes: Annotated[
         int,
         typer.Option(
-            min=1, max=7, help="The number of nodes of a new venue: 3 or 5, or 1 for tests."
+            min=1,
+            max=7,
+            help="The number of nodes of a new venue: 1, 3 or 5. One node tolerates no failure, and"
+            " `oms cluster resize` adds nodes later.",
         ),
     ] = 3,
     listen: Annotated[

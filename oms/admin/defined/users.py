@@ -155,6 +155,11 @@ def _other_protocols(directory: views.Directory) -> list[Protocol]:
     return [one for one in (Protocol.FIX, Protocol.HTTP) if one in spoken]
 
 
+def _may_have_unused_fix_gateway(directory: views.Directory) -> bool:
+    """A FIX gateway has no session of its own, so a venue without users does not reveal it."""
+    return not any(view.protocol in (Protocol.OUCH, Protocol.FIX) for view in directory.sessions)
+
+
 def check_new_user(facts: Facts, name: str) -> bool:
     """Check a new user's name and password, and return whether they fit OUCH."""
     has_others = bool(_other_protocols(facts.directory))
@@ -175,6 +180,8 @@ def user_steps(
     """Return the steps that add a user, with a session for each protocol of the venue."""
     directory, prepared = facts.directory, facts.prepared
     by_ouch, others = check_new_user(facts, name), _other_protocols(directory)
+    if _may_have_unused_fix_gateway(directory):
+        others = [Protocol.FIX, *others]
     name, user_id = name.upper(), counts_of(directory).users + 1
     first = views.CredentialView(0, CredentialKind.OUCH_PASSWORD, *prepared.ouch_hash)
     commands: list[ac.AdminCommand] = [
