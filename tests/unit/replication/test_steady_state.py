@@ -5,7 +5,7 @@ import os
 import pytest
 
 from oms.plane.log_constants import RAW
-from oms.replication.raft_messages import AppendEntries, AppendReply
+from oms.replication.raft_messages import AppendEntries, AppendReply, PreVoteReply, Vote
 from tests.simulation.turned_logs import TurnedLogs
 
 
@@ -121,3 +121,24 @@ def test_a_full_disk_ends_the_steady_state_before_the_next_entry(cluster):
     leader._journal._maker.fault = "28: No space left on device"
     assert not leader.propose(b"second")
     assert not leader.is_steady
+
+
+def test_a_leader_is_steady_although_its_next_attempt_was_granted_before_its_vote(cluster):
+    """A candidate that waits for votes repeats its request for pre-votes, for the next term."""
+    name, voter = cluster.follower_names()
+    cluster.kill(next(one for one in cluster.names if one not in (name, voter)))
+    log, core = cluster.logs[name], cluster.logs[name]._core
+    peer = log._transport.peer(voter)
+    with cluster.acting(name):
+        core._campaign()
+        core._library_tick()
+        assert log.status().role == "candidate"
+        core._election.ask(cluster.clock(), core.term + 1)
+        core._on_message(peer, PreVoteReply(core.term + 1, True, core.term))
+        core._on_message(peer, Vote(core.term))
+    assert log.status().role == "leader"
+    before = log.steady_entries
+    for number in range(20):
+        cluster.put(b"%d" % number)
+    cluster.settle()
+    assert log.steady_entries - before >= 15
