@@ -33,15 +33,23 @@ cdef inline bint is_on_tick(
     return price % tick_at(state, instrument, price) == 0
 
 
+cdef inline int64_t multiple_below(int64_t price, int64_t tick) noexcept nogil:
+    """The highest multiple of `tick` that is not above `price`. Both are positive.
+
+    Intel's processors before Ice Lake divide numbers of 32 bits several times faster.
+    """
+    if LIKELY((price | tick) >> 32 == 0):
+        return price - <uint32_t>price % <uint32_t>tick
+    return price // tick * tick
+
+
 cdef inline int64_t price_floor(
     const State* state, const Instrument* instrument, int64_t price
 ) noexcept nogil:
     """The highest valid price not above `price`; 0: there is none."""
-    cdef int64_t tick
     if price <= 0:
         return 0
-    tick = tick_at(state, instrument, price)
-    return price // tick * tick
+    return multiple_below(price, tick_at(state, instrument, price))
 
 
 cdef inline int64_t price_ceil(
@@ -52,7 +60,7 @@ cdef inline int64_t price_ceil(
     if price <= 0:
         price = 1
     tick = tick_at(state, instrument, price)
-    return (price + tick - 1) // tick * tick
+    return multiple_below(price + tick - 1, tick)
 
 
 cdef inline int64_t price_down(
