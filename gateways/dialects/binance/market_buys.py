@@ -19,8 +19,10 @@ from oms.gateways.dialects import fees, queries
 from oms.gateways.dialects.binance import filters, notes
 from oms.gateways.dialects.binance.order_terms import BOOK_LEVELS
 from oms.gateways.dialects.table import DialectRequest
+from oms.messages.decimals import SCALE
 from oms.messages.enums import Side
-from oms.messages.views import InstrumentView
+from oms.messages.link import GetAccount
+from oms.messages.views import AccountView, InstrumentView
 
 _WAIT_S_MAX: Final = 1.0  # An order must not be entered long after its client has given up.
 
@@ -49,11 +51,11 @@ async def within_cash(request: DialectRequest, body: JsonObject) -> AsyncIterato
         yield body
         return
     with request.pending_buys.add(account_id, _cost_at_collar(venue, entry)) as earlier:
-        cash = await _free_cash(request, instrument)
+        cash = await _free_cash(request, account_id, instrument)
         cost = _cost_at_collar(venue, entry) + sum(one.cost for one in earlier)
         if earlier and cost > cash.budget:
             await asyncio.wait([one.ended for one in earlier], timeout=_WAIT_S_MAX)
-            cash = await _free_cash(request, instrument)
+            cash = await _free_cash(request, account_id, instrument)
         is_payable = _cost_at_collar(venue, entry) <= cash.budget
         yield body if is_payable else body | await _lower_terms(venue, entry, cash)
 
@@ -91,12 +93,13 @@ def payable_quantity(budget: Decimal, asks: Iterable[c.Level], lot: Decimal) -> 
     return most
 
 
-async def _free_cash(request: DialectRequest, instrument: InstrumentView) -> _Cash:
-    view, account = await fees.read_account(request)
-    rates = await fees.read_rates(request, view, account.seq)
-    currency = request.call.venue.names.currencies.get(instrument.currency_id, "")
-    free = {one.currency: Decimal(one.cash) - Decimal(one.hold) for one in account.balances}
-    cash = max(free.get(currency, Decimal()), Decimal())
+async def _free_cash(request: DialectRequest, account_id: int, instrument: InstrumentView) -> _Cash:
+    """Read the account without its positions, because every market buy waits for this."""
+    venue, wanted = request.call.venue, GetAccount(account_id, instrument_ids=())
+    view, seq = await venue.questions.ask(wanted, AccountView, venue.seq)
+    rates = await fees.read_rates(request, view, str(seq))
+    free = {one.currency_id: one.cash - one.hold for one in view.balances}
+    cash = Decimal(max(free.get(instrument.currency_id, 0), 0)).scaleb(-SCALE)
     return _Cash(cash, cash / (1 + rates.reserved))
 
 
