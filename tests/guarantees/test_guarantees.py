@@ -98,7 +98,9 @@ def test_version_10_keeps_the_guarantees_while_every_possible_pair_meets():
     assert set(meetings.pairs) == POSSIBLE_PAIRS
 
 
-@pytest.mark.parametrize(("rules", "upgrades"), [(RULES_KNOWN, False), (RULES_GUARANTEES, True)])
+@pytest.mark.parametrize(
+    ("rules", "upgrades"), [(RULES_KNOWN, False), (RULES_KNOWN, True), (RULES_GUARANTEES, True)]
+)
 def test_the_engines_agree(rules, upgrades):
     for job in jobs("engines", 30, rules=rules, compares=True, upgrades=upgrades):
         assert_no_violation(job)

@@ -10,6 +10,7 @@ from math import ceil, inf
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import KillScope, RiskField, SessionOption
+from oms.messages.rule_versions import RULES_GUARANTEES
 from tests.guarantees.checker import corporate_actions
 from tests.guarantees.checker.accounts import POSITION_LIMITS, Account, limits_in
 from tests.guarantees.checker.market import INSTRUMENT_ID, Market, fallen
@@ -127,7 +128,7 @@ def _set_limits(record, command, *, is_officer):
     else:
         record.default_limits |= limits_in(command)
     for account in record.accounts.values():
-        if record.awaits_upgrade:
+        if record.awaits_upgrade and record.rule_version < RULES_GUARANTEES:
             overwritten = () if account_id else limits_in(command)
             account.forget_officer_limits(record.default_limits, overwritten)
         account.derive_limits(record.default_limits)
