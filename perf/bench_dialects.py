@@ -7,8 +7,8 @@ minutes reach into the reporting database. A sweep is one order that takes many 
 is timed until the account's stream has delivered its last fill.
 
 The exit code is 1 if a median misses its target. An order may take 1 ms longer than over the REST
-API, and 500 candles may take 20 ms. A fill of the largest sweep may take twice as long as one of
-the smallest.
+API, and 500 candles may take 20 ms, on the reference host (yardsticks.py). A fill of the largest
+sweep may take twice as long as one of the smallest.
 
 `--beside` compares this checkout with another one. Both venues run at the same time and get the
 rounds in turn, because a machine's speed can change by a third from one minute to the next.
@@ -37,6 +37,7 @@ from oms.client import Client
 from perf.builds_in_turn import OWN, build_folder, compare
 from perf.dialect_venue import PAST_HOURS, DialectVenue, venue_of
 from perf.figures import Figures, progress, show
+from perf.yardsticks import HostSpeed
 
 ORDER_MORE_MS_MAX: Final = 1.0
 CANDLES_MS_MAX: Final = 20.0
@@ -213,10 +214,10 @@ def measure(interpreters: Sequence[tuple[Path, Path]], rounds: int, sizes: list[
     return runs
 
 
-def meets_targets(run: Run) -> bool:
+def meets_targets(run: Run, slowness: float) -> bool:
     return (
-        max(run["order_ms"].values()) - run["order_ms"]["native"] <= ORDER_MORE_MS_MAX
-        and max(run["candles_ms"].values()) <= CANDLES_MS_MAX
+        max(run["order_ms"].values()) - run["order_ms"]["native"] <= ORDER_MORE_MS_MAX * slowness
+        and max(run["candles_ms"].values()) <= CANDLES_MS_MAX * slowness
         and all(is_proportional(run[f"{api}_sweep_ms"]) for api in STREAMS)
     )
 
@@ -256,9 +257,12 @@ def main() -> int:
         compared = compare_with(options.beside, options.runs, options.rounds, options.fills)
         show(compared, as_json=options.json)
         return 0
+    host = HostSpeed()
     [run] = measure([THIS_CHECKOUT], options.rounds, options.fills)
-    show({**run, "is_good": meets_targets(run)}, as_json=options.json)
-    return 0 if meets_targets(run) or options.no_targets else 1
+    host.sample()
+    is_good = meets_targets(run, host.slowness)
+    show({**run, "host_slowness": host.slowness, "is_good": is_good}, as_json=options.json)
+    return 0 if is_good or options.no_targets else 1
 
 
 if __name__ == "__main__":

@@ -9,6 +9,9 @@ open loop, 1,000 orders a second, from when an order was due to its acceptance; 
 200 a second, `lone_us` of one order at a time; `orders_per_s` is with WINDOW orders outstanding;
 `gateway_us` is processor time of the gateway for an order then. The bars are 10,000 orders a second
 by FIX, and a p50 at most 1 ms above OUCH's; exit code 1 when one is missed.
+
+The bars and the rate of `report_us` are those of the reference host (yardsticks.py). A slower host
+gets the same share of its capacity as load, because the latency would otherwise be that of a queue.
 """
 
 import argparse
@@ -21,6 +24,7 @@ import sys
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -41,6 +45,7 @@ from oms.wire.fix import encode
 from oms.wire.fix_values import write_time
 from perf.bench_rest import processor_s
 from perf.figures import Figures, early, progress, quantiles, show
+from perf.yardsticks import SHORT_SAMPLE, HostSpeed
 
 SYMBOL: Final = b"AAPL"
 PRICE: Final = 5_850_000
@@ -163,9 +168,9 @@ class Side:
         self.gateway_us: list[float] = []
         self._count = 0
 
-    def at_rate(self) -> None:
+    def at_rate(self, rate: int) -> None:
         """A round, open loop."""
-        self.report_us.append(quantiles(self.drive(RATE * RATE_S, RATE)))
+        self.report_us.append(quantiles(self.drive(rate * RATE_S, rate)))
 
     def slowly(self) -> None:
         """A round in which nearly every order is alone."""
@@ -253,7 +258,7 @@ def measure(rounds: int) -> Figures:
             gateway = next(g for g in venue.folder.venue.gateways if g.protocol == protocol)
             lines = [make(address, user) for user in config.users]
             sides[name] = Side(lines, pids[gateway.name] or 0)
-        take_turns(sides["ouch"], sides["fix"], rounds)
+        slowness = take_turns(sides["ouch"], sides["fix"], rounds)
         venue.wait_equal()
     ouch_us, fix_us = (
         statistics.median(one["p50"] for one in side.report_us) for side in sides.values()
@@ -261,14 +266,15 @@ def measure(rounds: int) -> Figures:
     figures: dict[str, object] = {name: figures_of(side) for name, side in sides.items()}
     return figures | {
         "fix_above_ouch_us": round(fix_us - ouch_us),
-        "is_good": fix_us - ouch_us <= APART_US_MAX
-        and statistics.median(sides["fix"].orders_per_s) >= ORDERS_PER_S_MIN,
+        "host_slowness": slowness,
+        "is_good": fix_us - ouch_us <= APART_US_MAX * slowness
+        and statistics.median(sides["fix"].orders_per_s) >= ORDERS_PER_S_MIN / slowness,
     }
 
 
-def take_turns(one: Side, other: Side, rounds: int) -> None:
-    """All rounds of both, and the end of their connections. Raises: OSError."""
-    sides = one, other
+def take_turns(one: Side, other: Side, rounds: int) -> float:
+    """Run all rounds, close the connections, and return the host's slowness. Raises: OSError."""
+    sides, host = (one, other), HostSpeed()
     one.others, other.others = other.lines, one.lines
     for side in sides:
         side.at_full_speed(WARM_UP_ORDERS)
@@ -276,13 +282,16 @@ def take_turns(one: Side, other: Side, rounds: int) -> None:
         side.gateway_us.clear()
     progress("the warm-up is complete")
     for number in range(1, rounds + 1):
-        for work in (Side.slowly, Side.at_rate, Side.at_full_speed):
+        rate = round(RATE / host.slowness)
+        for work in (Side.slowly, partial(Side.at_rate, rate=rate), Side.at_full_speed):
             for side in sides:
                 work(side)
-        progress(f"round {number} of {rounds} is complete")
+            host.sample(SHORT_SAMPLE)
+        progress(f"round {number} of {rounds} is complete, with `report_us` at {rate} orders/s")
     for side in sides:
         for line in side.lines:
             line.socket.close()
+    return host.slowness
 
 
 def figures_of(side: Side) -> dict[str, object]:

@@ -5,8 +5,9 @@
 For each flow of flows/catalog.py, it prints the accepted orders a second and the CPU time per new
 order, which includes the order's 0.9 cancels and replaces. The flows take turns, and the figures
 are medians of the rounds. "compiled %" is the share of the compiled path in the gateway and in
-`history`. `history-lag` sends 20,000 post-only OUCH orders a second, in a short run and in one that
-is three times as long. The exit code is 1 if a target is missed.
+`history`. `history-lag` sends post-only OUCH orders, in a short run and in one that is three times
+as long. Their rate is 20,000 a second on the reference host (yardsticks.py). The exit code is 1 if
+a target is missed.
 """
 
 import argparse
@@ -25,6 +26,7 @@ from perf.flows.catalog import FLOWS, plain_of
 from perf.flows.rounds import SESSIONS, FlowVenue, flows_config
 from perf.flows.summary import LAG_RATE, format_table, missed_by_flows, missed_by_lag, summarize
 from perf.started_venue import started_venue
+from perf.yardsticks import HostSpeed
 
 LAG: Final = "history-lag"
 LAG_FLOW: Final = "ouch-post-only"
@@ -117,10 +119,10 @@ def measure_flows(
 def measure_lag(venue: FlowVenue, seconds: float) -> Run:
     """If `history` keeps up, it needs no longer to catch up after the longer run."""
     progress(LAG)
-    short, long = (
-        venue.measure(LAG_FLOW, round(LAG_RATE * seconds * times), LAG_RATE) for times in (1, 3)
-    )
+    rate = round(LAG_RATE / HostSpeed().slowness)
+    short, long = (venue.measure(LAG_FLOW, round(rate * seconds * times), rate) for times in (1, 3))
     return {
+        "sent_per_s": rate,
         "orders_per_s": round(long["orders_per_s"]),
         "catch_up_after_short_run_s": round(short["catch_up_s"], 2),
         "catch_up_after_long_run_s": round(long["catch_up_s"], 2),

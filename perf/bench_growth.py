@@ -5,7 +5,8 @@
 
 A trader has a participant, an account, a user, three sessions and a position in each instrument.
 The figures are this thread's CPU time: the median and the longest pause, and the median of a node's
-sample of the usage. The exit code is 1 if the median pause with 1,000 traders exceeds 50 ms.
+sample of the usage. The exit code is 1 if the median pause with 1,000 traders exceeds 50 ms
+on the reference host (yardsticks.py).
 """
 
 import argparse
@@ -30,6 +31,7 @@ from oms.messages.packing import pack_batch
 from oms.messages.passwords import KEY_BYTES, SALT_BYTES
 from perf.figures import show
 from perf.live_venue import NEVER, START_NS
+from perf.yardsticks import HostSpeed
 
 VENUES: Final = ((1_000, 64), (5_000, 200))  # These are the numbers of traders and instruments.
 PAUSE_MS_MAX: Final = 50.0  # It applies to the first venue.
@@ -91,10 +93,13 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=5, help="The number of raises (default: 5).")
     parser.add_argument("--json", action="store_true", help="Print one line of JSON.")
     arguments = parser.parse_args()
+    host = HostSpeed()
     found = [measure(traders, instruments, arguments.rounds) for traders, instruments in VENUES]
     names = (f"{traders}_traders" for traders, _ in VENUES)
-    show(dict(zip(names, found, strict=True)), as_json=arguments.json)
-    return int(found[0]["pause_ms"] > PAUSE_MS_MAX)
+    host.sample()
+    figures = {**dict(zip(names, found, strict=True)), "host_slowness": host.slowness}
+    show(figures, as_json=arguments.json)
+    return int(found[0]["pause_ms"] > PAUSE_MS_MAX * host.slowness)
 
 
 if __name__ == "__main__":

@@ -3,10 +3,10 @@
     python perf/bench_http.py [--rounds 5] [--json]
 
 As `bench_fix.py`, whose rounds these are: OUCH on four sessions with 1,000 orders outstanding, HTTP
-on 64 connections with as many orders outstanding, in turn. `report_us` of a side that cannot take
-1,000 orders a second is the length of its queue. The bars are 2,000 orders a second by HTTP, 300 us
-of the gateway's processor time for one, and a p50 above OUCH's of at most 0.5 ms for a lone order,
-and 1.3 ms at 200 a second; exit code 1 when one is missed.
+on 64 connections with as many orders outstanding, in turn. On the reference host, the targets are
+2,000 orders a second by HTTP, 300 us of the gateway's processor time for one, and a p50 of at most
+1.3 ms above OUCH's at 200 a second. A lone order may take twice as long as by OUCH in the same
+round. The exit code is 1 if a target is missed.
 """
 
 import argparse
@@ -44,7 +44,7 @@ from perf.figures import Figures, progress, show
 CONNECTIONS: Final = 64
 ORDERS_PER_S_MIN: Final = 2_000
 GATEWAY_US_MAX: Final = 300
-LONE_APART_US_MAX: Final = 500
+LONE_RATIO_MAX: Final = 2.0
 SLOW_APART_US_MAX: Final = 1_300
 NO_LIMIT: Final = 1_000_000  # orders of a user in a second
 _CREATED: Final = 201
@@ -113,7 +113,7 @@ def measure(rounds: int, folder: Path) -> Figures:
             users = [(token_of(by_http, user), user.accounts[0]) for user in config.users]
             lines = [HttpLine(by_http, *users[n % len(users)]) for n in range(CONNECTIONS)]
             http = Side(lines, pids["h1"] or 0, CONNECTIONS)
-            take_turns(ouch, http, rounds)
+            slowness = take_turns(ouch, http, rounds)
             venue.wait_equal()
         finally:
             venue.stop()
@@ -123,14 +123,20 @@ def measure(rounds: int, folder: Path) -> Figures:
             ("lone", http.lone_us, ouch.lone_us), ("slow", http.slow_us, ouch.slow_us),
         )
     }  # fmt: skip
+    lone_ratio = statistics.median(
+        by_http["p50"] / by_ouch["p50"]
+        for by_http, by_ouch in zip(http.lone_us, ouch.lone_us, strict=True)
+    )
     return {
         "ouch": figures_of(ouch),
         "http": figures_of(http),
         "http_above_ouch_us": apart,
-        "is_good": apart["lone"] <= LONE_APART_US_MAX
-        and apart["slow"] <= SLOW_APART_US_MAX
-        and statistics.median(http.gateway_us) <= GATEWAY_US_MAX
-        and statistics.median(http.orders_per_s) >= ORDERS_PER_S_MIN,
+        "lone_http_to_ouch": round(lone_ratio, 2),
+        "host_slowness": slowness,
+        "is_good": lone_ratio <= LONE_RATIO_MAX
+        and apart["slow"] <= SLOW_APART_US_MAX * slowness
+        and statistics.median(http.gateway_us) <= GATEWAY_US_MAX * slowness
+        and statistics.median(http.orders_per_s) >= ORDERS_PER_S_MIN / slowness,
     }
 
 

@@ -29,6 +29,7 @@ from oms.replay.stream import SessionStream
 from perf import report_workload
 from perf.bench_wire import SYMBOL, orders_flow
 from perf.figures import progress, quantiles, show
+from perf.yardsticks import HostSpeed
 
 try:
     import psutil
@@ -39,7 +40,7 @@ except ImportError as missing:
     print(f"skipped: {missing}; run scripts/setup --test", file=sys.stderr)
     sys.exit(0)
 
-FILLS_PER_CPU_S_MIN: Final = 50_000
+FILLS_PER_CPU_S_MIN: Final = 50_000  # On the reference host (yardsticks.py).
 MEMORY_GROWTH_MAX: Final = 1.1  # For five times as many fills.
 LAG_S_MAX: Final = 2.0
 RATE_SHARE_MIN: Final = 0.95  # A lag counts only if the venue has kept up with the load.
@@ -63,9 +64,11 @@ def main() -> int:
         return 0
     with postgres.running_server() as server:
         rate, lags_s = follow(server.dsn("postgres"), arguments.rate, arguments.seconds)
+        host = HostSpeed()
         fifth, whole = (bulk(server, fills) for fills in (arguments.fills // 5, arguments.fills))
+        host.sample()
     targets = {
-        "fills per CPU s": whole["fills per CPU s"] >= FILLS_PER_CPU_S_MIN,
+        "fills per CPU s": whole["fills per CPU s"] >= FILLS_PER_CPU_S_MIN / host.slowness,
         "constant memory": whole["peak MiB"] <= MEMORY_GROWTH_MAX * fifth["peak MiB"],
         "lag": max(lags_s) < LAG_S_MAX and rate >= RATE_SHARE_MIN * arguments.rate,
     }
@@ -74,6 +77,7 @@ def main() -> int:
         "peak MiB for a fifth of the fills": fifth["peak MiB"],
         "live fills/s": round(rate),
         "lag, s": quantiles(lags_s, 2),
+        "host_slowness": host.slowness,
         "missed": [name for name, is_met in targets.items() if not is_met],
     }
     show(figures, as_json=arguments.json)

@@ -22,11 +22,12 @@ from oms.gateways.http.reports.reading import json_objects
 from oms.history.pages import Page
 from oms.history.positions import Key
 from oms.history.reports import REPORTS, Report, Selection
-from perf.figures import show_stolen_time
+from perf.figures import show_host
 from perf.report_workload import SELECTIONS, build, page_starts
+from perf.yardsticks import SHORT_SAMPLE, HostSpeed
 
 PAGE_ROWS: Final = 1_000
-PAGE_MS_MAX: Final = 50
+PAGE_MS_MAX: Final = 50  # On the reference host (yardsticks.py).
 RUNS: Final = 3
 Starts = dict[str, dict[str, dict[str, Key]]]  # By report, selection and page.
 
@@ -39,7 +40,7 @@ def main() -> None:
     options.keep.mkdir(parents=True, exist_ok=True)
     paths = {fills: options.keep / f"{fills}.sqlite" for fills in options.fills}
     starts = {path: prepare(path, fills) for fills, path in paths.items()}
-    is_missed = False
+    host, longest_ms = HostSpeed(), 0.0
     print(f"{'fills':>58}", *(f"{fills:>20,}" for fills in paths))
     for name, report in REPORTS.items():
         for label, wanted in SELECTIONS[name].items():
@@ -48,9 +49,10 @@ def main() -> None:
                 for path, keys in starts.items()
             ]
             print(f"{name:10}{label:48}", *(f"{rows:5} rows {ms:6.1f} ms" for ms, rows in slowest))
-            is_missed = is_missed or max(slowest)[0] > PAGE_MS_MAX
-    show_stolen_time()
-    sys.exit(int(is_missed))
+            longest_ms = max(longest_ms, max(slowest)[0])
+            host.sample(SHORT_SAMPLE)
+    show_host(host.slowness)
+    sys.exit(int(longest_ms > PAGE_MS_MAX * host.slowness))
 
 
 def prepare(path: Path, fills: int) -> Starts:

@@ -5,7 +5,8 @@
 
 Parts: `batch` (ns a command in entries of 256: half new orders, half cancels of any live order;
 replaces of any live order; orders that trade with one other),
-`calls` (latency of entries of one command), `memory` (bytes for each live order, all in),
+`calls` (latency of entries of one command), `size` (the difference to a venue with 1,000 orders,
+in random reads of memory), `memory` (bytes for each live order, all in),
 `snapshot` (in one go; beside: how long the loop stands still, and until the bytes are there),
 `restore`, `replay` (a log from its genesis on, and its longest entry), `worst` (the
 longest single step of a mass cancel, of the expiry and of the day's end of all orders, and of an
@@ -39,6 +40,7 @@ from oms.messages.packing import pack_batch
 from oms.runtime import system
 from perf.figures import show, show_stolen_time
 from perf.live_venue import NEVER, START_NS, LiveVenue, entries_of
+from perf.yardsticks import SHORT_SAMPLE, HostSpeed, MemoryReads
 
 Figures = dict[str, float]
 ROUNDS: Final = 3
@@ -49,11 +51,24 @@ TRADED: Final = 100_000
 CALLS: Final = 200_000
 FOLLOWING: Final = 10_000
 SWEPT: Final = 100_000
-BARS: Final = {  # at most; replay: at least
-    "batch_ns": 150.0, "call_p50_ns": 400.0, "call_p999_ns": 2_000.0, "memory_bytes": 200.0,
-    "loop_stands_still_wall_ms": 10.0, "snapshot_wall_s": 1.0, "restore_s": 2.0,
-    "worst_step_ms": 5.0, "worst_fill_ms": 5.0,
-}  # fmt: skip
+SMALL_ORDERS: Final = 1_000
+SIZE_ROUNDS: Final = 7
+SIZE_COMMANDS: Final = 40_000  # The small venue takes only two for each of its orders.
+BARS: Final = {
+    "memory_bytes": 200.0,
+    # A cancel reads the index, then the order, and then the order's neighbors, level and position.
+    # One more read is allowed for the page tables.
+    "call_extra_reads": 4.0,
+    "batch_extra_reads": 2.0,  # The engine prefetches for the following commands of an entry.
+    "call_p999_to_p50": 5.0,
+}
+REFERENCE_HOST_BARS: Final = {
+    "loop_stands_still_wall_ms": 10.0,
+    "snapshot_wall_s": 1.0,
+    "restore_s": 2.0,
+    "worst_step_ms": 5.0,
+    "worst_fill_ms": 5.0,
+}
 REPLAY_MIN: Final = 1_000_000.0  # commands a second
 
 
@@ -80,13 +95,24 @@ def timed(venue: LiveVenue, flow: Callable[[], npt.NDArray[np.void]]) -> float:
     return (time.thread_time_ns() - started) / len(commands)
 
 
-def calls(venue: LiveVenue) -> Figures:
-    """One command an entry: each call by itself, as it comes back to its caller.
+def calls(orders: int, instruments: int) -> Figures:
+    """Time entries of one command. Each counts with its least time in identical venues.
 
-    Beside each call the clock is asked twice with nothing in between: what that takes is in every
-    measured call, too, and its median is taken off.
+    That removes the host's interrupts, and keeps the engine's own slow calls.
     """
-    entries = entries_of(venue.mixed(CALLS), 1)
+    rounds = []
+    for _ in range(ROUNDS):
+        venue = LiveVenue(instruments=instruments, orders=orders)
+        rounds.append(time_calls(venue, CALLS))
+    shares = {"call_p50_ns": 50.0, "call_p99_ns": 99.0, "call_p999_ns": 99.9}
+    least_ns = np.min(rounds, axis=0)
+    figures = {name: float(np.percentile(least_ns, share)) for name, share in shares.items()}
+    return figures | {"call_p999_to_p50": figures["call_p999_ns"] / figures["call_p50_ns"]}
+
+
+def time_calls(venue: LiveVenue, count: int) -> npt.NDArray[np.int64]:
+    """The time of each call, without the median time of reading the clock."""
+    entries = entries_of(venue.mixed(count), 1)
     engine, index, clock = venue.engine, venue.index, time.perf_counter_ns
     took = np.zeros(len(entries), np.int64)
     empty = np.zeros(len(entries), np.int64)
@@ -100,12 +126,33 @@ def calls(venue: LiveVenue) -> Figures:
         empty[number] = clock() - started
     gc.enable()
     venue.index = index
-    clock_ns = float(np.median(empty))
-    figures = {"clock_ns": clock_ns, "call_and_clock_p50_ns": float(np.median(took))}
-    names = {"call_p50_ns": 50.0, "call_p99_ns": 99.0, "call_p999_ns": 99.9}
-    return figures | {
-        name: float(np.percentile(took, share)) - clock_ns for name, share in names.items()
-    }
+    return took - int(np.median(empty))
+
+
+def cost_of_size(large: LiveVenue, table_bytes: int) -> Figures:
+    """What a command takes longer than in a venue that fits into the cache, in reads of memory."""
+    small, memory_reads = LiveVenue(instruments=5, orders=SMALL_ORDERS), MemoryReads(table_bytes)
+    rounds: list[Figures] = []
+    for _ in range(SIZE_ROUNDS):
+        read_ns = memory_reads.time_ns()
+        (small_call, small_batch), (large_call, large_batch) = map(typical_ns, (small, large))
+        rounds.append(
+            {
+                "memory_read_ns": read_ns,
+                "small_call_ns": small_call,
+                "small_batch_ns": small_batch,
+                "call_extra_reads": (large_call - small_call) / read_ns,
+                "batch_extra_reads": (large_batch - small_batch) / read_ns,
+            }
+        )
+    return {name: statistics.median(one[name] for one in rounds) for name in rounds[0]}
+
+
+def typical_ns(venue: LiveVenue) -> tuple[float, float]:
+    """The median time of a command in an entry of its own, and in a full entry."""
+    alone = [np.median(time_calls(venue, SIZE_COMMANDS)) for _ in range(ROUNDS)]
+    batched = [timed(venue, lambda: venue.mixed(SIZE_COMMANDS)) for _ in range(ROUNDS)]
+    return float(np.median(alone)), statistics.median(batched)
 
 
 def anonymous_bytes() -> int:
@@ -233,24 +280,29 @@ def main() -> int:
     venue, figures = memory(*size)
     parts: dict[str, Callable[[], Figures]] = {
         "batch": lambda: batch(venue),
-        "calls": lambda: calls(venue),
+        "calls": lambda: calls(*size),
+        "size": lambda: cost_of_size(venue, int(figures["memory_bytes"] * asked.orders)),
         "snapshot": lambda: snapshot(venue),
         "restore": lambda: restore(venue),
         "replay": lambda: replay(*size),
         "worst": lambda: worst(*size),
     }
+    host = HostSpeed()
     for name, measure in parts.items():
         if not asked.only or name in asked.only:
             figures |= measure()
-    missed = [name for name, bar in BARS.items() if figures.get(name, 0.0) > bar]
+            host.sample(SHORT_SAMPLE)
+    figures["host_slowness"] = host.slowness
+    bars = BARS | {name: bar * host.slowness for name, bar in REFERENCE_HOST_BARS.items()}
+    missed = [name for name, bar in bars.items() if figures.get(name, 0.0) > bar]
     if figures.get("replay_commands_per_s", REPLAY_MIN) < REPLAY_MIN:
         missed.append("replay_commands_per_s")
     if asked.json:
         show({name: round(value, 3) for name, value in figures.items()}, as_json=True)
     else:
         for name, value in figures.items():
-            bar = BARS.get(name)
-            print(f"{name:>28} {value:>14,.3f}" + (f"  (at most {bar:,.0f})" if bar else ""))
+            bar = bars.get(name)
+            print(f"{name:>28} {value:>14,.3f}" + (f"  (at most {bar:,.1f})" if bar else ""))
         show_stolen_time()
     for name in missed:
         print(f"bar missed: {name}", file=sys.stderr)

@@ -5,8 +5,12 @@
 The seeded flow of `oms replay --synthetic`, again and again, as fast as the venue takes it. Counted
 are elections (terms), changes of role or leader as the nodes log them, and every warning or error
 of theirs; reported by the minute are accepted orders a second, latency from write to acceptance,
-and the memory of nodes and gateway. The bar is no election and no change of role; exit code 1 when
-it is missed or the nodes differ at the end.
+and the memory of nodes and gateway.
+
+A probe syncs a file of its own on the same disk. If one of its syncs exceeds the election timeout,
+the disk has stalled, and the nodes may elect a leader once for that stall. Without a stall, the
+target is no election and no change of role. The exit code is 1 if the target is missed, or the
+nodes differ at the end.
 
 The log grows by some 100 bytes for each command on each node, the outputs by as much again: ten
 minutes at full load fill tens of GB. The run ends early, with a message, before the disk is full.
@@ -32,6 +36,7 @@ from oms.client.latency import LatencyHistogram
 from oms.config import VenueConfig
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
+from oms.messages.words import NS_PER_MS
 from oms.replay import flow, runner, synthetic
 from oms.replay.stream import SessionStream
 from perf.disk import SyncProbe
@@ -189,8 +194,10 @@ def measure(options: argparse.Namespace, venue: LocalVenue, config: VenueConfig)
     changes, complaints = logged(venue, started_ns)
     terms = {status.term for status in before.values()}
     elections = max(status.term for status in after.values()) - min(terms)
+    stalls = sum(took_ns > ELECTION_TIMEOUT_MS * NS_PER_MS for took_ns in probe.loaded_ns)
     return {
         "ended": end_note,
+        "disk_stalls": stalls,
         "elections": elections,
         "role_changes": changes,
         "complaints": dict(complaints),
@@ -207,8 +214,13 @@ def measure(options: argparse.Namespace, venue: LocalVenue, config: VenueConfig)
         "log_index": after[venue.nodes[0].node_id].applied_index,
         "fdatasync_beside_idle_nodes_us": probe.alone.summary_us(),
         "fdatasync_loaded_us": probe.loaded.summary_us(),
-        "bar_met": end_note == AS_ASKED and elections == 0 and changes == 0,
+        "bar_met": end_note == AS_ASKED and is_steady(elections, changes, stalls),
     }
+
+
+def is_steady(elections: int, role_changes: int, disk_stalls: int) -> bool:
+    """Whether the disk explains every election. A leader can also resign without an election."""
+    return elections <= disk_stalls and (role_changes == 0 or disk_stalls > 0)
 
 
 def main() -> int:

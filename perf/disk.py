@@ -30,6 +30,7 @@ class SyncProbe:
         self._stop = threading.Event()
         self.alone = LatencyHistogram()
         self.loaded = LatencyHistogram()
+        self.loaded_ns: list[int] = []  # The duration of each sync beside the load.
         self._thread = threading.Thread(target=self._run)
 
     def measure_alone(self, count: int = SYNCS_ALONE) -> None:
@@ -52,14 +53,16 @@ class SyncProbe:
 
     def _run(self) -> None:
         while not self._stop.wait(SYNC_EVERY_S):
-            self._sync(self.loaded)
+            self.loaded_ns.append(self._sync(self.loaded))
 
-    def _sync(self, histogram: LatencyHistogram) -> None:
+    def _sync(self, histogram: LatencyHistogram) -> int:
         os.pwrite(self._fd, os.urandom(SYNC_BYTES), self._offset)
         self._offset = (self._offset + SYNC_BYTES) % SYNC_FILE_BYTES
         before_ns = time.perf_counter_ns()
         os.fdatasync(self._fd)
-        histogram.record(time.perf_counter_ns() - before_ns)
+        took_ns = time.perf_counter_ns() - before_ns
+        histogram.record(took_ns)
+        return took_ns
 
 
 def sync_alone(folder: Path, count: int = SYNCS_ALONE) -> dict[str, int]:

@@ -58,6 +58,11 @@ def show_stolen_time() -> None:
     show({}, as_json=False)
 
 
+def show_host(slowness: float) -> None:
+    """Like `show_stolen_time`, for a program whose targets depend on the speed of the host."""
+    show({"host_slowness": slowness}, as_json=False)
+
+
 def _flat(prefix: str, figures: Figures) -> list[tuple[str, object]]:
     lines: list[tuple[str, object]] = []
     for name, value in figures.items():

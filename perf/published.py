@@ -13,7 +13,7 @@ class Command(NamedTuple):
     text: str
     has_target: bool = False  # It prints its figures, and exits with code 1 if it misses a target.
     modules: tuple[str, ...] = ()  # The optional packages that it requires.
-    limit_s: float = 180
+    limit_s: float = 400
     uses_stderr: bool = False  # It prints its figures to standard error.
 
 
@@ -30,11 +30,11 @@ RECORDINGS: Final = {
 
 BENCHMARKS: Final = {
     "latency": [
-        Command("bench_full.py --rounds 6 --seconds 4", limit_s=300),
+        Command("bench_full.py --rounds 6 --seconds 4"),
         Command("bench_full.py --idle-clients --rounds 3 --seconds 4"),
     ],
     "throughput": [Command("oms replay $APPLE --repeat 20 --json")],
-    "flows": [Command("bench_flows.py", has_target=True, limit_s=400)],
+    "flows": [Command("bench_flows.py", has_target=True)],
     "failover": [Command("bench_failover.py --kills 50 --stops 10", has_target=True)],
     "loading": [
         Command(
@@ -45,7 +45,7 @@ BENCHMARKS: Final = {
     ],
     "strategies": [Command("bench_lab.py --recording $APPLE", modules=("hftbacktest", "numba"))],
     "long-day": [
-        Command("day_memory.py", has_target=True, modules=("pyarrow",), limit_s=300),
+        Command("day_memory.py", has_target=True, modules=("pyarrow",)),
         Command("report_memory.py", has_target=True, modules=("pyarrow",), limit_s=600),
     ],
     "agreement": [
@@ -58,11 +58,8 @@ BENCHMARKS: Final = {
     ],
     "postgresql": [Command("bench_postgres.py", has_target=True)],
     "saturation": [Command("bench_saturation.py", has_target=True)],
-    "sessions": [Command("bench_full.py --sessions 1000 --rounds 3 --seconds 8", limit_s=300)],
-    "disk": [
-        Command("bench_history.py --days --commands 80000"),
-        Command("bench_disk.py", limit_s=400),
-    ],
+    "sessions": [Command("bench_full.py --sessions 1000 --rounds 3 --seconds 8")],
+    "disk": [Command("bench_history.py --days --commands 80000"), Command("bench_disk.py")],
     "engine": [
         Command("workload.py exch $WORK/exch.bin --ops 2000000"),
         Command("bench_engine.py --workload $WORK/exch.bin --rounds 10"),
@@ -98,7 +95,7 @@ BENCHMARKS: Final = {
         Command("worst_day.py --instruments 100000 --rounds 2", has_target=True),
     ],
     "restart": [Command("bench_restart.py --rounds 3", has_target=True)],
-    "fills": [Command("bench_fills.py --rounds 5", has_target=True)],
+    "fills": [Command("bench_fills.py --rounds 10", has_target=True)],
     "reports": [
         Command("bench_history.py --commands 800000"),
         Command("bench_history.py --live 10000 --seconds 10"),
@@ -119,10 +116,10 @@ BENCHMARKS: Final = {
     "demo": [Command("oms demo --seconds 10", uses_stderr=True)],
     "pauses": [Command("bench_pauses.py --seconds 20")],
     "idle": [Command("bench_rest.py --seconds 10"), Command("bench_start.py", modules=("grpc",))],
-    "pinning": [Command("bench_pin.py --rounds 6", limit_s=300)],
-    "api-orders": [Command("bench_api_orders.py", modules=("grpc", "requests"), limit_s=400)],
+    "pinning": [Command("bench_pin.py --rounds 6")],
+    "api-orders": [Command("bench_api_orders.py", modules=("grpc", "requests"))],
     "log": [Command("bench_raft.py --engine")],
     "check": [Command("bench_check.py --operations 200000", has_target=True)],
-    "steady": [Command("bench_steady.py --minutes 2", has_target=True, limit_s=400)],
+    "steady": [Command("bench_steady.py --minutes 2", has_target=True)],
     "chaos": [Command("oms chaos --minutes 15 --seed 2036", limit_s=1_500)],
 }

@@ -6,7 +6,7 @@
 Of a venue as large as it may be by default. Each session has sent as many commands as the venue
 remembers outcomes of (OUTCOME_WINDOW), so a new day has the most to forget. Every step is timed
 until nothing is pending any more; printed are the longest of each command, in thread CPU time, best
-of the rounds. Exit code 1 when one takes more than 5 ms.
+of the rounds. Exit code 1 when one takes more than 5 ms on the reference host (yardsticks.py).
 """
 
 import argparse
@@ -27,8 +27,9 @@ from oms.messages import commands as c
 from oms.messages.enums import CommandKind, Entitlement, EventKind, Phase, Protocol
 from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch
-from perf.figures import show_stolen_time
+from perf.figures import show_host
 from perf.live_venue import FREE, MIDDLE, NEVER, ORDERS, START_NS, TICK, entries_of
+from perf.yardsticks import HostSpeed
 
 BAR_MS: Final = 5.0
 DATE: Final = 20240102
@@ -100,13 +101,15 @@ def main() -> int:
     parser.add_argument("--sessions", type=int, default=1024)
     parser.add_argument("--rounds", type=int, default=5)
     asked = parser.parse_args()
+    host = HostSpeed()
     rounds = [one_round(asked.instruments, asked.sessions) for _ in range(asked.rounds)]
+    host.sample()
     best = {name: min(made[name] for made in rounds) for name in rounds[0]}
     print(f"{asked.instruments:,} instruments, {asked.sessions:,} sessions; longest entry of")
     for name, longest_ms in best.items():
         print(f"{name:>16} {longest_ms:7.2f} ms")
-    show_stolen_time()
-    return int(max(best.values()) > BAR_MS)
+    show_host(host.slowness)
+    return int(max(best.values()) > BAR_MS * host.slowness)
 
 
 if __name__ == "__main__":

@@ -24,7 +24,7 @@ instrument and all overlap, what would trade is sent after each entry; then orde
 by one; then the uncross. `--positions` changes the default daily limits of a venue with so many
 positions. `--holders` times a dividend, a split and a delisting of an instrument with so many
 holders and 8,192 open orders, without and with positions in other instruments.
-The exit code is 1 if an entry takes more than 5 ms.
+The exit code is 1 if an entry takes more than 5 ms on the reference host (yardsticks.py).
 """
 
 import argparse
@@ -57,9 +57,10 @@ from oms.messages.enums import (
 from oms.messages.links import link_policy
 from oms.messages.packing import pack_batch
 from perf.bench_size import replay_steps
-from perf.figures import show_stolen_time
+from perf.figures import show_host
 from perf.held_venue import HeldVenue
 from perf.live_venue import DEPTH, PARTIES, LiveVenue, entries_of
+from perf.yardsticks import HostSpeed
 
 ADMIN, SESSION = 1, 2
 FIRST_NS = 1_800_000_000_000_000_000
@@ -329,6 +330,7 @@ def main() -> None:
     parser.add_argument("--instruments", type=int, default=5_000)
     parser.add_argument("--depth", type=int, default=DEPTH)
     asked = parser.parse_args()
+    host = HostSpeed()
     if asked.fill:
         longest_s = fill(asked.fill, asked.instruments, asked.depth, asked.rounds)
     elif asked.positions:
@@ -339,8 +341,9 @@ def main() -> None:
         longest_s = call(asked.call, asked.depth, asked.rounds)
     else:
         longest_s = followers(asked)
-    show_stolen_time()
-    sys.exit(longest_s > ENTRY_S_MAX)
+    host.sample()
+    show_host(host.slowness)
+    sys.exit(longest_s > ENTRY_S_MAX * host.slowness)
 
 
 def followers(asked: argparse.Namespace) -> float:

@@ -57,8 +57,9 @@ def missed_by_flows(summary: Mapping[str, Run]) -> list[str]:
 def missed_by_lag(lag: Run) -> list[str]:
     """Return a sentence for each sign that `history` or the venue did not keep up."""
     missed = []
-    if lag["orders_per_s"] < LAG_RATE * LAG_RATE_SHARE_MIN:
-        missed.append(f"the venue accepted {lag['orders_per_s']} orders/s instead of {LAG_RATE}")
+    accepted, sent = lag["orders_per_s"], lag["sent_per_s"]
+    if accepted < sent * LAG_RATE_SHARE_MIN:
+        missed.append(f"the venue accepted {accepted} orders/s instead of {sent}")
     if (took_s := lag["catch_up_after_long_run_s"]) > CATCH_UP_S_MAX:
         missed.append(f"history caught up in {took_s} s, and the limit is {CATCH_UP_S_MAX} s")
     return missed

@@ -93,5 +93,5 @@ def test_a_plain_flow_that_is_slower_than_in_the_other_build_is_a_miss():
     ("rate", "catch_up_s", "misses"), [(19_000, 1.0, 0), (18_999, 1.0, 1), (20_000, 1.1, 1)]
 )
 def test_history_must_keep_up_at_the_full_rate(rate, catch_up_s, misses):
-    lag = {"orders_per_s": rate, "catch_up_after_long_run_s": catch_up_s}
+    lag = {"sent_per_s": 20_000, "orders_per_s": rate, "catch_up_after_long_run_s": catch_up_s}
     assert len(missed_by_lag(lag)) == misses
