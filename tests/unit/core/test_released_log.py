@@ -61,11 +61,12 @@ def test_its_snapshot_goes_on_like_the_log(released):
 
 
 @pytest.mark.parametrize("start", ["reference", "core", "snapshot"])
-@pytest.mark.parametrize("version", [9, 10])
+@pytest.mark.parametrize("version", [9, 10, 11])
 def test_a_released_rule_version_keeps_its_decisions(version, start):
-    """Releases 0.34.3 and 0.35.0 computed these digests, for sequences of tests/guarantees.
+    """Releases 0.34.3, 0.35.0 and 0.36.0 computed these digests, for random sequences.
 
-    The seeds are those with which version 9 breaks a guarantee.
+    Versions 9 and 10 have the seeds with which version 9 breaks a guarantee. Version 11 has
+    sequences with busts, corporate actions, full tables and the upgrade from version 10.
     """
     data = lzma.decompress((GOLDEN / f"released_logs_{version}.bin").read_bytes())
     for log in msgspec.msgpack.decode(data, type=list[Released]):
