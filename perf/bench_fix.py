@@ -170,7 +170,7 @@ class Side:
 
     def at_rate(self, rate: int) -> None:
         """A round, open loop."""
-        self.report_us.append(quantiles(self.drive(rate * RATE_S, rate)))
+        self.report_us.append(quantiles(self.drive(rate * RATE_S, rate)) | {"rate": rate})
 
     def slowly(self) -> None:
         """A round in which nearly every order is alone."""
@@ -287,7 +287,7 @@ def take_turns(one: Side, other: Side, rounds: int) -> float:
             for side in sides:
                 work(side)
             host.sample(SHORT_SAMPLE)
-        progress(f"round {number} of {rounds} is complete, with `report_us` at {rate} orders/s")
+        progress(f"round {number} of {rounds} is complete")
     for side in sides:
         for line in side.lines:
             line.socket.close()
@@ -299,7 +299,7 @@ def figures_of(side: Side) -> dict[str, object]:
     return {
         "orders_per_s": round(statistics.median(side.orders_per_s)),
         "gateway_us": round(statistics.median(side.gateway_us), 1),
-        "report_us": medians(side.report_us, "p50", "p90", "p99"),
+        "report_us": medians(side.report_us, "rate", "p50", "p90", "p99"),
         "slow_us": medians(side.slow_us, "p1", "p10", "p50"),
         "lone_us": medians(side.lone_us, "p1", "p10", "p50"),
     }

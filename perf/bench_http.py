@@ -5,8 +5,8 @@
 As `bench_fix.py`, whose rounds these are: OUCH on four sessions with 1,000 orders outstanding, HTTP
 on 64 connections with as many orders outstanding, in turn. On the reference host, the targets are
 2,000 orders a second by HTTP, 300 us of the gateway's processor time for one, and a p50 of at most
-1.3 ms above OUCH's at 200 a second. A lone order may take twice as long as by OUCH in the same
-round. The exit code is 1 if a target is missed.
+0.5 ms above OUCH's for a lone order, and 1.3 ms at 200 a second. The exit code is 1 if a target is
+missed.
 """
 
 import argparse
@@ -44,7 +44,7 @@ from perf.figures import Figures, progress, show
 CONNECTIONS: Final = 64
 ORDERS_PER_S_MIN: Final = 2_000
 GATEWAY_US_MAX: Final = 300
-LONE_RATIO_MAX: Final = 2.0
+LONE_APART_US_MAX: Final = 500
 SLOW_APART_US_MAX: Final = 1_300
 NO_LIMIT: Final = 1_000_000  # orders of a user in a second
 _CREATED: Final = 201
@@ -123,17 +123,12 @@ def measure(rounds: int, folder: Path) -> Figures:
             ("lone", http.lone_us, ouch.lone_us), ("slow", http.slow_us, ouch.slow_us),
         )
     }  # fmt: skip
-    lone_ratio = statistics.median(
-        by_http["p50"] / by_ouch["p50"]
-        for by_http, by_ouch in zip(http.lone_us, ouch.lone_us, strict=True)
-    )
     return {
         "ouch": figures_of(ouch),
         "http": figures_of(http),
         "http_above_ouch_us": apart,
-        "lone_http_to_ouch": round(lone_ratio, 2),
         "host_slowness": slowness,
-        "is_good": lone_ratio <= LONE_RATIO_MAX
+        "is_good": apart["lone"] <= LONE_APART_US_MAX * slowness
         and apart["slow"] <= SLOW_APART_US_MAX * slowness
         and statistics.median(http.gateway_us) <= GATEWAY_US_MAX * slowness
         and statistics.median(http.orders_per_s) >= ORDERS_PER_S_MIN / slowness,

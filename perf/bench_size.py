@@ -59,10 +59,12 @@ BARS: Final = {
     # A cancel reads the index, then the order, and then the order's neighbors, level and position.
     # One more read is allowed for the page tables.
     "call_extra_reads": 4.0,
-    "batch_extra_reads": 2.0,  # The engine prefetches for the following commands of an entry.
+    "batch_extra_reads": 1.5,  # The engine prefetches for the following commands of an entry.
     "call_p999_to_p50": 5.0,
 }
 REFERENCE_HOST_BARS: Final = {
+    "small_call_ns": 200.0,
+    "small_batch_ns": 90.0,
     "loop_stands_still_wall_ms": 10.0,
     "snapshot_wall_s": 1.0,
     "restore_s": 2.0,
@@ -129,12 +131,13 @@ def time_calls(venue: LiveVenue, count: int) -> npt.NDArray[np.int64]:
     return took - int(np.median(empty))
 
 
-def cost_of_size(large: LiveVenue, table_bytes: int) -> Figures:
+def cost_of_size(large: LiveVenue, table_bytes: int, host: HostSpeed) -> Figures:
     """What a command takes longer than in a venue that fits into the cache, in reads of memory."""
     small, memory_reads = LiveVenue(instruments=5, orders=SMALL_ORDERS), MemoryReads(table_bytes)
     rounds: list[Figures] = []
     for _ in range(SIZE_ROUNDS):
         read_ns = memory_reads.time_ns()
+        host.sample(SHORT_SAMPLE)
         (small_call, small_batch), (large_call, large_batch) = map(typical_ns, (small, large))
         rounds.append(
             {
@@ -278,16 +281,16 @@ def main() -> int:
     asked = parser.parse_args()
     size = (asked.orders, asked.instruments)
     venue, figures = memory(*size)
+    host = HostSpeed()
     parts: dict[str, Callable[[], Figures]] = {
         "batch": lambda: batch(venue),
         "calls": lambda: calls(*size),
-        "size": lambda: cost_of_size(venue, int(figures["memory_bytes"] * asked.orders)),
+        "size": lambda: cost_of_size(venue, int(figures["memory_bytes"] * asked.orders), host),
         "snapshot": lambda: snapshot(venue),
         "restore": lambda: restore(venue),
         "replay": lambda: replay(*size),
         "worst": lambda: worst(*size),
     }
-    host = HostSpeed()
     for name, measure in parts.items():
         if not asked.only or name in asked.only:
             figures |= measure()

@@ -8,9 +8,9 @@ of theirs; reported by the minute are accepted orders a second, latency from wri
 and the memory of nodes and gateway.
 
 A probe syncs a file of its own on the same disk. If one of its syncs exceeds the election timeout,
-the disk has stalled, and the nodes may elect a leader once for that stall. Without a stall, the
-target is no election and no change of role. The exit code is 1 if the target is missed, or the
-nodes differ at the end.
+the disk has stalled. The target is no election and no change of role, except during such a stall
+and for three seconds after it. The exit code is 1 if the target is missed, or the nodes differ at
+the end.
 
 The log grows by some 100 bytes for each command on each node, the outputs by as much again: ten
 minutes at full load fill tens of GB. The run ends early, with a message, before the disk is full.
@@ -21,6 +21,7 @@ import shutil
 import sys
 import time
 from collections import Counter
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
@@ -49,6 +50,7 @@ MINUTE_S: Final = 60.0
 EQUAL_S: Final = 120.0
 DISK_SPARED_BYTES: Final = 6 << 30
 AS_ASKED: Final = "as asked"
+SETTLES_NS: Final = 3_000 * NS_PER_MS  # An election that a stall has caused ends within this time.
 
 
 class Line(msgspec.Struct):
@@ -145,9 +147,9 @@ def one_minute(venue: LocalVenue, load: Load, seconds: float) -> Minute:
     )
 
 
-def logged(venue: LocalVenue, since_ns: int) -> tuple[int, Counter[str]]:
-    """Changes of role, and warnings and errors by name, of all nodes since then."""
-    changes, complaints = 0, Counter[str]()
+def logged(venue: LocalVenue, since_ns: int) -> tuple[list[int], Counter[str]]:
+    """The times of changes of role, and warnings and errors by name, of all nodes since then."""
+    changes, complaints = list[int](), Counter[str]()
     for node in venue.nodes:
         for text in venue.log_file(node.node_id).read_bytes().splitlines():
             if not text.startswith(b"{"):
@@ -156,7 +158,8 @@ def logged(venue: LocalVenue, since_ns: int) -> tuple[int, Counter[str]]:
             line = msgspec.json.decode(text, type=Line)
             if line.ts < since_ns:
                 continue
-            changes += line.event == "role"
+            if line.event == "role":
+                changes.append(line.ts)
             if line.level != "info":
                 complaints[line.event] += 1
     return changes, complaints
@@ -194,12 +197,12 @@ def measure(options: argparse.Namespace, venue: LocalVenue, config: VenueConfig)
     changes, complaints = logged(venue, started_ns)
     terms = {status.term for status in before.values()}
     elections = max(status.term for status in after.values()) - min(terms)
-    stalls = sum(took_ns > ELECTION_TIMEOUT_MS * NS_PER_MS for took_ns in probe.loaded_ns)
+    stalls = [one for one in probe.loaded_spans if len(one) > ELECTION_TIMEOUT_MS * NS_PER_MS]
     return {
         "ended": end_note,
-        "disk_stalls": stalls,
+        "disk_stalls": len(stalls),
         "elections": elections,
-        "role_changes": changes,
+        "role_changes": len(changes),
         "complaints": dict(complaints),
         "orders_accepted": load.orders,
         "orders_rejected": load.rejected,
@@ -218,9 +221,13 @@ def measure(options: argparse.Namespace, venue: LocalVenue, config: VenueConfig)
     }
 
 
-def is_steady(elections: int, role_changes: int, disk_stalls: int) -> bool:
-    """Whether the disk explains every election. A leader can also resign without an election."""
-    return elections <= disk_stalls and (role_changes == 0 or disk_stalls > 0)
+def is_steady(elections: int, changes_ns: Sequence[int], stalls: Sequence[range]) -> bool:
+    """Whether a stall explains every change of role. An election must appear among the changes."""
+    are_explained = (
+        any(stall.start <= change_ns <= stall.stop + SETTLES_NS for stall in stalls)
+        for change_ns in changes_ns
+    )
+    return all(are_explained) and (elections == 0 or bool(changes_ns))
 
 
 def main() -> int:

@@ -30,7 +30,7 @@ class SyncProbe:
         self._stop = threading.Event()
         self.alone = LatencyHistogram()
         self.loaded = LatencyHistogram()
-        self.loaded_ns: list[int] = []  # The duration of each sync beside the load.
+        self.loaded_spans: list[range] = []  # Each sync beside the load, in ns since the epoch.
         self._thread = threading.Thread(target=self._run)
 
     def measure_alone(self, count: int = SYNCS_ALONE) -> None:
@@ -53,16 +53,16 @@ class SyncProbe:
 
     def _run(self) -> None:
         while not self._stop.wait(SYNC_EVERY_S):
-            self.loaded_ns.append(self._sync(self.loaded))
+            began_ns = time.time_ns()
+            self._sync(self.loaded)
+            self.loaded_spans.append(range(began_ns, time.time_ns()))
 
-    def _sync(self, histogram: LatencyHistogram) -> int:
+    def _sync(self, histogram: LatencyHistogram) -> None:
         os.pwrite(self._fd, os.urandom(SYNC_BYTES), self._offset)
         self._offset = (self._offset + SYNC_BYTES) % SYNC_FILE_BYTES
         before_ns = time.perf_counter_ns()
         os.fdatasync(self._fd)
-        took_ns = time.perf_counter_ns() - before_ns
-        histogram.record(took_ns)
-        return took_ns
+        histogram.record(time.perf_counter_ns() - before_ns)
 
 
 def sync_alone(folder: Path, count: int = SYNCS_ALONE) -> dict[str, int]:
