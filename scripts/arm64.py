@@ -127,6 +127,7 @@ def build_wheel(interpreter: str, sdist: Path, into: Path) -> None:
             "LDFLAGS": "",
             "SETUPTOOLS_EXT_SUFFIX": f".cpython-{version.replace('.', '')}-{TRIPLET}.so",
             "PIP_CONSTRAINT": "requirements.lock",  # The path must not contain a space.
+            "PIP_BUILD_CONSTRAINT": "requirements.lock",  # pip 26.2 ignores the former in a build.
         }
         run(
             sys.executable, "-m", "pip", "--python", interpreter, "wheel", "--no-deps",
