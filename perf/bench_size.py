@@ -52,7 +52,7 @@ CALLS: Final = 200_000
 FOLLOWING: Final = 10_000
 SWEPT: Final = 100_000
 SMALL_ORDERS: Final = 1_000
-SIZE_ROUNDS: Final = 7
+SIZE_ROUNDS: Final = 30
 SIZE_COMMANDS: Final = 40_000  # The small venue takes only two for each of its orders.
 BARS: Final = {
     "memory_bytes": 200.0,
@@ -132,30 +132,31 @@ def time_calls(venue: LiveVenue, count: int) -> npt.NDArray[np.int64]:
 
 
 def cost_of_size(large: LiveVenue, table_bytes: int, host: HostSpeed) -> Figures:
-    """What a command takes longer than in a venue that fits into the cache, in reads of memory."""
+    """What a command takes longer than in a venue that fits into the cache, in reads of memory.
+
+    Each time is that of the fastest round, in which no other tenant has shared the core.
+    """
     small, memory_reads = LiveVenue(instruments=5, orders=SMALL_ORDERS), MemoryReads(table_bytes)
-    rounds: list[Figures] = []
+    rounds = []
     for _ in range(SIZE_ROUNDS):
-        read_ns = memory_reads.time_ns()
         host.sample(SHORT_SAMPLE)
-        (small_call, small_batch), (large_call, large_batch) = map(typical_ns, (small, large))
-        rounds.append(
-            {
-                "memory_read_ns": read_ns,
-                "small_call_ns": small_call,
-                "small_batch_ns": small_batch,
-                "call_extra_reads": (large_call - small_call) / read_ns,
-                "batch_extra_reads": (large_batch - small_batch) / read_ns,
-            }
-        )
-    return {name: statistics.median(one[name] for one in rounds) for name in rounds[0]}
+        rounds.append((memory_reads.time_ns(), *typical_ns(small), *typical_ns(large)))
+    reads, *commands = zip(*rounds, strict=True)
+    read_ns = statistics.median(reads)
+    small_call, small_batch, large_call, large_batch = map(min, commands)
+    return {
+        "memory_read_ns": read_ns,
+        "small_call_ns": small_call,
+        "small_batch_ns": small_batch,
+        "call_extra_reads": (large_call - small_call) / read_ns,
+        "batch_extra_reads": (large_batch - small_batch) / read_ns,
+    }
 
 
 def typical_ns(venue: LiveVenue) -> tuple[float, float]:
-    """The median time of a command in an entry of its own, and in a full entry."""
-    alone = [np.median(time_calls(venue, SIZE_COMMANDS)) for _ in range(ROUNDS)]
-    batched = [timed(venue, lambda: venue.mixed(SIZE_COMMANDS)) for _ in range(ROUNDS)]
-    return float(np.median(alone)), statistics.median(batched)
+    """The median time of a command in an entry of its own, and its mean time in full entries."""
+    alone = np.median(time_calls(venue, SIZE_COMMANDS))
+    return float(alone), timed(venue, lambda: venue.mixed(SIZE_COMMANDS))
 
 
 def anonymous_bytes() -> int:

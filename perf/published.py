@@ -38,7 +38,7 @@ BENCHMARKS: Final = {
     "failover": [Command("bench_failover.py --kills 50 --stops 10", has_target=True)],
     "loading": [
         Command(
-            "bench_load.py --rounds 5 --recording $APPLE",
+            "bench_load.py --rounds 15 --recording $APPLE",
             has_target=True,
             modules=("hftbacktest", "polars", "pyarrow"),
         )
