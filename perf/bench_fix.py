@@ -272,7 +272,7 @@ def measure(rounds: int) -> Figures:
     }
 
 
-def take_turns(one: Side, other: Side, rounds: int) -> float:
+def take_turns(one: Side, other: Side, rounds: int, yardstick: Side | None = None) -> float:
     """Run all rounds, close the connections, and return the host's slowness. Raises: OSError."""
     sides, host = (one, other), HostSpeed()
     one.others, other.others = other.lines, one.lines
@@ -283,6 +283,8 @@ def take_turns(one: Side, other: Side, rounds: int) -> float:
     progress("the warm-up is complete")
     for number in range(1, rounds + 1):
         rate = round(RATE / host.slowness)
+        if yardstick:
+            yardstick.lone_us.append(early(yardstick.one_by_one(LONE_ORDERS)))
         for work in (Side.slowly, partial(Side.at_rate, rate=rate), Side.at_full_speed):
             for side in sides:
                 work(side)

@@ -5,8 +5,8 @@
 As `bench_fix.py`, whose rounds these are: OUCH on four sessions with 1,000 orders outstanding, HTTP
 on 64 connections with as many orders outstanding, in turn. On the reference host, the targets are
 2,000 orders a second by HTTP, 300 us of the gateway's processor time for one, and a p50 of at most
-0.5 ms above OUCH's for a lone order, and 1.3 ms at 200 a second. The exit code is 1 if a target is
-missed.
+1.3 ms above OUCH's at 200 a second. What HTTP adds to a lone order is compared with a request to a
+bare HTTP server in the same round (bare_http.py). The exit code is 1 if a target is missed.
 """
 
 import argparse
@@ -27,6 +27,7 @@ from oms.chaos.http_requests import AnswerReader, bearer, write_request
 from oms.config import UserConfig
 from oms.datadir.folder import load_gateway, to_toml, write_whole
 from oms.local.venue import LocalVenue, VenueError
+from perf.bare_http import bare_server
 from perf.bench_fix import (
     PRICE,
     QTY,
@@ -44,7 +45,7 @@ from perf.figures import Figures, progress, show
 CONNECTIONS: Final = 64
 ORDERS_PER_S_MIN: Final = 2_000
 GATEWAY_US_MAX: Final = 300
-LONE_APART_US_MAX: Final = 500
+LONE_BARE_REQUESTS_MAX: Final = 3.0
 SLOW_APART_US_MAX: Final = 1_300
 NO_LIMIT: Final = 1_000_000  # orders of a user in a second
 _CREATED: Final = 201
@@ -113,7 +114,9 @@ def measure(rounds: int, folder: Path) -> Figures:
             users = [(token_of(by_http, user), user.accounts[0]) for user in config.users]
             lines = [HttpLine(by_http, *users[n % len(users)]) for n in range(CONNECTIONS)]
             http = Side(lines, pids["h1"] or 0, CONNECTIONS)
-            slowness = take_turns(ouch, http, rounds)
+            with bare_server() as address:
+                bare = Side([HttpLine(address, *users[0])], 0)
+                slowness = take_turns(ouch, http, rounds, bare)
             venue.wait_equal()
         finally:
             venue.stop()
@@ -123,12 +126,15 @@ def measure(rounds: int, folder: Path) -> Figures:
             ("lone", http.lone_us, ouch.lone_us), ("slow", http.slow_us, ouch.slow_us),
         )
     }  # fmt: skip
+    bare_us = medians(bare.lone_us, "p50")["p50"]
     return {
         "ouch": figures_of(ouch),
         "http": figures_of(http),
         "http_above_ouch_us": apart,
+        "bare_request_us": bare_us,
+        "lone_above_ouch_in_bare_requests": round(apart["lone"] / bare_us, 2),
         "host_slowness": slowness,
-        "is_good": apart["lone"] <= LONE_APART_US_MAX * slowness
+        "is_good": apart["lone"] <= LONE_BARE_REQUESTS_MAX * bare_us
         and apart["slow"] <= SLOW_APART_US_MAX * slowness
         and statistics.median(http.gateway_us) <= GATEWAY_US_MAX * slowness
         and statistics.median(http.orders_per_s) >= ORDERS_PER_S_MIN / slowness,

@@ -83,7 +83,7 @@ BENCHMARKS: Final = {
         Command("bench_request_cost.py", has_target=True, modules=("grpc",), limit_s=2_400)
     ],
     "fix": [Command("bench_fix.py --rounds 3", has_target=True)],
-    "http": [Command("bench_http.py --rounds 3", has_target=True)],
+    "http": [Command("bench_http.py --rounds 5", has_target=True)],
     "grpc": [Command("bench_grpc.py --rounds 3", has_target=True, modules=("grpc",))],
     "busy-latency": [Command("bench_full.py --rate 10000 --rounds 4 --seconds 3")],
     "longest-entries": [
