@@ -12,6 +12,7 @@ import json
 import sqlite3
 import sys
 import time
+from collections import defaultdict
 from contextlib import closing
 from pathlib import Path
 from typing import Final
@@ -24,12 +25,13 @@ from oms.history.positions import Key
 from oms.history.reports import REPORTS, Report, Selection
 from perf.figures import show_host
 from perf.report_workload import SELECTIONS, build, page_starts
-from perf.yardsticks import SHORT_SAMPLE, HostSpeed
+from perf.yardsticks import HostSpeed
 
 PAGE_ROWS: Final = 1_000
 PAGE_MS_MAX: Final = 50  # On the reference host (yardsticks.py).
 RUNS: Final = 3
 Starts = dict[str, dict[str, dict[str, Key]]]  # By report, selection and page.
+Timing = tuple[float, int]  # A page's CPU time in milliseconds, and its number of rows.
 
 
 def main() -> None:
@@ -40,19 +42,36 @@ def main() -> None:
     options.keep.mkdir(parents=True, exist_ok=True)
     paths = {fills: options.keep / f"{fills}.sqlite" for fills in options.fills}
     starts = {path: prepare(path, fills) for fills, path in paths.items()}
-    host, longest_ms = HostSpeed(), 0.0
+    host = HostSpeed()
+    times = measure_all(starts, host)
     print(f"{'fills':>58}", *(f"{fills:>20,}" for fills in paths))
-    for name, report in REPORTS.items():
-        for label, wanted in SELECTIONS[name].items():
-            slowest = [
-                max(measure(path, report, wanted, tuple(key)) for key in keys[name][label].values())
-                for path, keys in starts.items()
-            ]
-            print(f"{name:10}{label:48}", *(f"{rows:5} rows {ms:6.1f} ms" for ms, rows in slowest))
-            longest_ms = max(longest_ms, max(slowest)[0])
-            host.sample(SHORT_SAMPLE)
+    for (name, label), slowest in times.items():
+        print(f"{name:10}{label:48}", *(f"{rows:5} rows {ms:6.1f} ms" for ms, rows in slowest))
     show_host(host.slowness)
+    longest_ms = max(ms for slowest in times.values() for ms, _ in slowest)
     sys.exit(int(longest_ms > PAGE_MS_MAX * host.slowness))
+
+
+def measure_all(starts: dict[Path, Starts], host: HostSpeed) -> dict[tuple[str, str], list[Timing]]:
+    """The slowest page of each report and selection, in each database.
+
+    A page's runs are far apart, so that a few slow seconds of the host affect only one of them.
+    """
+    selections = [(name, label) for name in REPORTS for label in SELECTIONS[name]]
+    runs = defaultdict[tuple[str, str, Path, str], list[Timing]](list)
+    for name, label in selections * RUNS:
+        for path, keys in starts.items():
+            for page, key in keys[name][label].items():
+                timing = measure(path, REPORTS[name], SELECTIONS[name][label], tuple(key))
+                runs[name, label, path, page].append(timing)
+        host.sample(1)
+    return {
+        (name, label): [
+            max(min(runs[name, label, path, page]) for page in keys[name][label])
+            for path, keys in starts.items()
+        ]
+        for name, label in selections
+    }
 
 
 def prepare(path: Path, fills: int) -> Starts:
@@ -73,16 +92,12 @@ def prepare(path: Path, fills: int) -> Starts:
     return starts
 
 
-def measure(path: Path, report: Report, wanted: Selection, after: Key) -> tuple[float, int]:
-    """A page's CPU time in milliseconds, and its number of rows."""
-    runs = []
-    for _ in range(RUNS):
-        began_s = time.process_time()
-        with closing(sqlite3.connect(path)) as db:
-            db.execute("BEGIN")
-            rows = json_objects(report, Page(db, report, wanted, after, PAGE_ROWS))
-        runs.append(((time.process_time() - began_s) * 1_000, len(rows)))
-    return min(runs)
+def measure(path: Path, report: Report, wanted: Selection, after: Key) -> Timing:
+    began_s = time.process_time()
+    with closing(sqlite3.connect(path)) as db:
+        db.execute("BEGIN")
+        rows = json_objects(report, Page(db, report, wanted, after, PAGE_ROWS))
+    return (time.process_time() - began_s) * 1_000, len(rows)
 
 
 if __name__ == "__main__":

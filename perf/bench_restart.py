@@ -44,9 +44,10 @@ from perf.figures import Figures, progress, quantiles, show
 from perf.open_loop import OpenLoop
 from perf.order_flow import SESSIONS
 from perf.prepared_log import prepare
+from perf.yardsticks import HostSpeed
 
 SYMBOL: Final = "AAPL"
-BAR_S: Final = 5.0
+BAR_S: Final = 5.0  # On the reference host (yardsticks.py).
 GIVE_UP_S: Final = 120.0
 SNAPSHOT_S: Final = 60.0
 FLOW_MESSAGES: Final = 100_000
@@ -201,13 +202,15 @@ def run(options: argparse.Namespace, venue: LocalVenue, config: VenueConfig) -> 
     behind = fill(venue, config, options.behind, options.rate)
     progress(f"{behind} commands more; killing all three nodes")
     behind_it = restarts.measure(behind)
+    slowness = HostSpeed().slowness
     return {
         "commands": filled,
         "fill_rate": options.rate,
         "as_filled": as_filled,
         "behind_a_snapshot": behind_it,
         "fdatasync_beside_idle_nodes_us": alone,
-        "bar_met": restarts.slowest_s <= BAR_S,
+        "host_slowness": slowness,
+        "bar_met": restarts.slowest_s <= BAR_S * slowness,
     }
 
 
