@@ -117,7 +117,7 @@ def _checked_version(cursor: Cursor) -> int:
     version: int = versions[0][0]
     if not _OLDEST_VERSION <= version <= SCHEMA_VERSION:
         why = f"the schema has version {version}, but this release writes {SCHEMA_VERSION}"
-        raise cannot_export(why, "use the release that created the schema", StorageError)
+        raise cannot_export(why, "upgrade this exporter to the newest release", StorageError)
     return version
 
 
