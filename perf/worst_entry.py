@@ -108,7 +108,7 @@ class Followers:
         qty: int,
         kind: OrdType = OrdType.LIMIT,
         *,
-        trail_ticks: int = 0,
+        trail: int = 0,
         shown_ticks: int = 0,
     ) -> c.NewOrder:
         """The session's next order, so many ticks from the reference price."""
@@ -127,7 +127,7 @@ class Followers:
             iso=ord("N"), cross_type=ord("N"), stop_price=price if is_stop else 0,
             peg_offset=tick * shown_ticks if kind != OrdType.PEG_PRIMARY or shown_ticks
             else -tick * (self.number % 100),
-            trail=trail_ticks * tick,
+            trail=trail,
         )  # fmt: skip
 
     def bracket(self, side: Side = Side.BUY) -> c.NewLink:
@@ -209,16 +209,16 @@ def storm(pegs: int) -> list[float]:
     ]
 
 
-def climb(stops: int) -> list[float]:
+def climb(stops: int, *, is_percent: bool) -> list[float]:
     """An entry of purchases that print ever higher, each of which moves all trailing sales."""
     venue = Followers()
     steps = range(1, BATCH_COMMANDS_MAX + 1)
+    # A ratio is in millionths, so these are 10% to 11%.
+    base, unit = (bounds.TRAIL_RATIO_BASE, 100) if is_percent else (0, venue.instrument.tick_size)
+    trails = [base + (1_000 + n % 100) * unit for n in range(stops)]
     venue.enter(
         [
-            *(
-                venue.order(Side.SELL, 0, 1, OrdType.TRAILING_STOP, trail_ticks=1_000 + n % 100)
-                for n in range(stops)
-            ),
+            *(venue.order(Side.SELL, 0, 1, OrdType.TRAILING_STOP, trail=trail) for trail in trails),
             *(venue.order(Side.SELL, step, 1) for step in steps),
         ]
     )
@@ -355,7 +355,8 @@ def followers(asked: argparse.Namespace) -> float:
         ("brackets that are stopped", asked.links, partial(brackets, is_stopped=True)),
         ("brackets of a close-only position", asked.links, surplus),
         ("pegs", asked.pegs, storm),
-        ("trailing stops", asked.trailing, climb),
+        ("trailing stops", asked.trailing, partial(climb, is_percent=False)),
+        ("trailing stops in percent", asked.trailing, partial(climb, is_percent=True)),
         ("displayed pegs", asked.shown, show),
     ):
         rounds = [run(many) for _ in range(asked.rounds if many else 0)]

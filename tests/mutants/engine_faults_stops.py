@@ -46,15 +46,15 @@ STOPS: Final = [
     Change(
         "trail away from the market", "a trailing sale's stop price falls with the market",
         "trailing.pxd",
-        "stop.price", "0", "trailed(state, instrument, False, stop.price, high, stop.trail)",
+        "before", "0", "trailed(state, instrument, False, before, high, stops[slot].trail)",
     ),
     Change(
         "trail from the wrong end", "a trailing buy follows the highest print", "trailing.pxd",
-        "low", "high", "trailed(state, instrument, True, stop.price, low, stop.trail)",
+        "low", "high", "trailed(state, instrument, True, before, low, stops[slot].trail)",
     ),
     Change(
         "elected on its way up", "a print on the way to the new stop price elects", "trailing.pxd",
-        "last <= stop.price", "low <= stop.price", "is_reached |= last <= stop.price",
+        "last <= after", "low <= after", "is_reached = low <= before or last <= after",
     ),
     Change(
         "quiet too long", "a trailing sale is not looked at until the print is beyond its stop",

@@ -2,17 +2,22 @@
 
 Called where stop orders are elected. Promises: a stop price moves only in its order's favor; a
 check of an instrument costs a step for each of its trailing stops, TRAILING_STOPS_MAX at most, and
-nothing while no trade moves or reaches any of them (oms/reference/stop_terms.py).
+nothing in a series of trades that move or reach none of them, except for its first trade
+(oms/reference/stop_terms.py).
 """
 
 from oms._core.books.link_table cimport given_stop_of
 from oms._core.books.order_pool cimport Order
-from oms._core.books.triggers cimport Stop, Trailing, Watch, collect
+from oms._core.books.triggers cimport Stop, Trailing, Watch, collect, forget_quiet_range
 from oms._core.checks.stop_terms cimport distance_at, distant, ratio_of, trailed
 from oms._core.checks.ticks cimport price_ceil, price_down, price_floor, price_up
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, reference_of
 from oms._core.state.state cimport State
+
+ctypedef uint64_t (*FollowWay)(
+    State*, uint32_t, uint32_t, uint32_t, uint32_t, uint32_t, uint64_t
+) noexcept nogil
 
 
 cdef inline uint32_t base_of(const State* state, uint32_t instrument_id) noexcept nogil:
@@ -74,40 +79,79 @@ cdef inline uint64_t follow_list(
     uint32_t last, uint64_t at,
 ) noexcept nogil:
     """Compare one list with trade prices from `low` to `high`, of which `last` was the last."""
+    cdef const Trailing* trailing = &state.triggers.watches[instrument_id].trailing[which]
+    if trailing.count == 0 or (trailing.quiet_low <= low and high <= trailing.quiet_high):
+        return at
+    # Inlined into a rare path, the loop would be compiled for size instead of speed.
+    return (<FollowWay>apart(<void*>follow_each))(state, instrument_id, which, low, high, last, at)
+
+
+cdef inline uint64_t follow_each(
+    State* state, uint32_t instrument_id, uint32_t which, uint32_t low, uint32_t high,
+    uint32_t last, uint64_t at,
+) noexcept nogil:
+    """The constant side gives purchases and sales a loop each."""
+    if which & 1:
+        return follow_side(state, instrument_id, which, False, low, high, last, at)
+    return follow_side(state, instrument_id, which, True, low, high, last, at)
+
+
+cdef inline uint64_t follow_side(
+    State* state, uint32_t instrument_id, uint32_t which, bint is_buy, uint32_t low, uint32_t high,
+    uint32_t last, uint64_t at,
+) noexcept nogil:
+    """Move each stop of a list, and collect those that are reached.
+
+    The quiet range costs more than the move, and a trend would leave it with the next trade. It is
+    therefore computed only after a comparison that has changed nothing.
+    """
     cdef Watch* watch = &state.triggers.watches[instrument_id]
     cdef Trailing* trailing = &watch.trailing[which]
     cdef const Instrument* instrument = &state.instruments[instrument_id]
-    cdef bint is_buy = not which & 1
-    cdef uint32_t base = base_of(state, instrument_id)
+    cdef Stop* stops = state.triggers.stops
+    cdef uint32_t* slots = trailing.slots
+    cdef uint32_t count = trailing.count
     cdef uint32_t kept = 0
-    cdef uint32_t slot, i
-    cdef Stop* stop
+    cdef uint32_t changed_bits = 0
+    cdef uint32_t slot, before, after, i
     cdef bint is_reached
-    if trailing.count == 0 or (trailing.quiet_low <= low and high <= trailing.quiet_high):
-        return at
+    for i in range(count):
+        slot = slots[i]
+        before = stops[slot].price
+        if is_buy:
+            after = trailed(state, instrument, True, before, low, stops[slot].trail)
+            is_reached = high >= before or last >= after
+        else:
+            after = trailed(state, instrument, False, before, high, stops[slot].trail)
+            is_reached = low <= before or last <= after
+        stops[slot].price = after
+        changed_bits |= before ^ after
+        if is_reached:
+            rare()
+            collect(&state.triggers, state.pool.orders, slot, base_of(state, instrument_id), at)
+            at += 1
+        else:
+            slots[kept] = slot
+            kept += 1
+    watch.trailing_count -= count - kept
+    trailing.count = kept
+    if changed_bits or kept < count:
+        forget_quiet_range(trailing)
+    else:
+        find_quiet_range(state, instrument, trailing, is_buy)
+    return at
+
+
+cdef inline void find_quiet_range(
+    const State* state, const Instrument* instrument, Trailing* trailing, bint is_buy
+) noexcept nogil:
+    cdef uint32_t i
     trailing.quiet_low = 0
     trailing.quiet_high = 2 * <uint32_t>PRICE_MAX
     for i in range(trailing.count):
-        slot = trailing.slots[i]
-        stop = &state.triggers.stops[slot]
-        if is_buy:
-            is_reached = high >= stop.price
-            stop.price = trailed(state, instrument, True, stop.price, low, stop.trail)
-            is_reached |= last >= stop.price
-        else:
-            is_reached = low <= stop.price
-            stop.price = trailed(state, instrument, False, stop.price, high, stop.trail)
-            is_reached |= last <= stop.price
-        if is_reached:
-            collect(&state.triggers, state.pool.orders, slot, base, at)
-            at += 1
-        else:
-            trailing.slots[kept] = slot
-            kept += 1
-            narrow_quiet_range(state, instrument, trailing, is_buy, stop)
-    watch.trailing_count -= trailing.count - kept
-    trailing.count = kept
-    return at
+        narrow_quiet_range(
+            state, instrument, trailing, is_buy, &state.triggers.stops[trailing.slots[i]]
+        )
 
 
 cdef inline void narrow_quiet_range(
