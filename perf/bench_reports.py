@@ -4,12 +4,15 @@
 
 Each page of 1,000 rows is read on a new connection and encoded as JSON, as in the HTTP gateway. A
 figure is that of the slowest of the first, the middle and the last page, each the best of three
-runs. The databases and the positions of their pages are stored in DIR, and later runs reuse them.
+runs. For the target, each run is divided by the host's slowness directly after it, and the median
+of a page's runs counts. The databases and the positions of their pages are stored in DIR, and later
+runs reuse them.
 """
 
 import argparse
 import json
 import sqlite3
+import statistics
 import sys
 import time
 from collections import defaultdict
@@ -32,6 +35,7 @@ PAGE_MS_MAX: Final = 50  # On the reference host (yardsticks.py).
 RUNS: Final = 3
 Starts = dict[str, dict[str, dict[str, Key]]]  # By report, selection and page.
 Timing = tuple[float, int]  # A page's CPU time in milliseconds, and its number of rows.
+SlowestPages = dict[tuple[str, str], list[Timing]]  # By report and selection, for each database.
 
 
 def main() -> None:
@@ -43,35 +47,37 @@ def main() -> None:
     paths = {fills: options.keep / f"{fills}.sqlite" for fills in options.fills}
     starts = {path: prepare(path, fills) for fills, path in paths.items()}
     host = HostSpeed()
-    times = measure_all(starts, host)
+    times, reference_ms = measure_all(starts, host)
     print(f"{'fills':>58}", *(f"{fills:>20,}" for fills in paths))
     for (name, label), slowest in times.items():
         print(f"{name:10}{label:48}", *(f"{rows:5} rows {ms:6.1f} ms" for ms, rows in slowest))
+    print(f"The slowest page would take {reference_ms:.1f} ms on the reference host.")
     show_host(host.slowness)
-    longest_ms = max(ms for slowest in times.values() for ms, _ in slowest)
-    sys.exit(int(longest_ms > PAGE_MS_MAX * host.slowness))
+    sys.exit(int(reference_ms > PAGE_MS_MAX))
 
 
-def measure_all(starts: dict[Path, Starts], host: HostSpeed) -> dict[tuple[str, str], list[Timing]]:
-    """The slowest page of each report and selection, in each database.
+def measure_all(starts: dict[Path, Starts], host: HostSpeed) -> tuple[SlowestPages, float]:
+    """Return the slowest pages, and the longest time of any page on the reference host in ms.
 
     A page's runs are far apart, so that a few slow seconds of the host affect only one of them.
     """
     selections = [(name, label) for name in REPORTS for label in SELECTIONS[name]]
     runs = defaultdict[tuple[str, str, Path, str], list[Timing]](list)
+    reference_ms = defaultdict[tuple[str, str, Path, str], list[float]](list)
     for name, label in selections * RUNS:
         for path, keys in starts.items():
             for page, key in keys[name][label].items():
                 timing = measure(path, REPORTS[name], SELECTIONS[name][label], tuple(key))
                 runs[name, label, path, page].append(timing)
-        host.sample(1)
-    return {
+                reference_ms[name, label, path, page].append(timing[0] / host.slowness_now())
+    slowest = {
         (name, label): [
             max(min(runs[name, label, path, page]) for page in keys[name][label])
             for path, keys in starts.items()
         ]
         for name, label in selections
     }
+    return slowest, max(map(statistics.median, reference_ms.values()))
 
 
 def prepare(path: Path, fills: int) -> Starts:

@@ -30,6 +30,11 @@ class HostSpeed:
     def sample(self, jobs: int = LONG_SAMPLE) -> None:
         self._job_ms += [_time_job_ms() for _ in range(jobs)]
 
+    def slowness_now(self) -> float:
+        """Time one job, for a measurement that is shorter than the host's changes of speed."""
+        self.sample(1)
+        return max(1.0, self._job_ms[-1] / REFERENCE_JOB_MS)
+
     @property
     def slowness(self) -> float:
         """The multiple of the reference host's time that this host needs, and at least 1."""
