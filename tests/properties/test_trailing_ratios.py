@@ -12,6 +12,7 @@ from random import Random
 
 import pytest
 
+from oms.messages.enums import OrdType
 from tests.properties.test_bounds import ALICE, MODULES
 from tests.scenarios.play import Player
 from tests.support.seeds import seed_of_this_run
@@ -65,3 +66,26 @@ def test_stop_prices_follow_the_formula(module):
         found = {one.user_ref_num: one.stop_price for one in player.engine.session_orders(ALICE)}
         assert found == {number: stop for number, (_, _, stop) in waiting.items()}, lines
     assert moves > TRADES // 20
+
+
+@pytest.mark.property
+@pytest.mark.parametrize("side", ["buy", "sell"])
+@pytest.mark.parametrize("trail", ["0.0010", "10%"])
+def test_any_trade_after_quiet_ones_moves_or_triggers_as_the_formula_says(side, trail):
+    """Trades that change nothing make the engine skip later ones within the quiet range."""
+    nearer, sign = (max, -1) if side == "sell" else (min, 1)
+
+    def stop_at(price):
+        return stop_price(side, "10", price, 1) if trail == "10%" else price + sign * 10
+
+    for price in range(88, 113):
+        player = Player(importlib.import_module("oms._core.engine").Engine())
+        lines = ["admin ticks 0 for AAPL tick=0.0001", *trade(1, 100)]
+        lines.append(f"alice {side} 1 AAPL @ market #1 trail={trail}")
+        player.play("\n".join([*lines, *trade(2, 100), *trade(3, 100), *trade(4, price)]))
+        [order] = player.engine.session_orders(ALICE)
+        stop = nearer(stop_at(100), stop_at(price))
+        if nearer(price, stop) == stop:
+            assert order.ord_type == OrdType.LIMIT, price
+        else:
+            assert (order.ord_type, order.stop_price) == (OrdType.TRAILING_STOP, stop), price
