@@ -26,7 +26,7 @@ from perf.flows.catalog import FLOWS, plain_of
 from perf.flows.rounds import SESSIONS, FlowVenue, flows_config
 from perf.flows.summary import LAG_RATE, format_table, missed_by_flows, missed_by_lag, summarize
 from perf.started_venue import started_venue
-from perf.yardsticks import HostSpeed
+from perf.yardsticks import SHORT_SAMPLE, HostSpeed
 
 LAG: Final = "history-lag"
 LAG_FLOW: Final = "ouch-post-only"
@@ -48,9 +48,12 @@ def main() -> int:
             progress(f"starting the venue of {folder}")
             venue = FlowVenue(stack.enter_context(started_venue(folder, config)), config, logins)
             venues[build] = stack.enter_context(contextlib.closing(venue))
-        rounds = measure_flows(venues, names, rounds=options.rounds, orders=options.orders)
+        host = HostSpeed()
+        rounds = measure_flows(venues, names, host, rounds=options.rounds, orders=options.orders)
         if LAG in options.flows:
-            lags = {build: measure_lag(one, options.lag_seconds) for build, one in venues.items()}
+            rate = round(LAG_RATE / host.slowness)
+            for build, venue in venues.items():
+                lags[build] = measure_lag(venue, rate, options.lag_seconds)
     summaries = {"venue": summarize(rounds["venue"], rounds.get("other"))}
     if options.beside:
         summaries["other"] = summarize(rounds["other"])
@@ -97,7 +100,12 @@ def parse_options() -> argparse.Namespace:
 
 
 def measure_flows(
-    venues: Mapping[str, FlowVenue], names: Sequence[str], *, rounds: int, orders: int
+    venues: Mapping[str, FlowVenue],
+    names: Sequence[str],
+    host: HostSpeed,
+    *,
+    rounds: int,
+    orders: int,
 ) -> dict[str, dict[str, list[Run]]]:
     """Return the rounds by build and flow. The builds alternate in going first."""
     runs = {build: {name: list[Run]() for name in names} for build in venues}
@@ -113,13 +121,13 @@ def measure_flows(
                     f"round {number + 1}/{rounds}, {build}, {name}: {run['orders_per_s']:,.0f} "
                     f"orders/s, {run['venue_us']:.0f} µs per order"
                 )
+            host.sample(SHORT_SAMPLE)
     return runs
 
 
-def measure_lag(venue: FlowVenue, seconds: float) -> Run:
+def measure_lag(venue: FlowVenue, rate: int, seconds: float) -> Run:
     """If `history` keeps up, it needs no longer to catch up after the longer run."""
     progress(LAG)
-    rate = round(LAG_RATE / HostSpeed().slowness)
     short, long = (venue.measure(LAG_FLOW, round(rate * seconds * times), rate) for times in (1, 3))
     return {
         "sent_per_s": rate,
