@@ -42,6 +42,7 @@ from perf.raft_cluster import Asked, ClusterError, Result, poll, run_nodes, say
 CLUSTER_ID: Final = 0x51
 KEY: Final = b"benchmark key, worth nothing 000"
 START_S: Final = 60.0  # for three interpreters and an election, on a busy machine too
+ELECTION_TIMEOUT_S: Final = 3.0  # A stall of the disk must not change the leader during the load.
 FLOW_FILE: Final = "flow"
 WARM_UP_SHARE: Final = 0.1  # of the open loop's time; not counted
 _LENGTH: Final = struct.Struct("<I")
@@ -193,7 +194,7 @@ def _open_log(options: argparse.Namespace, on_commit: OnCommit, on_skip: OnSkip)
     return RaftLog(
         options.node, json.loads(options.addresses), CLUSTER_ID, KEY,
         Path(options.folder) / options.node, on_commit=on_commit, on_skip=on_skip,
-        report=lambda _event, _values: None,
+        election_timeout_s=ELECTION_TIMEOUT_S, report=lambda _event, _values: None,
     )  # fmt: skip
 
 
