@@ -141,7 +141,8 @@ class UserCode:
     def _imported_in(self, function: FunctionType) -> Iterator[Variable]:
         """The modules that the function imports, as items of `sys.modules`, and their globals."""
         names = names_in(function.__code__)
-        copies = function.__builtins__.get(COPIED_MODULES, {})  # type: ignore[attr-defined]
+        # mypy knows this attribute only without its cache, so a `type: ignore` would not be stable.
+        copies = getattr(function, "__builtins__").get(COPIED_MODULES, {})  # noqa: B009
         for statement in names.imports:
             for name in _modules_of(statement, function):
                 is_copied = name.partition(".")[0] in copies
