@@ -121,5 +121,5 @@ BENCHMARKS: Final = {
     "log": [Command("bench_raft.py --engine")],
     "check": [Command("bench_check.py --operations 200000", has_target=True)],
     "steady": [Command("bench_steady.py --minutes 2", has_target=True)],
-    "chaos": [Command("oms chaos --minutes 15 --seed 2036", limit_s=1_500)],
+    "chaos": [Command("oms chaos --minutes 15 --seed 2036 --save $WORK/chaos", limit_s=1_500)],
 }
