@@ -29,7 +29,14 @@ def bare_server() -> Iterator[tuple[str, int]]:
 
 
 def _serve(listener: socket.socket) -> None:
-    config = uvicorn.Config(_echo, lifespan="off", log_level="error", timeout_keep_alive=3_600)
+    config = uvicorn.Config(
+        _echo,
+        lifespan="off",
+        log_level="error",
+        access_log=False,  # The gateway also turns off these two.
+        proxy_headers=False,
+        timeout_keep_alive=3_600,
+    )
     uvicorn.Server(config).run([listener])
 
 

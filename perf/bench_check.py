@@ -2,7 +2,8 @@
 
 Run by hand. The histories and the log are made first, by clients
 that trade against an engine in this process (seeded: the same each time), and are not in the
-figure. Exit code 1 if the check finds anything or takes a minute of CPU time.
+figure. The exit code is 1 if the check finds anything, or if it takes more than a minute of CPU
+time for each million operations on the reference host (yardsticks.py).
 """
 
 import argparse
@@ -21,6 +22,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from oms._core.engine import Engine
 from oms.wire import ouch_messages as m
 from perf.figures import Figures, progress, show
+from perf.yardsticks import HostSpeed
 from tests.support.recorded_venue import RecordedClient, RecordedVenue
 
 CLIENTS: Final = 8
@@ -28,7 +30,7 @@ AT_ONCE: Final = 8  # messages of each client in one entry
 LIVE_MAX: Final = 200  # orders that a client remembers to cancel
 CANCELS: Final = 0.35
 MIDDLE: Final = 1_000_000
-BAR_S: Final = 60.0
+BAR_S: Final = 60.0  # For a million operations.
 
 
 def main() -> int:
@@ -43,6 +45,7 @@ def main() -> int:
         progress("making the histories")
         log = make(folder, arguments.operations, random.Random(arguments.seed))
         progress("checking")
+        host = HostSpeed()
         started = time.monotonic()
         done = subprocess.run(
             [sys.executable, "-m", "oms.cli.main", "check", str(folder), str(log), "--json"],
@@ -52,18 +55,22 @@ def main() -> int:
         wall_s = time.monotonic() - started
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     cpu_s = usage.ru_utime + usage.ru_stime
+    host.sample()
+    cpu_s_max = BAR_S * arguments.operations / 1_000_000 * host.slowness
     verdict = json.loads(done.stdout)
     figures: Figures = {
         "operations": verdict["operations"],
         "messages": verdict["messages"],
         "commands": verdict["commands"],
         "cpu_s": round(cpu_s, 1),
+        "cpu_s_max": round(cpu_s_max, 1),
+        "host_slowness": host.slowness,
         "wall_s": round(wall_s, 1),
         "memory_mb": usage.ru_maxrss // 1024,
         "is_clean": done.returncode == 0,
     }
     show(figures, as_json=arguments.json)
-    return 0 if done.returncode == 0 and cpu_s < BAR_S else 1
+    return 0 if done.returncode == 0 and cpu_s < cpu_s_max else 1
 
 
 def make(folder: Path, operations: int, draw: random.Random) -> Path:

@@ -151,6 +151,7 @@ class Restarts:
         self._probes = config.users[PROBES]
         self._rounds = rounds
         self.slowest_s = 0.0
+        self.host = HostSpeed()
 
     def measure(self, commands_behind: int | None, *, is_bare: bool = False) -> Figures:
         """Kill and start, that often. `commands_behind`: what came since the snapshots.
@@ -168,6 +169,7 @@ class Restarts:
             load = OpenLoop(venue.gateway_addresses, self._probes, SYMBOL, PROBE_RATE)
             took_s, started_ns = asyncio.run(restart(venue, load, is_bare=is_bare))
             venue.wait_equal(GIVE_UP_S)
+            self.host.sample()
             took.append(took_s)
             self.slowest_s = max(self.slowest_s, took_s)
             last_stages = stages(venue, started_ns)
@@ -202,7 +204,7 @@ def run(options: argparse.Namespace, venue: LocalVenue, config: VenueConfig) -> 
     behind = fill(venue, config, options.behind, options.rate)
     progress(f"{behind} commands more; killing all three nodes")
     behind_it = restarts.measure(behind)
-    slowness = HostSpeed().slowness
+    slowness = restarts.host.slowness
     return {
         "commands": filled,
         "fill_rate": options.rate,

@@ -292,6 +292,8 @@ def main() -> int:
         "replay": lambda: replay(*size),
         "worst": lambda: worst(*size),
     }
+    if unknown := [name for name in asked.only if name not in parts]:
+        parser.error(f"unknown part {unknown[0]}; choose from {', '.join(parts)}")
     for name, measure in parts.items():
         if not asked.only or name in asked.only:
             figures |= measure()
