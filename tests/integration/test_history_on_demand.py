@@ -8,6 +8,7 @@ from oms.cli.main import app
 from oms.datadir.processes import HISTORY
 from oms.local import LocalVenue, demo_config
 from tests.support.http_client import fetch
+from tests.support.operated_venue import wait_for
 
 pytestmark = [pytest.mark.integration]
 
@@ -34,6 +35,8 @@ def test_the_first_query_by_date_starts_the_reporting_process() -> None:
                 app, ["admin", "day", *words, "--data", str(venue.folder.path)]
             )
             assert done.exit_code == 0, done.output
+        # Until the gateway has read the new day, it answers from memory.
+        wait_for(lambda: call("cluster")["trading_date"] == "20991231")
         assert HISTORY not in venue.names
 
         (found,) = call(f"orders?trading_date={date}")["orders"]

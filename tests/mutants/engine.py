@@ -32,6 +32,7 @@ UNIT_TESTS: Final = (
     "tests/properties/test_peg_bounds.py",
     "tests/properties/test_stop_bounds.py",
     "tests/properties/test_trailing_bounds.py",
+    "tests/properties/test_trailing_ratios.py",
     "tests/properties/test_turn_bounds.py",
     "tests/properties/test_homes.py",
     "tests/properties/test_wide_books.py",
