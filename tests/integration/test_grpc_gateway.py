@@ -88,6 +88,28 @@ def run(command, cwd, **env):
     return done.stdout
 
 
+def watch(tools, address, token, *, count, **fields):
+    """Return the first messages that grpcurl receives on the channel of GUEST's orders."""
+    request = json.dumps({"channel": "orders", "account": "GST", **fields})
+    command = [str(tools / "grpcurl"), "-plaintext", "-H", f"authorization: Bearer {token}"]
+    command += ["-d", request, address, "quorate.v1.Quorate/Watch"]
+    messages, text = [], ""
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as grpcurl:
+        try:
+            for line in grpcurl.stdout:
+                text += line
+                if line == "}\n":
+                    message, text = json.loads(text), ""
+                    assert "error" not in message, message
+                    if "heartbeat" not in message:
+                        messages.append(message)
+                if len(messages) == count:
+                    break
+        finally:
+            grpcurl.kill()
+    return messages
+
+
 @pytest.mark.slow  # Go compiles its gRPC library for two minutes
 def test_grpcurl_lists_enters_and_watches(address, tools):
     """The manual's shell lines, and the gateway's own list of its services."""
@@ -99,18 +121,11 @@ def test_grpcurl_lists_enters_and_watches(address, tools):
     made = run(["bash", "-c", script], tools, PATH=path, ADDRESS=address, PASSWORD=PASSWORD)
     assert json.loads(made)["ord_status"] == "NEW"
     token = (tools / "token").read_text().strip()
-    wanted = '{"channel": "orders", "account": "GST", "after": "0"}'
-    watching = subprocess.Popen(
-        [*plain, "-H", f"authorization: Bearer {token}", "-d", wanted, address,
-         "quorate.v1.Quorate/Watch"],
-        stdout=subprocess.PIPE, text=True,
-    )  # fmt: skip
-    assert watching.stdout is not None
-    try:
-        assert any("mine-2" in line for line in watching.stdout)
-    finally:
-        watching.kill()
-        watching.communicate()
+    # The venue is shared, so the account's first events may have expired. Only the last is read.
+    [first] = watch(tools, address, token, count=1)
+    before_last = str(int(first["subscribed"]["seq"]) - 1)
+    _, last = watch(tools, address, token, count=2, after=before_last)
+    assert last["order_event"]["order"]["client_order_id"] == "mine-2"
 
 
 @pytest.mark.slow  # see above
