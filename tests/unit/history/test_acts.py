@@ -21,6 +21,7 @@ from oms.messages.enums import (
     SessionOption,
 )
 from oms.messages.event_records import unpack_events
+from oms.messages.reasons import RejectReason
 from oms.reference.engine import Engine
 from tests.properties.generator import Generator
 from tests.properties.steps import Planned, Step, pack
@@ -30,6 +31,7 @@ ENTRIES = 500
 OUTCOMES_WANTED = 25  # Of commands in acts, both applied and rejected.
 ALL_DAYS = reports.Selection(0, 1 << 40)
 COMMANDS = words.Words(CommandKind, LaterKind)
+COMMANDS_OF_RULES_11 = (LaterKind.PAY_DIVIDEND, LaterKind.DELIST)
 ANSWERS = (EventKind.ADMIN_APPLIED, EventKind.ADMIN_REJECTED)
 
 
@@ -64,16 +66,21 @@ def log_with_acts(seed: str) -> tuple[list[bytes], list, Engine] | None:
     return entries, answers, engine
 
 
+def result_of(answer) -> str:
+    """The result in the report. Older releases could store the rejections with a general code."""
+    if answer.kind == EventKind.ADMIN_APPLIED:
+        return "APPLIED"
+    is_new = answer.qty in COMMANDS_OF_RULES_11 or answer.reason == RejectReason.DELISTED
+    return (words.EXACT_REFUSALS if is_new else words.REFUSALS)[answer.reason]
+
+
 def check_admin_rows(db, answers: list) -> None:
     """The applied commands are exactly those that the engine has answered so."""
     stored = db.execute("SELECT log_index, session_id, command, result FROM admin").fetchall()
     expected = Counter(
-        (
-            log_index, event.session_id, COMMANDS[event.qty],
-            "APPLIED" if event.kind == EventKind.ADMIN_APPLIED else words.REFUSALS[event.reason],
-        )
+        (log_index, event.session_id, COMMANDS[event.qty], result_of(event))
         for log_index, event in answers
-    )  # fmt: skip
+    )
     assert not expected - Counter(stored)
     assert not [row for row in Counter(stored) - expected if row[1] and row[3] == "APPLIED"]
     assert len(list(reports.rows(db, reports.ADMIN, ALL_DAYS))) == len(stored)
