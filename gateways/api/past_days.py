@@ -5,6 +5,7 @@ complete. Reads off the loop, in short transactions, so that SQLite can shorten 
 """
 
 import asyncio
+import math
 import sqlite3
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
@@ -15,7 +16,7 @@ from msgspec import json
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import describe, stored_trades
-from oms.gateways.api.minutes import MINUTE_NS, MINUTES_MAX, Bar, TradeRange
+from oms.gateways.api.minutes import FOREVER, MINUTE_NS, MINUTES_MAX, Bar, TradeRange
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal, write_time
 from oms.history.gaps import missing_days
@@ -31,6 +32,7 @@ _E4: Final = 4  # digits of every amount in the tables
 _BUSY_S: Final = 1.0
 _CATCH_UP_S: Final = 20.0  # the longest wait for tables that are written on demand
 FRESH_WITHIN_S: Final = 2.0  # the longest wait for a writer that runs continuously
+RECHECK_S: Final = 1.0  # Tables without a writer are read for their last event this often.
 _POLL_S: Final = 0.05
 _T = TypeVar("_T")
 _IS_WHOLE: Final = """
@@ -104,6 +106,9 @@ class PastDays:
         self.start_writer: Callable[[], bool] = lambda: False
         self.is_on_demand: Callable[[], bool] = lambda: False
         self.lacks_writer: Callable[[], bool] = lambda: False
+        self.is_turned_off: Callable[[], bool] = lambda: False  # No process writes the tables.
+        self._final_seq, self._recheck_at_s = FOREVER, -math.inf
+        self._rechecking = asyncio.Lock()
         self._tables = tables
         self._event_seq = event_seq
         self._minutes: dict[tuple[int, int], list[Bar]] = {}  # by date and instrument
@@ -200,6 +205,31 @@ class PastDays:
     def is_offered(self) -> bool:
         """Whether the tables exist, or will be written when they are needed."""
         return self._tables.exists() or (self.is_on_demand() and not unmet_requirement())
+
+    @property
+    def why_missing(self) -> str:
+        """A clause that follows "the reporting database" in a rejection."""
+        if self.exists and self.is_turned_off():
+            return "which is out of date because the process `history` is turned off"
+        return "which this gateway does not have"
+
+    async def final_event(self) -> int:
+        """The last event that a request may wait for. It is FOREVER unless the tables exist and
+        their writer is turned off. Only `oms report` then adds to them.
+        """
+        if not (self.is_turned_off() and self.exists):
+            return FOREVER
+        async with self._rechecking:
+            now_s = asyncio.get_running_loop().time()
+            if now_s >= self._recheck_at_s:
+                # Unreadable tables do not count as old, so that a request reports their error.
+                self._final_seq = await self.last_event() or FOREVER
+                self._recheck_at_s = now_s + RECHECK_S
+        return self._final_seq
+
+    async def can_provide(self, event_seq: int) -> bool:
+        """Whether the tables contain this event, or a writer will add it."""
+        return self.is_offered and event_seq <= await self.final_event()
 
     async def catch_up(self, min_seq: int, *, is_fresh: bool) -> None:
         """Wait until the tables contain the event `min_seq`. With `is_fresh`, also wait a moment

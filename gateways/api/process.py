@@ -8,7 +8,7 @@ from pathlib import Path
 from oms.config import GatewaySettings, SettingsError
 from oms.datadir import history_on_demand
 from oms.datadir.folder import VENUE_FILE, read_venue
-from oms.datadir.processes import TIMETABLE
+from oms.datadir.processes import HISTORY, TIMETABLE
 from oms.gateways import process
 from oms.gateways.api import history_writer
 from oms.gateways.api.problems import Refusal
@@ -67,7 +67,11 @@ class ApiProcess(process.GatewayProcess):
         service.venue.past_days.start_writer = self._start_writer
         service.venue.past_days.is_on_demand = self._will_have_database
         service.venue.past_days.lacks_writer = lambda: history_on_demand.is_unstarted(self.data)
+        service.venue.past_days.is_turned_off = self._is_history_off
         return service
+
+    def _is_history_off(self) -> bool:
+        return not ((self.data / f"{HISTORY}.toml").exists() or self._will_have_database())
 
     def _will_have_database(self) -> bool:
         return self._has_writer or history_on_demand.is_allowed(self.data)

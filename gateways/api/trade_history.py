@@ -85,6 +85,7 @@ class TradeHistory:
         self._market = market
         self._tapes: dict[str, Tape] = {}
         self._stored_seq = 0  # The reporting database is known to have this event.
+        self._final_seq = FOREVER  # It will get no later event. `tape` updates this.
         self._first_stored_ns = FOREVER
         self._short_pages: dict[_StoredPage, list[Trade]] = {}
         self._stored_bars: dict[_StoredDay, list[Bar]] = {}  # least recently used first
@@ -96,6 +97,7 @@ class TradeHistory:
 
     async def tape(self, symbol: str) -> Tape:
         """The instrument's tape, with all events that the gateway has read."""
+        self._final_seq = await self._past_days.final_event()
         channel = await self._market(symbol)
         view, tape = self._instrument(symbol), self._tapes.get(symbol)
         scales = self._recovery.scales.periods(view.instrument_id), view.quantity_scale
@@ -109,8 +111,8 @@ class TradeHistory:
     async def available_since(self, symbol: str) -> int:
         """The earliest start of a period that is not rejected."""
         tape = await self.tape(symbol)
-        start_ns = self._start(symbol, tape, max(tape.trades_start, tape.bars_start)).time_ns
-        return 0 if not start_ns or self._past_days.is_offered else start_ns
+        start = self._start(symbol, tape, max(tape.trades_start, tape.bars_start))
+        return 0 if not start.time_ns or self._is_stored_until(tape, start) else start.time_ns
 
     # ---- trades
 
@@ -133,7 +135,7 @@ class TradeHistory:
         if is_page_full or wanted.since_ns >= start.time_ns or tape.has_all_from(wanted.from_id):
             return recent
         is_open_ended = wanted.newest_first and not wanted.since_ns and not wanted.from_id
-        if not self._has_older(symbol, start, is_required=not is_open_ended):
+        if not self._has_older(symbol, tape, start, is_required=not is_open_ended):
             return recent
         older = wanted._replace(until_ns=min(wanted.until_ns, start.time_ns - 1))
         room = limit - len(recent) if wanted.newest_first else limit
@@ -175,7 +177,7 @@ class TradeHistory:
                 return
         is_required = not wanted.newest_first or wanted.since_ns > 0
         if wanted.since_ns < start.time_ns and self._has_older(
-            symbol, start, is_required=is_required
+            symbol, tape, start, is_required=is_required
         ):
             async for bar in self._older_bars(symbol, query, start, bust_seq):
                 yield bar
@@ -201,11 +203,14 @@ class TradeHistory:
         bars of the day before can be kept.
         """
         start = self._start(symbol, tape, tape.bars_start)
-        if not tape.has_dropped_bars or not self._past_days.is_offered:
+        if not tape.has_dropped_bars:
             return start
         midnight_ns = start.time_ns + -start.time_ns % DAY_NS
-        later = (bar.event_seq for bar in tape.bars if bar.start_ns >= midnight_ns)
-        return Start(midnight_ns, next(later, tape.bars[-1].event_seq))
+        first = next((bar for bar in tape.bars if bar.start_ns >= midnight_ns), None)
+        if first is None:  # The day can still get trades, so its stored bars must not be kept.
+            return start
+        rounded = Start(midnight_ns, first.event_seq)
+        return rounded if self._is_stored_until(tape, rounded) else start
 
     async def _older_bars(
         self, symbol: str, query: BarQuery, start: Start, bust_seq: int
@@ -256,7 +261,7 @@ class TradeHistory:
             wanted = TradeRange(to_id=closing_bar.last_id, newest_first=True)
         elif not tape.has_dropped_bars:
             wanted = TradeRange(to_id=tape.first_id - 1, newest_first=True)
-        elif self._past_days.is_offered:
+        elif self._is_stored_until(tape, Start(event_seq=tape.bars[0].event_seq)):
             read = partial(stored_trades.last_id_before, event_seq=day_seq)
             wanted = TradeRange(
                 to_id=await self._read(read, tape.bars[0].event_seq), newest_first=True
@@ -284,10 +289,11 @@ class TradeHistory:
         is_behind = stored_seq < split_seq and self._past_days.is_offered
         is_explained = math.prod(one.ratio for one in found) == product
         if is_behind or (not is_explained and stored_seq < self._unobserved_seq):
-            if not self._past_days.is_offered:
+            min_seq = max(split_seq, self._unobserved_seq)
+            if not await self._past_days.can_provide(min_seq):
                 text = f"adjusting for the splits of {symbol} requires the reporting database"
-                raise Refusal("NOT_OFFERED", f"{text}, which this gateway does not have")
-            stored_seq, found = await self._read(read, max(split_seq, self._unobserved_seq))
+                raise Refusal("NOT_OFFERED", f"{text}, {self._past_days.why_missing}")
+            stored_seq, found = await self._read(read, min_seq)
         self._splits[symbol] = stored_seq, found
         return found
 
@@ -306,9 +312,9 @@ class TradeHistory:
 
         lacks_some = instrument_id in self._recovery.paid_before_start and stored_seq < start_seq
         if lacks_some and await self._has_unobserved_trades(symbol, since_ns):
-            if is_required and not self._past_days.is_offered:
+            if is_required and not await self._past_days.can_provide(start_seq):
                 text = f"adjusting for the dividends of {symbol} requires the reporting database"
-                raise Refusal("NOT_OFFERED", f"{text}, which this gateway does not have")
+                raise Refusal("NOT_OFFERED", f"{text}, {self._past_days.why_missing}")
             if is_required:
                 stored_seq, found = await self._read(read, start_seq)
             elif self._past_days.is_offered:
@@ -341,16 +347,21 @@ class TradeHistory:
             return start
         return Start(self._reader.time_ns, self._reader.event_seq)
 
-    def _has_older(self, symbol: str, start: Start, *, is_required: bool) -> bool:
+    def _is_stored_until(self, tape: Tape, start: Start) -> bool:
+        """Whether the reporting database has the trades before `start`, or will get them."""
+        min_seq = max(start.event_seq, tape.older_bust_seq)
+        return min_seq <= self._final_seq and self._past_days.is_offered
+
+    def _has_older(self, symbol: str, tape: Tape, start: Start, *, is_required: bool) -> bool:
         """Whether trades before the tape's start can be read."""
-        is_offered = self._past_days.is_offered
-        if is_required and not is_offered:
+        is_stored = self._is_stored_until(tape, start)
+        if is_required and not is_stored:
             text = (
                 f"trades of {symbol} before {write_time(start.time_ns)} require the reporting"
-                " database, which this gateway does not have; request a later start"
+                f" database, {self._past_days.why_missing}; request a later start"
             )
             raise Refusal("NOT_OFFERED", text)
-        return is_offered
+        return is_stored
 
     async def _read(self, read: Callable[[sqlite3.Connection], _T], min_seq: int) -> _T:
         """Call `read` in a thread, once the reporting database has the event `min_seq`."""

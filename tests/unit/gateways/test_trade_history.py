@@ -177,6 +177,50 @@ def test_a_period_that_is_not_available_is_rejected(tmp_path, monkeypatch) -> No
     play(scenario)
 
 
+@pytest.mark.parametrize("is_tape_short", [False, True])
+def test_an_outdated_database_without_a_writer_is_like_none(
+    tmp_path, monkeypatch, is_tape_short
+) -> None:
+    monkeypatch.setattr(past_days, "RECHECK_S", 0)
+    if is_tape_short:
+        monkeypatch.setattr(tape, "MINUTES_MAX", 2)
+
+    async def scenario(served: ServedApi) -> None:
+        market = TradedMarket(served)
+        await market.use_database(tmp_path)
+        market.write_database()
+        request = market.request
+        request.call.venue.past_days.is_turned_off = lambda: True
+        for price in ("100", "101", "102", "103"):
+            market.new_day()
+            market.trade("OAK", price, 1)
+            market.pass_time(120)
+        market.split("OAK", 2, 1)
+        whole = market.published("OAK")
+
+        since_ns = await history.available_since(request, "OAK")
+        assert (await history.summary(request, "OAK", since_ns=since_ns)).value == 102 + 103
+        assert await history.trades(request, "OAK", limit=9, newest_first=True) == whole[:1:-1]
+        assert await history.previous_close(request, "OAK") is None
+        for call in (
+            history.trades(request, "OAK", limit=9),
+            history.candles(request, "OAK", Interval(1), limit=9, since_ns=1),
+            history.candles(
+                request, "OAK", Interval(1), limit=1, newest_first=True, for_splits=True
+            ),
+        ):
+            with pytest.raises(Refusal, match="`history` is turned off") as caught:
+                await call
+            assert caught.value.code == "NOT_OFFERED"
+
+        market.write_database()  # `oms report` does this.
+        assert await history.available_since(request, "OAK") == 0
+        assert await history.trades(request, "OAK", limit=9) == whole
+        assert await history.previous_close(request, "OAK") == 51
+
+    play(scenario)
+
+
 def test_the_previous_close_and_the_latest_trade_outlast_days_and_splits(tmp_path) -> None:
     async def scenario(served: ServedApi) -> None:
         market = TradedMarket(served)
