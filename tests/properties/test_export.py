@@ -1,5 +1,6 @@
 """The export of a log file to Parquet has exactly the rows that the reporting database gives."""
 
+import datetime as dt
 import random
 from contextlib import closing
 
@@ -88,6 +89,15 @@ def exportable_log(seed):
     return [BATCH_HEADER.pack(*header) + commands, *entries[1:]]
 
 
+def is_calendar_day(date):
+    """The generator also starts days such as 20260134, which the options reject."""
+    try:
+        dt.date.fromisoformat(str(date))
+    except ValueError:
+        return False
+    return True
+
+
 def check_random_log(seed, folder, monkeypatch):
     entries, dice, log = exportable_log(seed), random.Random(f"{seed} export"), folder / "log.raw"
     while True:
@@ -105,6 +115,7 @@ def check_random_log(seed, folder, monkeypatch):
             " JOIN accounts USING (account_id) JOIN instruments USING (instrument_id)"
             " WHERE trading_date BETWEEN 19700101 AND 29991231"
         ).fetchall()
+    choices = [choice for choice in choices if is_calendar_day(choice[2])]
     compare(log)
     use_small_pieces(monkeypatch, dice.choice((2_000, 10_000, 50_000)), dice.choice((16, 200)))
     compare(log, *ALL_DAYS)
