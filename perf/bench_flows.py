@@ -128,7 +128,8 @@ def measure_flows(
 def measure_lag(venue: FlowVenue, rate: int, seconds: float) -> Run:
     """If `history` keeps up, it needs no longer to catch up after the longer run."""
     progress(LAG)
-    short, long = (venue.measure(LAG_FLOW, round(rate * seconds * times), rate) for times in (1, 3))
+    orders = max(round(rate * seconds), ORDERS_MIN)  # A slow host has a lower rate.
+    short, long = (venue.measure(LAG_FLOW, orders * times, rate) for times in (1, 3))
     return {
         "sent_per_s": rate,
         "orders_per_s": round(long["orders_per_s"]),
