@@ -244,3 +244,11 @@ def test_the_fixture_reports_a_bot_that_cannot_start(venue_bot) -> None:
         venue_bot("true", user="NOBODY")
     with pytest.raises(InvalidConfiguration, match="no HTTP gateway"):
         launch.start(["true"], [], ("id", "secret"))
+
+
+@needs_namespaces
+def test_a_bot_of_the_fixture_has_no_terminal_width_to_wrap_its_lines_at(venue_bot, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setenv("LINES", "24")
+    program = "import shutil; print('size', *shutil.get_terminal_size((1, 2)))"
+    assert venue_bot(sys.executable, "-c", program).wait_for("size") == "size 1 2"

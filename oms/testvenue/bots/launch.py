@@ -144,7 +144,12 @@ def start(
         )
     port = access.http_port or gateways[0][1]
     ports = {**access.ports, port: gateways}
-    environment = _environment(port, *key) | ({"PYTHONUNBUFFERED": "1"} if is_captured else {})
+    environment = _environment(port, *key)
+    if is_captured:
+        environment["PYTHONUNBUFFERED"] = "1"
+        # A pipe has no width. pytest's workers inherit 80 columns, at which a bot would wrap lines.
+        environment.pop("COLUMNS", None)
+        environment.pop("LINES", None)
     environment |= access.variables
     with contextlib.ExitStack() as unless_started:
         folder = Path(tempfile.mkdtemp(prefix="quorate-bot-", dir=access.temporary)).resolve()
