@@ -18,6 +18,7 @@ from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.served_api import ServedApi, play
 from tests.unit.gateways.traded_market import SECOND_NS, TradedMarket
 
+SEED_OF_UNFINISHED_DAY = "811062170"  # It reads a day that later gets more trades.
 NEW_YORK = ZoneInfo("America/New_York")
 INTERVALS = (
     Interval(1),
@@ -92,9 +93,13 @@ async def compare_random_pages(market: TradedMarket, rng: random.Random) -> None
         assert found == rows[::order][: page["limit"]], (interval, page, period)
 
 
-@pytest.mark.parametrize("is_tape_short", [False, True])
-def test_every_page_agrees_with_the_published_trades(tmp_path, monkeypatch, is_tape_short) -> None:
-    seed = seed_of_this_run()
+@pytest.mark.parametrize(
+    ("is_tape_short", "fixed_seed"), [(False, None), (True, None), (True, SEED_OF_UNFINISHED_DAY)]
+)
+def test_every_page_agrees_with_the_published_trades(
+    tmp_path, monkeypatch, is_tape_short, fixed_seed
+) -> None:
+    seed = fixed_seed or seed_of_this_run()
     print(f"seed {seed}")
     rng = random.Random(seed)
     monkeypatch.setattr(tape, "SEGMENT_TRADES", 4)
