@@ -35,6 +35,7 @@ FRESH_WITHIN_S: Final = 2.0  # the longest wait for a writer that runs continuou
 RECHECK_S: Final = 1.0  # Tables without a writer are read for their last event this often.
 _POLL_S: Final = 0.05
 _T = TypeVar("_T")
+_WRITTEN_TIME: Final = "SELECT time_ns FROM progress"
 _IS_WHOLE: Final = """
 SELECT trading_date > :date OR (trading_date = 0 AND :date <= (
   SELECT max(trading_date) FROM balances
@@ -231,6 +232,13 @@ class PastDays:
         """Whether the tables contain this event, or a writer will add it."""
         return self.is_offered and event_seq <= await self.final_event()
 
+    async def can_provide_until(self, time_ns: int) -> bool:
+        """Whether the tables have all known events up to this time, or a writer will add them."""
+        if await self.can_provide(self._event_seq()):
+            return True
+        found = await self.try_to_read(lambda db: db.execute(_WRITTEN_TIME).fetchone())
+        return found is not None and time_ns <= found[0]
+
     async def catch_up(self, min_seq: int, *, is_fresh: bool) -> None:
         """Wait until the tables contain the event `min_seq`. With `is_fresh`, also wait a moment
         for all other events that the gateway has read. Raises: Refusal.
@@ -242,16 +250,28 @@ class PastDays:
         elif not self._tables.exists():
             text = "reports require the reporting database, which this gateway does not have"
             raise Refusal("NOT_OFFERED", f"{text}; see docs/reports.md, Reports by REST")
-        elif (seq := await self._seq_reached(wanted, FRESH_WITHIN_S)) < min_seq:
+        elif (seq := await self._wait_until_fresh(wanted)) < min_seq:
             text = f"min_seq is {min_seq}, but the reporting database is at event {seq}"
-            raise Refusal("NOT_YET", text, retry_after_s=1)
+            raise Refusal("NOT_YET", self._with_cause(text), retry_after_s=1)
+
+    async def _wait_until_fresh(self, event_seq: int) -> int:
+        """Return the tables' last event, after a short wait unless their writer is turned off."""
+        if self.is_turned_off():
+            return await self.last_event()
+        return await self._seq_reached(event_seq, FRESH_WITHIN_S)
+
+    def _with_cause(self, text: str) -> str:
+        """Complete a message about missing rows, if waiting alone will not add them."""
+        if self.is_turned_off():
+            return f"{text}; the process `history` is turned off"
+        return text
 
     async def wait_briefly(self, event_seq: int) -> None:
         """Give the writer of existing tables FRESH_WITHIN_S to reach this event. It starts none."""
         if not self.exists or unmet_requirement() or await self.has_event(event_seq):
             return
         if not await asyncio.to_thread(self.lacks_writer):
-            await self._seq_reached(event_seq, FRESH_WITHIN_S)
+            await self._wait_until_fresh(event_seq)
 
     async def last_event(self) -> int:
         """The last event in the tables, or 0 if they cannot be read."""
@@ -302,7 +322,7 @@ class PastDays:
             found = db.execute(_IS_WHOLE, values).fetchone()
             if found is None or not found[0]:
                 text = f"day {wanted.date} has not ended, or its reporting data is incomplete"
-                raise Refusal("NOT_YET", text)
+                raise Refusal("NOT_YET", self._with_cause(text))
             if wanted.account_id and (gaps := missing_days(db, wanted.date, wanted.date)):
                 text = f"{gaps[0].sentence()}; /v1/reports has the rows that exist"
                 raise Refusal("NOT_OFFERED", text)

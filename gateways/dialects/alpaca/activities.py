@@ -83,7 +83,6 @@ def _time_of_token(token: str) -> int:
 
 
 def _read_types(request: DialectRequest) -> frozenset[str]:
-    """Raises: Refusal, also for a type that only the missing reporting database would know."""
     parameters.reject_combination(request, "category", "activity_types")
     category = parameters.choice(request, "category", ("trade_activity", "non_trade_activity"))
     name = "activity_type" if "activity_type" in request.parameters else "activity_types"
@@ -95,9 +94,6 @@ def _read_types(request: DialectRequest) -> frozenset[str]:
     types = frozenset(one for word in asked for one in _GROUPS.get(word, (word,)))
     if unknown := types - _KNOWN_TYPES - _OTHER_TYPES:
         raise wrong_field(name, f"must name activity types such as FILL, not {min(unknown)!r}")
-    if types & MOVEMENT_TYPES and not request.call.venue.past_days.is_offered:
-        text = f"the activity type {min(types & MOVEMENT_TYPES)} requires the reporting database"
-        raise Refusal("NOT_OFFERED", f"{text}, which this gateway does not have")
     return types
 
 
@@ -122,9 +118,19 @@ def _read_query(request: DialectRequest) -> _Query:
     return _Query(_read_types(request), after_ns, until_ns, is_ascending, page_size, token)
 
 
+async def _require_named_types(request: DialectRequest, query: _Query, last_ns: int) -> None:
+    """Reject a request that names a type whose rows the reporting database cannot provide."""
+    past_days, stored_types = request.call.venue.past_days, query.types & MOVEMENT_TYPES
+    is_named = "activity_type" in request.parameters or "activity_types" in request.parameters
+    if is_named and stored_types and not await past_days.can_provide_until(last_ns):
+        text = f"the activity type {min(stored_types)} requires the reporting database"
+        raise Refusal("NOT_OFFERED", f"{text}, {past_days.why_missing}")
+
+
 async def _list_activities(request: DialectRequest) -> object:
     query, venue = _read_query(request), request.call.venue
     first_ns, last_ns = query.period_ns()
+    await _require_named_types(request, query, last_ns)
     content = await queries.account_content(request, queries.own_account(request))
     states, account_id = content.states, content.states.account_id
     recent = activity_rows.recent_fills(states, content.history, venue.names)

@@ -224,6 +224,41 @@ def test_movements_of_cash_and_shares_are_activities(tmp_path):
     play(scenario)
 
 
+def test_deposits_beyond_a_database_that_is_turned_off_are_rejected(tmp_path, monkeypatch):
+    monkeypatch.setattr(past_days, "RECHECK_S", 0)
+
+    async def scenario(served):
+        bot, path = AlpacaTrader(served), "/account/activities/CSD"
+        after = (await bot.enter(limit_price=99))["submitted_at"]
+        bot.market.administer(ac.DepositCash, ACCOUNT_ID, 10_000)
+        bot.market.pass_time(1)
+        until = (await bot.enter(limit_price=98))["submitted_at"]
+        bot.market.pass_time(1)
+        bot.market.administer(ac.DepositCash, ACCOUNT_ID, 20_000)
+        await bot.market.use_database(tmp_path)
+        database = bot.market.request.call.venue.past_days
+        database.is_turned_off = lambda: True
+        monkeypatch.delattr(past_days, "FRESH_WITHIN_S")  # No request may wait for a writer.
+        bot.market.administer(ac.DepositCash, ACCOUNT_ID, 30_000)
+        await fill(bot, "buy", 1, 100)
+
+        assert "`history` is turned off" in await bot.error("GET", path, after=after)
+        assert column(await bot.get(path, after=after, until=until), "net_amount") == ["1"]
+        rows = await bot.get("/account/activities", after=after)
+        assert column(rows, "activity_type") == ["FILL", "CSD", "CSD"]
+        for request in (
+            database.catch_up(await database.last_event() + 1, is_fresh=True),
+            database.orders(past_days.DayQuery(20990302, ACCOUNT_ID, 0, 0, 1)),
+        ):
+            with pytest.raises(Refusal, match="`history` is turned off"):
+                await request
+
+        bot.market.write_database()  # `oms report` does this.
+        assert column(await bot.get(path, after=after), "net_amount") == ["3", "2", "1"]
+
+    play(scenario)
+
+
 def test_the_account_does_not_fail_while_the_reporting_database_is_being_built(monkeypatch):
     asked = []
 
