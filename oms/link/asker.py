@@ -47,6 +47,7 @@ class Question:
     is_for_followers: bool
     min_seq: int
     attempts: int = 0
+    rejections: int = 0
     asked_ns: int = 0
     retry_ns: int = 0
     node_id: str = ""
@@ -153,6 +154,8 @@ class Asker:
         question = self._open.pop(reply.request_id, None) if reply else None
         if reply is None or question is None:
             return
+        if reply.code != ANSWER:
+            question.rejections += 1
         is_used = False
         try:
             is_used = reply.code == ANSWER and question.use(reply.body, question.event_seq)

@@ -10,7 +10,7 @@ from typing import Final
 from oms.link.leader_view import LeaderView
 from oms.messages.link import Status
 
-MAJORITY_WAIT_NS: Final = 1_000_000_000  # After this time, a gateway opens with only a minority.
+WAIT_MAX_NS: Final = 1_000_000_000  # After this time, the status of any voting node is enough.
 
 
 class StartingPoint:
@@ -27,8 +27,11 @@ class StartingPoint:
         if not voters:
             return None
         if self._wait_until_ns is None:
-            self._wait_until_ns = now_ns + MAJORITY_WAIT_NS
-        is_current = self._view.leader_id is not None or len(voters) >= self._majority
+            self._wait_until_ns = now_ns + WAIT_MAX_NS
+        statuses = self._view.statuses
+        misses_leader = any(one.leader_id and one.leader_id not in statuses for one in voters)
+        has_majority = len(voters) >= self._majority and not misses_leader
+        is_current = self._view.leader_id is not None or has_majority
         if is_current or now_ns >= self._wait_until_ns:
             return max(voters, key=lambda status: status.event_seq)
         return None

@@ -124,7 +124,8 @@ async def _require_named_types(request: DialectRequest, query: _Query, last_ns: 
     is_named = "activity_type" in request.parameters or "activity_types" in request.parameters
     if is_named and stored_types and not await past_days.can_provide_until(last_ns):
         text = f"the activity type {min(stored_types)} requires the reporting database"
-        raise Refusal("NOT_OFFERED", f"{text}, {past_days.why_missing}")
+        hint = "; turn it on, or request an earlier `until`" if past_days.exists else ""
+        raise Refusal("NOT_OFFERED", f"{text}, {past_days.why_missing}{hint}")
 
 
 async def _list_activities(request: DialectRequest) -> object:

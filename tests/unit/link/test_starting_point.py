@@ -1,4 +1,4 @@
-"""A new gateway reads no past events, whichever node's status arrives first."""
+"""A new gateway reads no past events, and no gateway waits forever for deleted ones."""
 
 from itertools import permutations
 
@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES
+from oms.link.events import EventsDeletedError
 from oms.messages.commands import Login
 from oms.messages.link import ReplayEvents
 from tests.support.link_venue import NODES
@@ -20,7 +21,7 @@ def start_reader(venue, **changes_by_node):
     return venue.link
 
 
-@pytest.mark.parametrize("arrivals", permutations(NODES), ids="-".join)
+@pytest.mark.parametrize("arrivals", list(permutations(NODES)), ids="-".join)
 @pytest.mark.parametrize("leader", ["n1", None])
 @pytest.mark.parametrize("is_joining", [False, True])
 def test_a_node_that_is_behind_causes_no_replay(venue, arrivals, leader, is_joining):
@@ -65,3 +66,49 @@ def test_a_minority_opens_the_gateway_after_a_second_unless_it_is_joining(venue,
     venue.statuses()
     venue.pass_time(2)
     assert bool(reader.told.directories) is not is_joining
+
+
+def test_followers_that_name_a_leader_are_not_enough(venue):
+    reader = start_reader(venue, n2={"event_seq": 1}, n3={"event_seq": 2})
+    for node_id in reversed(NODES):
+        venue.status(node_id)
+    venue.pass_time(2)
+    assert reader.told.directories
+    assert reader.told.data == b""
+
+
+def miss_events(venue, *, is_past_day):
+    """Return a reader, and the events that it has missed."""
+    changes = {}
+    reader = start_reader(venue, n1=changes)
+    venue.start()
+    missed = venue.apply([Login(1, 4711, 1)], lost=True)
+    changes["events_base"] = venue.engine.event_seq if is_past_day else 0
+    return reader, missed
+
+
+@pytest.mark.parametrize("down", [set(), {"n3"}])
+def test_a_gateway_gives_up_if_no_node_has_the_day_that_it_missed(venue, down):
+    reader, _ = miss_events(venue, is_past_day=True)
+    venue.refusing, venue.down = set(NODES), down
+    venue.statuses()
+    venue.pass_time(3)
+    with pytest.raises(EventsDeletedError, match=f"needs event {reader.events.event_seq + 1},"):
+        venue.pass_time(60)
+
+
+@pytest.mark.parametrize(
+    ("is_past_day", "leader", "down"),
+    [(False, "n1", set()), (True, None, set()), (True, "n1", set(NODES))],
+    ids=["today", "no-leader", "no-response"],
+)
+def test_a_gateway_keeps_waiting_for_events_that_may_still_exist(venue, is_past_day, leader, down):
+    reader, missed = miss_events(venue, is_past_day=is_past_day)
+    venue.refusing, venue.leader = set(NODES), leader
+    venue.statuses()
+    venue.down = down
+    venue.pass_time(120)
+    venue.refusing, venue.down, venue.leader = {"n1", "n2"}, set(), "n1"
+    venue.statuses()
+    venue.pass_time(2)
+    assert reader.told.data == missed
