@@ -160,11 +160,20 @@ class DataFolder:
 
     def configured_election_timeout_ms(self) -> int | None:
         """Return the longest election timeout that a readable `node.toml` on this host sets."""
+        found = [node.election_timeout_ms for node in self._readable_nodes()]
+        return max(filter(None, found), default=None)
+
+    def configured_clock_step_limit_s(self) -> int | None:
+        """Return the highest limit of clock steps that a readable `node.toml` on this host sets."""
+        found = [node.clock_step_limit_s for node in self._readable_nodes()]
+        return max(filter(None, found), default=None)
+
+    def _readable_nodes(self) -> list[NodeSettings]:
         found = []
         for node in self.venue.nodes:
             with contextlib.suppress(SettingsError):
-                found.append(load_node(self, node.node_id).election_timeout_ms)
-        return max(filter(None, found), default=None)
+                found.append(load_node(self, node.node_id))
+        return found
 
     @property
     def election_timeout_ms(self) -> int:

@@ -48,14 +48,17 @@ def make_node(
     """Make a node's folder under another name, then rename it. `nodes`: all addresses, for this
     node the ones on which it listens. `is_joining`: it has no vote until it has caught up.
     `former`: the settings of the node that it replaces. `files`: further files for the folder.
-    The election timeout defaults to that of the other nodes on this host.
+    The election timeout and the limit of clock steps default to those of this host's other nodes.
     """
     home = folder.node_settings(node_id).parent
     if home.exists():
         return
     settings = new_node_settings(folder, node_id, nodes)
-    timeout_ms = election_timeout_ms or folder.configured_election_timeout_ms()
-    settings = msgspec.structs.replace(settings, election_timeout_ms=timeout_ms)
+    settings = msgspec.structs.replace(
+        settings,
+        election_timeout_ms=election_timeout_ms or folder.configured_election_timeout_ms(),
+        clock_step_limit_s=folder.configured_clock_step_limit_s(),
+    )
     if former is not None:
         kept = {name: getattr(former, name) for name in _KEPT}
         settings = msgspec.structs.replace(settings, **kept)

@@ -157,6 +157,19 @@ def _replace_here(data: Path, old: str, new: str) -> None:
         say(f"moved aside: {path}")
     if (data / old).exists():
         say(f"not moved, because it is a mount point: {data / old}")
+    if former is None:
+        _warn_of_unlimited_archive(change)
+
+
+def _warn_of_unlimited_archive(change: Replacement) -> None:
+    """The other nodes' limit is not copied, because a guess must never delete archived days."""
+    limited = [name for name in change.stayers if change.settings_of(name).archive_days]
+    if limited and not change.settings_of(change.new).archive_days:
+        say(
+            f"warning: the settings of {change.old} are lost, so {change.new} keeps all archived"
+            f" days, unlike {', '.join(limited)}; to limit them, set `archive_days` in"
+            f" {change.folder.node_settings(change.new)}"
+        )
 
 
 def _check_majority(folders: list[NodeFolder], node_count: int) -> None:

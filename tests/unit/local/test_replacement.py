@@ -109,6 +109,21 @@ def test_a_node_whose_settings_cannot_be_read_is_replaced(folder: DataFolder) ->
     check(folder)
 
 
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_the_new_node_gets_each_setting_or_a_warning(folder, is_lost):
+    shared = "election_timeout_ms = 900\nclock_step_limit_s = 600\narchive_days = 7"
+    for path in map(folder.node_settings, ("n1", "n2", "n3")):
+        path.write_text(path.read_text().replace("archive_days = 0", shared))
+    if is_lost:
+        shutil.rmtree(folder.path / "n2")
+    done = oms_here("cluster", "replace", "n2", "n4", f"--data={folder.path}", environment={})
+    assert done.returncode == 0, done.stderr
+    new = load_node(open_folder(folder.path), "n4")
+    assert (new.election_timeout_ms, new.clock_step_limit_s) == (900, 600)
+    assert new.archive_days == (0 if is_lost else 7)
+    assert ("n4 keeps all archived days, unlike n1, n3" in done.stderr) is is_lost
+
+
 def test_two_lost_nodes_of_five_are_replaced_one_after_the_other(tmp_path: Path) -> None:
     folder = format_folder(tmp_path / "venue", CONFIG, node_count=5, gateway_count=1)
     for name in ("n2", "n4"):
