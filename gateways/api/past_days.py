@@ -36,6 +36,9 @@ RECHECK_S: Final = 1.0  # Tables without a writer are read for their last event 
 _POLL_S: Final = 0.05
 _T = TypeVar("_T")
 _WRITTEN_TIME: Final = "SELECT time_ns FROM progress"
+_WRITTEN_DATE: Final = """
+SELECT max(trading_date, (SELECT coalesce(max(trading_date), 0) FROM balances)) FROM progress
+"""
 _IS_WHOLE: Final = """
 SELECT trading_date > :date OR (trading_date = 0 AND :date <= (
   SELECT max(trading_date) FROM balances
@@ -234,10 +237,17 @@ class PastDays:
 
     async def can_provide_until(self, time_ns: int) -> bool:
         """Whether the tables have all known events up to this time, or a writer will add them."""
+        return await self._reaches(_WRITTEN_TIME, time_ns)
+
+    async def can_provide_day(self, date: int) -> bool:
+        """Whether the tables are current or have begun this day, or a writer will add it."""
+        return await self._reaches(_WRITTEN_DATE, date)
+
+    async def _reaches(self, end_query: str, wanted: int) -> bool:
         if await self.can_provide(self._event_seq()):
             return True
-        found = await self.try_to_read(lambda db: db.execute(_WRITTEN_TIME).fetchone())
-        return found is not None and time_ns <= found[0]
+        found = await self.try_to_read(lambda db: db.execute(end_query).fetchone())
+        return found is not None and wanted <= found[0]
 
     async def catch_up(self, min_seq: int, *, is_fresh: bool) -> None:
         """Wait until the tables contain the event `min_seq`. With `is_fresh`, also wait a moment

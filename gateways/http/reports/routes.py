@@ -77,6 +77,10 @@ def _route(name: str, report: Report, reader: Reader) -> Route:
             require_role(call.asker, *roles)
         request, venue = _page_request(call, name, report), call.venue
         await venue.past_days.catch_up(call.parameters.min_seq, is_fresh=request.cursor is None)
+        date = 0 if report is TICKET else request.wanted.from_date
+        if date and not await venue.past_days.can_provide_day(date):
+            text = f"day {date} is not in the reporting database, {venue.past_days.why_missing}"
+            raise Refusal("NOT_OFFERED", text)
         user_id = call.asker.user.user_id
         page = await reader.read(venue.past_days, venue.names.directory, user_id, request)
         if report is TICKET and not page.row_count and request.cursor is None:

@@ -63,6 +63,7 @@ ORDER_IDS = {"A1": "1", "B1": "2"}
 def reporting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     """Run a scenario. Nothing writes the database meanwhile, so requests do not wait for that."""
     monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0.0)
+    monkeypatch.setattr(past_days, "RECHECK_S", 0.0)
 
     def run(scenario) -> None:
         async def started(api: ServedApi) -> None:
@@ -339,6 +340,23 @@ def test_a_gateway_without_the_database_says_so() -> None:
         assert "which this gateway does not have" in said.body["detail"]
 
     play(scenario)
+
+
+def test_a_day_after_a_database_that_is_turned_off_is_not_reported_as_empty(reporting):
+    async def scenario(it):
+        it.api.server._service.venue.past_days.is_turned_off = lambda: True
+        date = it.venue.engine.directory().trading_date
+        it.venue.new_day()
+        assert len(await it.rows("AUDIT", f"trades?date={date}")) == 1
+        assert len(await it.rows("AUDIT", "trades")) == 1
+        for field in ("date", "from"):
+            rejection = (await it.get("AUDIT", f"trades?{field}={date + 1}")).body
+            assert rejection["code"] == "NOT_OFFERED"
+            assert "`history` is turned off" in rejection["detail"]
+        it.write()
+        assert await it.rows("AUDIT", f"trades?date={date + 1}") == []
+
+    reporting(scenario)
 
 
 def test_a_database_that_is_behind_states_its_position_and_honors_min_seq(reporting) -> None:
