@@ -106,6 +106,10 @@ def test_the_engines_agree(rules, upgrades):
         assert_no_violation(job)
 
 
+def test_a_triggered_stop_that_waits_for_an_auction_outlasts_a_corrected_price():
+    assert_no_violation(Job("1769612821.pairs.7"))
+
+
 def test_the_checker_imports_no_engine():
     directory = Path(__file__).with_name("checker")
     engines = ("oms.reference", "oms._core")

@@ -195,4 +195,5 @@ def correct_last_price(record, price):
     """A price that is withdrawn before trading resumes triggers no stop order."""
     record.market.set_last(price)
     for order in record.orders.values():
-        order.reached_by = []
+        if not order.is_queued:
+            order.reached_by = []

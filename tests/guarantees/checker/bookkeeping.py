@@ -75,7 +75,7 @@ def _take_terms(record, order, request, event):
         order.protection_price = record.market.band_edge(order.sign) or order.price
     order.stop_price = record.stop_price_in(event)
     order.is_dormant = bool(event.flags & DORMANT)
-    order.reached_by = []
+    order.reached_by, order.is_queued = [], False
     record.orders[order.order_id] = order
     _set_leaves(record, order, event)
 
@@ -156,6 +156,8 @@ def _restated(record, order, event):
         order.prices_seen += (record.market.last, record.market.opposite(order.sign))
     elif event.reason == RestatedReason.ELECTED:
         order.is_triggered = True
+        for other in record.orders.values():
+            other.is_queued |= other.is_waiting and other.is_reached
         order.is_protection = record.covered(order) == order.leaves
         order.limit = order.limit or event.price
     elif event.reason == RestatedReason.SPLIT:

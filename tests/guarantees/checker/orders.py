@@ -54,6 +54,7 @@ class Order:
     position_limit: float = 0  # The loosest one since its quantity was accepted.
     sized_ns: int = 0  # When its quantity was accepted.
     is_dormant: bool = False
+    is_queued: bool = False  # It was triggered together with a stop order that entered first.
     is_triggered: bool = False
     is_protection: bool = False  # At its trigger, it was a stop-loss for its whole quantity.
     is_decremented: bool = False  # Self-trade prevention has reduced it.
