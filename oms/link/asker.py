@@ -47,7 +47,7 @@ class Question:
     is_for_followers: bool
     min_seq: int
     attempts: int = 0
-    rejections: int = 0
+    rejections: int = 0  # Only those of the leader count.
     asked_ns: int = 0
     retry_ns: int = 0
     node_id: str = ""
@@ -154,7 +154,7 @@ class Asker:
         question = self._open.pop(reply.request_id, None) if reply else None
         if reply is None or question is None:
             return
-        if reply.code != ANSWER:
+        if reply.code != ANSWER and question.node_id == self._first_choice():
             question.rejections += 1
         is_used = False
         try:

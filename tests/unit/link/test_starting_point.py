@@ -94,20 +94,20 @@ def test_a_gateway_gives_up_if_no_node_has_the_day_that_it_missed(venue, down):
     venue.statuses()
     venue.pass_time(3)
     with pytest.raises(EventsDeletedError, match=f"needs event {reader.events.event_seq + 1},"):
-        venue.pass_time(60)
+        venue.pass_time(120)
 
 
 @pytest.mark.parametrize(
     ("is_past_day", "leader", "down"),
-    [(False, "n1", set()), (True, None, set()), (True, "n1", set(NODES))],
-    ids=["today", "no-leader", "no-response"],
+    [(False, "n1", set()), (True, None, set()), (True, "n1", {"n1"})],
+    ids=["today", "no-leader", "silent-leader"],
 )
 def test_a_gateway_keeps_waiting_for_events_that_may_still_exist(venue, is_past_day, leader, down):
     reader, missed = miss_events(venue, is_past_day=is_past_day)
     venue.refusing, venue.leader = set(NODES), leader
     venue.statuses()
     venue.down = down
-    venue.pass_time(120)
+    venue.pass_time(240)
     venue.refusing, venue.down, venue.leader = {"n1", "n2"}, set(), "n1"
     venue.statuses()
     venue.pass_time(2)
