@@ -35,10 +35,6 @@ FRESH_WITHIN_S: Final = 2.0  # the longest wait for a writer that runs continuou
 RECHECK_S: Final = 1.0  # Tables without a writer are read for their last event this often.
 _POLL_S: Final = 0.05
 _T = TypeVar("_T")
-_WRITTEN_TIME: Final = "SELECT time_ns FROM progress"
-_WRITTEN_DATE: Final = """
-SELECT max(trading_date, (SELECT coalesce(max(trading_date), 0) FROM balances)) FROM progress
-"""
 _IS_WHOLE: Final = """
 SELECT trading_date > :date OR (trading_date = 0 AND :date <= (
   SELECT max(trading_date) FROM balances
@@ -235,19 +231,20 @@ class PastDays:
         """Whether the tables contain this event, or a writer will add it."""
         return self.is_offered and event_seq <= await self.final_event()
 
-    async def can_provide_until(self, time_ns: int) -> bool:
-        """Whether the tables have all known events up to this time, or a writer will add them."""
-        return await self._reaches(_WRITTEN_TIME, time_ns)
+    async def can_provide_until(self, end: int, read: Callable[[sqlite3.Connection], int]) -> bool:
+        """Whether the tables reach a time or date, or are current, or have a writer.
 
-    async def can_provide_day(self, date: int) -> bool:
-        """Whether the tables are current or have begun this day, or a writer will add it."""
-        return await self._reaches(_WRITTEN_DATE, date)
+        `read` returns their own end, in the same unit. Raises: Refusal.
+        """
 
-    async def _reaches(self, end_query: str, wanted: int) -> bool:
-        if await self.can_provide(self._event_seq()):
-            return True
-        found = await self.try_to_read(lambda db: db.execute(end_query).fetchone())
-        return found is not None and wanted <= found[0]
+        def is_stored() -> bool:
+            with self._reading() as db:
+                return end <= read(db) or event_seq <= stored_trades.last_event_seq(db)
+
+        event_seq = self._event_seq()
+        if self.is_turned_off() and self.exists:
+            return await asyncio.to_thread(is_stored)
+        return self.is_offered
 
     async def catch_up(self, min_seq: int, *, is_fresh: bool) -> None:
         """Wait until the tables contain the event `min_seq`. With `is_fresh`, also wait a moment

@@ -122,10 +122,16 @@ async def _require_named_types(request: DialectRequest, query: _Query, last_ns: 
     """Reject a request that names a type whose rows the reporting database cannot provide."""
     past_days, stored_types = request.call.venue.past_days, query.types & MOVEMENT_TYPES
     is_named = "activity_type" in request.parameters or "activity_types" in request.parameters
-    if is_named and stored_types and not await past_days.can_provide_until(last_ns):
+    if not (is_named and stored_types):
+        return
+    if not await past_days.can_provide_until(last_ns, _stored_until_ns):
         text = f"the activity type {min(stored_types)} requires the reporting database"
-        hint = "; turn it on, or request an earlier `until`" if past_days.exists else ""
+        hint = "; turn it on, or request an earlier period" if past_days.exists else ""
         raise Refusal("NOT_OFFERED", f"{text}, {past_days.why_missing}{hint}")
+
+
+def _stored_until_ns(db: sqlite3.Connection) -> int:
+    return int(db.execute("SELECT coalesce(max(time_ns), 0) FROM progress").fetchone()[0])
 
 
 async def _list_activities(request: DialectRequest) -> object:

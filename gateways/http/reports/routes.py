@@ -18,12 +18,14 @@ from oms.gateways.http.reports import contract
 from oms.gateways.http.reports.cursors import mark_of, read_cursor
 from oms.gateways.http.reports.reading import PageRead, PageRequest, Reader
 from oms.history.reports import (
+    PROCESSES,
     REPORTS,
     STATEMENT,
     TICKET,
     Audience,
     Report,
     Selection,
+    default_date,
     order_selection,
 )
 
@@ -77,10 +79,7 @@ def _route(name: str, report: Report, reader: Reader) -> Route:
             require_role(call.asker, *roles)
         request, venue = _page_request(call, name, report), call.venue
         await venue.past_days.catch_up(call.parameters.min_seq, is_fresh=request.cursor is None)
-        date = 0 if report is TICKET else request.wanted.from_date
-        if date and not await venue.past_days.can_provide_day(date):
-            text = f"day {date} is not in the reporting database, {venue.past_days.why_missing}"
-            raise Refusal("NOT_OFFERED", text)
+        await _require_stored_days(call, report, request.wanted)
         user_id = call.asker.user.user_id
         page = await reader.read(venue.past_days, venue.names.directory, user_id, request)
         if report is TICKET and not page.row_count and request.cursor is None:
@@ -96,6 +95,17 @@ def _route(name: str, report: Report, reader: Reader) -> Route:
         parameters=contract.parameters_type(name, report), problems=_PROBLEMS, roles=roles,
         text_types=(_CSV,),
     )  # fmt: skip
+
+
+async def _require_stored_days(call: Call, report: Report, wanted: Selection) -> None:
+    """Reject a request for trading days that no process will add to the database."""
+    if report is TICKET or report is PROCESSES or not (wanted.from_date or wanted.to_date):
+        return
+    past_days, today = call.venue.past_days, call.venue.trading_date
+    date = min(wanted.to_date or today, today)
+    if not await past_days.can_provide_until(date, lambda db: default_date(db, report)):
+        text = f"day {date} is not in the reporting database, {past_days.why_missing}"
+        raise Refusal("NOT_OFFERED", f"{text}; turn it on, or request an earlier period")
 
 
 def _page_request(call: Call, name: str, report: Report) -> PageRequest:

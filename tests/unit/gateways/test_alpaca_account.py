@@ -225,8 +225,6 @@ def test_movements_of_cash_and_shares_are_activities(tmp_path):
 
 
 def test_deposits_beyond_a_database_that_is_turned_off_are_rejected(tmp_path, monkeypatch):
-    monkeypatch.setattr(past_days, "RECHECK_S", 0)
-
     async def scenario(served):
         bot, path = AlpacaTrader(served), "/account/activities/CSD"
         after = (await bot.enter(limit_price=99))["submitted_at"]

@@ -63,7 +63,6 @@ ORDER_IDS = {"A1": "1", "B1": "2"}
 def reporting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     """Run a scenario. Nothing writes the database meanwhile, so requests do not wait for that."""
     monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0.0)
-    monkeypatch.setattr(past_days, "RECHECK_S", 0.0)
 
     def run(scenario) -> None:
         async def started(api: ServedApi) -> None:
@@ -349,8 +348,9 @@ def test_a_day_after_a_database_that_is_turned_off_is_not_reported_as_empty(repo
         it.venue.new_day()
         assert len(await it.rows("AUDIT", f"trades?date={date}")) == 1
         assert len(await it.rows("AUDIT", "trades")) == 1
-        for field in ("date", "from"):
-            rejection = (await it.get("AUDIT", f"trades?{field}={date + 1}")).body
+        assert await it.rows("AUDIT", f"processes?date={date + 1}") == []
+        for period in (f"date={date + 1}", f"from={date}", f"from={date}&to=2099-01-01"):
+            rejection = (await it.get("AUDIT", f"trades?{period}")).body
             assert rejection["code"] == "NOT_OFFERED"
             assert "`history` is turned off" in rejection["detail"]
         it.write()
