@@ -17,6 +17,7 @@ def start_reader(venue, **changes_by_node):
     """Start a reader, for which some nodes publish a changed status."""
     status_of = venue.status_of
     venue.status_of = lambda node: replace(status_of(node), **changes_by_node.get(node, {}))
+    venue.requests.clear()  # The fixture has already started a gateway of its own.
     venue.link = Reader(venue)
     return venue.link
 
@@ -62,6 +63,7 @@ def test_a_minority_opens_the_gateway_after_a_second_unless_it_is_joining(venue,
     venue.pass_time(0.8)
     venue.statuses()
     assert not reader.told.directories
+    assert not venue.requests
     venue.pass_time(0.3)
     venue.statuses()
     venue.pass_time(2)
