@@ -256,8 +256,8 @@ class Client(Requesting[BlockingOrder, BlockingLink]):
             The `Account`, which includes the effects of all earlier requests.
 
         Raises:
-            AccountUnavailable: The user may not read the account, or the gateway has release 0.34.3
-                or earlier.
+            AccountUnavailable: The user may not read the account, or the gateway is too old to
+                report accounts.
             ConnectionLost: No response arrived in time, or the client cannot reconnect.
             SessionClosed: The client is closed.
         """

@@ -114,7 +114,7 @@ class Order:
         leaves_qty: The open quantity.
         reject_reason: The OUCH reject code, or 0 if the order was not rejected.
         exact_reason: The `RejectReason` for which the venue rejected or canceled the order, or
-            None. A gateway of release 0.34.3 or earlier does not always report it.
+            None.
         why: A description of why the order ended without being filled, or "".
         original: The order that this order replaces, or None.
         is_amendment: Whether this client's `amend` has created the order.

@@ -230,8 +230,8 @@ class Requesting(ABC, Generic[_Order, _Link]):
         """Send a request to change only the named attributes of an order, without waiting.
 
         Unlike `replace`, it keeps the other attributes, the expiry time and `cl_ord_id`. The order
-        loses its time priority, which a reduction with `cancel` keeps. From rule version 11 on, the
-        venue takes the other values from the order at the moment of the change.
+        loses its time priority, which a reduction with `cancel` keeps. The venue takes the other
+        values from the order at the moment of the change.
 
         Args:
             order: The order to change. If it has been amended, the request applies to its newest
@@ -244,7 +244,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
 
         Returns:
             The replacement, as for `replace`. If the venue rejects it, the original order is
-            unchanged. A gateway of release 0.34.3 or earlier treats the rejection as for `replace`.
+            unchanged.
 
         Raises:
             ValueError: An argument is invalid or unknown, or nothing is named. Nothing was sent.
@@ -304,8 +304,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
         """List the orders that can still be filled, according to the events received so far.
 
         The OUCH orders of the user's earlier clients and of earlier trading days are included,
-        whatever `from_seq` is. Unless `from_seq` is 1, a gateway of release 0.35.0 or earlier can
-        omit the orders that were entered before this client's first message.
+        whatever `from_seq` is.
 
         Returns:
             The orders in state PENDING or LIVE, oldest first.

@@ -100,7 +100,7 @@ class Trader(Member):
             stop_loss: The stop price of the stop-loss leg in units of 0.0001, or 0 for none.
 
         Raises:
-            ValueError: Neither leg has a price, or the market's rule version is below 9.
+            ValueError: Neither leg has a price, or the market's rule version has no linked orders.
         """
         if not (take_profit or stop_loss):
             raise ValueError("a bracket needs take_profit, stop_loss or both")
@@ -122,7 +122,7 @@ class Trader(Member):
             stop_loss: The stop price of the stop order in units of 0.0001.
 
         Raises:
-            ValueError: A price is 0, or the market's rule version is below 9.
+            ValueError: A price is 0, or the market's rule version has no linked orders.
         """
         if not (take_profit and stop_loss):
             raise ValueError("a one-cancels-other pair needs both take_profit and stop_loss")
