@@ -11,7 +11,8 @@ import pytest
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = (ROOT / "docs" / "fix-testing.md").read_text(encoding="utf-8")
+PAGES = ("fix-testing.md", "reference/fix-test-settings.md", "reference/fix-example-engine.md")
+TEXT = "\n".join((ROOT / "docs" / name).read_text(encoding="utf-8") for name in PAGES)
 SAVE_SETTINGS = """
 from pathlib import Path
 
@@ -24,7 +25,7 @@ def test_save_settings(venue_fix):
 
 
 def blocks(language: str) -> list[str]:
-    return re.findall(rf"^```{language}\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
+    return re.findall(rf"^```{language}\n(.*?)^```$", TEXT, re.DOTALL | re.MULTILINE)
 
 
 def test_the_examples_pass_and_print_what_the_page_shows(tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""The schema explains each column; docs/reports.md names the views, and columns of reports."""
+"""The schema explains each column; the manual names the views, and columns of reports."""
 
 import re
 import sqlite3
@@ -10,6 +10,7 @@ from oms.history.reports import REPORTS
 
 SCHEMA = files("oms.history").joinpath("schema.sql").read_text("utf-8")
 PAGE = Path("docs/reports.md").read_text("utf-8")
+CONTENTS = Path("docs/reference/report-contents.md").read_text("utf-8")
 MADE = re.compile(
     r"^-- (?P<words>[^\n]+)\nCREATE (?:TABLE|VIEW) (?P<name>\w+) \(\n(?P<columns>.*?)^\)",
     re.MULTILINE | re.DOTALL,
@@ -44,7 +45,7 @@ def test_the_page_names_views_that_there_are() -> None:
 
 
 def test_the_page_explains_columns_that_there_are() -> None:
-    section = PAGE.partition("\n## Columns\n")[2].partition("\n## ")[0]
+    section = CONTENTS.partition("\n## Columns\n")[2].partition("\n## ")[0]
     rows = re.findall(r"^\* (`.+?): ", section, re.MULTILINE)
     explained = set(re.findall(r"`([a-z_]+)`", " ".join(rows)))
     explained -= {"bid_depth", "ask_depth"}  # of `book`, which has no table

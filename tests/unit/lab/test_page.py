@@ -9,8 +9,19 @@ import pytest
 
 from tests.support.page_examples import ROOT, check_examples, sections
 
-SECTIONS = sections("lab.md") | sections("backtesting.md") | sections("position-errors.md")
-SECTIONS |= sections("sweeps.md")
+PAGES = [
+    "backtest-client.md",
+    "backtest-speed.md",
+    "backtesting.md",
+    "explaining-orders.md",
+    "gymnasium.md",
+    "lab.md",
+    "position-errors.md",
+    "reference/backtest-instruments.md",
+    "reference/backtest-results.md",
+    "sweeps.md",
+]
+SECTIONS = {title: text for page in PAGES for title, text in sections(page).items()}
 del SECTIONS["Run on a cluster"]  # tests/integration/test_dask_sweep.py runs this example.
 CHART = "Draw a chart"
 
@@ -27,6 +38,11 @@ def test_the_chart_of_the_page_is_drawn(tmp_path):
     fills = [one.get("class") for one in drawn.iter("{http://www.w3.org/2000/svg}circle")]
     assert {"buy", "sell"} == set(fills)
     assert "0:00" in "".join(drawn.itertext())
+
+
+def test_no_section_hides_one_with_the_same_title():
+    titles = [title for page in PAGES for title in sections(page)]
+    assert len(titles) == len(set(titles))
 
 
 def test_no_backtest_of_the_page_is_without_fills():
