@@ -11,8 +11,8 @@ import pytest
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = ("fix-testing.md", "reference/fix-test-settings.md", "reference/fix-example-engine.md")
-TEXT = "\n".join((ROOT / "docs" / name).read_text(encoding="utf-8") for name in PAGES)
+PAGES = ("fix-testing", "reference/fix-test-settings", "reference/fix-example-engine")
+TEXT = "\n".join((ROOT / "docs" / f"{name}.md").read_text(encoding="utf-8") for name in PAGES)
 SAVE_SETTINGS = """
 from pathlib import Path
 

@@ -10,18 +10,18 @@ import pytest
 from tests.support.page_examples import ROOT, check_examples, sections
 
 PAGES = [
-    "backtest-client.md",
-    "backtest-speed.md",
-    "backtesting.md",
-    "explaining-orders.md",
-    "gymnasium.md",
-    "lab.md",
-    "position-errors.md",
-    "reference/backtest-instruments.md",
-    "reference/backtest-results.md",
-    "sweeps.md",
+    "backtest-client",
+    "backtest-speed",
+    "backtesting",
+    "explaining-orders",
+    "gymnasium",
+    "lab",
+    "position-errors",
+    "reference/backtest-instruments",
+    "reference/backtest-results",
+    "sweeps",
 ]
-SECTIONS = {title: text for page in PAGES for title, text in sections(page).items()}
+SECTIONS = {title: text for page in PAGES for title, text in sections(f"{page}.md").items()}
 del SECTIONS["Run on a cluster"]  # tests/integration/test_dask_sweep.py runs this example.
 CHART = "Draw a chart"
 
@@ -41,7 +41,7 @@ def test_the_chart_of_the_page_is_drawn(tmp_path):
 
 
 def test_no_section_hides_one_with_the_same_title():
-    titles = [title for page in PAGES for title in sections(page)]
+    titles = [title for page in PAGES for title in sections(f"{page}.md")]
     assert len(titles) == len(set(titles))
 
 
