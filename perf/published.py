@@ -1,7 +1,7 @@
 """The commands of `make benchmarks`, with the most important first.
 
-run_benchmarks.py runs them. perf/README.md has their figures, and quotes each command. `$WORK` is a
-directory for generated inputs, and every other variable is a recording.
+run_benchmarks.py runs them. perf/README.md and perf/results.md have their figures, and quote each
+command. `$WORK` is a directory for generated inputs, and every other variable is a recording.
 """
 
 from typing import Final, NamedTuple

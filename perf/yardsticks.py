@@ -2,7 +2,7 @@
 
 A time in nanoseconds says as much about the processor as about the product. The benchmarks
 therefore divide their times by these yardsticks before they compare them with a target.
-perf/README.md, Targets, explains the reference host.
+perf/running.md, Targets, explains the reference host.
 """
 
 import csv

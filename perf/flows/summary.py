@@ -14,7 +14,7 @@ from perf.flows.catalog import FLOWS, HISTORY_RATIO_MAX, plain_of
 Rounds = Mapping[str, Sequence[Run]]  # The rounds of one build, by flow.
 
 PROCESSES: Final = ("gateway", "leader", "history", "venue")
-TIE_RATIO_MAX: Final = 1.15  # perf/README.md, Interpreting the figures
+TIE_RATIO_MAX: Final = 1.15  # perf/running.md, Interpreting the figures
 LAG_RATE: Final = 20_000
 LAG_RATE_SHARE_MIN: Final = 0.95
 CATCH_UP_S_MAX: Final = 1.0
