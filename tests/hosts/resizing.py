@@ -1,4 +1,4 @@
-"""Resizes a venue on loopback hosts as docs/machines.md describes, by the printed commands."""
+"""Resizes a venue on loopback hosts by the printed commands (docs/changing-nodes.md)."""
 
 import shutil
 

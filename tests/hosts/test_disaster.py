@@ -1,4 +1,4 @@
-"""Three hosts lose two disks under load, and the venue is restored by docs/backup.md."""
+"""Three hosts lose two disks under load, and the venue is restored as the manual describes."""
 
 import json
 import re
@@ -19,7 +19,7 @@ from tests.hosts.test_machines import (
 from tests.support.booted_machine import PYTHON
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(900)]
-PAGE = "backup.md"
+PAGE = "disaster-recovery.md"
 
 
 def start_traders(venue):
@@ -59,7 +59,7 @@ def test_two_lost_disks_cost_no_acknowledged_order(machines):  # noqa: F811
     program = venue.operator.root / "opt/quorate/bin/oms"  # An installation has this file.
     program.write_text(f'#!/bin/sh\nexec {PYTHON} -m oms.cli.main "$@"\n')
     program.chmod(0o755)
-    venue.follow("Continuous backup", PAGE)
+    venue.follow("Continuous backup", "backup.md")
     venue.until_traded("a continuous backup")
     venue.operator.type("oms cluster transfer n1")
     lose_disk(first)

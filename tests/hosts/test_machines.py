@@ -240,7 +240,7 @@ def test_three_machines_trade_whatever_breaks(
     with venue.broken("a disk lost"):
         lost = venue.nodes[2]
         lost.call("systemctl stop quorate.target; rm -r /var/lib/quorate")
-        venue.follow("Replace a lost host")
+        venue.follow("Replace a lost host", "changing-nodes.md")
         venue.until_traded("another node in the place of a lost one")
         venue.operator.call(f"cd /srv; oms cluster transfer n4 {OPERATOR}")
         assert venue.leader() is lost

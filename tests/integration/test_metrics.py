@@ -32,7 +32,8 @@ pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
 
 PATIENCE_S = 30.0
 MONITORING = Path(__file__).parents[2] / "config" / "monitoring"
-PAGE = MONITORING.parents[1] / "docs" / "monitoring.md"
+PAGE = MONITORING.parents[1] / "docs" / "reference" / "metrics.md"
+GUIDE = MONITORING.parents[1] / "docs" / "monitoring.md"
 NAMES = {one.name for one in named(("binary", *new_venues_others()))}
 NAMES |= {"n1", "n2", "n3", "history", "timetable"}
 ALWAYS = 'weekdays = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"]\n'
@@ -128,7 +129,7 @@ def test_each_metric_says_what_it_counts_and_the_manual_names_no_other(addresses
     shown = "".join(get(address, "/metrics")[1] for address in addresses.values())
     there = set(re.findall(r"^# TYPE (\w+)", shown, re.MULTILINE))
     assert there == set(re.findall(r"^# HELP (\w+) \w", shown, re.MULTILINE))
-    page = PAGE.read_text(encoding="utf-8").partition("\n## Metrics\n")[2].partition("\n## ")[0]
+    page = PAGE.read_text(encoding="utf-8") + GUIDE.read_text(encoding="utf-8")
     described = set(re.findall(r"`((?:quorate|process)_\w+)`", page))
     assert described
     assert described <= there

@@ -1,4 +1,4 @@
-"""The procedures and commands of administration.md, logs.md, reports.md and configuration.md.
+"""The procedures and commands of the pages on administration, logs, reports and configuration.
 
 The tests share one venue and run in this order. Corporate actions have their own file.
 """
@@ -20,7 +20,27 @@ from tests.support.operated_venue import ANSWER_S, SYMBOL, operated_venue
 from tests.support.procedures import ROOT, all_procedures, in_text
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
-PAGES = ("logs", "reports", "administration", "configuration")
+PAGES = (
+    "logs",
+    "reports",
+    "reference/report-contents",
+    "reference/report-requests",
+    "reference/report-database",
+    "administration",
+    "members",
+    "risk",
+    "instruments",
+    "corporate-actions",
+    "reference/admin-operations",
+    "reference/risk-controls",
+    "reference/trader-import",
+    "trading-days",
+    "reference/trading-schedule",
+    "configuration",
+    "reference/test-venue-reset",
+    "reference/timeouts",
+    "reference/capacities",
+)
 TOML_BLOCK = re.compile(r"^ *```toml\n(.+?)^ *```", re.MULTILINE | re.DOTALL)
 NAME_ONLY = re.compile(r"oms( [a-z][a-z-]*)+")
 NOT_RUN = {  # These would reset the venue, or are named without the options they need.
@@ -188,7 +208,7 @@ def test_every_command_in_the_running_text_succeeds(venue, tmp_path):
     """A command that is only named, without its required arguments, must have a help page."""
     venue.trade()
     schedule = tmp_path / "week.toml"
-    schedule.write_text(TOML_BLOCK.search(page("administration"))[1])
+    schedule.write_text(TOML_BLOCK.search(page("trading-days"))[1])
     words = {
         "COMMAND": "kill",
         "SESSION": "GUEST",

@@ -1,4 +1,4 @@
-"""What becomes of instruments and their holders: procedures of docs/administration.md."""
+"""What becomes of instruments and their holders: procedures of docs/corporate-actions.md."""
 
 import time
 from contextlib import closing

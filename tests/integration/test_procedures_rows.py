@@ -11,12 +11,25 @@ from tests.support.operated_venue import operated_venue
 from tests.support.procedures import ROOT, in_text, read_page
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
-PAGES = ("operating.md", "monitoring.md", "upgrades.md", "security.md")
+PAGES = (
+    "operating",
+    "reference/processes",
+    "reference/data-directory",
+    "monitoring",
+    "reference/health",
+    "reference/metrics",
+    "upgrades",
+    "releases/compatibility",
+    "security",
+    "reference/tls",
+    "reference/credentials",
+)
 ELSEWHERE = {  # which test types it, and with which words
     "oms up --robots": ("integration/test_up_down.py", '"up", "--robots"'),
     "oms up --pin": ("integration/test_pinning.py", '"up", "--pin"'),
     "oms install-systemd": ("integration/test_systemd.py", "oms install-systemd --data"),
     "oms admin rules 7": ("hosts/test_older_folder.py", '"admin", "rules", "7"'),
+    "oms cluster resize": ("integration/test_resize.py", '"cluster", "resize"'),
     "oms down history": ("integration/test_upgrade.py", '"down", "history"'),
 }
 STOPPING = {"oms down", "oms down n2", "oms down --now"}
@@ -24,7 +37,7 @@ STOPPING = {"oms down", "oms down n2", "oms down --now"}
 
 def test_every_command_of_the_text_does_what_it_should(tmp_path):
     """A command that is named without its required arguments must have a help page."""
-    commands = in_text("\n".join(map(read_page, PAGES)), "oms")
+    commands = in_text("\n".join(read_page(f"{name}.md") for name in PAGES), "oms")
     with operated_venue(tmp_path) as venue:
         for command in commands:
             if command in ELSEWHERE:

@@ -1,4 +1,4 @@
-"""The copy commands that `oms cluster replace` prints are those of docs/machines.md."""
+"""The copy commands that `oms cluster replace` prints are those of docs/changing-nodes.md."""
 
 import re
 from pathlib import Path
@@ -17,7 +17,8 @@ def made(*hosts: str) -> NewFolder:
 
 
 def test_the_lines_are_those_of_the_page() -> None:
-    page = (ROOT / "docs/machines.md").read_text("utf-8").partition("# Replace a lost host\n")[2]
+    text = (ROOT / "docs/changing-nodes.md").read_text("utf-8")
+    page = text.partition("# Replace a lost host\n")[2]
     block = page.partition("oms cluster replace n3 n4\n")[2].partition("\n## ")[0]
     wanted = re.findall(r"^ *operator\$ (.+)$", block, re.MULTILINE)
     said = copies(Path("site/operator"), made("host1", "host3")._replace(told=[]))

@@ -27,7 +27,7 @@ def test_alerts(words: tuple[str, ...]) -> None:
 
 
 def test_the_manuals_query_gives_the_share_of_the_general_path(tmp_path):
-    page = (HERE.parents[2] / "docs" / "monitoring.md").read_text("utf-8")
+    page = (HERE.parents[2] / "docs" / "reference" / "metrics.md").read_text("utf-8")
     [query] = re.findall(r"```promql\n(.*?)```", page, re.DOTALL)
     series = [
         {"series": f'quorate_gateway_orders_total{{job="f1", path="{path}"}}', "values": values}

@@ -64,7 +64,7 @@ def test_a_file_that_is_not_there_is_refused(tmp_path: Path) -> None:
 
 def test_the_manuals_example_is_one(tmp_path: Path) -> None:
     section = (
-        (ROOT / "docs/administration.md")
+        (ROOT / "docs/trading-days.md")
         .read_text(encoding="utf-8")
         .partition("\n## Trading schedule\n")[2]
     )
