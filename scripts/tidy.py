@@ -12,7 +12,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parent.parent))  # `scripts` is no package that is installed
 
-from scripts.house_rules import documents, files, folders, layers, wording
+from scripts.house_rules import documents, files, folders, layers, releases, wording
 from scripts.house_rules.findings import Finding
 from scripts.house_rules.sources import Source, read_sources
 
@@ -37,8 +37,9 @@ def check_source(source: Source, table: folders.Table) -> list[Finding]:
 
 def check_documents(root: Path) -> list[Finding]:
     """The rules of documents, over all of them."""
-    found: list[Finding] = []
-    for path, text in documents.read_documents(root).items():
+    pages = documents.read_documents(root)
+    found = list(releases.check_releases(pages))
+    for path, text in pages.items():
         found += documents.check_links(path, text, root)
         found += documents.check_numbered(path, text)
         found += documents.check_diary(path, text)

@@ -13,7 +13,7 @@ from scripts.house_rules.sources import Source
 
 LINK = re.compile(r"\[[^\]]*\]\((?!https?://|mailto:)([^)#\s]*)(?:#([^)\s]+))?[^)]*\)")
 # `docs/client.md`, and behind a comma the heading or rule that is meant, as far as the line has it.
-MENTION = re.compile(r"(?<![\w/.])((?:[a-z_]+/)+\w+\.md|[A-Z]+\.md)(?:, ([A-Z][^\"')(:;,.]*))?")
+MENTION = re.compile(r"(?<![\w/.])((?:[a-z_]+/)+[\w-]+\.md|[A-Z]+\.md)(?:, ([A-Z][^\"')(:;,.]*))?")
 HEADING = re.compile(r"^(?:#{1,6} |(?:\d+\. |\* )?\*\*)([^*\n]+)", re.MULTILINE)
 CODE = re.compile(r"```.*?```|`[^`\n]*`|^(?: {4}|\t)[^\n]*", re.MULTILINE | re.DOTALL)
 # References that a reader cannot follow: numbers of decisions, rules and papers that are not here.
@@ -24,7 +24,7 @@ DIARY = re.compile(
     r"\b20\d\d-\d\d-\d\d\b|\b(?:no longer|previously|formerly|used to be)\b|\(before, \d",
     re.IGNORECASE,
 )
-DATED = ("CHANGELOG.md",)  # Only the changelog describes earlier releases.
+DATED = ("CHANGELOG.md", "docs/releases/")  # Only these pages describe earlier releases.
 
 
 def read_documents(root: Path) -> dict[str, str]:
@@ -55,10 +55,14 @@ def check_diary(path: str, text: str) -> Iterator[Finding]:
     """Documents say how things are; how they were is in git. Examples may have dates."""
     if path.startswith(DATED):
         return
-    plain = CODE.sub(lambda match: "\n" * match[0].count("\n"), text)
-    for number, line in enumerate(plain.splitlines(), 1):
+    for number, line in enumerate(without_code(text).splitlines(), 1):
         for found in DIARY.finditer(line):
             yield finding(path, number, "diary", name=found[0])
+
+
+def without_code(text: str) -> str:
+    """Remove a page's code blocks and code spans, and keep its line numbers."""
+    return CODE.sub(lambda match: "\n" * match[0].count("\n"), text)
 
 
 def check_mentions(source: Source, documents: Mapping[str, str]) -> Iterator[Finding]:

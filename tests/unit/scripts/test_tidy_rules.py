@@ -177,6 +177,12 @@ def test_a_reference_by_number_is_found(line: str) -> None:
     assert [one.rule for one in documents.check_numbered("oms/a.py", line)] == ["numbered"]
 
 
+def test_a_citation_of_a_page_with_a_hyphen_is_checked() -> None:
+    source = Source("oms/a.py", "# docs/a-b.md, Here\n# docs/a-b.md, Gone\n# docs/c-d.md\n")
+    found = documents.check_mentions(source, {"docs/a-b.md": "## Here\n"})
+    assert [(one.line, one.rule) for one in found] == [(2, "headings"), (3, "links")]
+
+
 def test_a_diary_is_found() -> None:
     """What was measured on which day belongs in git; an example may have any day."""
     text = "It took 5 s (2026-01-05).\nIt is no longer slow.\n`oms log --day 2026-01-05`\n"
