@@ -88,7 +88,8 @@ def _fields(report, *, is_named):
     if not is_named:
         if report.get(b"58", b"").startswith(b"DIVIDEND") and report[b"150"] == b"D":
             fields |= {"price": _amount(report, b"44"), "stop_price": _amount(report, b"99")}
-            if report[b"40"] == b"P":  # A trailing stop's price moves without a report.
+            # An if-touched order can lack OrdType (docs/protocols/fix.md).
+            if report.get(b"40") == b"P":  # A trailing stop's price moves without a report.
                 del fields["stop_price"]
         return fields
     fields |= {

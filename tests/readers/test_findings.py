@@ -258,6 +258,28 @@ FINDINGS = {
         bob sell 1 AAPL @ 5.00 #4
         carol mass cancel named c5 symbol=AAPL by=binance
     """,
+    "FIX restates an if-touched order for a dividend, without an OrdType": """
+        alice buy 12 AAPL @ 10.03 #1 stop=9.99 trigger=touched
+        admin phase AAPL CLOSED
+        admin pays AAPL 0.123456 key=1
+    """,
+    "Alpaca's adjusted volume has today's unit, although the unit was once smaller": """
+        alice buy 10 AAPL @ 9.96 #1
+        bob sell 10 AAPL @ 9.96 #2
+        admin phase AAPL HALTED
+        admin scales AAPL price=3 quantity=1
+        admin scales AAPL price=4 quantity=0
+        admin splits AAPL 2:3
+    """,
+    "oms why names a volatility auction that began after the order's last event": """
+        alice buy 10 AAPL @ 9.90 #1
+        admin phase AAPL VOLATILITY_AUCTION
+    """,
+    "oms why omits a volatility auction that ended after the order's last event": """
+        admin phase AAPL VOLATILITY_AUCTION
+        alice buy 10 AAPL @ 9.90 #1
+        admin phase AAPL CONTINUOUS
+    """,
 }
 
 

@@ -139,6 +139,7 @@ async def _read_trades(request: DialectRequest, symbol: str, page: _Page) -> _Ro
 
 async def _read_bars(request: DialectRequest, symbol: str, page: _Page) -> _Rows:
     since_ns, until_ns = _from_position(page, page.since_ns, page.until_ns)
+    for_splits = _is_adjusted_for(request, "split")
     candles = await history.candles(
         request,
         symbol,
@@ -147,13 +148,13 @@ async def _read_bars(request: DialectRequest, symbol: str, page: _Page) -> _Rows
         since_ns=since_ns,
         until_ns=until_ns,
         newest_first=page.newest_first,
-        for_splits=_is_adjusted_for(request, "split"),
+        for_splits=for_splits,
         for_dividends=_is_adjusted_for(request, "dividend"),
     )
+    if not for_splits:
+        return [(candle.start_ns, bar_row(candle)) for candle in candles]
     # An adjustment leaves fractions of the instrument's unit, and typed SDKs need whole shares.
-    view = request.call.venue.instrument(symbol)
-    earlier = request.call.venue.recovery.scales.periods(view.instrument_id)
-    digits = max([view.quantity_scale, *(one.quantity_scale for one in earlier)])
+    digits = request.call.venue.instrument(symbol).quantity_scale
     return [
         (candle.start_ns, bar_row(candle) | {"v": size(round(candle.qty, digits))})
         for candle in candles

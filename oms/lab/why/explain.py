@@ -95,7 +95,7 @@ def explain(
     elif order.is_over and order.order_qty <= order.traded:
         why.became = "ended by a replace whose total quantity was already filled"
     else:
-        why.follow_order(replay)
+        why.follow_order(replay, directory)
     return why
 
 
@@ -220,9 +220,12 @@ class Why:
     def _add_line(self, time_ns: int, what: str) -> None:
         self.lines.append((self._clock.text(time_ns, decimals=3), what))
 
-    def follow_order(self, replay: Replay) -> None:
+    def follow_order(self, replay: Replay, final: Directory) -> None:
         """Follow the order from its entry, which `replay` has just applied, to its end or the
         log's. If it was not filled, try other prices.
+
+        `final` is the directory at the end of the log. A replay may skip the last entries if they
+        do not concern the order, so its engine does not have that state.
 
         :meta private:
         """
@@ -259,10 +262,7 @@ class Why:
         traded = f"{self._quantity(self._qty - self._left)} filled"
         if is_open:
             end, took = f"still open{' and dormant' * self._is_dormant}", "at the end of the log"
-            if (
-                engine.directory().instruments[order.instrument_id - 1].phase
-                == Phase.VOLATILITY_AUCTION
-            ):
+            if final.instruments[order.instrument_id - 1].phase == Phase.VOLATILITY_AUCTION:
                 took += ", where the price band has paused trading for a volatility auction"
         text = f"{traded if self._left < self._qty else 'not filled'}, {end}"
         self.became = text if end == _IOC_CANCELED else f"{text} {took}"
