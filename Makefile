@@ -57,7 +57,7 @@ mutants: build ## Run the mutation tests, which check that deliberate bugs are d
 	$(PY) -m tests.mutants
 
 replay: ## Repeat a randomized test run: make replay SEED=123 [TESTS=tests/properties]
-	@scripts/test --hypothesis-seed=$(SEED) $(or $(TESTS),tests/properties)
+	@QUORATE_SEED=$(or $(SEED),$(error SEED is required)) scripts/test $(or $(TESTS),tests/properties)
 
 docs: build ## Check the manual's links, and build it as a site in build/site
 	$(PY) scripts/tidy.py --documents

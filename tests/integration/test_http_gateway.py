@@ -218,15 +218,15 @@ def test_small_clock_skew_is_accepted_and_large_skew_is_reported(running):
 def test_an_idle_stream_sends_its_last_sequence_number_every_second(running):
     """A client must be able to tell an idle stream from one that has stopped.
 
-    Reported in https://github.com/alpacahq/alpaca-py/issues/740.
+    Reported in https://github.com/alpacahq/alpaca-py/issues/740. The interval is tested in virtual
+    time, by `test_stream_heartbeats.py`.
     """
     url = running.urls[0].replace("http", "ws", 1) + "/v1/stream"
     heartbeats = []
     with connect(url, additional_headers={"Authorization": f"Bearer {running.token}"}) as stream:
         stream.send(json.dumps({"op": "subscribe", "channel": "orders", "account": "GST"}))
-        deadline_s = time.monotonic() + 5
         while len(heartbeats) < 4:
-            message = json.loads(stream.recv(timeout=max(0, deadline_s - time.monotonic())))
+            message = json.loads(stream.recv(timeout=60))
             if message["type"] == "heartbeat":
                 heartbeats.append(message)
     # The first heartbeat may precede the subscription.

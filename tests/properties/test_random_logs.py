@@ -45,7 +45,7 @@ MUST_HAPPEN_WITH_NAMES = (
 
 
 @pytest.mark.property
-@pytest.mark.parametrize("seed", ["1", "2", "3", "4", FRESH_SEED])
+@pytest.mark.parametrize("seed", ["1", "2", "3", "4", pytest.param(FRESH_SEED, id="run")])
 def test_core_does_what_the_oracle_does(seed: str) -> None:
     """Two implementations of the rules by different hands agree on every byte."""
     print(f"seed {seed}")

@@ -2,6 +2,7 @@
 
 import argparse
 import itertools
+import math
 import sys
 import time
 from collections import defaultdict
@@ -14,7 +15,7 @@ from tests.readers.run import play_lines, play_seed
 
 def main():
     parser = argparse.ArgumentParser(prog="python -m tests.readers", description=__doc__)
-    parser.add_argument("--minutes", type=float, default=1, help="Time to run (default: 1).")
+    parser.add_argument("--minutes", type=float, help="Time to run (default: 1, without --seeds).")
     parser.add_argument("--start", type=int, default=1, help="First seed (default: 1).")
     parser.add_argument("--seeds", type=int, help="Stop after this number of seeds.")
     parser.add_argument("--file", type=Path, help="Play the lines of this file instead of seeds.")
@@ -24,7 +25,10 @@ def main():
         print(result.message or "All readers agree with the engine.")
         return bool(result.kind)
     failures, produced, count = defaultdict(list), set(), 0
-    deadline = time.monotonic() + options.minutes * 60
+    minutes = options.minutes
+    if minutes is None:
+        minutes = 1 if options.seeds is None else math.inf
+    deadline = time.monotonic() + minutes * 60
     for seed in itertools.islice(itertools.count(options.start), options.seeds):
         if time.monotonic() > deadline:
             break

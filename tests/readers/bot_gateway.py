@@ -7,6 +7,7 @@ They also see orders that were entered by other protocols.
 import asyncio
 import contextlib
 import json
+import selectors
 from types import SimpleNamespace
 from unittest import mock
 
@@ -32,13 +33,29 @@ class DatabaseBehind(Disagreement):
     """A query was rejected because the reporting database has not caught up."""
 
 
-class SkippingLoop(asyncio.SelectorEventLoop):
-    """An event loop whose clock can be advanced, so that streams need no real waiting."""
+class _SkippingSelector(selectors.DefaultSelector):
+    """Advances a loop's clock to its next timer, instead of waiting for that timer."""
 
-    skipped_s = 0.0
+    def __init__(self, loop):
+        super().__init__()
+        self._loop = loop
+
+    def select(self, timeout=None):
+        assert timeout is not None, "every task waits, and no timer is set"
+        # A timer can fire early by a rounding error, and is then set again until time has passed.
+        self._loop.skipped_s += timeout + 1e-8
+        return []
+
+
+class SkippingLoop(asyncio.SelectorEventLoop):
+    """An event loop in virtual time, so that nothing waits or depends on the host's speed."""
+
+    def __init__(self):
+        self.skipped_s = 1000.0  # A monotonic clock does not begin at 0 either.
+        super().__init__(_SkippingSelector(self))
 
     def time(self):
-        return super().time() + self.skipped_s
+        return self.skipped_s
 
     def settle(self):
         """Let the periodic tasks take a turn, and run until every task waits."""

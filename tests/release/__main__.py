@@ -67,11 +67,11 @@ def run(record: Record, files: set[str]) -> bool:
         pending = sorted(files - passed)
         if not pending:
             return True
-        os.environ["QUORATE_SEED"] = seed = record.choose_seed()
+        os.environ["QUORATE_SEED"] = record.choose_seed()
         os.environ.pop("PYTEST_ADDOPTS", None)  # An option could select a part of a file.
         options = [
             "-p", "tests.release.plugin", f"--release-commit={record.commit}",
-            f"--hypothesis-seed={seed}", f"--numprocesses={min(WORKERS_MAX, len(pending))}",
+            f"--numprocesses={min(WORKERS_MAX, len(pending))}",
             "--continue-on-collection-errors", "--max-worker-restart=0",
         ]  # fmt: skip
         return pytest.main([*options, *pending]) == pytest.ExitCode.OK

@@ -7,7 +7,6 @@ unexpectedly, and the working tree is still the commit. `__main__.py` loads this
 from collections import defaultdict
 
 import pytest
-from hypothesis import settings
 
 from tests.release.record import (
     FAILED,
@@ -29,9 +28,6 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
-    # Hypothesis ignores its seed if it detects a CI service.
-    settings.register_profile("release", parent=settings.default, derandomize=False)
-    settings.load_profile("release")
     if hasattr(config, "workerinput"):
         config.pluginmanager.register(Recorder(config))
     else:

@@ -17,6 +17,8 @@ from tests.support.lists import QUICK_LIST, ROOT, entries, file_of
 
 PROCESSES: Final = ("tests/hosts/", "tests/integration/", "tests/life/", "tests/portability/")
 UNRECORDED_S: Final = 0.7
+# This file of the release list has no record, and takes so long that it must start early.
+ESTIMATED_S: Final = {"tests/readers/test_new_seeds.py": 2500}
 # On a slow host, the other workers' venues leave the last worker little CPU time. It gets less
 # work, because it must not finish alone while a core is idle. Two workers can use both cores.
 LAST_WORKER_WEIGHT: Final = 2.5
@@ -44,6 +46,7 @@ def plan(files, worker_count):
     """Return each worker's files in order. The worker with the least work takes the next file."""
     quick = set(map(file_of, entries(ROOT / QUICK_LIST)))
     recorded = {file: cost.duration_s for file, cost in read_costs(ROOT).files.items()}
+    recorded |= ESTIMATED_S
     left = {file: recorded.get(file, UNRECORDED_S) for file in files}
     queues, totals_s = [[] for _ in range(worker_count)], [0.0] * worker_count
     while left:

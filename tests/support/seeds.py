@@ -1,17 +1,15 @@
-"""Where random tests begin: `QUORATE_SEED`, in CI always at one place, elsewhere at a new one.
+"""The seed of all random tests: `QUORATE_SEED`, or else the same one for everybody.
 
-A red run of CI has to be the fault of the change that it runs for. New ground is for developers'
-own runs, and for the commands that play any number of seeds (tests/README.md).
+A failure must come from the change that is tested, and a new user must run only cases that CI has
+run. New seeds are an explicit choice (tests/README.md, Random tests and seeds).
 """
 
 import os
-import random
 from typing import Final
 
-CI_SEED: Final = "20261219"
+FIXED_SEED: Final = "20261219"
 
 
 def seed_of_this_run() -> str:
     """The seed's digits; a test prints them, so that a failing run can be repeated."""
-    fresh = CI_SEED if os.environ.get("CI") else str(random.SystemRandom().getrandbits(31))
-    return os.environ.get("QUORATE_SEED") or fresh
+    return os.environ.get("QUORATE_SEED") or FIXED_SEED

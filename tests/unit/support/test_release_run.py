@@ -8,7 +8,7 @@ import pytest
 
 from tests.release.record import PASSED, Record, Result, current_commit
 from tests.support.lists import ROOT
-from tests.support.seeds import CI_SEED
+from tests.support.seeds import FIXED_SEED
 
 LOGS_ITS_RUN = """
 import os
@@ -29,8 +29,8 @@ class Clone:
     def __init__(self, path, **tests):
         self.path = path
         (path / "tests").mkdir()
-        (path / ".gitignore").write_text("build\n__pycache__\n.hypothesis\n")
-        (path / "pytest.ini").write_text("[pytest]\naddopts = -p xdist -p _hypothesis_pytestplugin")
+        (path / ".gitignore").write_text("build\n__pycache__\n")
+        (path / "pytest.ini").write_text("[pytest]\naddopts = -p xdist")
         for name, text in tests.items():
             (path / f"tests/test_{name}.py").write_text(text)
         self.git("init")
@@ -67,7 +67,7 @@ def test_a_killed_run_resumes_with_its_new_seed(tmp_path):
     )
     assert names == ("test_a", "test_b", "test_b")
     [seed] = set(seeds)
-    assert seed != CI_SEED
+    assert seed != FIXED_SEED
 
 
 def test_a_file_with_a_failed_skipped_or_deselected_test_has_not_passed(tmp_path):
