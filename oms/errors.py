@@ -5,7 +5,7 @@ Every error has four parts, which the command line prints as four labeled lines:
     error:  the backup in /mnt/backup is damaged
     detail: generations/3/node/events.log does not match its checksum
     hint:   copy the backup again from its origin, or make a new backup in a new directory
-    see:    docs/backup.md, Back up the venue
+    see:    /opt/quorate/docs/backup.md, Back up the venue
 
 Catch `QuorateError` to handle all of them, or a subclass to handle one kind. The trading clients
 have their own errors, which derive from `oms.client.ClientError`.
@@ -13,6 +13,8 @@ have their own errors, which derive from `oms.client.ClientError`.
 
 import functools
 from typing import Any, ClassVar
+
+from oms.manual import with_full_paths
 
 __all__ = [
     "CommandRejected",
@@ -32,7 +34,7 @@ class QuorateError(Exception):
         what: What has failed. It is printed after ``error:``.
         why: The cause, with the object and value concerned. It is printed after ``detail:``.
         do: A remedy. It is printed after ``hint:``.
-        read: The page of the manual that explains more. It is printed after ``see:``.
+        read: The page of the manual that explains more. Its full path is printed after ``see:``.
         exit_code: The exit code of a command that fails with this error.
     """
 
@@ -41,6 +43,11 @@ class QuorateError(Exception):
     def __init__(self, *, what: str, why: str, do: str, read: str) -> None:
         super().__init__(f"error:  {what}\ndetail: {why}\nhint:   {do}\nsee:    {read}")
         self.what, self.why, self.do, self.read = what, why, do, read
+
+    def __str__(self) -> str:
+        """Locate the cited pages, except in the first two parts, which can quote a user's paths."""
+        failure, label, advice = super().__str__().rpartition("\nhint:")
+        return failure + label + with_full_paths(advice)
 
     def __reduce__(self) -> tuple[Any, ...]:  # type: ignore[explicit-any]  # as in BaseException
         """Allow the error to be sent to another process, although its arguments are named."""

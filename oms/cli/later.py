@@ -14,6 +14,8 @@ import typer
 from typer.core import TyperCommand
 from typer.main import get_group
 
+from oms.cli.help_pages import cite_manual
+
 if TYPE_CHECKING:  # Typer has its own copy of Click; these are the types of the overridden method
     from typer._click.core import Command, Context
 
@@ -45,12 +47,12 @@ def add_later(
     package: str,
     verbs: Iterable[tuple[str, str, str]],
     *,
-    is_hidden: bool = False,
+    section: str | None = None,
 ) -> None:
     """Add verbs to a group: name, module in the package, summary; in the order of its help."""
     for name, module, summary in verbs:
         loader = _loader(name, f"{package}.{module}")
-        app.command(name, cls=_Later, help=summary, hidden=is_hidden)(loader)
+        app.command(name, cls=_Later, help=summary, rich_help_panel=section)(loader)
 
 
 def _loader(name: str, module: str) -> Callable[[], object]:
@@ -60,6 +62,7 @@ def _loader(name: str, module: str) -> Callable[[], object]:
         app: typer.Typer = found.app_of(name) if hasattr(found, "app_of") else found.app
         app.rich_markup_mode = None  # importing rich takes longer than printing a help text
         group = get_group(app)
+        cite_manual(group)
         return group.commands.get(name, group)
 
     return load

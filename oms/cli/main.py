@@ -6,23 +6,19 @@ The epilog of `oms --help` lists the exit codes.
 import errno
 import os
 import sys
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 import typer
-from typer.core import TyperGroup
 
 from oms.cli.later import add_later
+from oms.cli.root_group import RootGroup
 from oms.errors import StorageError
-
-if TYPE_CHECKING:  # Typer has its own copy of Click.
-    from typer._click.core import Command, Context
 
 _EPILOG: Final = """\
 \b
-To get started:                 oms demo
-To start a permanent venue:     oms up --data DIR
-To run that venue as a service: oms install-systemd --help
-To fill orders on a test venue: oms counterparty --help
+To get started:             oms demo
+To start a permanent venue: oms up --data DIR
+To see a command's options: oms help COMMAND
 
 \b
 Exit codes:
@@ -32,31 +28,62 @@ Exit codes:
   3  The outcome is unknown, or the venue does not accept orders.
   4  The cluster is degraded (only `oms cluster health`).
 
+The manual begins at docs/index.md. For every command and option, see docs/reference/cli.md.
 `oms node run` and `oms gateway run` have the exit codes in docs/operating.md.
-
-For every command and option, see docs/reference/cli.md.
 """
 
-# Commands that users expect, but that have another name.
-_HINTS: Final = {
-    "start": "To start a venue, run `oms up --data DIR`.",
-    "stop": "To stop a venue, run `oms down --data DIR`.",
-    "restore": "To restore a backup, run `oms up --from BACKUP --data DIR` (docs/backup.md).",
+# The sections of the help. Each command has a name, a module and a summary.
+_SECTIONS: Final = {
+    "Run a venue": (
+        ("demo", "demo", "Run a temporary three-node venue with simulated traders."),
+        ("up", "up", "Start a venue, and create it if it does not exist."),
+        ("status", "status", "Show each process with its role, release and log index."),
+        ("down", "up", "Stop the venue or some of its processes, keeping all data."),
+        ("admin", "admin.verbs", "Manage accounts, users, instruments, limits and trading days."),
+    ),
+    "Inspect trading": (
+        ("book", "book", "Show an instrument's live order book and latest trades."),
+        ("report", "report.verbs", "Report fills, orders, trades and account statements."),
+        ("why", "past", "Explain why an order was rejected or not filled."),
+        ("at", "past", "Show the venue's state at a time on its latest trading day."),
+        ("fix", "fix.verbs", "Inspect the messages of FIX sessions."),
+        ("log", "log.verbs", "Inspect, verify and export a node's log."),
+    ),
+    "Test a trading program": (
+        ("run-bot", "run_bot", "Run a Binance, Alpaca or FIX bot against this venue only."),
+        ("drill", "drill", "Find the failure that makes a trading program buy twice."),
+        ("lab", "lab", "Test a trading program in a simulated market."),
+        ("counterparty", "counterparty", "Fill, cancel or bust orders on a test venue."),
+        ("provoke", "provoke", "Inject a fault into one user's connection (test venues only)."),
+        ("path", "path", "Make the simulated traders follow a price path."),
+        ("replay", "replay", "Replay recorded order flow through a venue."),
+    ),
+    "Deploy and maintain": (
+        (
+            "cluster",
+            "cluster.verbs",
+            "Inspect or restart the cluster; change leader, nodes or keys.",
+        ),
+        ("node", "host_work", "Initialize or run this host's node of a multi-host venue."),
+        ("gateway", "gateway_add", "Add, configure, initialize or run a gateway."),
+        (
+            "install-systemd",
+            "install_systemd",
+            "Write systemd units that run the venue as a service.",
+        ),
+        ("backup", "backup", "Back up a venue, verify a backup, or keep one up to date."),
+        ("snapshot", "snapshot", "List, verify, create or restore snapshots."),
+    ),
+    "Verify Quorate": (
+        ("chaos", "chaos", "Inject real faults into a temporary venue under load."),
+        ("check", "check", "Compare what clients received with the log, message by message."),
+    ),
 }
-
-
-class _GroupWithHints(TyperGroup):
-    def resolve_command(
-        self, ctx: "Context", args: list[str]
-    ) -> tuple[str | None, "Command | None", list[str]]:
-        if args[0] in _HINTS:
-            ctx.fail(f"No such command {args[0]!r}. {_HINTS[args[0]]}")
-        return super().resolve_command(ctx, args)
-
 
 app = typer.Typer(
     name="oms",
-    cls=_GroupWithHints,
+    cls=RootGroup,
+    context_settings={"help_option_names": ["--help", "-h"]},
     help="Quorate is a stock exchange that you run yourself: a replicated matching engine with"
     " accounts, risk checks and market data.",
     epilog=_EPILOG,
@@ -65,25 +92,11 @@ app = typer.Typer(
     rich_markup_mode=None,  # importing rich for a help text takes longer than the help text
     pretty_exceptions_enable=False,
 )
-add_later(
-    app,
-    "oms.cli",
-    (
-        ("up", "up", "Start a venue, and create it if it does not exist."),
-        ("status", "status", "Show each process with its role, release and log index."),
-        ("down", "up", "Stop the venue or some of its processes, keeping all data."),
-        ("demo", "demo", "Run a temporary three-node venue with simulated traders."),
-        ("provoke", "provoke", "Inject a fault into one user's connection (test venues only)."),
-        ("run-bot", "run_bot", "Run a Binance, Alpaca or FIX bot against this venue only."),
-        ("drill", "drill", "Find the failure that makes a trading program buy twice."),
-        ("replay", "replay", "Replay recorded order flow through a venue."),
-        ("check", "check", "Compare what clients received with the log, message by message."),
-        ("chaos", "chaos", "Inject real faults into a temporary venue under load."),
-    ),
-)
+for _title, _commands in _SECTIONS.items():
+    add_later(app, "oms.cli", _commands, section=_title)
 
 
-@app.command()
+@app.command(rich_help_panel="Verify Quorate")
 def version() -> None:
     """Print the version."""
     from importlib.metadata import PackageNotFoundError
@@ -113,45 +126,6 @@ def before_a_verb(
     ] = False,
 ) -> None:
     """Read what stands before it."""
-
-
-add_later(
-    app,
-    "oms.cli",
-    (
-        ("admin", "admin.verbs", "Manage accounts, users, instruments, limits and trading days."),
-        ("at", "past", "Show the venue's state at a time on its latest trading day."),
-        ("backup", "backup", "Back up a venue, verify a backup, or keep one up to date."),
-        ("book", "book", "Show an instrument's live order book and latest trades."),
-        (
-            "cluster",
-            "cluster.verbs",
-            "Inspect or restart the cluster; change leader, nodes or keys.",
-        ),
-        ("fix", "fix.verbs", "Inspect the messages of FIX sessions."),
-        ("gateway", "gateway_add", "Add, configure, initialize or run a gateway."),
-        ("lab", "lab", "Test a trading program in a simulated market."),
-        ("log", "log.verbs", "Inspect, verify and export a node's log."),
-        ("node", "host_work", "Initialize or run this host's node of a multi-host venue."),
-        ("path", "path", "Make the simulated traders follow a price path."),
-        ("report", "report.verbs", "Report fills, orders, trades and account statements."),
-        ("snapshot", "snapshot", "List, verify, create or restore snapshots."),
-        ("why", "past", "Explain why an order was rejected or not filled."),
-    ),
-)
-add_later(
-    app,
-    "oms.cli",
-    [
-        ("counterparty", "counterparty", "Fill, cancel or bust orders on a test venue."),
-        (
-            "install-systemd",
-            "install_systemd",
-            "Write systemd units that run the venue as a service.",
-        ),
-    ],
-    is_hidden=True,  # Their long names would leave no room for summaries. The epilog has them.
-)
 
 
 def main() -> None:

@@ -46,7 +46,7 @@ def at(
     with shown_in(description.units):
         text = market.admin(*words)  # It also rejects invalid arguments.
     contracts = Contracts(description)
-    if contracts.terms and words[:2] == ["show", "account"] and "--help" not in words:
+    if contracts.terms and words[:2] == ["show", "account"] and not {"--help", "-h"} & set(words):
         if "--json" in words:
             raise cannot_value("--json can show only the engine's integers, which lack the terms")
         check_account(next(word for word in words[2:] if not word.startswith("-")))

@@ -12,6 +12,7 @@ from oms.config import SettingsError
 from oms.local import placement
 from oms.local.placement import Placement
 from oms.local.venue import LocalVenue
+from oms.manual import with_full_paths
 from oms.messages.link import Status
 from oms.runtime.topology import format_cpus
 
@@ -59,7 +60,7 @@ def _local_lines(venue: LocalVenue) -> Iterator[str]:
         yield f"warning: {error.what}: {error.why}"
         return
     if deviating:
-        yield (
+        yield with_full_paths(
             f"warning: the saved choice of cores is not in effect for {', '.join(deviating)};"
             " see docs/latency.md, Check the cores"
         )

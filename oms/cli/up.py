@@ -33,6 +33,7 @@ from oms.local import administering, pinning, releases
 from oms.local.health_clocks import duration
 from oms.local.health_redundancy import loss_findings
 from oms.local.venue import LocalVenue
+from oms.manual import with_full_paths
 
 if TYPE_CHECKING:
     from oms.testvenue.price_paths.steps import Step
@@ -406,9 +407,9 @@ def _show(venue: LocalVenue) -> None:
     ]
     if plain:
         print(f"warning: connections to {', '.join(plain)} are not encrypted, including passwords")
-        print("use a trusted network, or enable TLS; see docs/security.md")
+        print(with_full_paths("use a trusted network, or enable TLS; see docs/security.md"))
     for lost in loss_findings([status for status in statuses.values() if status is not None]):
-        print(f"warning: {lost}; {lost.remedy}")
+        print(f"warning: {lost}; {with_full_paths(lost.remedy)}")
     for name, complaint in certificate_complaints(venue.folder).items():
         print(f"warning: {name}: {complaint}")
     print(f"stop it with: oms down --data {shlex.quote(str(venue.folder.path))}")

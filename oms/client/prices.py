@@ -13,6 +13,7 @@ from typing import Final
 
 import msgspec
 
+from oms.manual import with_full_paths
 from oms.messages.decimals import fixed_text, parse_scaled
 from oms.messages.printing import price_text
 from oms.wire import ouch_messages as m
@@ -179,9 +180,8 @@ def _warn_of_whole_number(units: int, decimals: int) -> None:
     meant = fixed_text(units, decimals)
     logging.getLogger("oms.client").warning(
         'the integer price %d is read in price units and means %s. If that is intended, pass "%s" '
-        'or PriceUnits(%d); otherwise pass "%d". This warning is logged only once '
-        "(docs/client.md, Prices and quantities).",
-        units, meant, meant, units, units,
+        'or PriceUnits(%d); otherwise pass "%d". This warning is logged only once (%s).',
+        units, meant, meant, units, units, with_full_paths("docs/client.md, Prices and quantities"),
     )  # fmt: skip
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Final
 
+from oms.manual import with_full_paths
 from oms.runtime import system
 
 _MIB: Final = 1 << 20
@@ -50,7 +51,7 @@ def _cause_and_remedy() -> str:
     ]
     cause = " and ".join(limits) or "the system has refused an allocation"
     remedy = "raise the limit" if limits else "use a host with more memory"
-    return f"{cause}; {remedy}, or keep fewer days and runs ({_READ})"
+    return f"{cause}; {remedy}, or keep fewer days and runs ({with_full_paths(_READ)})"
 
 
 def is_near_limit(margin_bytes: int) -> bool:

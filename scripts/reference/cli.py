@@ -33,7 +33,7 @@ state before you repeat it.
 
 Errors are printed to standard error. A syntax error prints the command's usage. Any other error \
 has four parts: `error:` is what failed, `detail:` is the cause, `hint:` is a remedy, and `see:` \
-is a page of this manual."""
+is the path of a page of this manual, which is installed with Quorate."""
 
 
 def page() -> str:
@@ -42,7 +42,9 @@ def page() -> str:
 
 
 def _sections(command: Command, name: str, parent: Context | None) -> Iterator[str]:
-    context = command.context_class(command, info_name=name, parent=parent, terminal_width=_WIDTH)
+    context = Context(
+        command, info_name=name, parent=parent, terminal_width=_WIDTH, **command.context_settings
+    )
     path = context.command_path
     yield f"{'#' * max(2, len(path.split()))} {path}"
     lines = (line.rstrip() for line in command.get_help(context).splitlines())

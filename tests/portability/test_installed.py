@@ -66,6 +66,15 @@ def test_it_contains_types_samples_and_only_two_packages(prefix):
         assert (prefix / "share/quorate/config" / sample.name).read_bytes() == sample.read_bytes()
 
 
+def test_the_help_and_an_error_name_pages_that_are_installed(prefix, tmp_path):
+    [manual] = prefix.glob("lib/*/site-packages/oms/_manual")
+    assert f"\n  {manual}/docs/index.md\n" in run(tmp_path, prefix / "bin/oms", "-h")
+    failing = '! "$0" status --data absent 2>&1'
+    assert f"see:    {manual}/docs/" in run(tmp_path, "sh", "-c", failing, prefix / "bin/oms")
+    for page in [*ROOT.glob("docs/**/*.md"), *ROOT.glob("docs/*.svg"), ROOT / "CHANGELOG.md"]:
+        assert (manual / page.relative_to(ROOT)).read_bytes() == page.read_bytes()
+
+
 def test_the_fixtures_work_beside_the_projects_own_modules(prefix, project):
     (project / "test_own.py").write_text(
         "def test_own(venue, market):\n"

@@ -61,7 +61,7 @@ def typed(data: Path | str, *words: object) -> str:
 
 def asks_for_help(words: Sequence[str]) -> bool:
     """Return whether `--help` is the first option, so that it cannot be another option's value."""
-    return next((word for word in words if word.startswith("-")), None) == "--help"
+    return next((word for word in words if word.startswith("-")), None) in {"--help", "-h"}
 
 
 @contextlib.contextmanager

@@ -17,6 +17,7 @@ from oms.cli.admin.administrator import administrator, applied, names_of
 from oms.cli.options import Data
 from oms.config import SettingsError
 from oms.local.venue import LocalVenue
+from oms.manual import with_full_paths
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind
 from oms.messages.views import UserView
@@ -71,7 +72,8 @@ def feed_key(
     own = [f"{topics.executions(number).decode()} ({firm})" for firm, number in readable.items()]
     print(f"permitted topics: {', '.join(['md.<symbol>| of every instrument', *own])}")
     print(f"nodes: {', '.join(f'{node.node_id} at {node.router}' for node in venue.nodes)}")
-    print(f"addresses and account IDs: {out / feed_file.FEED_FILE} (see docs/protocols/feed.md)")
+    page = with_full_paths("docs/protocols/feed.md")
+    print(f"addresses and account IDs: {out / feed_file.FEED_FILE} (see {page})")
 
 
 def _make_key_folder(out: Path, venue: LocalVenue, accounts: dict[str, int]) -> bytes:

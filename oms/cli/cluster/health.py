@@ -37,6 +37,7 @@ from oms.local.health import (
 from oms.local.health_clocks import own_clock_remarks
 from oms.local.health_tables import REMEDY, TableReport, judge_tables
 from oms.local.venue import LocalVenue
+from oms.manual import with_full_paths
 from oms.messages import link
 from oms.messages.event_records import unpack_events
 
@@ -166,7 +167,7 @@ def health(
         for reason in found.reasons + found.remarks:
             say(f"    {reason}")
         if to_do := _what_to_do(venue, found):
-            say(f"hint: {to_do}")
+            say(f"hint: {with_full_paths(to_do)}")
     raise typer.Exit(found.verdict)
 
 

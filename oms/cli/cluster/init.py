@@ -18,6 +18,7 @@ from oms.local.site import (
     make_site,
     parse,
 )
+from oms.manual import with_full_paths
 
 app = typer.Typer()
 
@@ -122,4 +123,4 @@ def init(
     operators = shlex.quote(str(out / OPERATOR))
     print(f"  {OPERATOR:9} for the operator: export OMS_CLUSTER={operators}")
     print("each directory contains secret keys; delete your copy once it is on its host")
-    print("for the next steps, see docs/machines.md")
+    print(with_full_paths("for the next steps, see docs/machines.md"))

@@ -24,6 +24,7 @@ from oms.datadir.folder import JOURNAL, is_operators, open_unchecked
 from oms.local.replacement import Replacement, refused, replace_in_site
 from oms.local.site import parse
 from oms.local.venue import LocalVenue
+from oms.manual import with_full_paths
 from oms.messages import link
 from oms.node import skip_orders
 from oms.node.snapshot_shelf import NodeFolder, stopped
@@ -89,7 +90,8 @@ def _replace_from_afar(data: Path, old: str, new: str, at: str | None) -> None:
     print(f"run these commands, which assume that each host's data directory is {FOLDER}:")
     for command in copies(venue.folder.path, made):
         print(f"  {command}")
-    print(f"then format and start {new} on its host; see docs/machines.md, Replace a lost host")
+    page = with_full_paths("docs/machines.md, Replace a lost host")
+    print(f"then format and start {new} on its host; see {page}")
 
 
 def _enter_in_log(venue: LocalVenue, by: link.Replaced) -> None:

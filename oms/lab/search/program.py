@@ -18,6 +18,7 @@ from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.lab.awake import awake
 from oms.lab.venue import Venue
+from oms.manual import with_full_paths
 
 CPU_S_MAX: Final = 3.0  # of computing between two waits
 NAME: Final = "searched_program"
@@ -137,7 +138,7 @@ def _function_that_refuses(what: str) -> Callable[[object], NoReturn]:
         raise Failure(
             "refused",
             f"the program started {what}, which cannot run in simulated time; use the pytest "
-            "fixture `venue` (docs/testing.md, Fixtures)",
+            f"fixture `venue` ({with_full_paths('docs/testing.md, Fixtures')})",
         )
 
     return refuse

@@ -180,12 +180,12 @@ def check_help(words: list[str], summary: str = "") -> int:
     """One command's help, and those of the commands in it; returns how many there are."""
     done = CliRunner().invoke(command_line.app, [*words, "--help"], env={"COLUMNS": "80"})
     assert done.exit_code == 0, words
-    lines = done.stdout.splitlines()
+    lines = done.stdout.partition("\nManual:\n")[0].splitlines()  # A path is never wrapped.
     assert max(map(len, lines)) <= 80, (words, lines)
     assert not [line for line in lines[1:] if line.endswith("...")], (words, lines)
     assert lines[2].strip(), words
     assert summary.rstrip(".") in " ".join(done.stdout.split()), words
-    listed = done.stdout.partition("Commands:\n")[2]
+    listed = done.stdout.partition("Commands:\n" if words else "Run a venue:\n")[2]
     verbs = re.findall(r"^  ([\w-]+)  +(.+)$", listed, re.MULTILINE)
     return 1 + sum(check_help([*words, name], text) for name, text in verbs)
 

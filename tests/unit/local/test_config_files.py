@@ -26,7 +26,7 @@ def refusal(path: Path, data: bytes) -> list[str]:
     assert [line.partition(":")[0] for line in lines] == ["error", "detail", "hint", "see"]
     assert str(path) in lines[0]
     assert lines[2] == "hint:   correct the file and run the command again"
-    assert lines[3] == "see:    docs/configuration.md"
+    assert lines[3] == f"see:    {ROOT}/docs/configuration.md"
     return lines
 
 

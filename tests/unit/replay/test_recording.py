@@ -15,6 +15,7 @@ import pytest
 from oms.config import SettingsError
 from oms.replay import blocks, csv_source
 from oms.replay.recording import read
+from tests.support.lists import ROOT
 from tests.unit.replay.recordings import LINES, RESULT, ROWS, result, written
 
 
@@ -233,7 +234,7 @@ def test_what_is_no_order_flow_is_refused_by_name(
     assert what == f"error:  cannot replay {path}"
     assert why in reason
     assert cure in do
-    assert where == "see:    docs/market-data-files.md"
+    assert where == f"see:    {ROOT}/docs/market-data-files.md"
 
 
 WRONG_CELLS = [
