@@ -10,17 +10,20 @@ from typing import TYPE_CHECKING, Final
 
 import pytest
 
+from pytest_quorate.compatibility import hook
 from pytest_quorate.name_clash import fail_if_oms_is_not_quorate
 
 if TYPE_CHECKING:
     from oms.config import VenueConfig
+
+__tracebackhide__ = True  # The wrapper would appear in the report of every fixture that fails.
 
 SOURCE: Final = "venue_config"
 SHARED: Final = "_quorate_shared_config"
 
 
 @pytest.fixture(scope="session")
-def _quorate_shared_config(venue_config: object) -> "VenueConfig":
+def _quorate_shared_config(_quorate_renewal: None, venue_config: object) -> "VenueConfig":
     """The validated configuration of the shared venue."""
     return read_config(venue_config)
 
@@ -33,8 +36,8 @@ def read_config(source: object) -> "VenueConfig":
     return venue_config(source)  # type: ignore[arg-type]  # It rejects other types.
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+@hook(tryfirst=True)
+def pytest_generate_tests(metafunc: "pytest.Metafunc") -> None:
     """Give session scope to a direct parameter `venue_config`, which would have function scope."""
     if SHARED not in metafunc.fixturenames:
         return
@@ -48,7 +51,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
             mark.kwargs.setdefault("scope", "session")
 
 
-@pytest.hookimpl(wrapper=True)
+@hook(wrapper=True)
 def pytest_runtest_setup() -> Generator[None, None, None]:
     """Replace pytest's ScopeMismatch for `venue_config` with a message that has the remedy."""
     try:

@@ -10,10 +10,12 @@ from typing import Final
 
 import pytest
 
-_IS_KEEPING: Final[pytest.StashKey[bool]] = pytest.StashKey()
+from pytest_quorate.compatibility import hook, stash_key
+
+_IS_KEEPING: Final["pytest.StashKey[bool]"] = stash_key()
 
 
-@pytest.hookimpl(tryfirst=True)
+@hook(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
     launchers = sys.modules.get("oms.datadir.launchers")
     if launchers is not None and _IS_KEEPING not in item.config.stash:

@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from pytest_quorate.name_clash import fail_if_oms_is_not_quorate
+from pytest_quorate.prerequisites import check_prerequisites
 
 if TYPE_CHECKING:
     from oms.config import VenueConfig
     from oms.lab import Market
 
-pytest_plugins = ["pytest_quorate.unused_faults"]
+pytest_plugins = ["pytest_quorate.precedence", "pytest_quorate.unused_faults"]
 ROBOTS = 1_000  # orders a second
 
 
@@ -33,7 +33,7 @@ def market(
     Returns:
         An `oms.lab.Market`.
     """
-    fail_if_oms_is_not_quorate()
+    check_prerequisites(request)
     from oms.lab import Market
 
     return _watched(Market(venue_config), request)
@@ -50,7 +50,7 @@ def moving_market(
     Returns:
         An `oms.lab.Market`, in which an order can always find a counterparty.
     """
-    fail_if_oms_is_not_quorate()
+    check_prerequisites(request)
     from oms.lab import Market
 
     return _watched(Market(venue_config, robots=ROBOTS), request)

@@ -10,10 +10,12 @@ from typing import Final
 
 import pytest
 
+from pytest_quorate.compatibility import hook, stash_key
+
 TITLE: Final = "Quorate: requested faults that never happened"
 _ATTRIBUTE: Final = "quorate_unused_faults"
-_UNUSED: Final[pytest.StashKey[list[str]]] = pytest.StashKey()
-_SOURCES: Final[pytest.StashKey[list[Callable[[], Iterable[str]]]]] = pytest.StashKey()
+_UNUSED: Final["pytest.StashKey[list[str]]"] = stash_key()
+_SOURCES: Final["pytest.StashKey[list[Callable[[], Iterable[str]]]]"] = stash_key()
 
 
 def note(item: pytest.Item, faults: Iterable[str]) -> None:
@@ -26,17 +28,17 @@ def watch(item: pytest.Item, waiting: Callable[[], Iterable[str]]) -> None:
     item.stash.setdefault(_SOURCES, []).append(waiting)
 
 
-@pytest.hookimpl(tryfirst=True)  # The cleanup of a fixture could still make a fault happen.
+@hook(tryfirst=True)  # The cleanup of a fixture could still make a fault happen.
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     sources = item.stash.get(_SOURCES, [])
     while sources:
         note(item, sources.pop(0)())
 
 
-@pytest.hookimpl(wrapper=True)
+@hook(wrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item,
-) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+) -> Generator[None, "pytest.TestReport", "pytest.TestReport"]:
     report = yield
     if report.when == "teardown" and item.stash.get(_UNUSED, None):
         setattr(report, _ATTRIBUTE, item.stash[_UNUSED])
@@ -44,6 +46,7 @@ def pytest_runtest_makereport(
     return report
 
 
+@hook()
 def pytest_terminal_summary(terminalreporter: "pytest.TerminalReporter") -> None:
     unused = [
         (report.nodeid, fault)

@@ -21,11 +21,10 @@ from urllib.parse import quote
 
 import pytest
 
-from pytest_quorate.name_clash import fail_if_oms_is_not_quorate
+from pytest_quorate.compatibility import fail_for_changed_interface, hook, stash_key
+from pytest_quorate.prerequisites import check_prerequisites
 
 if TYPE_CHECKING:
-    from pluggy import Result
-
     from oms.client.blocking import Client
     from oms.config import VenueConfig
     from oms.counterparty import Counterparty
@@ -37,13 +36,14 @@ pytest_plugins = [
     "pytest_quorate.configuration",
     "pytest_quorate.kept_launchers",
     "pytest_quorate.port_shares",
+    "pytest_quorate.precedence",
     "pytest_quorate.renewal",
     "pytest_quorate.unused_faults",
 ]
 SEED = 1
 GATEWAYS = 2  # for OUCH: a client whose gateway dies continues at the other
-_RUNNING: pytest.StashKey["LocalVenue"] = pytest.StashKey()
-_DESCRIBE_FIX: pytest.StashKey[Callable[[], str]] = pytest.StashKey()
+_RUNNING: "pytest.StashKey[LocalVenue]" = stash_key()
+_DESCRIBE_FIX: "pytest.StashKey[Callable[[], str]]" = stash_key()
 _FIX_SECTION = "FIX messages"
 
 
@@ -129,11 +129,14 @@ def venue_config(request: pytest.FixtureRequest) -> "VenueConfig | Mapping[str, 
     Returns:
         The configuration of ``oms demo`` without simulated traders, or the test's parameter.
     """
-    # pytest also passes the parameter of an override to the definition that the override extends.
-    requester = getattr(request, "_parent_request", request)
-    if hasattr(request, "param") and requester.fixturename != request.fixturename:
-        return cast("VenueConfig | Mapping[str, object] | Path", request.param)
-    fail_if_oms_is_not_quorate()
+    check_prerequisites(request)
+    if hasattr(request, "param"):
+        # pytest also passes an override's parameter to the definition that the override extends.
+        requester = getattr(request, "_parent_request", None)
+        if not isinstance(requester, pytest.FixtureRequest):
+            fail_for_changed_interface("SubRequest._parent_request")
+        if requester.fixturename != request.fixturename:
+            return cast("VenueConfig | Mapping[str, object] | Path", request.param)
     from oms.admin.samples import demo_config
 
     return demo_config(SEED)
@@ -167,7 +170,7 @@ def venue(
         del request.config.stash[_RUNNING]
 
 
-@pytest.hookimpl(tryfirst=True)  # before the test's clients are asked to cancel their orders
+@hook(tryfirst=True)  # before the test's clients are asked to cancel their orders
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     """Restart what a test has killed: with two of three nodes dead every later test would fail."""
     running = item.config.stash.get(_RUNNING, None)
@@ -187,7 +190,7 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
 
 
 @pytest.fixture(scope="session")
-def venue_admin(venue: "LocalVenue") -> Administrator:
+def venue_admin(_quorate_renewal: None, venue: "LocalVenue") -> Administrator:
     """A function that runs ``oms admin``, as in ``venue_admin("phase", "all", "HALTED")``.
 
     `venue.administrator` has the same operations as typed methods.
@@ -300,6 +303,7 @@ def venue_fix(
         A `FixLoginMaker`, which returns an `oms.local.FixLogin`. Its `settings` attribute is the
         path of a settings file for QuickFIX, QuickFIX/J and quickfixgo.
     """
+    check_prerequisites(request)
     from oms.admin.samples import GUEST
     from oms.local.testvenue.fix_failure import describe
     from oms.local.testvenue.fix_settings import Sender, begin_string_of, fix_login, named_sessions
@@ -343,17 +347,16 @@ def venue_fix(
     return write_settings
 
 
-@pytest.hookimpl(hookwrapper=True)
+@hook(wrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item,
-) -> Generator[None, "Result[pytest.TestReport]", None]:
+) -> Generator[None, "pytest.TestReport", "pytest.TestReport"]:
     """Add the FIX messages to the report of a failed test that used `venue_fix`."""
-    outcome = yield
-    if _DESCRIBE_FIX in item.stash and outcome.excinfo is None:
-        report = outcome.get_result()
-        # The plugin may be loaded under both of its names.
-        if report.failed and _FIX_SECTION not in dict(report.sections):
-            report.sections.append((_FIX_SECTION, item.stash[_DESCRIBE_FIX]()))
+    report = yield
+    # The plugin may be loaded under both of its names.
+    if _DESCRIBE_FIX in item.stash and report.failed and _FIX_SECTION not in dict(report.sections):
+        report.sections.append((_FIX_SECTION, item.stash[_DESCRIBE_FIX]()))
+    return report
 
 
 def _password_of(logins: dict[str, str], user: str) -> str:
