@@ -10,12 +10,13 @@ compilation. numba passes a `TypeError` on as it is, but would bury a `TypingErr
 # ruff: noqa: ANN001, ANN003, ANN202, ARG001, ARG005, FBT002, SLF001
 # mypy: ignore-errors
 
+import ctypes
+import functools
 import operator
 
 import numpy as np
 from llvmlite import binding, ir
-from numba import carray, types
-from numba.core import cgutils
+from numba import carray, njit, types
 from numba.extending import (
     NativeValue,
     intrinsic,
@@ -29,6 +30,7 @@ from numba.extending import (
 
 from oms._core.engine import STRATEGY_WORDS, StrategyCall, not_whole, strategy_call_address
 from oms.lab.backtest.seat import PRINT
+from oms.lab.private_interfaces import relying_on
 
 _SYMBOL = "quorate_call_strategy"
 _FAILED = (1 << 63) - 1  # The call has set a Python exception.
@@ -57,13 +59,23 @@ def _call(_context, s, call, a, b, c, d, e):
     def generate(context, builder, _signature, arguments):
         word = ir.IntType(64)
         function_type = ir.FunctionType(word, [one.type for one in arguments])
-        function = cgutils.get_or_insert_function(builder.module, function_type, _SYMBOL)
+        try:
+            function = builder.module.get_global(_SYMBOL)
+        except KeyError:
+            function = ir.Function(builder.module, function_type, _SYMBOL)
         result = builder.call(function, arguments)
         with builder.if_then(builder.icmp_signed("==", result, word(_FAILED)), likely=False):
-            context.call_conv.return_exc(builder)
+            _propagate_exception(context, builder)
         return result
 
     return types.int64(s, *[types.int64] * 6), generate
+
+
+def _propagate_exception(context, builder):
+    with relying_on("numba", interface="call_conv.return_exc"):
+        context.call_conv.return_exc(builder)
+        if not builder.block.is_terminated:
+            raise ValueError("the compiled code would continue after the exception")
 
 
 def _conversion(source, target, instruction):
@@ -123,6 +135,7 @@ def _compile_code(s, place, word):
             return lambda s, place, word: code
     if not isinstance(word, types.StringLiteral | types.UnicodeType):
         raise TypeError(f"side, tif, until and symbols must be strings, not values of type {word}")
+    _check_string_layout()
     call = int(StrategyCall.CALL_WORD)
 
     def look_up(s, place, word):
@@ -130,6 +143,18 @@ def _compile_code(s, place, word):
         return _call(s, call, place, text._kind, _address_of(text._data), len(text), 0)
 
     return look_up
+
+
+@functools.cache
+def _check_string_layout():
+    """The engine reads a compiled string in the layout of CPython. Raises: InterfaceChanged."""
+    with relying_on("numba", interface="UnicodeType._kind and _data"):
+        layout = njit(lambda text: (text._kind, _address_of(text._data)))
+        for text, unit in ("BUY", ctypes.c_uint8), ("B€Y", ctypes.c_uint16):
+            kind, address = layout(text)
+            units = (unit * len(text)).from_address(address)
+            if kind != ctypes.sizeof(unit) or list(units) != list(map(ord, text)):
+                raise ValueError("the characters are stored differently")
 
 
 def _add_attribute(name, call, *, is_float=False):

@@ -29,6 +29,7 @@ from oms.lab.backtest.user_modules import (
     imported_user_modules,
     is_users,
 )
+from oms.lab.private_interfaces import relying_on
 
 UNSET: Final = object()
 # The builtins of a function that was copied to a worker have the copied modules under this name.
@@ -237,12 +238,41 @@ def declared_fields(definition: object) -> list[object]:
         defaults = [getattr(one, "factory", one) for one in definition.__struct_defaults__]
         return [definition.__struct_fields__, defaults]
     if _is_numba_class(definition):
-        return [(name, str(kind)) for name, kind in vars(definition)["class_type"].struct.items()]
+        _check_numba_classes()
+        return _numba_fields(definition)
     return [vars(definition)[name] for name in _PYDANTIC_FIELDS if name in vars(definition)]
 
 
 def _is_numba_class(definition: object) -> bool:
-    return isinstance(definition, type) and type(definition).__name__ == "JitClassType"
+    return (
+        isinstance(definition, type)
+        and package_of(type(definition)) == "numba"
+        and type(definition) is type(_numba_example()[1])
+    )
+
+
+def _numba_fields(definition: type) -> list[object]:
+    return [(name, str(kind)) for name, kind in vars(definition)["class_type"].struct.items()]
+
+
+@functools.cache
+def _numba_example() -> tuple[type, type]:
+    """A class, and what `jitclass` makes of it."""
+
+    class Example:
+        def __init__(self) -> None:
+            self.size = 1
+
+    jitclass = importlib.import_module("numba.experimental").jitclass
+    return Example, jitclass([("size", sys.modules["numba"].int8)])(Example)
+
+
+def _check_numba_classes() -> None:
+    """Raises: InterfaceChanged."""
+    with relying_on("numba", interface="JitClassType"):
+        original, compiled = _numba_example()
+        if original not in compiled.__bases__ or _numba_fields(compiled) != [("size", "int8")]:
+            raise ValueError("the class does not lead to its code and its fields")
 
 
 def sets_attributes(definition: object) -> bool:

@@ -7,6 +7,7 @@ modules that are pickled by value is global, and is neither needed nor changed h
 
 import functools
 import importlib
+import inspect
 import io
 import marshal
 import pickle
@@ -26,6 +27,7 @@ from oms.lab.backtest.shipping.numba_functions import is_numba_function, reduce_
 from oms.lab.backtest.shipping.survey import Survey, home_of
 from oms.lab.backtest.strategy_variables import UNSET, Variable, is_definition, is_single_dispatch
 from oms.lab.backtest.user_modules import is_compiled
+from oms.lab.private_interfaces import relying_on
 
 _MODULE_ATTRIBUTES: Final = ("__name__", "__package__", "__file__", "__doc__")
 _FUNCTION_ATTRIBUTES: Final = (
@@ -101,6 +103,7 @@ class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
         if isinstance(value, FunctionType):
             if value in self._code:
                 return self._reduce_function(value)
+            _check_function_reducer()
             return self._dynamic_function_reduce(value)  # It is a library's decorator.
         if isinstance(value, type):
             if value in self._code and not is_compiled(sys.modules.get(value.__module__)):
@@ -170,13 +173,50 @@ def _reduce_class(kind: type) -> tuple[object, ...]:
     """Without cloudpickle's ID of the class, a worker builds a new class for each sweep."""
     if is_compiled(sys.modules.get(type(kind).__module__)):
         raise pickle.PicklingError(f"the class {kind.__name__} has a compiled metaclass")
-    reducer = cloudpickle.cloudpickle._dynamic_class_reduce  # noqa: SLF001 - it has no public form
-    make, arguments, state, _, _, fill = reducer(kind)
+    _check_class_reducer()
+    make, arguments, state, fill = _class_parts(kind)
     members = kind.__members__.values() if issubclass(kind, Enum) else ()
     attributes = [(one, name, value) for one in members for name, value in vars(one).items()]
     attributes.append((kind, "__qualname__", kind.__qualname__))  # type: ignore[arg-type]
-    arguments = *arguments[:-2], None, arguments[-1]
     return make, arguments, (fill, state, attributes), None, None, _fill_class
+
+
+def _class_parts(kind: type) -> tuple[FunctionType, tuple[object, ...], object, FunctionType]:
+    """Return the call that creates an empty class, the state, and the function that sets it."""
+    reducer = cloudpickle.cloudpickle._dynamic_class_reduce  # noqa: SLF001 - it has no public form
+    make, arguments, state, _, _, fill = reducer(kind)
+    at = list(inspect.signature(make).parameters).index("class_tracker_id")
+    return make, (*arguments[:at], None, *arguments[at + 1 :]), state, fill
+
+
+@functools.cache
+def _check_class_reducer() -> None:
+    """Raises: InterfaceChanged."""
+
+    class Plain:
+        SIZE = 1
+
+    class Enumeration(int, Enum):
+        SIZE = 1
+
+    with relying_on("cloudpickle", interface="_dynamic_class_reduce"):
+        for example in Plain, Enumeration:
+            make, arguments, state, fill = _class_parts(example)
+            copy = make(*arguments)
+            fill(copy, state)
+            if copy in {example, make(*arguments)} or copy.SIZE != 1:
+                raise ValueError("the copy is not a new class with the same attributes")
+
+
+@functools.cache
+def _check_function_reducer() -> None:
+    """Raises: InterfaceChanged."""
+    with relying_on("cloudpickle", interface="Pickler._dynamic_function_reduce"):
+        reducer = cloudpickle.Pickler(io.BytesIO())._dynamic_function_reduce  # noqa: SLF001
+        make, arguments, *_ = reducer(_same)
+        copy = make(*arguments)
+        if copy is _same or copy(1) != 1:
+            raise ValueError("the copy is not a new function with the same code")
 
 
 def _fill_class(kind: type, parts: tuple[FunctionType, object, list[_Assignment]]) -> None:

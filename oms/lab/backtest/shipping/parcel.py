@@ -28,6 +28,7 @@ from oms.lab.backtest.strategy_fingerprint import (
 )
 from oms.lab.backtest.strategy_variables import UNSET, UserCode, Variable, is_constant
 from oms.lab.backtest.user_modules import MAIN_MODULES, adopt_packages, imported_user_modules
+from oms.lab.private_interfaces import InterfaceChanged
 
 if TYPE_CHECKING:
     from oms.lab.backtest.shipping.code_pickler import CodePickler
@@ -83,7 +84,10 @@ class Parcel:
         self._modules = self._survey.importable_modules()
         self.is_complete = False  # Whether the worker imports none of the user's modules.
         self._why = ""
-        self._refuse_outdated_machine_code()
+        try:
+            self._refuse_outdated_machine_code()
+        except InterfaceChanged as error:
+            raise CannotStart(str(error)) from error
         self._refuse_copied_subclasses()
         self.pickled = self._with_imports()
 
@@ -330,6 +334,8 @@ def _module_name(variable: Variable) -> str:
 def _reporting_failure(culprit: Callable[[], str] = str, start: str = "") -> Iterator[None]:
     try:
         yield
+    except InterfaceChanged as error:
+        raise CannotStart(f"{start}{error}") from error
     except Exception as error:
         what, hint = "", "; run `pip install cloudpickle`"
         if _has_cloudpickle():
