@@ -4,15 +4,12 @@
 credentials are replaced. Responses need no translation. This module has no IO.
 """
 
-from collections.abc import Generator, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 import httptools
-from websockets.exceptions import WebSocketException
-from websockets.frames import DATA_OPCODES, Frame, Opcode
-from websockets.streams import StreamReader
 
-from oms.testvenue.bots.exchanges import credentials
+from oms.testvenue.bots.exchanges import credentials, frames
 from oms.testvenue.bots.exchanges.credentials import Headers, Key
 from oms.testvenue.bots.exchanges.names import Api, api_of
 
@@ -144,28 +141,24 @@ class _Frames:
         self._key = key
         is_alpaca = api == "alpaca"
         self._translate = credentials.alpaca_message if is_alpaca else credentials.binance_message
-        self._stream = StreamReader()
-        self._frames = self._read()
+        self._buffer = bytearray()
+        self._opcode, self._payload = frames.CONTINUATION, b""  # The unfinished message.
 
     def add(self, data: bytes) -> Iterator[bytes]:
-        self._stream.feed_data(data)
+        self._buffer += data
         try:
-            while (frame := next(self._frames)) is not None:
-                yield frame.serialize(mask=True)
-        except (WebSocketException, ValueError) as error:
+            yield from map(frames.encode_frame, self._read())
+        except ValueError as error:
             raise Untranslatable(f"a WebSocket frame is invalid ({error})") from error
 
-    def _read(self) -> Generator[Frame | None, None, None]:
-        """Yield each frame for the venue, and None while more bytes are needed."""
-        opcode, payload = Opcode.CONT, b""
-        while True:
-            frame = yield from Frame.parse(
-                self._stream.read_exact, mask=True, max_size=MESSAGE_BYTES_MAX - len(payload)
-            )
-            if frame.opcode not in DATA_OPCODES:
+    def _read(self) -> Iterator[frames.Frame]:
+        """Yield each frame for the venue, until more bytes are needed."""
+        while frame := frames.take_frame(self._buffer, MESSAGE_BYTES_MAX - len(self._payload)):
+            if frame.opcode not in frames.DATA_OPCODES:
                 yield frame
                 continue
-            opcode, payload = opcode or frame.opcode, payload + frame.data
-            if frame.fin:
-                yield Frame(opcode, self._translate(payload, self._key))
-                opcode, payload = Opcode.CONT, b""
+            self._opcode = self._opcode or frame.opcode
+            self._payload += frame.payload
+            if frame.is_final:
+                yield frames.Frame(self._opcode, self._translate(self._payload, self._key))
+                self._opcode, self._payload = frames.CONTINUATION, b""
