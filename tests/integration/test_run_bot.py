@@ -252,3 +252,8 @@ def test_a_bot_of_the_fixture_has_no_terminal_width_to_wrap_its_lines_at(venue_b
     monkeypatch.setenv("LINES", "24")
     program = "import shutil; print('size', *shutil.get_terminal_size((1, 2)))"
     assert venue_bot(sys.executable, "-c", program).wait_for("size") == "size 1 2"
+
+
+@needs_namespaces
+def test_a_bot_does_not_inherit_the_signals_that_python_ignores(venue_bot) -> None:
+    assert venue_bot("sh", "-c", "kill -PIPE $$").wait() == -signal.SIGPIPE

@@ -10,6 +10,7 @@ import ctypes
 import fcntl
 import json
 import os
+import signal
 import socket
 import struct
 import sys
@@ -83,6 +84,8 @@ def main(descriptor: str, plan_file: str, *command: str) -> None:
                 sockets[-1].bind(_RESOLVER)
                 os.environ.update(plan["variables"])
             socket.send_fds(launcher, [message.encode()], [one.fileno() for one in sockets])
+            for number in signal.SIGPIPE, signal.SIGXFSZ:  # Python ignores them, even after exec.
+                signal.signal(number, signal.SIG_DFL)
             os.execvp(command[0], command)  # noqa: S606 - the user's own program
         except OSError as error:
             launcher.send(str(error).encode())

@@ -149,3 +149,37 @@ print(Client(on_message=1).said, Client("wss://live.invalid").said)
 """
     said = run(bot, binance__websocket__spot__websocket_stream=CONNECTOR)
     assert said == "('ws://VENUE/binance/stream/ws', 1) ('ws://VENUE/binance/stream/ws', None)"
+
+
+def test_ccxt_accepts_its_configuration_by_keyword(run) -> None:
+    bot = """
+from ccxt.async_support.base.exchange import Exchange
+print(Exchange(config={"apiKey": "live"}).apiKey)
+"""
+    modules = {"ccxt__base__exchange": CCXT, "ccxt__async_support__base__exchange": CCXT_ASYNC}
+    assert run(bot, **modules) == "ID"
+
+
+def test_an_sdk_is_redirected_after_a_search_for_it_and_after_a_reload(run) -> None:
+    bot = """
+import importlib.util
+assert importlib.util.find_spec("alpaca_trade_api.rest")
+from alpaca_trade_api import rest
+print(rest.REST().said[0], importlib.reload(rest).REST().said[0])
+"""
+    assert run(bot, alpaca_trade_api__rest=REST) == "ID ID"
+
+
+def test_certifi_keeps_its_own_certificates(run, tmp_path, monkeypatch) -> None:
+    (tmp_path / "launcher.pem").write_text("AUTHORITY")
+    (tmp_path / "own.pem").write_text("OWN")
+    monkeypatch.setenv("QUORATE_CA_FILE", str(tmp_path / "launcher.pem"))
+    (tmp_path / "certifi").mkdir()
+    (tmp_path / "certifi/__init__.py").touch()  # It hides the installed package.
+    core = f"def where(): return {str(tmp_path / 'own.pem')!r}\ndef contents(): return 'OWN'"
+    bot = """
+from certifi.core import contents, where
+print(open(where()).read() == contents(), where.__module__, *contents().split())
+"""
+    said = run(bot, certifi__core=core)
+    assert said == "True certifi.core AUTHORITY OWN"
