@@ -15,7 +15,7 @@ from oms.errors import InvalidArgument
 
 BYTES_MAX: Final = 100_000_000
 _ENTRY_BYTES_MIN: Final = 1_000  # This bounds the number of empty files too.
-_LINKED: Final = frozenset((".venv", "venv", "node_modules"))
+_LINKED: Final = frozenset((".venv", "venv", "site-packages", "node_modules"))
 
 
 class Workspace:

@@ -14,6 +14,7 @@ import pytest
 
 from oms.admin.samples import GUEST
 from oms.client import Client
+from tests.portability.installing import run as run_elsewhere
 from tests.support.http_client import fetch
 from tests.support.page_examples import ROOT
 from tests.support.shared_venue import PASSWORD, PASSWORDS, PRICES
@@ -200,3 +201,17 @@ def test_no_order_is_lost_or_doubled_when_the_leader_dies(venue, tmp_path, packa
     entered = [one["client_order_id"] for one in orders]
     assert sorted(entered) == sorted(names)
     assert len(names) == COUNT
+
+
+def test_both_commands_run_an_sdk_that_cannot_share_quorates_environment(venue, tmp_path) -> None:
+    python_with("alpaca-trade-api==3.2.0", tmp_path)
+    bot = ["--", "env/bin/python", ROOT / "tests/bot_peers/alpaca_legacy/main.py"]
+
+    def output_of(*words) -> str:
+        return run_elsewhere(tmp_path, sys.executable, "-m", "oms.cli.main", *words, *bot)
+
+    with Client.connect(venue.gateway_addresses, "SVEN", PASSWORDS["SVEN"]) as seller:
+        seller.enter("OAK", "SELL", 1, PRICES["OAK"]).outcome(timeout=60)
+        assert "filled OAK" in output_of("run-bot", "--data", venue.folder.path, "--as", GUEST)
+    assert "Result: passed" in output_of("drill", "--only", "late-response")
+    assert "filled OAK" in (tmp_path / "drill-report/report.json").read_text()

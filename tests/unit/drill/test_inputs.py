@@ -122,6 +122,13 @@ def test_a_program_cannot_change_its_original_directory_through_the_copy(tmp_pat
     assert (copy / "src/out").is_dir()
 
 
+def test_the_packages_of_an_environment_with_any_name_are_linked(tmp_path):
+    packages = "env/lib/python3.8/site-packages"
+    (tmp_path / "own" / packages).mkdir(parents=True)
+    Workspace(tmp_path / "own", []).copy_to(tmp_path / "copy")
+    assert (tmp_path / "copy" / packages).readlink() == tmp_path / "own" / packages
+
+
 def test_a_directory_above_the_limit_is_rejected(tmp_path):
     (tmp_path / "data").touch()
     os.truncate(tmp_path / "data", BYTES_MAX)
