@@ -2,7 +2,7 @@
 
 Every gateway uses these decisions through `login_guard.py`. The module is pure, and `now_ns` is
 monotonic. A check in progress uses up a try, so concurrent logins get no more tries than
-consecutive ones. See docs/security.md, Failed logins.
+consecutive ones. See docs/reference/credentials.md, Failed logins.
 """
 
 from collections import Counter, OrderedDict

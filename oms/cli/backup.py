@@ -176,7 +176,7 @@ def _copy_stopped(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Back
             what=f"no offline backup was made, because node {node.node_id} is running",
             why="--offline copies a stopped node",
             do="stop the node first, or leave out --offline if the venue still has a leader",
-            read="docs/backup.md, Recover from the surviving disk",
+            read="docs/disaster-recovery.md, Recover from the surviving disk",
         )
     with stopped(node), progress(f"{node.node_id} checking", "entries") as on_progress:
         made = copy_venue(venue.folder, node, None, out, on_progress)

@@ -13,5 +13,5 @@ def trading_date(text: str) -> int:
             what=f"{text!r} is not a valid date",
             why=str(error),
             do="correct the date; nothing was changed",
-            read="docs/administration.md, Start the next trading day",
+            read="docs/trading-days.md, Start the next trading day",
         ) from error

@@ -101,4 +101,6 @@ def why(
 
 
 def _usage(why: str, do: str) -> InvalidArgument:
-    return InvalidArgument(what="invalid arguments", why=why, do=do, read="docs/lab.md")
+    return InvalidArgument(
+        what="invalid arguments", why=why, do=do, read="docs/explaining-orders.md"
+    )

@@ -319,7 +319,7 @@ def refuse_half_resized(folder: DataFolder) -> None:
             why="its nodes cannot start until the resize is finished or canceled",
             do="continue with `oms cluster resize`; on several hosts, run that command with the"
             " operator's directory",
-            read="docs/machines.md, Change the number of nodes",
+            read="docs/changing-nodes.md, Change the number of nodes",
         )
 
 

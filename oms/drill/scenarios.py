@@ -1,4 +1,4 @@
-"""The scenarios of a drill (docs/drill.md, Scenarios).
+"""The scenarios of a drill (docs/reference/drill-scenarios.md, Scenarios).
 
 Each function starts the program, causes one fault, and returns when the program can know about it.
 If the fault did not provably happen, the function raises `NotExercised`.

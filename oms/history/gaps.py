@@ -13,7 +13,7 @@ from oms.history.safe_text import date_text
 
 GAP: Final = "GAP"  # The name of a movement or an order event that stands for the missing ones.
 UNKNOWN: Final = "UNKNOWN"  # The status of an order that ended during a gap.
-READ: Final = "docs/reports.md, Missing days"
+READ: Final = "docs/reference/report-database.md, Missing days"
 _WITHIN: Final = """
 SELECT DISTINCT from_date, to_date FROM gaps WHERE to_date >= ? AND from_date <= ? ORDER BY 1, 2
 """

@@ -1,7 +1,7 @@
 """The header of a log that `Market.save` writes: its length, its checksums and its description.
 
 Every reader of a log file calls `read_header` first, so that none uses a damaged file. Raw exports
-and logs of releases up to 0.34.3 have no header. docs/lab.md, Saved logs, has the layout.
+and logs of releases up to 0.34.3 have no header. docs/reference/saved-logs.md has the layout.
 """
 
 import os
@@ -19,7 +19,7 @@ from oms.errors import InvalidArgument
 
 MAGIC: Final = b"\x89QUOLOG\n"
 VERSION: Final = 1
-READ: Final = "docs/lab.md, Saved logs"
+READ: Final = "docs/reference/saved-logs.md, Saved logs"
 # The magic, the version, the lengths of the header and of the entries, and the entries' CRC-32.
 _START: Final = struct.Struct("<8sIIQI")
 _END: Final = struct.Struct("<I")  # The CRC-32 of the header up to here.

@@ -255,7 +255,7 @@ def _no_such_moment(at: object, why: str, *, is_recording: bool) -> SettingsErro
             what=f"cannot start the recorded day at {at!r}",
             why=why,
             do="give at= a time of day that is within the recording",
-            read="docs/backtesting.md, The instrument",
+            read="docs/reference/backtest-instruments.md, The instrument",
         )
     return InvalidArgument(
         what=f"cannot open the log at the time {at!r}",

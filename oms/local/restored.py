@@ -29,7 +29,7 @@ RESTORED: Final = "restored"
 GATEWAY_PLACES: Final = ("nodes", "keys", "metrics")
 NODE_PLACES: Final = (*GATEWAY_PLACES, "data", "genesis")
 _LIST: Final = "files.toml"
-_READ: Final = "docs/backup.md, Restore onto three hosts"
+_READ: Final = "docs/disaster-recovery.md, Restore onto three hosts"
 _Settings = TypeVar("_Settings", NodeSettings, GatewaySettings)
 
 

@@ -180,7 +180,7 @@ def known_zone(time_zone: str | None) -> str:
             what="cannot use the time zone",
             why=str(error),
             do="give the name of a time zone that this machine knows",
-            read="docs/backtesting.md, The instrument",
+            read="docs/reference/backtest-instruments.md, The instrument",
         ) from error
     return str(time_zone or "UTC")
 

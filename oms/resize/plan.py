@@ -16,7 +16,7 @@ from oms.datadir.cluster_file import ClusterFile, HostedNode
 from oms.errors import CommandRejected
 
 NODE_COUNTS: Final = (1, 3, 5)
-READ: Final = "docs/machines.md, Change the number of nodes"
+READ: Final = "docs/changing-nodes.md, Change the number of nodes"
 
 
 class Report(msgspec.Struct, frozen=True):

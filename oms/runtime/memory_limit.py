@@ -21,7 +21,7 @@ _LIMITS: Final = (
     (resource.RLIMIT_DATA, "data segment", "ulimit -d"),
 )
 _FIELDS_OF_STATM: Final = {resource.RLIMIT_AS: 0, resource.RLIMIT_DATA: 5}
-_READ: Final = "docs/backtesting.md, Memory"
+_READ: Final = "docs/reference/backtest-resources.md, Memory"
 _LACK: Final = "not enough memory"
 _ABANDONED: Final = "this market cannot be used, because it ran out of memory while it was changing"
 # Libraries report a lack of memory with these texts, in exceptions of other types.

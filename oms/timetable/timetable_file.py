@@ -17,7 +17,7 @@ from oms.messages.enums import Phase
 from oms.timetable.timetable import Plan, Timetable
 
 END: Final = "END"
-READ: Final = "docs/administration.md, Trading schedule"
+READ: Final = "docs/trading-days.md, Trading schedule"
 _WEEKDAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 _TIME: Final = re.compile(r"([0-9]{2}):([0-5][0-9])(?::([0-5][0-9]))?", re.ASCII)
 _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}", re.ASCII)

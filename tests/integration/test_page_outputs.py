@@ -57,7 +57,8 @@ def test_the_fix_log(venue, new_user):
 def test_a_new_feed_key(venue, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     arguments, shown = shown_command("docs/client.md", "Subscribe to a feed")
-    assert_same_output(shown, oms(venue, *arguments), rf"{EVENT_NUMBER}|(?<=1:)\d+")
+    varying = rf"{EVENT_NUMBER}|(?<=1:)\d+|(?<=see )/.*(?=/docs/)"
+    assert_same_output(shown, oms(venue, *arguments), varying)
 
 
 def test_a_new_api_key(venue):

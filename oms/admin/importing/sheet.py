@@ -19,7 +19,7 @@ from oms.datafiles.text import DELIMITERS, encoding_of
 from oms.datafiles.unpacking import HEAD_BYTES, UnreadableFile, explaining_errors, unpacked
 from oms.errors import InvalidArgument
 
-READ: Final = "docs/administration.md, Import traders from a spreadsheet"
+READ: Final = "docs/members.md, Import traders from a spreadsheet"
 COLUMNS: Final = tuple(one.name for one in fields_of(AddTrader))
 FILE_BYTES_MAX: Final = 8 << 20
 TRADERS_MAX: Final = 16_384  # No venue can have more users.

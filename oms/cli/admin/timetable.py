@@ -40,7 +40,7 @@ def set_timetable(
     file: Annotated[
         Path,
         typer.Argument(
-            help="The trading schedule, as a TOML file (docs/administration.md, Trading schedule)."
+            help="The trading schedule, as a TOML file (docs/trading-days.md, Trading schedule)."
         ),
     ],
 ) -> None:

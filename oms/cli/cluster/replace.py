@@ -90,7 +90,7 @@ def _replace_from_afar(data: Path, old: str, new: str, at: str | None) -> None:
     print(f"run these commands, which assume that each host's data directory is {FOLDER}:")
     for command in copies(venue.folder.path, made):
         print(f"  {command}")
-    page = with_full_paths("docs/machines.md, Replace a lost host")
+    page = with_full_paths("docs/changing-nodes.md, Replace a lost host")
     print(f"then format and start {new} on its host; see {page}")
 
 

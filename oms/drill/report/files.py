@@ -1,4 +1,4 @@
-"""Writes `report.json`, `junit.xml` and `report.html` (docs/drill.md, Reports)."""
+"""Writes `report.json`, `junit.xml` and `report.html` (docs/reference/drill-output.md, Reports)."""
 
 import json
 from pathlib import Path

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from oms.drill.verdict.record import Kind, Message, Obstacle, Run
+from oms.manual import with_full_paths
 
 OF_EACH_KIND_MAX: Final = 5
 _REJECTIONS: Final = range(400, 500)
@@ -55,7 +56,9 @@ def obstacles(run: Run) -> list[Obstacle]:
 
 
 def remedy(obstacle: Obstacle) -> str:
-    return _LISTEN_KEY_REMEDY if _LISTEN_KEY in obstacle.text else _REMEDIES[obstacle.kind]
+    if _LISTEN_KEY in obstacle.text:
+        return _LISTEN_KEY_REMEDY
+    return with_full_paths(_REMEDIES[obstacle.kind])
 
 
 def _in_responses(run: Run) -> Iterator[Obstacle]:

@@ -1,7 +1,8 @@
 """Finds the periods in which a record breaks `--max-open-orders` or `--require-stop`.
 
 A program that renews its orders keeps a promise for a moment between each cancel and the next
-order. Such a pause does not end a breach (docs/drill.md, Rules). `doubts.py` calls this module.
+order. Such a pause does not end a breach (docs/reference/drill-rules.md, Rules). `doubts.py` calls
+this module.
 """
 
 from collections.abc import Callable

@@ -1,7 +1,7 @@
 """The rules about what is wrong at the end of a record, but could still become right.
 
 A scenario continues while it has such a doubt. The doubt becomes a finding when it has lasted for
-the whole patience, or when the program exits. docs/drill.md, Rules, has the rules.
+the whole patience, or when the program exits. docs/reference/drill-rules.md, Rules, has the rules.
 """
 
 from collections.abc import Callable, Collection, Iterator, Sequence

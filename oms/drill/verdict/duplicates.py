@@ -1,4 +1,4 @@
-"""The rules `duplicate-order` and `possible-duplicate` (docs/drill.md, Duplicate orders).
+"""The rules `duplicate-order` and `possible-duplicate` (docs/reference/drill-rules.md).
 
 A later order repeats the order whose outcome a fault has hidden if the two are alike in a way in
 which no two orders are alike without a fault. An order that arrives late can itself be the second.

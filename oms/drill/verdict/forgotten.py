@@ -1,4 +1,4 @@
-"""The level of the rule `forgotten-order` (docs/drill.md, Forgotten orders).
+"""The level of the rule `forgotten-order` (docs/reference/drill-rules.md, Forgotten orders).
 
 `doubts.py` finds that an order has stayed open. A program may keep orders on purpose, so only its
 runs without the fault can show that this is a mistake.

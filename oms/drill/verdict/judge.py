@@ -1,6 +1,6 @@
 """Turns recorded runs into findings, verdicts and the result of the whole drill.
 
-Every function depends only on its arguments. docs/drill.md, Rules, describes the rules.
+Every function depends only on its arguments. docs/reference/drill-rules.md describes the rules.
 """
 
 from collections.abc import Collection, Iterator, Sequence

@@ -100,5 +100,5 @@ def _unusable(cache: object, why: str, do: str) -> InvalidArgument:
         what=f"cannot use the cache {str(cache)!r}",
         why=why,
         do=do,
-        read="docs/backtesting.md, Convert a day once",
+        read="docs/backtest-speed.md, Convert a day once",
     )

@@ -333,7 +333,7 @@ class RecordedDay(Market):
                 why=text,
                 do="use day.backtest, which counts each instrument's own ticks and lots, or omit "
                 "tick= or lot= and convert the client's numbers with day.units",
-                read="docs/backtesting.md, Several instruments in a backtest",
+                read="docs/reference/backtest-instruments.md, Several instruments in a backtest",
             )
         warnings.warn(text, BacktestWarning, stacklevel=3)
 

@@ -112,7 +112,7 @@ def _no_such_order(
         what=f"the log has no order {name}" + (f" of user {user}" if user else ""),
         why=why,
         do="look up the order with `oms report orders`, or use the log of another day",
-        read="docs/lab.md, Find out why an order was not filled",
+        read="docs/explaining-orders.md, Find out why an order was not filled",
     )
 
 

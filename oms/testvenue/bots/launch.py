@@ -22,6 +22,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from oms.errors import InvalidArgument, InvalidConfiguration
+from oms.manual import with_full_paths
 from oms.testvenue.bots.exchanges import names
 from oms.testvenue.bots.exchanges.authority import create_certificates
 from oms.testvenue.bots.exchanges.credentials import Key
@@ -209,7 +210,7 @@ def _spawn(
 
 
 def _without_names(reason: str) -> str:
-    return (
+    return with_full_paths(
         f"the exchanges' own URLs do not work on this system ({reason}). The program is still"
         " isolated. It can use the base URLs, FIX or a redirected Python SDK"
         " (docs/bots.md, Systems that do not allow mounts)."

@@ -1,4 +1,4 @@
-"""Each rule of docs/drill.md, Rules, at its limit and just beyond."""
+"""Each rule of docs/reference/drill-rules.md, Rules, at its limit and just beyond."""
 
 from decimal import Decimal
 from itertools import combinations

@@ -1,4 +1,4 @@
-"""Each protocol throttles and logs failed logins (docs/security.md, Failed logins)."""
+"""Each protocol throttles and logs failed logins (docs/reference/credentials.md, Failed logins)."""
 
 import asyncio
 import json

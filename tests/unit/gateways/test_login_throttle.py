@@ -1,4 +1,4 @@
-"""The decisions about failed logins, with the figures of docs/security.md, Failed logins."""
+"""The decisions about failed logins, with the figures of docs/reference/credentials.md."""
 
 import io
 import json

@@ -1,4 +1,4 @@
-"""The gRPC gateway throttles and logs failed logins (docs/security.md, Failed logins)."""
+"""The gRPC gateway throttles and logs failed logins (docs/reference/credentials.md)."""
 
 import asyncio
 from collections import Counter

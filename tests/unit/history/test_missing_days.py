@@ -1,4 +1,4 @@
-"""What reports show around a gap in the log (docs/reports.md, Missing days)."""
+"""What reports show around a gap in the log (docs/reference/report-database.md, Missing days)."""
 
 import csv
 import io

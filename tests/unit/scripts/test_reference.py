@@ -21,8 +21,10 @@ def test_the_committed_page_is_current(name):
     assert committed == PAGES[name](), "run `make reference`"
 
 
-def test_every_committed_page_is_generated():
-    assert {path.name for path in DIRECTORY.glob("*.md")} == set(PAGES)
+def test_every_committed_page_is_generated_or_listed_in_the_table_of_contents():
+    index = (DIRECTORY.parent / "index.md").read_text(encoding="utf-8")
+    listed = re.findall(r"\(reference/([\w-]+\.md)\)", index)
+    assert {path.name for path in DIRECTORY.glob("*.md")} == {*PAGES, *listed}
 
 
 def test_a_page_begins_with_its_main_class_and_hides_internal_bases():
@@ -33,7 +35,12 @@ def test_a_page_begins_with_its_main_class_and_hides_internal_bases():
 
 def test_the_reference_covers_what_the_guides_and_the_notebook_import():
     index = PAGES["python.md"]()
-    for path in [*DIRECTORY.parent.glob("*.md"), DIRECTORY.parents[1] / "examples/backtest.ipynb"]:
+    written = [path for path in DIRECTORY.glob("*.md") if path.name not in PAGES]
+    for path in [
+        *DIRECTORY.parent.glob("*.md"),
+        *written,
+        DIRECTORY.parents[1] / "examples/backtest.ipynb",
+    ]:
         text = path.read_text(encoding="utf-8")
         for module, names in re.findall(r"from (oms[\w.]+) import (\w+(?:, \w+)*)", text):
             if f"* `{module}`" not in index:
