@@ -47,7 +47,7 @@ bench: build ## Run the microbenchmarks
 	$(PY) perf/bench_codec.py --fast
 	$(PY) perf/micro_engine.py --fast
 
-benchmarks: build ## Measure the figures of perf/README.md (RECORDINGS=DIR, ONLY="latency failover")
+benchmarks: build ## Measure the published figures (RECORDINGS=DIR, ONLY="latency failover")
 	$(PY) -m perf.run_benchmarks $(if $(RECORDINGS),--recordings "$(RECORDINGS)") $(ONLY)
 
 sanitize: build ## Test the engine with the compiler's sanitizers

@@ -1,4 +1,4 @@
-"""The record that a life's clients keep: a naive order book and ledger, after docs/trading.md.
+"""The record that a life's clients keep: a naive order book and ledger, after docs/rules.
 
 It imports nothing from the venue, and takes only order IDs from its responses.
 """

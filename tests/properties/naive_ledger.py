@@ -1,4 +1,4 @@
-"""A ledger that books a day from its beginning, as docs/accounts.md and docs/trading.md describe.
+"""A ledger that books a day from its beginning, as docs/accounts.md and docs/rules describe.
 
 It has no busts. A test leaves out the busted trades, and books everything else without any check.
 """

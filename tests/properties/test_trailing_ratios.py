@@ -1,4 +1,4 @@
-"""Stop prices with a ratio follow a random walk exactly as the formula in docs/trading.md says.
+"""Stop prices with a ratio follow a random walk exactly as the formula in docs/rules says.
 
 Prices are small and ticks change, so that the bounds of the quiet range are often met exactly.
 The seed of a run is printed; `QUORATE_SEED` repeats it.

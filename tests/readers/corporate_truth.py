@@ -1,7 +1,7 @@
 """Computes from a line's own text what a dividend or delisting must do to cash and limit orders.
 
 The readers are compared with the engine's views. This check ties those views to the rules in
-docs/trading.md, without the engine's arithmetic or the amounts in its events.
+docs/rules, without the engine's arithmetic or the amounts in its events.
 """
 
 import re

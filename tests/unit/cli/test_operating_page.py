@@ -7,7 +7,7 @@ from tests.support.procedures import ROOT, all_procedures, procedures
 TESTS = ROOT / "tests" / "integration"
 _FOLLOWED = re.compile(r"\.follow\(\s*\"([^\"]+)\"")
 _TITLES = re.compile(r"parametrize\(\"title\", \[([^\]]+)\]")
-_NAMED = re.compile(r"docs/([\w/-]+)\.md, ([A-Z][\w .,']+?)\"")
+_NAMED = re.compile(r"docs/([\w/-]+)\.md, ([A-Z][\w .,']+?)\.?\"")
 
 
 def test_every_procedure_is_executed_by_a_test() -> None:

@@ -2,7 +2,7 @@
 
 The sessions are in tests/fix_peers/recorded. Each one is replayed through two conversations, of
 which one has only the general path. Which requests are valid is taken from docs/protocols/fix.md
-and docs/trading.md.
+and docs/rules.
 """
 
 from pathlib import Path
