@@ -9,6 +9,7 @@ from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage, parse_appendage
 from oms.wire.errors import ProtocolError
+from tests.support.seeds import seed_of_this_run
 
 EXTRAS = build_appendage([Option(Tag.FIRM, b"LIME"), Option(Tag.MIN_QTY, 7), Option(200, 99)])
 INBOUND: list[m.Inbound] = [
@@ -100,7 +101,8 @@ def test_message_with_bytes_behind_its_end_is_a_protocol_error(
 
 def test_corrupted_bytes_raise_nothing_but_protocol_error() -> None:
     """Whatever a client sends, only its own connection can suffer."""
-    seed = 20261122
+    seed = seed_of_this_run()
+    print(f"seed {seed}")
     dice = random.Random(seed)
     survivors = 0
     messages = [ouch.encode(message) for message in (*INBOUND, *OUTBOUND)]
