@@ -93,8 +93,11 @@ class Others:
             if session_id == PLAIN and self.numbers[PLAIN] and draw.random() < 0.3:
                 number = draw.randint(1, self.numbers[PLAIN])
                 return CancelOrder(*signed, OUCH_POLICY, number, draw.choice((0, 50)))
-            self.numbers[session_id] += 1 if session_id != BY_NAME else 3  # names take some
+            self.numbers[session_id] += 1
             return self.order(signed, self.numbers[session_id], session_id - 1)
+        # A named request can take a number. An order with that number would be a duplicate only if
+        # the request succeeds, and no gateway sends both kinds in one session.
+        self.numbers[session_id] += 1
         name, roll = b"N%d" % self.sent[session_id], draw.random()
         self.names.append(name)
         meant = Meant(draw.choice(self.names)) if roll < 0.4 else None
@@ -142,7 +145,7 @@ def own_log(seed):
     return bytes(venue.log), left, oracle
 
 
-@pytest.mark.parametrize("seed", ["1", "2", seed_of_this_run()])
+@pytest.mark.parametrize("seed", ["1", "2", "4234063", seed_of_this_run()])
 def test_nobody_has_more_left_than_in_a_venues_own_log(seed):
     """Others trade between any two entries: no order may then have more left than without them."""
     print(f"seed {seed}")
