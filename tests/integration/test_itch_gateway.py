@@ -296,9 +296,15 @@ def test_what_is_no_question_gets_an_answer(market):
         request_id, code, why = ask(b"%d" % number, body)
         assert (request_id, code) == (b"%d" % number, b"F")
         assert msgspec.msgpack.decode(why, type=Refusal).reason
-    beyond = encode(FollowTopic("itch|", 2026122201 * 10**9 + 10**9 - 1))
+    first = encode(FollowTopic("itch|", 1))
+    session = msgspec.msgpack.decode(ask(b"session", first)[2], type=Frames).topic_seq // 10**9
+    beyond = encode(FollowTopic("itch|", session * 10**9 + 10**9 - 1))
     dealer.send_multipart([b"waits", beyond])
-    _, code, body = ask(b"now", encode(FollowTopic("itch|", 1)))
+    request_id, code, body = ask(b"now", first)
+    if request_id == b"waits":  # On a busy host, the wait can end before it is replaced.
+        assert dealer.poll(20_000)
+        request_id, code, body = dealer.recv_multipart()
+    assert request_id == b"now"
     assert code == b"1"
     assert msgspec.msgpack.decode(body, type=Frames).frames
     dealer.close(0)
