@@ -157,6 +157,8 @@ class _Frames:
             if frame.opcode not in frames.DATA_OPCODES:
                 yield frame
                 continue
+            if (frame.opcode == frames.CONTINUATION) == (self._opcode == frames.CONTINUATION):
+                raise ValueError("the fragments of a message are out of order")
             self._opcode = self._opcode or frame.opcode
             self._payload += frame.payload
             if frame.is_final:

@@ -206,6 +206,13 @@ def test_a_fragmented_request_of_the_websocket_api_is_signed_again():
         assert (ping.raw[0], request.raw[0], request.body) == (0x89, 0x81, expected)
 
 
+@pytest.mark.parametrize("opcodes", [[Opcode.TEXT, Opcode.TEXT], [Opcode.CONT]])
+def test_fragments_out_of_order_are_not_repaired(opcodes):
+    sent = b"".join(Frame(opcode, b"a", fin=False).serialize(mask=True) for opcode in opcodes)
+    with pytest.raises(Untranslatable, match="out of order"):
+        list(translations(UPGRADE + sent))
+
+
 def test_a_connection_can_be_used_again_after_a_rejected_upgrade():
     assert list(translations(UPGRADE * 2)) == [UPGRADE_FOR_VENUE * 2] * 2
 
