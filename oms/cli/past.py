@@ -38,7 +38,7 @@ def at(
     """
     path = file or data
     if path is None:
-        raise _usage("no log was specified", "add --data DIR or --file FILE")
+        raise _usage("no log was specified", "add --data DIR or --file FILE, or set OMS_DATA")
     market = PastMarket(path, time)
     description = market.log_description()
     if description.units is not None:
@@ -88,7 +88,7 @@ def why(
             "put a client order ID that contains spaces in quotes",
         )
     if data is None and file is None:
-        raise _usage("no log was specified", "add --data DIR or --file FILE")
+        raise _usage("no log was specified", "add --data DIR or --file FILE, or set OMS_DATA")
     name, user = order[-1], "".join(order[:-1])
     if file is not None and file.is_file():
         saved = SavedLog(file)

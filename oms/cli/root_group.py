@@ -42,10 +42,10 @@ class RootGroup(TyperGroup):
         if word == "help":
             return self.parse_args(ctx, self._help_request([*known, *rest]))
         if hint := HINTS.get(" ".join([*known, word])):
-            ctx.fail(f"No such command {word!r}. {with_full_paths(hint)}")
+            _context_of(ctx, known).fail(f"No such command {word!r}. {with_full_paths(hint)}")
         if (option := word.partition("=")[0]) in _VENUE_OPTIONS:
             example = " ".join(["oms", *known, "COMMAND", option, "DIR"])
-            ctx.fail(f"The option {option} must follow the command, as in `{example}`.")
+            _context_of(ctx, known).fail(f"Missing command before {option}, as in `{example}`.")
         return super().parse_args(ctx, args)
 
     def invoke(self, ctx: "Context") -> object:
@@ -83,3 +83,11 @@ class RootGroup(TyperGroup):
 
 def _section_of(command: "Command") -> str:
     return str(getattr(command, "rich_help_panel", None))
+
+
+def _context_of(context: "Context", groups: list[str]) -> "Context":
+    """Return the context of a nested group, so that an error shows that group's usage."""
+    for name in groups:
+        assert isinstance(context.command, TyperGroup)
+        context = typer.Context(resolved(context.command.commands[name]), context, name)
+    return context

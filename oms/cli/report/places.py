@@ -53,7 +53,10 @@ def path_of(places: ReportPaths) -> Path:
     if places.file is not None:
         do = "add --store DIR, or write fills, trades or orders with --out FILE.parquet"
         raise wrong("--file requires a directory for the reporting database", do)
-    raise wrong("no venue was specified", "add --data DIR, or --file FILE with --store DIR")
+    raise wrong(
+        "no venue was specified",
+        "add --data DIR, set OMS_DATA, or add --file FILE with --store DIR",
+    )
 
 
 def wrong(why: str, do: str, kind: type[SettingsError] = InvalidArgument) -> SettingsError:

@@ -70,7 +70,9 @@ def export(
         do = "put a connection string that contains spaces in quotes"
         raise cannot_export("the command has unexpected arguments", do, InvalidArgument)
     if data is None and store is None:
-        raise cannot_export("no venue was specified", "add --data DIR", InvalidArgument)
+        raise cannot_export(
+            "no venue was specified", "add --data DIR, or set OMS_DATA", InvalidArgument
+        )
     if metrics is not None:
         if not follow:
             raise typer.BadParameter("it requires --follow", param_hint="--metrics")

@@ -87,7 +87,7 @@ def log_of(places: ReportPaths) -> Iterator[_Log]:
         with contextlib.closing(VenueLog(places.data)) as log:
             yield log
     else:
-        raise wrong("no log was specified", "add --data DIR or --file FILE")
+        raise wrong("no log was specified", "add --data DIR or --file FILE, or set OMS_DATA")
 
 
 @contextlib.contextmanager

@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from typing import Final
 
 from oms.drill.verdict.record import Kind, Message, Obstacle, Run
-from oms.manual import with_full_paths
 
 OF_EACH_KIND_MAX: Final = 5
 _REJECTIONS: Final = range(400, 500)
@@ -56,9 +55,7 @@ def obstacles(run: Run) -> list[Obstacle]:
 
 
 def remedy(obstacle: Obstacle) -> str:
-    if _LISTEN_KEY in obstacle.text:
-        return _LISTEN_KEY_REMEDY
-    return with_full_paths(_REMEDIES[obstacle.kind])
+    return _LISTEN_KEY_REMEDY if _LISTEN_KEY in obstacle.text else _REMEDIES[obstacle.kind]
 
 
 def _in_responses(run: Run) -> Iterator[Obstacle]:

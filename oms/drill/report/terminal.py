@@ -7,6 +7,7 @@ from typing import Final
 
 from oms.drill.report.content import NO_PROBE, Report, ScenarioReport
 from oms.drill.verdict.judge import Judged
+from oms.manual import with_full_paths
 
 _WIDTH: Final = 100
 _ERASE_LINE: Final = "\r\x1b[K"
@@ -24,7 +25,7 @@ def clear_waiting() -> None:
 
 
 def show_limitation(text: str) -> None:
-    print(textwrap.fill(f"Warning: {text}", _WIDTH), flush=True)
+    print(with_full_paths(textwrap.fill(f"Warning: {text}", _WIDTH)), flush=True)
 
 
 def show_progress(judged: Judged) -> None:
@@ -43,7 +44,7 @@ def show_summary(report: Report, out: Path) -> None:
     clear_waiting()
     for scenario in report.scenarios:
         if scenario.is_decisive:
-            print(f"\n{scenario.name}:\n{explanation(scenario)}")
+            print(f"\n{scenario.name}:\n{with_full_paths(explanation(scenario))}")
     for scenario in report.scenarios:
         if scenario.verdict == "warning" and not scenario.is_decisive:
             print(f"\n{scenario.name}:")

@@ -102,7 +102,7 @@ def run(
     """Run a bot in the foreground, and return its exit code. Raises: QuorateError."""
     bot = start(command, gateways, key, access)
     if bot.limitation:
-        sys.stderr.write(f"warning: {bot.limitation}\n")
+        sys.stderr.write(f"warning: {with_full_paths(bot.limitation)}\n")
     signal.signal(signal.SIGINT, lambda *_: None)  # The terminal also sends it to the bot.
     signal.signal(signal.SIGTERM, lambda *_: bot.process.terminate())
     return shell_exit_code(bot.forward())
@@ -210,7 +210,7 @@ def _spawn(
 
 
 def _without_names(reason: str) -> str:
-    return with_full_paths(
+    return (
         f"the exchanges' own URLs do not work on this system ({reason}). The program is still"
         " isolated. It can use the base URLs, FIX or a redirected Python SDK"
         " (docs/bots.md, Systems that do not allow mounts)."

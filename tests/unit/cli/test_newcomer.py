@@ -58,6 +58,8 @@ def test_an_argument_is_not_taken_for_a_request_for_help(line):
     ("line", "expected"),
     [
         ("admin halt ALDER", "`oms admin phase SYMBOL HALTED`"),
+        ("admin halt ALDER", "Try 'oms admin --help'"),
+        ("admin show --data venue", "Missing command"),
         ("backtest x.csv", f"{ROOT}/docs/backtesting.md"),
         ("order buy ALDER 100", f"{ROOT}/docs/console.md"),
         ("order buy ALDER 100", f"{ROOT}/docs/client.md"),
@@ -73,6 +75,12 @@ def test_a_natural_mistake_gets_a_hint(line, expected):
 @pytest.mark.parametrize("line", ["status", "up", "admin show totals", "snapshot list"])
 def test_a_missing_venue_names_the_variable_once(line):
     assert oms(line, 2).count("OMS_DATA") == 1
+
+
+@pytest.mark.parametrize("line", ["report fills", "why 17", "at 10:15 show totals"])
+def test_a_missing_log_names_the_variable(line):
+    with pytest.raises(InvalidArgument, match="set OMS_DATA"):
+        oms(line)
 
 
 @pytest.mark.parametrize("line", HINTS)

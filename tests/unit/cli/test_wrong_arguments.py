@@ -82,4 +82,7 @@ def test_a_missing_folder_is_asked_for_in_words(monkeypatch: pytest.MonkeyPatch)
     monkeypatch.delenv("OMS_CLUSTER", raising=False)
     done = CliRunner().invoke(app, ["status"])
     assert done.exit_code == 2
-    assert done.output.splitlines()[-1] == "Error: Missing option '--data' / '--cluster'."
+    assert done.output.splitlines()[-1] == (
+        "Error: Missing option '--data' / '--cluster'."
+        " Add --data DIR, or set the environment variable OMS_DATA."
+    )
