@@ -156,7 +156,12 @@ class ClientReader:
             agree(name, "the state", order.state, before[order.order_id].state)
             terms = order.terms, before[order.order_id].terms
             if order.is_from_earlier_day:
-                terms = [_listed(one, self._truth.live[order.order_id]) for one in terms]
+                view = self._truth.live[order.order_id]
+                terms = [_listed(one, view) for one in terms]
+                if terms[1].is_trailing and view.stop_price and view.first_stop:
+                    # The list has the stop price to which the order's price belongs, whereas the
+                    # response to a replace has the one that the order had reached by then.
+                    terms[1] = replace(terms[1], stop_price=PriceUnits(view.first_stop))
             agree(name, "the terms", *terms)
             if order.unpriced_qty and (life.busted or life.prevented):
                 # The engine's view counts these quantities as filled (README.md here, Known gaps).
@@ -206,7 +211,7 @@ class ClientReader:
 
 
 def _listed(terms, view):
-    """Remove what docs/client.md does not promise for an order of an earlier day."""
+    """Remove what the manual does not promise for an order of an earlier day."""
     if view.ord_type in {OrdType.LIMIT, OrdType.MARKET}:  # It may be a triggered stop order.
         terms = Terms(
             display_qty=terms.display_qty, is_hidden=terms.is_hidden, lives_s=terms.lives_s

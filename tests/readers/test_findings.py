@@ -280,6 +280,14 @@ FINDINGS = {
         alice buy 10 AAPL @ 9.90 #1
         admin phase AAPL CONTINUOUS
     """,
+    "a new client finds a trailing stop that was replaced after it had moved": """
+        alice buy 12 AAPL @ 10.03 #1 gtt for=900000 stop=10.03 trail=0.03
+        bob buy 1 AAPL @ 9.97 #2
+        carol sell 1 AAPL @ 9.97 named c3
+        alice repeats #1 as #4
+        admin ends day
+        admin starts day 20260106
+    """,
 }
 
 
