@@ -82,7 +82,8 @@ class AccountFacts:
             self._count_recent(positions, seqs, period)
             if None in {self._created_ns, self._earlier_count} and database.is_offered:
                 await self._read_missing(database, period, may_wait=is_new_period)
-            if await self._count_again(database, period):
+            # The fills after a recount can be uncertain too, and then need a second one.
+            while await self._count_again(database, period):
                 self._count_recent(positions, seqs, period)
             return self._created_ns, self._today.count + (self._earlier_count or 0)
 

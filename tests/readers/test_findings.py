@@ -288,6 +288,15 @@ FINDINGS = {
         admin ends day
         admin starts day 20260106
     """,
+    "Alpaca counts the day trades between a bust and a delisting from the true positions": """
+        alice sell 20 AAPL @ 10.00 #1
+        bob buy 1 AAPL @ 10.00 #2
+        bob buy 2 AAPL @ 10.00 #3
+        admin busts 1
+        bob buy 5 AAPL @ 10.00 #4
+        admin phase AAPL HALTED
+        admin delists AAPL 10 key=1
+    """,
 }
 
 
