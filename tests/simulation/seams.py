@@ -60,7 +60,9 @@ SEGMENT_BYTES: Final = 8 << 10
 _EVENTS_AHEAD_BYTES = 64 << 10
 _STEP_NS: Final = 20 * MS  # The longest pause between two steps of the work on old days.
 # Why a process may end itself: its disk fails. Any other reason is a fault of the protocol.
-_MAY_END: Final = frozenset({"journal_io_error", "snapshot_io_error", "vote_io_error"})
+_MAY_END: Final = frozenset(
+    {"journal_io_error", "members_io_error", "snapshot_io_error", "vote_io_error"}
+)
 
 
 class Poller:

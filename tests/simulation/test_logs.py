@@ -26,6 +26,7 @@ ONCE_FAILED = (
     1287,  # a disk that was full, and failed then, was full for ever
     4051,  # settings named a new member, and the node had not noted that its entry was committed
 )
+ONCE_FAILED_WITH_FIVE = (76211664, 310196992)  # The disk fails while the member list is written.
 
 
 def seeds():
@@ -53,7 +54,7 @@ def test_faults_lose_nothing_and_leave_one_history(seed, tmp_path, seen):
     play(Logs(seed, tmp_path), tmp_path, seen)
 
 
-@pytest.mark.parametrize("seed", seeds())
+@pytest.mark.parametrize("seed", [*seeds(), *ONCE_FAILED_WITH_FIVE])
 def test_five_logs_lose_nothing_and_leave_one_history(seed, tmp_path, seen_of_five):
     """Two nodes also fail at once, and nodes are replaced while another one is down or lost."""
     play(Logs(seed, tmp_path, node_count=5), tmp_path, seen_of_five)
