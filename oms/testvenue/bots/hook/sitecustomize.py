@@ -50,10 +50,20 @@ def _ccxt(module: "ModuleType") -> None:
 
     def begin(self: "Any", *given: object, **named: object) -> None:
         make(self, *given, **named)
-        self.urls = turned(self.urls, _CCXT_DIALECTS.get(self.id, self.id))
+        self.urls = turned(self.urls, _ccxt_dialect(self))
         self.apiKey, self.secret = _KEY
 
     module.Exchange.__init__ = _like(make, begin)
+
+
+def _ccxt_dialect(exchange: "Any") -> str:
+    """A bot can change `id`, whereas ccxt names each exchange's class and module after it."""
+    name: str = exchange.id
+    for kind in type(exchange).__mro__:
+        if kind.__module__.startswith("ccxt.") and kind.__module__.endswith(f".{kind.__name__}"):
+            name = kind.__name__
+            break
+    return _CCXT_DIALECTS.get(name, name)
 
 
 def _given(dialect: str, **more: str) -> "_Change":

@@ -126,6 +126,18 @@ print(Exchange({"apiKey": ""}).urls["api"]["public"])
     assert said == "http://VENUE/binance/api/v3"
 
 
+def test_a_subclass_with_its_own_id_uses_the_api_of_its_exchange(run) -> None:
+    exchange = "from ccxt.base.exchange import Exchange\nclass binance(Exchange): pass"
+    bot = """
+from ccxt.binance import binance
+class Mine(binance):
+    id = "mine"
+print(Mine({"apiKey": ""}).urls["api"]["public"])
+"""
+    said = run(bot, ccxt__base__exchange=CCXT, ccxt__binance=exchange)
+    assert said == "http://VENUE/binance/api/v3"
+
+
 def test_clients_get_the_venues_address_and_key_however_a_bot_says_others(run) -> None:
     bot = """
 from alpaca_trade_api.rest import REST
