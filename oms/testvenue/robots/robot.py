@@ -23,6 +23,7 @@ from oms.client.orders import Order
 from oms.client.outside import Trust
 from oms.client.recording import ConnectionRecorder
 from oms.client.session import SessionState
+from oms.client.successors import missed_order
 from oms.client.terms import NO_TERMS, Terms
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS, start_timeout_s
 from oms.messages.enums import EventKind, Side
@@ -143,7 +144,10 @@ class Robot(ABC):
         """Cancel all open orders."""
         with contextlib.suppress(SessionClosed):
             for order in self.client.session.orders.open_orders():
-                self.client.cancel(order)
+                if missed_order(order):  # Its replacement is canceled next, so no warning is due.
+                    self.client.session.cancel(order, 0)
+                else:
+                    self.client.cancel(order)
 
     def cancel(self, order: Order) -> None:
         """Cancel one order, unless the day is over."""
