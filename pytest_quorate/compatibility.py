@@ -35,9 +35,10 @@ def stash_key() -> "pytest.StashKey[_T]":
 
 def fail_if_pytest_is_too_old() -> None:
     if not _IS_SUPPORTED:
+        outdated = "pluggy" if hasattr(pytest, "StashKey") else "pytest pluggy"
         pytest.fail(
             "Quorate's fixtures require pytest 7.0 or later and pluggy 1.2 or later, but this is "
-            f"{_versions()}. Run `pip install --upgrade pytest pluggy`.",
+            f"{_versions()}. Run `pip install --upgrade {outdated}`.",
             pytrace=False,
         )
 

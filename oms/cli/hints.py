@@ -17,13 +17,14 @@ _CONSOLE: Final = "`oms up --data DIR` prints the address of the web console (do
 _ACCOUNT: Final = "To show an account's cash and positions, run `oms admin show account ACCOUNT`."
 _ORDERS: Final = "To list a user's open orders, run `oms admin show orders USER`."
 _DIRECTORY: Final = "To list instruments, accounts and users, run `oms admin show directory`."
+_BOT: Final = "To run a bot, use `oms run-bot --as USER -- COMMAND` (docs/bots.md)."
 _MANUAL: Final = "The manual begins at docs/index.md."
 
 # Each key has the words that follow `oms`, up to the first one that is not a command.
 HINTS: Final = {
     "start": _START,
     "init": _START,
-    "run": _START,
+    "run": f"{_START} {_BOT}",
     "serve": _START,
     "stop": "To stop a venue, run `oms down --data DIR`.",
     "restart": "To restart a venue while it trades, run `oms cluster restart`.",
@@ -42,6 +43,10 @@ HINTS: Final = {
     "console": _CONSOLE,
     "backtest": "A backtest is a Python program (docs/backtesting.md). To send recorded orders to a"
     " venue instead, run `oms replay FILE`.",
+    "bot": _BOT,
+    "alpaca": _BOT,
+    "binance": _BOT,
+    "keys": "To create an API key for a bot, run `oms admin user api-key add USER`.",
     "docs": _MANUAL,
     "manual": _MANUAL,
     "admin halt": _HALT,

@@ -22,7 +22,7 @@ PAUSES_S: Final = (0.1, 0.2, 0.5, 1.0, 2.0, 5.0)  # for other administrators, be
 app = typer.Typer()
 
 
-@app.command("run-bot")
+@app.command("run-bot", options_metavar="[OPTIONS] --")
 def run_bot(
     command: Annotated[list[str], typer.Argument(help="The bot's command line, after `--`.")],
     login: Annotated[
@@ -38,9 +38,9 @@ def run_bot(
 
     A program also finds the venue's address and USER's key in the environment variables
     QUORATE_VENUE, QUORATE_KEY_ID and QUORATE_SECRET. A FIX program finds its gateway in
-    QUORATE_FIX, and a QuickFIX settings file in QUORATE_FIX_SETTINGS.
+    QUORATE_FIX, and a QuickFIX settings file in QUORATE_FIX_SETTINGS. See docs/bots.md.
 
-    Example: oms run-bot --as ALICE -- python bot.py
+    Example: oms run-bot --as GUEST -- python bot.py
     """
     require_linux("run-bot", "a network namespace")
     from oms.local.testvenue.bot_access import fix_access

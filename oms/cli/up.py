@@ -72,8 +72,8 @@ def up(
         typer.Option(
             min=1,
             max=7,
-            help="The number of nodes of a new venue: 1, 3 or 5. One node tolerates no failure, and"
-            " `oms cluster resize` adds nodes later.",
+            help="The number of nodes of a new venue, normally 1, 3 or 5. One node tolerates no"
+            " failure, and `oms cluster resize` adds nodes later.",
         ),
     ] = 3,
     listen: Annotated[
@@ -194,6 +194,7 @@ def up(
     _up(
         data, config, nodes, places, past_hours=past, keeps_history=projector,
         administers=administers, sample=sample, past_paths=past_paths or (), pins=pins,
+        has_robots=robots,
     )  # fmt: skip
     if robots and LocalVenue.open(data).settings_of(ROBOTS).exists():
         print("--robots is not needed, because this venue runs its own simulated traders")
@@ -206,7 +207,7 @@ def up(
 def _up(
     data: Path, config_file: Path | None, node_count: int, listen: Mapping[str, str], *,
     past_hours: int, keeps_history: bool | None, administers: bool, sample: Sample | None,
-    past_paths: Sequence[str], pins: bool | None,
+    past_paths: Sequence[str], pins: bool | None, has_robots: bool,
 ) -> None:  # fmt: skip
     """Make the venue if there is none, and start its processes. `listen`: addresses of the first
     gateways by protocol. Raises: SettingsError.
@@ -256,7 +257,7 @@ def _up(
             print(units)
         _keep_history(venue, is_wanted=keeps_history)
         if config_file is None:
-            _keep_logins(venue, config)
+            _keep_logins(venue, config, has_robots=has_robots)
         if administers:
             _allow_administration(venue)
     with contextlib.closing(venue):
@@ -427,7 +428,7 @@ def log_on_line(venue: LocalVenue, gateway: GatewayAddress) -> str:
     return f"log on to {gateway.name}: {how}"
 
 
-def _keep_logins(venue: LocalVenue, config: VenueConfig) -> None:
+def _keep_logins(venue: LocalVenue, config: VenueConfig, *, has_robots: bool) -> None:
     """The sample venue's random passwords: shown once, and kept for their owner's eyes."""
     lines = [f"{user.name:8}{user.password}  {', '.join(user.accounts)}" for user in config.users]
     path = venue.folder.path / LOGINS_FILE
@@ -435,5 +436,5 @@ def _keep_logins(venue: LocalVenue, config: VenueConfig) -> None:
     with os.fdopen(descriptor, "w", encoding="utf-8") as file:
         file.write("user    password    accounts\n" + "\n".join(lines) + "\n")
     print(f"this is a sample venue; its users and passwords are in {path}")
-    if not config.robots:
+    if not (config.robots or has_robots):
         print("to add simulated traders, run `oms up --robots`")

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from scripts.house_rules.documents import check_links
 from tests.portability.installing import ROOT, attempt, build_wheel, conda_python, install, run
 from tests.unit.replay.recordings import LINES, written
 
@@ -73,6 +74,8 @@ def test_the_help_and_an_error_name_pages_that_are_installed(prefix, tmp_path):
     assert f"see:    {manual}/docs/" in run(tmp_path, "sh", "-c", failing, prefix / "bin/oms")
     for page in [*ROOT.glob("docs/**/*.md"), *ROOT.glob("docs/*.svg"), ROOT / "CHANGELOG.md"]:
         assert (manual / page.relative_to(ROOT)).read_bytes() == page.read_bytes()
+    for page in manual.glob("docs/**/*.md"):
+        assert not list(check_links(str(page.relative_to(manual)), page.read_text(), manual))
 
 
 def test_the_fixtures_work_beside_the_projects_own_modules(prefix, project):

@@ -221,8 +221,8 @@ def _not_executable(program: str, reason: str) -> InvalidArgument:
     return InvalidArgument(
         what="the bot was not started",
         why=f"cannot run {program!r}: {reason}",
-        do="check the bot's command line",
-        read=_READ,
+        do="check the bot's command line; a script may need its interpreter, as in `python bot.py`",
+        read="docs/bots.md, Run a bot",
     )
 
 
