@@ -37,22 +37,42 @@ async def describe_instruments(venue: Venue, views: list[InstrumentView]) -> lis
         )
         for view in views
     ]
-    tops = reader.tops
-    traded = [one.instrument_id for one in now if one.phase not in _CALLS]
-    unheard = [number for number in traded if number not in tops]  # no event since the start
-    for first in range(0, len(unheard), TOPS_AT_ONCE):
-        batch = unheard[first : first + TOPS_AT_ONCE]
-        await asyncio.gather(*(_learn_top(venue, one) for one in batch))
-    best = {number: tops.get(number, _NO_TOP) for number in traded}
+    best = {one.instrument_id: _known_top(venue, one) for one in now}
+    unknown = [one for one in now if best[one.instrument_id] is None]
+    for first in range(0, len(unknown), TOPS_AT_ONCE):
+        batch = unknown[first : first + TOPS_AT_ONCE]
+        tops = await asyncio.gather(*(_learn_top(venue, one) for one in batch))
+        best.update(zip((one.instrument_id for one in batch), tops, strict=True))
     return [
-        describe.instrument(one, venue.names, best.get(one.instrument_id, _NO_TOP)) for one in now
+        describe.instrument(one, venue.names, best[one.instrument_id] or _NO_TOP) for one in now
     ]
 
 
-async def _learn_top(venue: Venue, instrument_id: int) -> None:
-    found, _ = await venue.questions.ask(GetBook(instrument_id, 1), BookView, venue.seq)
+def _known_top(venue: Venue, view: InstrumentView) -> tuple[int, int] | None:
+    """The best prices, or None if a node must be queried for them.
+
+    A book that was halted during an auction has no events for its best prices, although orders
+    can be canceled. Outside continuous trading, any event therefore outdates a book with orders.
+    """
+    if view.phase in _CALLS:
+        return _NO_TOP
+    reader = venue.reader
+    top = reader.tops.get(view.instrument_id)
+    if view.phase == Phase.CONTINUOUS or top == _NO_TOP:
+        return top
+    seq, top = reader.queried_tops.get(view.instrument_id, (0, None))
+    return top if seq == reader.event_seq else None
+
+
+async def _learn_top(venue: Venue, view: InstrumentView) -> tuple[int, int]:
+    reader, seq = venue.reader, venue.reader.event_seq
+    found, _ = await venue.questions.ask(GetBook(view.instrument_id, 1), BookView, venue.seq)
     bid, ask = (side[0].price if side else 0 for side in (found.bids, found.asks))
-    venue.reader.tops.setdefault(instrument_id, (bid, ask))
+    published = reader.tops.setdefault(view.instrument_id, (bid, ask))
+    if view.phase == Phase.CONTINUOUS:
+        return published
+    reader.queried_tops[view.instrument_id] = seq, (bid, ask)
+    return bid, ask
 
 
 async def book(venue: Venue, symbol: str, depth: int, min_seq: int) -> c.Book:

@@ -35,6 +35,8 @@ class EventReader:
         self.last_prices: dict[int, int] = {}
         self.phases: dict[int, int] = {}
         self.tops: dict[int, tuple[int, int]] = {}  # best bid and ask; 0: none
+        # Outside continuous trading: the last event when a node was queried, and its best prices.
+        self.queried_tops: dict[int, tuple[int, tuple[int, int]]] = {}
         self.handlers: dict[int, Handle] = {}  # by kind, for events without a topic
         self.day_seq = 0  # the trading day's DAY_STARTED event; 0: not known
         self._lead = b""  # records at the last frame's end that lead the next frame's first event

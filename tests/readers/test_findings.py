@@ -297,6 +297,14 @@ FINDINGS = {
         admin phase AAPL HALTED
         admin delists AAPL 10 key=1
     """,
+    "REST's best prices follow a cancel in an auction that has been halted": """
+        admin phase AAPL OPENING_AUCTION
+        bob buy 2 AAPL @ 10.02 #1
+        bob buy 2 AAPL @ 10.01 #2
+        alice sell 1 AAPL @ 9.99 #3
+        admin phase AAPL HALTED
+        bob cancel #1
+    """,
 }
 
 
