@@ -110,7 +110,7 @@ class AccountHistory:
 
     def turnovers(self, until_seq: int, reset_ns: int = 0) -> dict[int, Turnover]:
         """Today's sums since the last reset, up to an applied event, by instrument ID."""
-        self._follow_day()
+        self.follow_day()
         self._follow_reset(reset_ns)
         found = dict(self._turnovers)
         for event in reversed(self._recent_fills):
@@ -122,18 +122,18 @@ class AccountHistory:
 
     def replacements(self, order_id: int) -> list[Replacement]:
         """An order's replacements on this and the previous trading day, the oldest first."""
-        self._follow_day()
+        self.follow_day()
         return list(self._replacements.get(order_id, ()))
 
     def _count(self, event: Event) -> None:
-        self._follow_day()
+        self.follow_day()
         if event.event_seq >= self._counted_since:
             turnover = self._turnovers.get(event.instrument_id) or Turnover()
             self._turnovers[event.instrument_id] = turnover.plus(event, self._quantity_scale(event))
             self._recent_fills.append(event)
 
     def _record(self, replacement: Replacement, order: OrderState) -> None:
-        self._follow_day()
+        self.follow_day()
         self._replacements.setdefault(order.order_id, deque()).append(replacement)
         self._replaced_ids.append(order.order_id)
         if len(self._replaced_ids) > REPLACEMENTS_MAX:
@@ -155,8 +155,11 @@ class AccountHistory:
         for event in later:
             self._count(event)
 
-    def _follow_day(self) -> None:
-        """Start new sums if a trading day has begun, and forget what is older than the last one."""
+    def follow_day(self) -> None:
+        """Start new sums if a trading day has begun, and forget what is older than the last one.
+
+        It must be called on every day, because it takes the day of its last call for that one.
+        """
         if self._day_seq() == self._counted_since:
             return
         previous_day_seq, self._counted_since = self._counted_since, self._day_seq()

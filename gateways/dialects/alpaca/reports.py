@@ -61,7 +61,18 @@ async def current_revision(request: DialectRequest, order: c.Order) -> Revision:
         for replacement in reversed(await replacements_of(request, order)):
             if read_note(replacement.note).revision == number:
                 return Revision(order, number, write_time(replacement.time_ns))
+        if replaced_ns := await _last_replace_ns(request, order):
+            return Revision(order, number, write_time(replaced_ns))
     return Revision(order, number, order.created_at)
+
+
+async def _last_replace_ns(request: DialectRequest, order: c.Order) -> int:
+    """The time of a replace whose event is too old to be kept, or 0 if it is unknown."""
+    content, order_id = await queries.account_content(request, order.account), int(order.order_id)
+    if state := content.states.by_id.get(order_id):
+        return state.entered_ns
+    stored = await request.call.venue.past_days.recall([order_id])
+    return stored[0].order.entered_ns if stored else 0
 
 
 async def replaced_revisions(request: DialectRequest, order: c.Order) -> list[Revision]:
@@ -76,6 +87,8 @@ async def replaced_revisions(request: DialectRequest, order: c.Order) -> list[Re
             write_time(replacement.time_ns),
         )
         if number >= 0 and replacement.before is not None:
+            if number and not found and replacement.before.entered_ns:
+                submitted_at = write_time(replacement.before.entered_ns)
             before = describe.order(replacement.before, request.call.venue.names)
             found.append(Revision(before, number, submitted_at, replaced_at))
         submitted_at = replaced_at
