@@ -1,10 +1,7 @@
 """Alpaca's replaced orders, days after the replace (docs/protocols/alpaca.md)."""
 
 from contextlib import ExitStack
-from unittest import mock
 
-from tests.readers.alpaca_reader import AlpacaReader
-from tests.readers.binance_reader import BinanceReader
 from tests.readers.run import Readers
 from tests.readers.test_findings import THREE_DAYS
 
@@ -18,13 +15,13 @@ def submitted(readers):
 def test_a_replacement_keeps_its_time_after_days_without_a_query():
     with ExitStack() as stack:
         readers = Readers(stack)
-        readers.play("carol buy 10 AAPL @ 9.90 gtc named c1 by=alpaca")
+        # A hidden order has no event at the start of a day, so no reader queries it.
+        readers.play("carol buy 10 AAPL @ 9.90 gtc hidden=1 named c1 by=rest")
         readers.play("carol replace c1 12 @ 9.91 named c2 by=alpaca")
         at_first = submitted(readers)
         assert at_first["c1"] < at_first["c2"]
-        with mock.patch.object(AlpacaReader, "check"), mock.patch.object(BinanceReader, "check"):
-            for line in THREE_DAYS.splitlines():
-                readers.play(line)
+        for line in THREE_DAYS.splitlines():
+            readers.play(line)
         assert submitted(readers) == {"c2": at_first["c2"]}
         readers.play("restart")
         assert submitted(readers) == {"c2": at_first["c2"]}
