@@ -182,6 +182,7 @@ def venue_bot(
     from oms.admin.samples import GUEST
     from oms.errors import QuorateError
     from oms.local.testvenue.bot_access import fix_access
+    from oms.manual import with_full_paths
     from oms.testvenue.bots import launch
 
     keys: dict[str, tuple[str, str]] = {}
@@ -206,7 +207,9 @@ def venue_bot(
         bot = Bot(launched)
         bots.append((shlex.join(words), bot))
         if launched.limitation:
-            request.node.add_report_section("call", "bot network", launched.limitation)
+            request.node.add_report_section(
+                "call", "bot network", with_full_paths(launched.limitation)
+            )
         return bot
 
     yield start
