@@ -37,41 +37,40 @@ async def describe_instruments(venue: Venue, views: list[InstrumentView]) -> lis
         )
         for view in views
     ]
-    best = {one.instrument_id: _known_top(venue, one) for one in now}
-    unknown = [one for one in now if best[one.instrument_id] is None]
-    for first in range(0, len(unknown), TOPS_AT_ONCE):
-        batch = unknown[first : first + TOPS_AT_ONCE]
+    traded = [one for one in now if one.phase not in _CALLS]
+    best = {one.instrument_id: reader.tops.get(one.instrument_id, _NO_TOP) for one in traded}
+    unheard = [number for number in best if number not in reader.tops]  # no event since the start
+    for first in range(0, len(unheard), TOPS_AT_ONCE):
+        batch = unheard[first : first + TOPS_AT_ONCE]
         tops = await asyncio.gather(*(_learn_top(venue, one) for one in batch))
-        best.update(zip((one.instrument_id for one in batch), tops, strict=True))
+        best.update(zip(batch, tops, strict=True))
+    for one in traded:
+        if one.phase != Phase.CONTINUOUS and best[one.instrument_id] != _NO_TOP:
+            best[one.instrument_id] = await _shown_top(venue, one.instrument_id)
     return [
-        describe.instrument(one, venue.names, best[one.instrument_id] or _NO_TOP) for one in now
+        describe.instrument(one, venue.names, best.get(one.instrument_id, _NO_TOP)) for one in now
     ]
 
 
-def _known_top(venue: Venue, view: InstrumentView) -> tuple[int, int] | None:
-    """The best prices, or None if a node must be queried for them.
-
-    A book that was halted during an auction has no events for its best prices, although orders
-    can be canceled. Outside continuous trading, any event therefore outdates a book with orders.
-    """
-    if view.phase in _CALLS:
-        return _NO_TOP
-    reader = venue.reader
-    top = reader.tops.get(view.instrument_id)
-    if view.phase == Phase.CONTINUOUS or top == _NO_TOP:
-        return top
-    seq, top = reader.queried_tops.get(view.instrument_id, (0, None))
-    return top if seq == reader.event_seq else None
+async def _learn_top(venue: Venue, instrument_id: int) -> tuple[int, int]:
+    reader, forgotten_count = venue.reader, venue.reader.forgotten_top_count
+    found, _ = await venue.questions.ask(GetBook(instrument_id, 1), BookView, venue.seq)
+    if forgotten_count != reader.forgotten_top_count:
+        return _top_of(found)
+    return reader.tops.setdefault(instrument_id, _top_of(found))
 
 
-async def _learn_top(venue: Venue, view: InstrumentView) -> tuple[int, int]:
-    reader, seq = venue.reader, venue.reader.event_seq
-    found, _ = await venue.questions.ask(GetBook(view.instrument_id, 1), BookView, venue.seq)
-    bid, ask = (side[0].price if side else 0 for side in (found.bids, found.asks))
-    published = reader.tops.setdefault(view.instrument_id, (bid, ask))
-    if view.phase == Phase.CONTINUOUS:
-        return published
-    reader.queried_tops[view.instrument_id] = seq, (bid, ask)
+async def _shown_top(venue: Venue, instrument_id: int) -> tuple[int, int]:
+    """The best prices as `book` has them. A halted auction has no events for its best prices."""
+    if instrument_id > INSTRUMENT_ID_MAX:
+        found, _ = await venue.questions.ask(GetBook(instrument_id, 1), BookView, venue.seq)
+    else:
+        found, _ = await venue.books.best_levels(instrument_id, 1)
+    return _top_of(found)
+
+
+def _top_of(view: BookView) -> tuple[int, int]:
+    bid, ask = (side[0].price if side else 0 for side in (view.bids, view.asks))
     return bid, ask
 
 

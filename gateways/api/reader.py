@@ -35,8 +35,7 @@ class EventReader:
         self.last_prices: dict[int, int] = {}
         self.phases: dict[int, int] = {}
         self.tops: dict[int, tuple[int, int]] = {}  # best bid and ask; 0: none
-        # Outside continuous trading: the last event when a node was queried, and its best prices.
-        self.queried_tops: dict[int, tuple[int, tuple[int, int]]] = {}
+        self.forgotten_top_count = 0  # A response from before its last change may be outdated.
         self.handlers: dict[int, Handle] = {}  # by kind, for events without a topic
         self.day_seq = 0  # the trading day's DAY_STARTED event; 0: not known
         self._lead = b""  # records at the last frame's end that lead the next frame's first event
@@ -45,6 +44,10 @@ class EventReader:
         """Take the day's first event. Returns that of the day before if the day is new, else 0."""
         before, self.day_seq = self.day_seq, max(self.day_seq, day_seq)
         return before if self.day_seq > before else 0
+
+    def forget_top(self, instrument_id: int) -> None:
+        self.tops.pop(instrument_id, None)
+        self.forgotten_top_count += 1
 
     def read(self, data: bytes) -> None:
         offset = len(self._lead)
@@ -67,7 +70,7 @@ class EventReader:
                         self._note_bust(instrument_id, data, offset)
                     elif kind == _PHASE:
                         self.phases[instrument_id] = data[offset + _PHASE_AT]
-                        self.tops.pop(instrument_id, None)  # during a call there is no best price
+                        self.forget_top(instrument_id)  # during a call there is no best price
                 if followed is not None:
                     try:
                         followed.take_new(data, offset, topic_seq)
