@@ -110,19 +110,27 @@ class FakeNode:
             for published in outbox:
                 self.feed.send_multipart([TOPIC, published])
 
+    def _reply(self, parts: list[bytes]) -> None:
+        """Like a real node, drop a response whose reader has disconnected in the meantime."""
+        try:
+            self.router.send_multipart(parts)
+        except zmq.ZMQError as error:
+            if error.errno != zmq.EHOSTUNREACH:
+                raise
+
     def _answer(self) -> None:
         identity, request_id, body = self.router.recv_multipart()
         request = msgspec.msgpack.decode(body, type=Request)
         if isinstance(request, GetStatus):
             role = "leader" if self.reports_leading else "follower"
             status = ["n", role, 1, None, True, 0, 0, 0, "", 0, 0, "disk", 0, 0, 0]
-            self.router.send_multipart([identity, request_id, b"1", msgspec.msgpack.encode(status)])
+            self._reply([identity, request_id, b"1", msgspec.msgpack.encode(status)])
             return
         assert isinstance(request, FollowTopic if len(identity) == 16 else ReplayTopic)
         self.asked += 1
         if self.forbids:
             refusal = msgspec.msgpack.encode(Refusal("no right"))
-            self.router.send_multipart([identity, request_id, b"F", refusal])
+            self._reply([identity, request_id, b"F", refusal])
             return
         first, last = self.has
         if request.from_topic_seq == 0:
@@ -133,7 +141,7 @@ class FakeNode:
         number = max(request.from_topic_seq, first)
         piece = [frame(one) for one in range(number, min(number + 10, last + 1))]
         answer = Frames(piece, last, number + 10 > last)
-        self.router.send_multipart([identity, request_id, b"1", msgspec.msgpack.encode(answer)])
+        self._reply([identity, request_id, b"1", msgspec.msgpack.encode(answer)])
 
 
 @pytest.fixture
