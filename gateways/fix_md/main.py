@@ -26,6 +26,7 @@ class Gateway(FixProcess):
 
     link_type = BooksLink
     listener_type = Server
+    takes_orders = False
     logged_type = LoggedSubscriber
 
     def make_server(self, directory: DirectoryIndex) -> Server:

@@ -25,6 +25,11 @@ BOOK_CHANGED: Final = "the instrument may have changed since that event"
 LEADER_BUSY: Final = "other commands are waiting or in flight"
 NO_TEST_VENUE: Final = "only a test venue accepts orders from an administrator"
 
+# The values of `Status.clock_check`.
+CLOCK_PENDING: Final = "pending"
+CLOCK_PROVISIONAL: Final = "provisional"
+CLOCK_CONFIRMED: Final = "confirmed"
+
 
 class Push(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """A frame of commands from a gateway to the leader; an empty one only renews its lease."""
@@ -77,7 +82,8 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
         scrub_digest: The hash of a slice of the state at that scrub, as 16 hexadecimal digits.
         skip_orders: The number of log entries that an operator has instructed the node to skip.
         clock_skew_ns: This node's clock minus the nearest other node's clock in nanoseconds, or 0
-            if unknown. If a majority agrees on another time, only its clocks count.
+            if unknown. If a majority agrees on another time, only its clocks count. The part of
+            the difference that network delay could explain is left out.
         may_lead: False if the node cannot lead because its clock differs from the majority's.
         is_joining: Whether the node is still fetching older entries, and cannot vote yet.
         room: The free space on the log's disk. It is "ample", "low" (the node has left the quorum)
@@ -103,6 +109,18 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
         unreachable: The nodes to which this node has no working replication link.
         lost_entries: The followers that this leader has found to lack acknowledged entries.
         has_lost_entries: Whether this node is fenced because it has lost acknowledged entries.
+        monotonic_ns: The node's monotonic clock in nanoseconds, or None if the node's release does
+            not report it.
+        clock_echoes: For each peer, its name and the `monotonic_ns` of its last status, plus the
+            time since that status arrived.
+        clock_check: "pending" until the node has compared its clock with a majority, then
+            "provisional" until a majority agrees on the venue's time, and then "confirmed".
+        order_gateways: The number of order gateways that reach the node, or None if the node's
+            release does not report it.
+        needs_admission: Whether the node has a new disk, and neither votes nor counts toward a
+            commit yet. `is_joining` is then true as well.
+        awaited: The nodes for which this node's admission waits.
+        of_other_history: The nodes whose logs began separately from this node's log.
     """
 
     node_id: str
@@ -144,6 +162,13 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
     unreachable: tuple[str, ...] = ()
     lost_entries: tuple[LostEntries, ...] = ()
     has_lost_entries: bool = False
+    monotonic_ns: int | None = None
+    clock_echoes: tuple[tuple[str, int], ...] = ()
+    clock_check: str = CLOCK_CONFIRMED
+    order_gateways: int | None = None
+    needs_admission: bool = False
+    awaited: tuple[str, ...] = ()
+    of_other_history: tuple[str, ...] = ()
 
 
 def log_time_ns(status: Status) -> int:
@@ -330,6 +355,7 @@ class AnnounceGateway(msgspec.Struct, frozen=True, array_like=True, gc=False, ta
     release: Annotated[str, msgspec.Meta(max_length=255)]
     rules_known: int  # the highest rule version that its release supports
     is_connected: bool = True  # It also has its connections for this node's commands and events.
+    takes_orders: bool = True  # A market data gateway sends False, except up to release 0.36.0.
 
 
 class GetGateways(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=21):

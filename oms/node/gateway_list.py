@@ -14,6 +14,7 @@ from oms.messages.link import AnnounceGateway, Gateways
 from oms.node.leases import Leases
 
 CONNECTED_NS: Final = 3_000_000_000  # A gateway announces itself once a second.
+DISTRUST_NS: Final = 600_000_000_000
 
 
 class GatewayList:
@@ -22,12 +23,43 @@ class GatewayList:
     def __init__(self, leases: Leases) -> None:
         self._leases = leases
         self._latest: dict[int, tuple[int, AnnounceGateway]] = {}  # by gateway_id, oldest first
+        self._distrusted_until_ns: dict[int, int] = {}  # by gateway_id
 
     def add(self, gateway: AnnounceGateway, now_ns: int) -> None:
         self._latest.pop(gateway.gateway_id, None)
         self._latest[gateway.gateway_id] = now_ns, gateway
         if len(self._latest) > GATEWAYS_MAX:
             del self._latest[next(iter(self._latest))]
+        if not gateway.is_connected:
+            self._distrusted_until_ns.pop(gateway.gateway_id, None)
+
+    def pushing_count(self, now_ns: int) -> int:
+        """Count the order gateways that push to this leader, and receive what it publishes."""
+        count = 0
+        for gateway_id in self._leases.heard_since(now_ns - CONNECTED_NS):
+            _, one = self._latest.get(gateway_id, (0, None))
+            count += one is None or (one.takes_orders and one.is_connected)
+        return count
+
+    def connected_count(self, now_ns: int) -> int:
+        """Count the order gateways that could push to this node if it were the leader."""
+        connected, until_ns = self._connected(now_ns), self._distrusted_until_ns
+        return len({one.name for one in connected if now_ns >= until_ns.get(one.gateway_id, 0)})
+
+    def distrust_connected(self, now_ns: int) -> None:
+        """Stop counting the gateways that report a connection, but whose pushes did not arrive.
+
+        Leadership would otherwise circle among the nodes. A reconnection ends the distrust.
+        """
+        gateway_ids = [one.gateway_id for one in self._connected(now_ns)]
+        self._distrusted_until_ns = dict.fromkeys(gateway_ids, now_ns + DISTRUST_NS)
+
+    def _connected(self, now_ns: int) -> list[AnnounceGateway]:
+        return [
+            one
+            for at_ns, one in self._latest.values()
+            if now_ns - at_ns <= CONNECTED_NS and one.is_connected and one.takes_orders
+        ]
 
     def failed(self, signaled: Collection[str]) -> set[int]:
         """Return the IDs of the gateways that were signaled, or that a new process has replaced."""

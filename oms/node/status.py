@@ -32,6 +32,7 @@ class LoopState:
     log: LogStatus
     is_accepting: bool = False  # the log accepts, and the genesis is applied
     is_fenced: bool = False
+    order_gateways: int = 0
 
 
 class Seen(NamedTuple):
@@ -86,6 +87,8 @@ class StatusReader:
             self._led = (log.leader_id, log.term)
             self.leader_changes += 1
         clock, is_sound = self.clock, not loop_state.is_fenced
+        monotonic_ns = clock.monotonic_ns()  # The echoes must not be later than the timestamp.
+        timestamp_ns = clock.now_ns()
         status = link.Status(
             node_id=log.node_id,
             role=FENCED if loop_state.is_fenced else log.role,
@@ -96,7 +99,7 @@ class StatusReader:
             applied_index=engine.applied_index,
             event_seq=self.event_log.event_seq,
             digest=f"{engine.digest():016x}",
-            timestamp_ns=clock.now_ns(),
+            timestamp_ns=timestamp_ns,
             trading_date=self.days.trading_date,
             durability=self.durability,
             journal_bytes=log.journal_bytes,
@@ -125,8 +128,15 @@ class StatusReader:
             unreachable=log.unreachable if is_sound else (),
             lost_entries=log.lost_entries if is_sound else (),
             has_lost_entries=log.has_lost_entries,
+            monotonic_ns=monotonic_ns,
+            clock_echoes=self.clock_watch.echoes(monotonic_ns),
+            clock_check=clock.check,
+            order_gateways=loop_state.order_gateways if is_sound else 0,
+            needs_admission=log.needs_admission,
+            awaited=log.awaited,
+            of_other_history=log.of_other_history,
         )
-        self.seen = Seen(status, self.clock.monotonic_ns(), engine.open_orders)
+        self.seen = Seen(status, monotonic_ns, engine.open_orders)
         return status
 
     def latest(self) -> link.Status | None:
@@ -146,8 +156,11 @@ def status_line(status: link.Status) -> str:
     if status.role == FENCED:
         return "fenced: state differs from the majority's"
     if status.role == "leader":
-        does = "accepting orders" if status.accepting else "not accepting orders"
+        is_accepting = status.accepting and status.may_lead
+        does = "accepting orders" if is_accepting else "not accepting orders"
         return f"leader of term {status.term}, {does}"
+    if status.needs_admission:
+        return f"has a new disk, and waits for {', '.join(status.awaited) or 'the other nodes'}"
     of_whom = f"of {status.leader_id} " if status.leader_id else ""
     vote = ", cannot vote yet" if status.is_joining else ""
     unled = "" if status.leader_id else ", no leader"

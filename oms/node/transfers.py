@@ -6,7 +6,7 @@ is answered once: with the new leader, with NotLeader, or with the reason why th
 
 import re
 import struct
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from typing import Final, Protocol
 
@@ -51,6 +51,7 @@ class Transfers:
         self._wanted: list[tuple[Asker, Wish]] = []
         self._begun: list[_Begun] = []
         self.voters: Collection[str] = ()  # The peers whose last status shows that they can vote.
+        self.preferred: Sequence[str] = ()  # These are tried first if a request names no node.
 
     def __len__(self) -> int:
         return len(self._wanted) + len(self._begun)
@@ -85,7 +86,7 @@ class Transfers:
         if to == status.node_id:
             self._replies.refuse(asker, f"{to} is already the leader")
             return
-        refusal = log.transfer(to)
+        refusal = transfer_to_any(log, self.preferred) if to is None else log.transfer(to)
         if refusal:
             self._replies.refuse(asker, refusal)
         else:
@@ -112,6 +113,14 @@ class Transfers:
             self._replies.refuse(asker, reason)
         self._wanted.clear()
         self._begun.clear()
+
+
+def transfer_to_any(log: Transferable, preferred: Sequence[str]) -> str:
+    """Begin a handover, if possible to a preferred node. Return the obstacle, or "" for none."""
+    for node_id in preferred:
+        if not log.transfer(node_id):
+            return ""
+    return log.transfer(None)
 
 
 def unusable(by: link.Replaced) -> str:

@@ -15,7 +15,6 @@ from oms.messages.event_records import unpack_events
 from oms.node.clock import Clock
 from oms.node.clock_watch import ClockWatch
 from oms.node.ingress import Ingress
-from oms.node.leases import Leases
 from oms.node.loop import Loop
 from oms.node.parts import NodeParts
 from oms.node.peer import Peer
@@ -125,7 +124,7 @@ class Bench:
         self.pull, self.peer, self.zap = FakeSocket(), FakeSocket(), FakeZap()
         self.peers_wrong_ns = 0
         self.supervisor = HeardSupervisor()
-        self.leases = Leases()
+        self.leases = one.leases
         self.clock_watch = ClockWatch(node_count)
         self.loop = Loop(
             NodeParts(
@@ -192,6 +191,7 @@ class Bench:
             digest=f"{digest:016x}",
             timestamp_ns=NOW_NS + self.clock.elapsed_ns + self.peers_wrong_ns,
             has_venue_time=False,
+            clock_echoes=(("n1", self.clock.elapsed_ns),),
         )
         status = msgspec.structs.replace(status, **fields)
         frame = frames.pack(FrameKind.STATUS, 1, 0, 0, encode(status))
