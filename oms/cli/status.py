@@ -18,6 +18,7 @@ from oms.datadir.folder import GatewayAddress
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import COMPANIONS, COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE, Release
 from oms.local import placement, releases
+from oms.local.health import is_any_node_accepting, leader_of
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status, by_name
 
@@ -75,7 +76,7 @@ def print_status(
         f"cluster {venue.folder.venue.cluster_id}",
         ("process", "role", "at" if is_afar else "pid", "term", "applied", "digest", "journal"),
         left=3 if is_afar else 2,
-        caption="* accepts commands" if _is_accepting(statuses) else "",
+        caption="* accepts commands" if leader_of(statuses.values()) else "",
     )
     for node in venue.nodes:
         found = statuses[node.node_id]
@@ -134,7 +135,7 @@ def _address_text(gateway: GatewayAddress) -> str:
 
 
 def _is_accepting(statuses: dict[str, Status | None]) -> bool:
-    return any(item is not None and item.accepting for item in statuses.values())
+    return is_any_node_accepting(statuses.values())
 
 
 def _as_json(

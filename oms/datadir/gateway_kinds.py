@@ -20,6 +20,7 @@ class GatewayKind(NamedTuple):
     needs: Mapping[str, tuple[int, int]] = {}  # the extra's packages with their lowest versions
     ports: int = 1  # how many consecutive ports it listens on
     late_imports: tuple[str, ...] = ()  # Large modules that the program imports in its `main`.
+    takes_orders: bool = True  # It must match the attribute of the same name in the program.
 
 
 KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for it
@@ -77,6 +78,7 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
         protocol=Protocol.OUCH,
         is_in_new_venues=False,
         ports=2,  # ZeroMQ has the second port.
+        takes_orders=False,
     ),
     "fix-md": GatewayKind(
         letter="m",
@@ -88,6 +90,7 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
         ),
         protocol=Protocol.FIX,
         is_in_new_venues=False,
+        takes_orders=False,
     ),
 }
 

@@ -9,8 +9,10 @@ import msgspec
 
 from oms.datadir.last_words import Ending
 from oms.datadir.processes import TIMETABLE
+from oms.local.health_admission import TWO_HISTORIES, admission_findings, history_findings
 from oms.local.health_clocks import clock_findings, log_findings
 from oms.local.health_finding import Finding
+from oms.local.health_orders import NO_GATEWAY, leader_obstacles
 from oms.local.health_redundancy import loss_findings
 from oms.messages.link import Status
 
@@ -21,6 +23,7 @@ LAG_MAX: Final = 1_000  # entries behind the leader; more is a complaint
 ENDED: Final = "is not running"
 SILENT: Final = "does not accept connections"
 MARKET: Final = "the market"
+_KEEP_EVIDENCE: Final = "keep every node's directory as evidence of this bug, then replace the node"
 NOBODY: Final[Mapping[str, str]] = {}
 NOBODY_SAYS: Final[Mapping[str, Ending]] = {}
 
@@ -30,7 +33,7 @@ class Verdict(IntEnum):
 
     HEALTHY = 0
     DIFFERENT = 1  # two nodes have different states: keep every folder
-    NOT_ACCEPTING = 3  # no node accepts orders now
+    NOT_ACCEPTING = 3  # no order can be accepted now
     DEGRADED = 4  # orders are accepted, and something is missing
 
 
@@ -86,7 +89,11 @@ def _utc(time_s: float) -> str:
 
 def comparable(statuses: Mapping[str, Status | None]) -> dict[str, Status]:
     """The nodes that can be asked for a digest."""
-    return {name: one for name, one in statuses.items() if one and not one.has_lost_entries}
+    return {
+        name: one
+        for name, one in statuses.items()
+        if one and not (one.has_lost_entries or one.needs_admission)
+    }
 
 
 def index_to_compare(statuses: Mapping[str, Status | None]) -> int:
@@ -107,6 +114,8 @@ def judge(
     certificates: Mapping[str, str] = NOBODY,
     probed: Sequence[Finding] = (),
     slow_disks: Sequence[Finding] = (),
+    order_gateways: Collection[str] = (),
+    unreached: Sequence[Finding] = (),
     log_ahead_ns: int = 0,
     is_for_restart: bool = False,
 ) -> Health:
@@ -114,6 +123,7 @@ def judge(
     other processes that do not run, with what this machine sees of each. `endings`: why.
     `certificates`: complaints about TLS certificates, by gateway. `probed`: the findings that a
     single status cannot show. With `is_for_restart`, clocks and slow disks are only remarks.
+    `order_gateways`: all of the venue's. `unreached`: the finding that none reaches the leader.
     """
     answering = {node_id: item for node_id, item in statuses.items() if item is not None}
     leader = leader_of(answering.values())
@@ -125,7 +135,8 @@ def judge(
         *log_findings(log_ahead_ns),
         *slow_disks,
     ]
-    findings = [*losses, *probed, *([] if is_for_restart else tolerable)]
+    emptied = [*history_findings(responses), *admission_findings(responses, len(statuses))]
+    findings = [*emptied, *losses, *probed, *([] if is_for_restart else tolerable)]
     # A refused step comes first, because the remedy for a loss can stop all nodes.
     stepped = {status.node_id for status in responses if status.refused_step_ns}
     urgent = [one for one in findings if one in tolerable and one.subject in stepped]
@@ -145,29 +156,34 @@ def judge(
     complaints += [f"{name}: {complaint}" for name, complaint in certificates.items()]
     complaints += [str(finding) for finding in findings if finding.subject not in statuses]
     well = sum(1 for node in nodes if not node.complaint)
-    is_majority_well = well >= len(nodes) // 2 + 1
-    if any(node.digest == "different" for node in nodes) or any(
-        item.role == FENCED and not item.has_lost_entries for item in responses
-    ):
+    is_tolerated = is_majority_enough and well >= len(nodes) // 2 + 1
+    obstacles = [] if leader is None else [*leader_obstacles(leader, statuses.values()), *unreached]
+    are_gateways_down = bool(order_gateways) and all(name in ended for name in order_gateways)
+    # A script may wait for a majority of the nodes before it starts the gateways.
+    if leader is not None and are_gateways_down and not is_tolerated:
+        obstacles.append(NO_GATEWAY)
+    if any(map(_has_other_state, nodes)):
         verdict = Verdict.DIFFERENT
-    elif leader is None:
+    elif leader is None or obstacles:
         verdict = Verdict.NOT_ACCEPTING
-    elif complaints and not (is_majority_enough and is_majority_well):
+    elif complaints and not is_tolerated:
         verdict = Verdict.DEGRADED
     else:
         verdict = Verdict.HEALTHY
-    reasons = complaints if leader is not None else ["no leader accepts orders", *complaints]
+    causes = ["no leader accepts orders"] if leader is None else [str(one) for one in obstacles]
     leader_id = None if leader is None else leader.node_id
     return Health(
         verdict,
-        reasons,
+        [*causes, *complaints],
         leader_id,
         compared_at,
         nodes,
         list(ended),
         remarks=[str(finding) for finding in tolerable] if is_for_restart else [],
         bad_certificates=list(certificates),
-        remedies=list(dict.fromkeys(finding.remedy for finding in [*urgent, *findings])),
+        remedies=list(
+            dict.fromkeys(finding.remedy for finding in [*obstacles, *urgent, *findings])
+        ),
         to_replace=[finding.subject for finding in losses],
     )
 
@@ -188,7 +204,7 @@ def advice(
     if found.verdict is Verdict.HEALTHY:
         return ""
     if found.verdict is Verdict.DIFFERENT:
-        return "keep every node's directory as evidence of this bug, then replace the node"
+        return TWO_HISTORIES if TWO_HISTORIES in found.remedies else _KEEP_EVIDENCE
     silent = [name for name in silent if name not in found.to_replace]
     hanging = [name for name in silent if name in running]
     for name in [*silent, *found.ended]:
@@ -221,6 +237,8 @@ def advice(
 
 def advice_from_afar(found: Health) -> str:
     """The same on another machine, where a silent node may have ended or be out of reach."""
+    if TWO_HISTORIES in found.remedies:
+        return TWO_HISTORIES
     silent = [node.node_id for node in found.nodes if node.status is None]
     silent = [name for name in silent if name not in found.to_replace]
     silent += [name for name in found.ended if name != TIMETABLE]
@@ -239,6 +257,20 @@ def leader_of(statuses: Iterable[Status | None]) -> Status | None:
     """The node that accepts commands; of several the one with the highest term."""
     accepting = [status for status in statuses if status is not None and status.accepting]
     return max(accepting, key=lambda status: status.term, default=None)
+
+
+def is_any_node_accepting(statuses: Collection[Status | None]) -> bool:
+    """Whether a leader can commit orders. `statuses` has an item for every node."""
+    leader = leader_of(statuses)
+    return leader is not None and not any(leader_obstacles(leader, statuses))
+
+
+def _has_other_state(node: NodeHealth) -> bool:
+    status = node.status
+    if status is None:
+        return False
+    is_fenced = status.role == FENCED and not status.has_lost_entries
+    return node.digest == "different" or is_fenced or bool(status.of_other_history)
 
 
 def _right_digest(digests: Mapping[str, str], leader_id: str | None) -> str | None:
@@ -289,7 +321,7 @@ def _with_findings(node: NodeHealth, findings: Iterable[Finding]) -> NodeHealth:
 
 
 def _own_complaints(status: Status) -> Iterator[str]:
-    if status.is_joining:
+    if status.is_joining and not status.needs_admission:
         yield "is joining, and cannot vote until it has caught up"
     if status.room == ROOM_LOW:
         yield "its disk is full, so it has left the quorum"

@@ -6,7 +6,7 @@ from typing import Final
 
 from oms.bounds import CLOCK_SKEW_MAX_NS
 from oms.local.health_finding import Finding
-from oms.messages.link import Status
+from oms.messages.link import CLOCK_PENDING, CLOCK_PROVISIONAL, Status
 
 LOG: Final = "the log"
 APART_NS: Final = 1_000_000_000  # Clocks that differ by less than this agree.
@@ -17,7 +17,22 @@ def clock_findings(statuses: Sequence[Status], node_count: int) -> Iterator[Find
     acceptable = {status.node_id for status in nodes_to_accept(statuses, node_count)}
     for status in statuses:
         remedy = f"correct the clock on the host of {status.node_id}"
-        if status.refused_step_ns:
+        if status.clock_check == CLOCK_PENDING and 2 * len(statuses) > node_count:
+            yield Finding(
+                status.node_id,
+                "has not compared its clock with a majority, so it cannot be the leader",
+                f"if this persists, check that {status.node_id} can reach every port of the other"
+                " nodes",
+            )
+        elif status.refused_step_ns and status.clock_check == CLOCK_PROVISIONAL:
+            yield Finding(
+                status.node_id,
+                f"its host's clock is {duration(status.refused_step_ns)} ahead of another node's,"
+                " and the venue uses the earlier time until a majority agrees",
+                f"if it is really {utc(host_time_ns(status))}, correct the other hosts' clocks;"
+                f" otherwise {remedy}",
+            )
+        elif status.refused_step_ns:
             if status.node_id in acceptable:
                 remedy = (
                     f"if it is really {utc(host_time_ns(status))}, run `oms cluster accept-time`;"

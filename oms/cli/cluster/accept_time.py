@@ -5,6 +5,7 @@ from typing import Final
 import typer
 
 from oms.admin.requests import NodeRequests
+from oms.cli.cluster.probes import simultaneous_statuses
 from oms.cli.options import Data
 from oms.cli.texts import say
 from oms.errors import CommandRejected, OutcomeUnknown, VenueUnavailable
@@ -12,7 +13,6 @@ from oms.local.health_clocks import duration, host_time_ns, nodes_to_accept, utc
 from oms.local.venue import LocalVenue
 from oms.messages import link
 
-ANSWER_S: Final = 1.0
 ACCEPT_S: Final = 5.0
 _UNCHANGED: Final = "the venue's time was not changed"
 _READ: Final = "docs/trouble.md, A clock has jumped forward"
@@ -32,9 +32,12 @@ def accept_time(data: Data) -> None:
     """
     venue = LocalVenue.open(data)
     with NodeRequests(venue.nodes, venue.keys) as requests:
-        answers = requests.ask_all(link.GetStatus(), link.Status, ANSWER_S, venue.asked())
+        answers = simultaneous_statuses(requests, venue.asked())
         statuses = [status for status in answers.values() if status is not None]
         _require_majority(statuses, len(venue.nodes))
+        for node in venue.nodes:
+            if answers.get(node.node_id) is None:
+                say(f"{node.node_id} did not respond, so its clock was not checked")
         refusing = [status for status in statuses if status.refused_step_ns]
         if not refusing:
             print("no node has refused a step of its clock, so there is nothing to accept")

@@ -18,7 +18,7 @@ from oms.replication.handover import CANNOT_LEAD
 
 STATUS_S: Final = 1.0
 POLL_S: Final = 0.05
-CLOCK_CHECK_S: Final = 3.0  # A node that has just started must first compare its clock.
+CLOCK_CHECK_S: Final = 5.0  # A node that has just started must first compare its clock.
 _READ: Final = "docs/operating.md, Transfer leadership"
 
 app = typer.Typer()
@@ -75,9 +75,10 @@ def transfer(
 
 def transfer_leadership(requests: NodeRequests, to: str | None, deadline: float) -> Transferred:
     """Make node `to` the leader, or any other node for None. Raises: SettingsError."""
-    retry_until = min(deadline, time.monotonic() + CLOCK_CHECK_S)
+    retry_until = 0.0
     while True:
         leader = _wait_for_leader(requests, deadline)
+        retry_until = retry_until or min(deadline, time.monotonic() + CLOCK_CHECK_S)
         if leader.node_id == to:
             return Transferred(leader.node_id, leader.term, leader.node_id)
         try:
@@ -100,6 +101,13 @@ def transfer_leadership(requests: NodeRequests, to: str | None, deadline: float)
             raise _unknown(str(error)) from error
         else:
             new = _wait_for_leader(requests, deadline, min_term=done.term)  # once it accepts
+            if new.node_id == leader.node_id or to not in {None, new.node_id}:
+                if time.monotonic() < deadline and new.term == done.term:
+                    continue  # Another node has won the election.
+                raise _refused(
+                    f"{new.node_id} has become the leader instead",
+                    "check `oms cluster health`, and repeat the command",
+                )
             return Transferred(new.node_id, new.term, leader.node_id)
 
 
