@@ -1,8 +1,9 @@
 """Sends requests to the nodes' ROUTER sockets with the administrator's key and waits for answers.
 
 Called by the local venue, `oms admin`, `oms status` and the demo's audit; one instance belongs to
-one thread. Promises: every call ends at its timeout, an answer is matched to its request by number,
-and a late answer to an earlier request is dropped.
+one thread. A timeout limits the wait for the connection and then the wait for the response. The
+network's own time is added to it (oms/transport/deadline.py). A response is matched to its request
+by number, and a late response to an earlier request is dropped.
 """
 
 import os
@@ -16,11 +17,13 @@ import zmq
 
 from oms.config import NodeAddress
 from oms.messages import link
-from oms.transport import keys, sockets
+from oms.transport import dialing, keys, sockets
+from oms.transport.deadline import Deadline
 from oms.transport.requests import Reply, Requests, parse, send
 from oms.transport.watchdog import Watchdog
 
 CONNECT_POLL_S: Final = 0.005
+_LOOK_MS: Final = 10  # The time between two checks of a deadline that the network may extend.
 
 _T = TypeVar("_T", bound=msgspec.Struct)
 
@@ -75,22 +78,19 @@ class NodeRequests:
         """Send one request to one node. Raises: NoAnswer, NotTheLeader, RequestRefused."""
         if node_id not in self._sockets:
             raise NoAnswer(f"{node_id} is not a node of the cluster")
-        deadline = time.monotonic() + timeout_s
-        request_id = self._send(node_id, request, deadline)
-        if request_id is None:
-            raise NoAnswer(f"{node_id} cannot be reached")
-        return self._receive(node_id, request_id, answer, deadline)
+        return next(self.ask_each(node_id, [request], answer, timeout_s))
 
     def ask_each(
         self, node_id: str, requests: Sequence[link.Request], answer: type[_T], timeout_s: float
     ) -> Iterator[_T]:
         """Send all requests to one node, and then yield the answers in order. Raises: as `ask`."""
-        deadline, request_ids = time.monotonic() + timeout_s, []
+        connecting, request_ids = Deadline(timeout_s), []
         for request in requests:
             is_known = node_id in self._sockets
-            if not is_known or (request_id := self._send(node_id, request, deadline)) is None:
+            if not is_known or (request_id := self._send_by(node_id, request, connecting)) is None:
                 raise NoAnswer(f"{node_id} cannot be reached")
             request_ids.append(request_id)
+        deadline = Deadline(timeout_s)
         for request_id in request_ids:
             yield self._receive(node_id, request_id, answer, deadline)
 
@@ -102,23 +102,22 @@ class NodeRequests:
         node_ids: Sequence[str] | None = None,
     ) -> dict[str, _T | None]:
         """Ask all nodes, or the named ones, at once; None for each without an answer in time."""
-        started = time.monotonic()
         asked = self.node_ids if node_ids is None else list(node_ids)
-        request_ids: dict[str, bytes] = {}
-        while len(request_ids) < len(asked):
-            for node_id in asked:
-                if node_id not in request_ids:
-                    request_id = self._send(node_id, request, 0.0)
-                    if request_id is not None:
-                        request_ids[node_id] = request_id
-            if time.monotonic() - started > timeout_s / 2:
-                break
-            if len(request_ids) < len(asked):
+        connecting = {node_id: Deadline(timeout_s / 2) for node_id in asked}
+        sent: dict[str, tuple[bytes, Deadline]] = {}
+        while connecting:
+            for node_id, deadline in list(connecting.items()):
+                is_last_attempt = self._has_passed(node_id, deadline)
+                if (request_id := self._send(node_id, request)) is not None:
+                    sent[node_id] = request_id, Deadline(timeout_s)
+                if node_id in sent or is_last_attempt:
+                    del connecting[node_id]
+            if connecting:
                 time.sleep(CONNECT_POLL_S)
         answers: dict[str, _T | None] = dict.fromkeys(asked)
-        for node_id, request_id in request_ids.items():
+        for node_id, (request_id, deadline) in sent.items():
             try:
-                answers[node_id] = self._receive(node_id, request_id, answer, started + timeout_s)
+                answers[node_id] = self._receive(node_id, request_id, answer, deadline)
             except (NoAnswer, RequestRefused):
                 continue
         return answers
@@ -130,14 +129,14 @@ class NodeRequests:
             return
         self._routers = self._routers_of(nodes)
         for socket in self._sockets.values():
-            socket.close(0)
+            dialing.close(socket)
         identity = os.urandom(self._identity_bytes)
         self._sockets = {node_id: self._connect(node_id, identity) for node_id in self._routers}
         self._watchdogs = {node_id: Watchdog() for node_id in self._routers}
 
     def close(self) -> None:
         for socket in self._sockets.values():
-            socket.close(0)
+            dialing.close(socket)
         self._context.term()
 
     def __enter__(self) -> Self:
@@ -156,30 +155,48 @@ class NodeRequests:
     def _connect(self, node_id: str, identity: bytes) -> sockets.Socket:
         address, public = self._routers[node_id]
         return sockets.dealer(
-            self._context, address, pair=self._pair, server_public=public, identity=identity
+            self._context,
+            address,
+            pair=self._pair,
+            server_public=public,
+            identity=identity,
+            is_measured=True,
         )
 
-    def _replace_if_silent(self, node_id: str) -> None:
+    def _replace_if_lost(self, node_id: str) -> None:
         socket = self._sockets[node_id]
-        if self._watchdogs[node_id].expire(time.monotonic_ns()) and not socket.poll(0):
-            socket.close(0)
+        is_silent = dialing.must_replace(socket, self._watchdogs[node_id], time.monotonic_ns())
+        has_moved = not socket.poll(0, zmq.POLLOUT) and dialing.has_moved(socket)
+        if has_moved or (is_silent and not socket.poll(0)):
+            dialing.close(socket)
             # The node ignores the old identity for as long as it has the old connection.
             self._sockets[node_id] = self._connect(node_id, os.urandom(self._identity_bytes))
 
-    def _send(self, node_id: str, request: link.Request, deadline: float) -> bytes | None:
-        self._replace_if_silent(node_id)
+    def _has_passed(self, node_id: str, deadline: Deadline) -> bool:
+        return deadline.has_passed(dialing.DIALS[self._sockets[node_id]])
+
+    def _send_by(self, node_id: str, request: link.Request, deadline: Deadline) -> bytes | None:
+        while (request_id := self._send(node_id, request)) is None:
+            if self._has_passed(node_id, deadline):
+                return None
+            self._sockets[node_id].poll(_LOOK_MS, zmq.POLLOUT)
+        return request_id
+
+    def _send(self, node_id: str, request: link.Request) -> bytes | None:
+        self._replace_if_lost(node_id)
         socket = self._sockets[node_id]
-        if not socket.poll(_milliseconds_to(deadline), zmq.POLLOUT):
+        if not socket.poll(0, zmq.POLLOUT):
             return None
         frames = self._requests.frames(request)
         self._watchdogs[node_id].expect(time.monotonic_ns())
         return frames[0] if send(socket, frames) else None
 
-    def _receive(self, node_id: str, request_id: bytes, answer: type[_T], deadline: float) -> _T:
+    def _receive(self, node_id: str, request_id: bytes, answer: type[_T], deadline: Deadline) -> _T:
         socket = self._sockets[node_id]
         while True:
-            if not socket.poll(_milliseconds_to(deadline), zmq.POLLIN):
-                raise NoAnswer(f"{node_id} did not respond in time")
+            while not socket.poll(max(_LOOK_MS, round(deadline.left_s * 1000)), zmq.POLLIN):
+                if self._has_passed(node_id, deadline):
+                    raise NoAnswer(f"{node_id} did not respond in time")
             reply = parse(socket.recv_multipart())
             self._watchdogs[node_id].received()
             if reply is not None and reply.request_id == request_id:
@@ -195,7 +212,3 @@ def _decode(node_id: str, reply: Reply, answer: type[_T]) -> _T:
         raise NotTheLeader(node_id, refusal.leader_id)
     refusal_type = RequestForbidden if code == link.FORBIDDEN else RequestRefused
     raise refusal_type(f"{node_id}: {msgspec.msgpack.decode(body, type=link.Refusal).reason}")
-
-
-def _milliseconds_to(deadline: float) -> int:
-    return max(0, round((deadline - time.monotonic()) * 1000))

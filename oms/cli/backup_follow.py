@@ -54,7 +54,7 @@ def _follow_until(stop: threading.Event, out: Path, key: Path, metrics: str) -> 
             log.warning("backup_incomplete", missing=text)
         with contextlib.closing(Appender(out, kept, end)) as appender:
             mark_as_followed(out, kept)
-            follower = Follower(nodes, appender, engine, log)
+            follower = Follower(nodes, appender, engine, log, stop.is_set)
             with contextlib.closing(MetricsServer(follower, metrics, log)):
                 follower.run_round()
                 replaced: tuple[Replaced, ...] = ()

@@ -1,8 +1,8 @@
 """Requests to the nodes, asked again (elsewhere) until somebody gives a usable answer.
 
 Called by `events.py`. Pure but for the wires it is handed. A node that is down, refuses or
-lags is passed over; every attempt has its own request id, so a late answer to an earlier one is
-ignored, unless the question accepts it. Asking twice is harmless: requests only read.
+lags is passed over. The first usable response is taken, however late, and no request is repeated
+while its response may be arriving. Asking twice is harmless, because requests only read.
 """
 
 from collections.abc import Callable
@@ -53,7 +53,6 @@ class Question:
     node_id: str = ""
     event_seq: int = 0
     is_retried: bool = True
-    accepts_late: bool = False  # The response can be so large that every node needs longer.
 
 
 class Asker:
@@ -75,6 +74,9 @@ class Asker:
         self._waiting: list[Question] = []
         self._late: dict[bytes, tuple[Question, int]] = {}  # Each has its attempt's `event_seq`.
         self.on_asked: Callable[[], None] = lambda: None
+        # Whether bytes of a response have arrived from a node within so many nanoseconds.
+        self.is_receiving: Callable[[str, int], bool] = lambda _node_id, _within_ns: False
+        self._answered_ns: dict[str, int] = {}  # When each node's last answered request was sent.
 
     @property
     def is_waiting(self) -> bool:
@@ -89,13 +91,12 @@ class Asker:
         *,
         is_for_followers: bool = False,
         min_seq: int = 0,
-        accepts_late: bool = False,
     ) -> Question:
         """Ask until answered or canceled. The leader is asked first, or last where the question is
         for followers: it has the most to do. Before them all comes who is known to have the event
         `min_seq`.
         """
-        question = Question(request, use, is_for_followers, min_seq, accepts_late=accepts_late)
+        question = Question(request, use, is_for_followers, min_seq)
         self._send(question, now_ns)
         self.on_asked()
         return question
@@ -154,6 +155,7 @@ class Asker:
         question = self._open.pop(reply.request_id, None) if reply else None
         if reply is None or question is None:
             return
+        self._answered_ns[question.node_id] = question.asked_ns
         if reply.code != ANSWER and question.node_id == self._first_choice():
             question.rejections += 1
         is_used = False
@@ -162,19 +164,24 @@ class Asker:
         finally:  # an unreadable answer raises: the caller logs it, another node is asked
             if not is_used and question.is_retried:
                 self._ask_later(question, now_ns)
-        if is_used and question.accepts_late:
+        if is_used and question.attempts > 1:
             self.cancel(question)
+
+    def _may_be_arriving(self, question: Question) -> bool:
+        """A node responds in order, so the response to a later request shows a loss."""
+        is_overtaken = self._answered_ns.get(question.node_id, 0) > question.asked_ns
+        return not is_overtaken and self.is_receiving(question.node_id, ATTEMPT_NS)
 
     def tick(self, now_ns: int) -> None:
         """Ask the next node for what has no answer."""
         late = now_ns - ATTEMPT_NS
         for request_id, question in list(self._open.items()):
-            if question.asked_ns <= late and question.is_retried:
+            is_overdue = question.asked_ns <= late and question.is_retried
+            if is_overdue and not self._may_be_arriving(question):
                 del self._open[request_id]
-                if question.accepts_late:
-                    self._late[request_id] = question, question.event_seq
-                    if len(self._late) > LATE_MAX:
-                        del self._late[next(iter(self._late))]
+                self._late[request_id] = question, question.event_seq
+                if len(self._late) > LATE_MAX:
+                    del self._late[next(iter(self._late))]
                 self._send(question, now_ns)
         due = [question for question in self._waiting if question.retry_ns <= now_ns]
         if due:

@@ -16,6 +16,7 @@ from http import HTTPStatus
 from typing import Final, Protocol
 
 from oms.runtime.process_log import Log, trace_of
+from oms.transport import names
 
 HEAD_BYTES_MAX: Final = 8_192  # of a request
 PORT_MAX: Final = 65_535
@@ -113,6 +114,7 @@ def _listen(host: str, port: str) -> socket.socket:
         raise OSError("the address must have the form HOST:PORT")
     if not port.isdecimal() or int(port) > PORT_MAX:
         raise OSError(f"the port must be a number up to {PORT_MAX}")
+    host = names.resolve(host)
     family = socket.AF_INET6 if ":" in host else socket.AF_INET
     return socket.create_server((host, int(port)), family=family)
 

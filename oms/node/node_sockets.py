@@ -17,7 +17,7 @@ from oms.errors import InvalidConfiguration, VenueUnavailable
 from oms.messages.link import Replaced
 from oms.node.peer import Peer
 from oms.runtime.process_log import Log
-from oms.transport import keys, sockets, topics
+from oms.transport import dialing, keys, sockets, topics
 from oms.transport.administering_keys import AdministeringKeys
 from oms.transport.connections import Connections
 from oms.transport.keys import ZapHandler
@@ -134,7 +134,7 @@ class NodeSockets:
 
     def routers(self) -> list[Peer]:
         """Ends at the other nodes' ROUTERs, to fetch what this node lacks."""
-        dealer = partial(sockets.dealer, self._context, pair=self._pair)
+        dealer = partial(sockets.dealer, self._context, pair=self._pair, is_measured=True)
         return [
             Peer(node.node_id, self._open(partial(dealer, node.router, server_public=public)))
             for node, public in self._others()
@@ -143,7 +143,7 @@ class NodeSockets:
     def reconnect(self, socket: Socket) -> Socket:
         """Close a peer's socket, and return a new one for the same address."""
         connect = self._connectors.pop(socket)
-        socket.close(0)
+        dialing.close(socket)
         return self._open(connect)
 
     def _open(self, connect: Callable[[], Socket]) -> Socket:
@@ -155,5 +155,5 @@ class NodeSockets:
         """Close every socket; what is unsent is lost."""
         self.zap.close()
         for socket in [*self._made, *self._connectors]:
-            socket.close(0)
+            dialing.close(socket)
         self._context.term()

@@ -2,8 +2,8 @@
 
 Called by the loop while there are any. One piece is on its way at a time, and goes to its place in
 the event log's file; nobody is shown a record of it before all are there and their checksum is the
-snapshot's. Promises: a peer that answers wrong bytes, or nothing, is left for the next one; a start
-anew after a crash begins anew; the node's other work never waits for this.
+snapshot's. All nodes have the same events, so the next peer continues where a failed one stopped.
+Only a wrong checksum or a restart discards the progress. The node's other work never waits.
 """
 
 import zlib
@@ -20,6 +20,7 @@ from oms.messages.event_dtype import EVENT_DTYPE
 from oms.node.event_log import EventLog
 from oms.node.peer import Peer
 from oms.runtime.process_log import Log
+from oms.transport import dialing
 from oms.transport.requests import Requests, parse, send
 from oms.transport.sockets import NOW
 
@@ -38,6 +39,7 @@ class OutputsFetch:
         self._say = say
         self._requests = Requests()
         self._asked = b""  # id of the request that is on its way
+        self._overdue: dict[int, bytes] = {}  # Earlier requests for the same events, by peer.
         self._ask_at_ns = 0
         self._until_ns = 0
         self._peer = 0
@@ -52,10 +54,14 @@ class OutputsFetch:
         """Ask a peer for the next records, or give up one that does not answer."""
         if self.is_over:
             return
-        if self._asked and now_ns > self._until_ns:
+        if self._asked and now_ns > self._until_ns and not self._is_receiving():
+            self._overdue[self._peer] = self._asked
             self._change_peer("no response", now_ns)
         if not self._asked and now_ns >= self._ask_at_ns:
             self._ask_for_next(now_ns)
+
+    def _is_receiving(self) -> bool:
+        return dialing.is_receiving(self.peers[self._peer].socket, REQUEST_WAIT_NS)
 
     def _ask_for_next(self, now_ns: int) -> None:
         frames = self._requests.frames(link.ReplayEvents(self._next_seq))
@@ -67,7 +73,6 @@ class OutputsFetch:
             self._change_peer("cannot be reached", now_ns)
 
     def _change_peer(self, why: str, now_ns: int) -> None:
-        """Begin anew with the next peer: pieces of one answer belong together."""
         self._say.warning(
             "outputs_not_fetched",
             peer=self.peers[self._peer].node_id,
@@ -77,8 +82,6 @@ class OutputsFetch:
         self._peer = (self._peer + 1) % len(self.peers)
         self._asked = b""
         self._ask_at_ns = now_ns + RETRY_NS
-        self._next_seq = self._event_log.base + 1
-        self._crc = 0
 
     def on_readable(self, peer: Peer, now_ns: int) -> None:
         """Read one answer; the rest comes in the next turns."""
@@ -87,8 +90,13 @@ class OutputsFetch:
         except zmq.Again:
             return
         peer.watchdog.received()
-        if self.is_over or reply is None or reply.request_id != self._asked:
-            return  # the answer to a request that was given up
+        if self.is_over or reply is None:
+            return
+        is_late = reply.code == link.ANSWER and reply.request_id in self._overdue.values()
+        if reply.request_id != self._asked and not is_late:
+            return
+        self._peer = self.peers.index(peer)
+        self._overdue.clear()
         self._asked = b""
         _, code, body = reply
         if code != link.ANSWER:
@@ -123,7 +131,8 @@ class OutputsFetch:
             self._event_log.filled()
         else:
             self._change_peer("the checksum of the records does not match the snapshot", now_ns)
+            self._next_seq, self._crc = self._event_log.base + 1, 0
 
     def close(self) -> None:
         for peer in self.peers:
-            peer.socket.close(0)
+            dialing.close(peer.socket)

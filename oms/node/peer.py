@@ -1,6 +1,6 @@
 """A node's ZeroMQ connection to another node.
 
-The loop replaces `socket` when the watchdog expires, so no other code may keep a reference to it.
+The loop replaces `socket` when `must_reconnect` is true, so no other code may keep the socket.
 """
 
 from collections.abc import Iterable
@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from oms.bounds import SPARSE_OVERDUE_NS
 from oms.messages.link import Status
+from oms.transport import dialing
 from oms.transport.sockets import Socket
 from oms.transport.watchdog import Watchdog
 
@@ -23,6 +24,9 @@ class Peer:
     sparse_heard_ns: int | None = None  # The monotonic time of the last sparse status.
     status: Status | None = None  # The last status,
     heard_ns: int = 0  # and the monotonic time of its arrival.
+
+    def must_reconnect(self, now_ns: int) -> bool:
+        return dialing.must_replace(self.socket, self.watchdog, now_ns)
 
 
 def recent_statuses(peers: Iterable[Peer], now_ns: int) -> list[Status]:

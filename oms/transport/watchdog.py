@@ -8,6 +8,7 @@ connecting socket therefore watches for the messages that it expects. The time i
 from typing import Final
 
 SILENCE_NS: Final = 5_000_000_000
+OVERDUE_NS: Final = 1_500_000_000  # Every periodic message is sent at least once a second.
 
 
 class Watchdog:
@@ -27,11 +28,21 @@ class Watchdog:
         self._waiting_since_ns = None
         self._limit_ns = SILENCE_NS
 
+    def restart(self, now_ns: int) -> None:
+        """Begin the wait again, because a part of a message has arrived."""
+        self._waiting_since_ns = now_ns
+
+    def waited_ns(self, now_ns: int) -> int:
+        return 0 if self._waiting_since_ns is None else now_ns - self._waiting_since_ns
+
+    def is_overdue(self, now_ns: int) -> bool:
+        """Whether the connection is in doubt, which it also is from an expiry to a message."""
+        return self.waited_ns(now_ns) > OVERDUE_NS or self._limit_ns > SILENCE_NS
+
     def expire(self, now_ns: int) -> bool:
         """End a wait that has exceeded its limit, and return whether the socket must be replaced.
 
-        The limit doubles until a message arrives. A new socket keeps trying to connect by itself,
-        and closed sockets would accumulate while libzmq waits for a name server.
+        The limit doubles until a message arrives, because a new socket keeps trying by itself.
         """
         if self._waiting_since_ns is None or now_ns - self._waiting_since_ns <= self._limit_ns:
             return False

@@ -12,7 +12,7 @@ import pytest
 
 from oms.bounds import SNAPSHOT_COPY_BYTES_MAX
 from oms.node.state_copy import ForkingEngine, copy_state
-from oms.replication.member_address import MemberAddress
+from oms.transport import names
 from tests.simulation.seams import Seams
 from tests.simulation.world import World
 
@@ -28,7 +28,7 @@ def copy_a_large_state() -> None:
         ("a real thread", lambda: threading.Thread(target=int).start()),
         ("a real thread", lambda: _thread.start_new_thread(int, ())),
         ("a real thread", lambda: ThreadPoolExecutor(1).submit(int)),
-        ("a real thread", lambda: MemberAddress("localhost:1").look_up()),
+        ("a real thread", lambda: names.look_up("simulated.invalid")),
         ("a real sleep", lambda: time.sleep(0)),
         ("a forked process", copy_a_large_state),
     ],

@@ -319,7 +319,7 @@ def test_the_process_continues_from_the_successor_of_a_node(
 
     monkeypatch.setattr(backup_key, "connect", connect_to_the_played_nodes)
     is_stopped = iter([False, True])
-    stop = SimpleNamespace(wait=lambda _: next(is_stopped))
+    stop = SimpleNamespace(is_set=lambda: False, wait=lambda _: next(is_stopped))
     monkeypatch.setattr(backup_follow, "_stop_signal", lambda: nullcontext(stop))
     backup_follow.follow(out, key, None)
     assert set(nodes.served) == {"n3"}

@@ -40,15 +40,28 @@ def test_who_has_the_event_comes_first(min_seq: int, order: str, *, is_for_follo
     assert " ".join(wires.asked) == order
 
 
-@pytest.mark.parametrize("accepts_late", [False, True])
-def test_a_late_response_is_used_once_and_only_if_the_question_accepts_it(accepts_late):
+def test_a_late_response_is_used_once():
     sent, used, seqs = [], [], {"n1": 8, "n2": 9}
     wires = SimpleNamespace(ask=lambda _node, request_id, _body: not sent.append(request_id))
     asker = Asker(wires, NODES, lambda: "n1", seqs)
-    asker.ask(GetTotals(), lambda *reply: not used.append(reply), 0, accepts_late=accepts_late)
+    asker.ask(GetTotals(), lambda *reply: not used.append(reply), 0)
     asker.tick(ATTEMPT_NS)
     asker.tick(2 * ATTEMPT_NS)
     for request_id, body in zip(sent, (b"first", b"second", b"third"), strict=True):
         asker.answered([request_id, ANSWER, body], 2 * ATTEMPT_NS)
-    assert used == [(b"first", 8) if accepts_late else (b"third", 0)]
+    assert used == [(b"first", 8)]
     assert not asker.is_waiting
+
+
+def test_a_request_is_not_repeated_while_its_response_may_be_arriving():
+    sent = []
+    wires = SimpleNamespace(ask=lambda _node, request_id, _body: not sent.append(request_id))
+    asker = Asker(wires, NODES, lambda: "n1", {})
+    asker.is_receiving = lambda *_: True
+    asker.ask(GetTotals(), lambda *_: True, 0)
+    asker.ask(GetTotals(), lambda *_: True, 1)
+    asker.tick(20 * ATTEMPT_NS)
+    assert len(sent) == 2
+    asker.answered([sent[1], ANSWER, b""], 20 * ATTEMPT_NS)
+    asker.tick(20 * ATTEMPT_NS)
+    assert len(sent) == 3, "the first response was lost, because the second has overtaken it"

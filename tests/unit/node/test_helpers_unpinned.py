@@ -10,8 +10,8 @@ from oms._core import Engine
 from oms.node.old_days import OldDays
 from oms.node.snapshots import Snapshots
 from oms.node.state_copy import CopiedBeside
-from oms.replication.member_address import MemberAddress
 from oms.runtime import affinity
+from oms.transport import names
 from tests.support.node_parts import CLUSTER_ID, login, silent_log
 from tests.support.node_replica import OneReplica
 
@@ -78,5 +78,5 @@ def test_the_thread_that_compresses_old_days(tmp_path, monkeypatch):
 def test_the_thread_that_looks_up_a_name(monkeypatch):
     found = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", ("127.0.0.1", 7001))]
     monkeypatch.setattr(socket, "getaddrinfo", probe := Probe(found))
-    MemberAddress("localhost:7001").look_up()
+    names.look_up("unpinned.invalid")
     assert probe.cpus() == SHARED

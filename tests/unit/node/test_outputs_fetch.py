@@ -117,8 +117,26 @@ def test_a_peer_that_refuses_or_is_silent_is_left(fetching: Fetching) -> None:
     assert fetching.run(1) == []
     [(peer, _, _)] = fetching.run(RETRY_NS)
     assert peer == 0
-    assert fetching.answer(1, late_id, piece(BASE + 1, 10)) == [], "an answer that came too late"
-    assert not fetching.fetch.is_over
+    assert fetching.answer(1, late_id, piece(BASE + 1, 10)) == []
+    assert fetching.fetch.is_over, "a late response is as good as any other"
+
+
+def test_the_next_peer_continues_where_a_silent_one_stopped(fetching):
+    [(_, request_id, _)] = fetching.run()
+    [(_, late_id, _)] = fetching.answer(0, request_id, piece(BASE + 1, 4))
+    fetching.run(REQUEST_WAIT_NS + 1)
+    [(peer, request_id, first)] = fetching.run(RETRY_NS)
+    assert (peer, first) == (1, BASE + 5)
+    [(_, request_id, _)] = fetching.answer(1, request_id, piece(BASE + 5, 2))
+    assert fetching.answer(0, late_id, piece(BASE + 5, 2)) == []
+    fetching.answer(1, request_id, piece(BASE + 7, 4))
+    assert fetching.log.read(BASE + 1, 99) == piece(BASE + 1, END - BASE)
+
+
+def test_a_response_that_is_arriving_is_awaited(fetching, monkeypatch):
+    monkeypatch.setattr("oms.transport.dialing.is_receiving", lambda *_: True)
+    fetching.run()
+    assert [fetching.run(2 * REQUEST_WAIT_NS) for _ in range(3)] == [[]] * 3
 
 
 def test_a_day_that_is_over_meanwhile_needs_no_fetching(fetching: Fetching) -> None:

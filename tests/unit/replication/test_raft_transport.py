@@ -362,3 +362,23 @@ def test_what_befell_a_connection_on_its_way_ends_nobody(
     monkeypatch.setattr(socket.socket, "accept", accept_or_not)
     linked(wire)
     assert lost == [number]
+
+
+def test_a_frame_that_arrives_slowly_is_not_silence(wire, monkeypatch):
+    one, two = wire.end("n1"), wire.end("n2")
+    wire.until(lambda: one.seen == ["+n2"] and two.seen == ["+n1"])
+    sending, receiving = (end.transport.steady_link(end.peer) for end in (one, two))
+    wire.until(lambda: receiving.keepalive.is_expected)
+    sending.unsent.append(b"")  # The frame then waits in the queue, from which the test sends it.
+    sending.unsent_bytes = 1
+    one.transport.send(one.peer, AppendEntries(1, 0, 0, 0, [(1, bytes(1_000))]))
+    frame, now = b"".join(sending.unsent), time.monotonic()
+    monkeypatch.setattr(two.transport, "_clock", lambda: now)
+    for start in range(0, len(frame), 50):
+        sending.sock.sendall(frame[start : start + 50])
+        select.select([receiving.sock], [], [], 10)
+        two.transport.drain()
+        now += 2
+        two.transport.tick()
+        assert two.seen == ["+n1"]
+    assert len(two.got) == 1

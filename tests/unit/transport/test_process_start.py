@@ -90,14 +90,16 @@ class Names:
         self._known_at_s = known_at_s
         patch.setattr(process_start.time, "monotonic", lambda: self.now_s)
         patch.setattr(process_start.time, "sleep", self.sleep)
-        patch.setattr(process_start.socket, "getaddrinfo", self.ask)
+        patch.setattr("oms.transport.names._names", {})
+        patch.setattr(socket, "getaddrinfo", self.ask)
 
     def sleep(self, seconds: float) -> None:
         self.now_s += seconds
 
-    def ask(self, *_: object) -> None:
+    def ask(self, *_):
         if self.now_s < self._known_at_s:
             raise socket.gaierror(socket.EAI_AGAIN, "Temporary failure in name resolution")
+        return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", 0))]
 
 
 def test_a_name_server_that_comes_late_is_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,0 +1,53 @@
+"""Extends the timeout of a request by the time that the network needs.
+
+A caller's timeout allows for the node's own work. The lookup of a name, the round trips and the
+transmission of a large response are added as they are observed. On loopback they take no time, so
+a stopped or suspended process is reported after the caller's timeout.
+"""
+
+import time
+from ipaddress import ip_address
+from typing import Final
+
+from oms.transport import names
+from oms.transport.dialing import Dial
+
+LOOKUP_S: Final = 6.0  # The C library turns to the second name server after five seconds.
+CONNECT_S: Final = 1.5  # This allows for one lost SYN at the longest supported round trip.
+ROUND_TRIPS: Final = 8  # A handshake needs five, and TCP needs several to repair a loss.
+
+
+class Deadline:
+    """The end of one wait for a connection or for a response."""
+
+    def __init__(self, timeout_s: float) -> None:
+        self._timeout_s = timeout_s
+        self._end_s = time.monotonic() + timeout_s
+        self._newest = 0  # Later connections do not count, because a wrong key causes many.
+
+    @property
+    def left_s(self) -> float:
+        """The rest of the caller's own timeout."""
+        return max(0.0, self._end_s - time.monotonic())
+
+    def has_passed(self, dial: Dial) -> bool:
+        now_s = time.monotonic()
+        if now_s < self._end_s:
+            return False
+        if dial.address is None:
+            is_coming = names.is_awaited(dial.host) or names.look_up(dial.host) is not None
+            return not is_coming or now_s >= dial.began_s + LOOKUP_S
+        is_local = ip_address(dial.address).is_loopback
+        connect_s = min(self._timeout_s, CONNECT_S) if is_local else CONNECT_S
+        # The limit ends the wait for a name whose address keeps changing.
+        if now_s < min(dial.began_s, self._end_s + LOOKUP_S) + connect_s:
+            return False
+        readings = dial.traffic.readings() if dial.traffic is not None else {}
+        self._newest = self._newest or max(readings, default=0)
+        for number, reading in readings.items():
+            overdue_s = now_s - self._end_s
+            if reading.received_bytes:
+                overdue_s = min(overdue_s, reading.quiet_s - self._timeout_s)
+            if number <= self._newest and overdue_s < ROUND_TRIPS * reading.round_trip_s:
+                return False
+        return True

@@ -1,0 +1,84 @@
+"""Records where each connecting ZeroMQ socket leads, and decides when it must be replaced.
+
+`sockets.py` connects a socket to the last known address of its host, or to nothing while the name
+is unresolved. The socket's owner calls `must_replace` regularly. The records are kept beside the
+sockets, because the data plane calls libzmq directly only for a plain `zmq.Socket`.
+"""
+
+from dataclasses import dataclass
+from typing import Final
+from weakref import WeakKeyDictionary
+
+import zmq
+
+from oms.transport import names
+from oms.transport.traffic import Traffic
+from oms.transport.watchdog import SILENCE_NS, Watchdog
+
+
+@dataclass(slots=True)
+class Dial:
+    """The destination of one socket. `address` is None if `host` had not been resolved."""
+
+    host: str
+    address: str | None
+    began_s: float
+    traffic: Traffic | None = None
+    update_at_ns: int = 0
+
+
+DIALS: Final["WeakKeyDictionary[zmq.Socket[bytes], Dial]"] = WeakKeyDictionary()
+
+
+def must_replace(socket: "zmq.Socket[bytes]", watchdog: Watchdog, now_ns: int) -> bool:
+    """Whether the socket's host has a new address, or its connection has been silent too long."""
+    update(socket, now_ns)
+    is_overdue = watchdog.is_overdue(now_ns)
+    if is_overdue and is_receiving(socket, watchdog.waited_ns(now_ns) // 2):
+        watchdog.restart(now_ns)
+        return False
+    if (is_overdue or is_unresolved(socket)) and has_moved(socket):
+        watchdog.received()
+        return True
+    return watchdog.expire(now_ns)
+
+
+def update(socket: "zmq.Socket[bytes]", now_ns: int) -> None:
+    """Empty the monitor of a measured socket from time to time."""
+    dial = DIALS.get(socket)
+    if dial is not None and dial.traffic is not None and now_ns >= dial.update_at_ns:
+        dial.update_at_ns = now_ns + SILENCE_NS
+        dial.traffic.update()
+
+
+def is_unresolved(socket: "zmq.Socket[bytes]") -> bool:
+    dial = DIALS.get(socket)
+    return dial is not None and dial.address is None
+
+
+def has_moved(socket: "zmq.Socket[bytes]") -> bool:
+    """Whether the host now has another address. This causes lookups, so call it only in doubt."""
+    dial = DIALS.get(socket)
+    return dial is not None and names.look_up(dial.host) != dial.address
+
+
+def is_receiving(socket: "zmq.Socket[bytes]", within_ns: int) -> bool:
+    """Whether a measured socket has recently received a message, or a part of one."""
+    dial = DIALS.get(socket)
+    return bool(dial and dial.traffic and dial.traffic.is_receiving(within_ns / 1e9))
+
+
+def stop_measuring(socket: "zmq.Socket[bytes]") -> None:
+    """Close the socket's monitor, if it has one. This must precede the closing of the socket."""
+    dial = DIALS.get(socket)
+    if dial is not None and dial.traffic is not None:
+        if not socket.closed:
+            socket.monitor(None, 0)  # libzmq's thread would wait forever for a closed monitor.
+        dial.traffic.monitor.close(0)
+        dial.traffic = None
+
+
+def close(socket: "zmq.Socket[bytes]") -> None:
+    """Close a socket that may be measured."""
+    stop_measuring(socket)
+    socket.close(0)
