@@ -11,29 +11,28 @@ from oms.admin.genesis import sessions_for
 from oms.admin.instruments import UNSIGNED
 from oms.admin.operation import Facts
 from oms.admin.session import AdminSession
-from oms.cli import gateway_administration, one_machine, up_metrics, up_service
+from oms.cli import gateway_administration, gateway_remove, one_machine, up_metrics, up_service
 from oms.cli.admin.administrator import administrator
-from oms.cli.cluster.copies import FOLDER, copies_for_gateway
+from oms.cli.cluster import delivery, script
 from oms.cli.host_work import gateways
 from oms.cli.options import Data
 from oms.cli.status import address_line
 from oms.cli.up import log_on_line
 from oms.datadir.cluster_file import place, read_cluster
-from oms.datadir.folder import DataFolder, open_folder, to_toml, write_whole
+from oms.datadir.folder import DataFolder, open_folder
 from oms.datadir.gateway_kinds import KINDS, Gateway, is_installed
-from oms.errors import CommandRejected, InvalidArgument, InvalidConfiguration
-from oms.local import administering, gateway_files
+from oms.errors import InvalidArgument, InvalidConfiguration
+from oms.local import administering, gateway_hosts
 from oms.local.process_folders import add_gateway, next_gateway
 from oms.local.site import another_gateway
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
-from oms.transport import keys
-from oms.transport.published_keys import CLUSTER_FILE, READ
 
 _BLANKS: Final = " \0"
 
-app = typer.Typer(help="Add, configure, initialize or run a gateway.", no_args_is_help=True)
+app = typer.Typer(help="Add, remove, configure, initialize or run a gateway.", no_args_is_help=True)
+app.add_typer(gateway_remove.app)
 app.add_typer(gateways)
 app.add_typer(gateway_administration.app)
 
@@ -105,28 +104,14 @@ def _add_here(folder: DataFolder, protocol: str) -> str:
 
 def _add_elsewhere(folder: DataFolder, protocol: str, at: str) -> str:
     cluster = read_cluster(folder.path)
-    others = [one.host for one in cluster.gateways]
-    if not others:
-        raise CommandRejected(
-            what="no gateway was added",
-            why="the venue was created without gateways, so no host has the gateways' key",
-            do="create the venue with `oms cluster init --gateway`",
-            read=READ,
-        )
     gateway = another_gateway(cluster, protocol, at)
     _open_sessions(folder, Gateway(protocol, gateway.name))
     after = msgspec.structs.replace(cluster, gateways=[*cluster.gateways, gateway])
-    write_whole(folder.path / CLUSTER_FILE, to_toml(after))
+    responding = delivery.responding_processes(cluster)
+    made = gateway_hosts.issue(folder, after, [gateway.name], responding)
     where = place(gateway.host, gateway.port)
-    print(f"{gateway.name} ({KINDS[protocol].spoken}) will listen on {where}")
-    print(f"run these commands, which assume that each host's data directory is {FOLDER}:")
-    if protocol == "http":
-        keys.newest_api_keys(folder.keys)  # This creates the first secret.
-    shared = gateway_files.needed_from(folder.path, [protocol])
-    for command in copies_for_gateway(folder.path, gateway, others, shared):
-        print(f"  {command}")
-    print(f"then run on that host, as root:\n  oms gateway format {gateway.name} --data {FOLDER}")
-    print(f"  oms install-systemd --data {FOLDER}")
+    script.comment(f"{gateway.name} ({KINDS[protocol].spoken}) will listen on {where}")
+    delivery.print_new_folder(folder.path, made, responding)
     return gateway.name
 
 
@@ -137,7 +122,8 @@ def _open_sessions(folder: DataFolder, gateway: Gateway) -> None:
     with administrator(folder.path) as session:
         opened = open_sessions(session, gateway)
     if opened:
-        print(f"created sessions for {', '.join(opened)}")
+        show = script.comment if folder.is_operators else print
+        show(f"created sessions for {', '.join(opened)}")
 
 
 def open_sessions(admin: AdminSession, gateway: Gateway) -> list[str]:

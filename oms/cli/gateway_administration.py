@@ -6,7 +6,8 @@ from typing import Annotated
 import typer
 
 from oms.cli import up_service
-from oms.cli.cluster.copies import FOLDER, copies_for_administration
+from oms.cli.cluster import script
+from oms.cli.cluster.copies import copies_for_administration
 from oms.cli.options import Data
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import DataFolder, is_of_several, open_folder
@@ -61,12 +62,9 @@ def turn(folder: DataFolder, name: str, *, is_on: bool) -> None:
     if not folder.is_operators:
         print(_line(name, is_on=is_on))
         return
-    print(f"to turn administration {'on' if is_on else 'off'} at {name}, run these commands,")
-    print(f"which assume that each host's data directory is {FOLDER}:")
-    for command in copies_for_administration(
-        folder.path, read_cluster(folder.path), name, is_on=is_on
-    ):
-        print(f"  {command}")
+    script.comment(f"to turn administration {'on' if is_on else 'off'} at {name},")
+    cluster = read_cluster(folder.path)
+    script.print_commands(copies_for_administration(folder.path, cluster, name, is_on=is_on))
 
 
 def _line(name: str, *, is_on: bool) -> str:

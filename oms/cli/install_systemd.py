@@ -12,7 +12,7 @@ from typing import Annotated, Final
 import typer
 
 import oms
-from oms.cli import pin
+from oms.cli import pin, systemd_steps
 from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
 from oms.cli.up_service import check_unit_path, is_service, wanted_units, write_unit
@@ -55,6 +55,12 @@ ExportMetrics = Annotated[
         help="The metrics address of the export (default: a free port on 127.0.0.1).",
     ),
 ]
+Now = Annotated[
+    bool,
+    typer.Option(
+        "--now", help="Run the remaining steps, which start the services. This requires root."
+    ),
+]
 
 app = typer.Typer()
 
@@ -69,16 +75,19 @@ def install_systemd(
     is_printed: Annotated[
         bool, typer.Option("--print", help="Print the files instead of writing them.")
     ] = False,
+    now: Now = False,
     export_to: ExportTo = None,
     export_metrics: ExportMetrics = None,
     pins: pin.Pin = None,
 ) -> None:
     """Write systemd units that run the venue as a service.
 
-    The command prints the remaining steps. With an operator's directory, it writes units for the
-    trading schedule (timetable) and the reporting process (history).
+    The command prints the remaining steps, or runs them with --now. With an operator's directory,
+    it writes units for the trading schedule (timetable) and the reporting process (history).
     """
     require_linux("install-systemd", "systemd")
+    if now:
+        systemd_steps.check_possible(is_for_this_host=not is_printed and root == Path("/"))
     data = plain_path(data)
     venue, place = LocalVenue.open(data), Place(sys.executable, str(data))
     is_operators = venue.folder.is_operators
@@ -113,11 +122,7 @@ def install_systemd(
     if is_operators and not options:
         venue.settings_of(HISTORY).touch()
         shutil.chown(venue.settings_of(HISTORY), data.owner())
-    for name, text in made.items():
-        with _explaining_errors(root / name):
-            (root / name).parent.mkdir(parents=True, exist_ok=True)
-            write_unit(root / name, text)
-        print(f"wrote {root / name}")
+    _write_files(root, made)
     if options:
         steps = ["systemctl daemon-reload", f"systemctl enable {EXPORT}"]
         steps += [f"systemctl restart {EXPORT}"]
@@ -127,7 +132,18 @@ def install_systemd(
         if not is_in_the_way and pin.needs_restart(venue, reservation):
             steps.append(pin.restart_command(data))
         pin.save(venue.folder, reservation)
-    print("now run these commands as root:", *steps, sep="\n  ")
+    if now:
+        systemd_steps.run(steps, [EXPORT] if options else wanted_units(venue))
+    else:
+        print("now run these commands as root:", *steps, sep="\n  ")
+
+
+def _write_files(root: Path, made: dict[str, str]) -> None:
+    for name, text in made.items():
+        with _explaining_errors(root / name):
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            write_unit(root / name, text)
+        print(f"wrote {root / name}")
 
 
 def _venue_steps(data: Path, root: Path, *, is_operators: bool, is_in_the_way: bool) -> list[str]:

@@ -65,7 +65,7 @@ _SECTIONS: Final = {
             "Inspect or restart the cluster; change leader, nodes or keys.",
         ),
         ("node", "host_work", "Initialize or run this host's node of a multi-host venue."),
-        ("gateway", "gateway_add", "Add, configure, initialize or run a gateway."),
+        ("gateway", "gateway_add", "Add, remove, configure, initialize or run a gateway."),
         (
             "install-systemd",
             "install_systemd",

@@ -121,7 +121,22 @@ def _write_address(folder: DataFolder, name: str, place: str) -> None:
 
 def _targets(folder: DataFolder, places: dict[str, str]) -> list[dict[str, object]]:
     cluster = folder.venue.cluster_id
+    if is_of_several(folder.path):
+        places = places | _advertised(folder, places)
     return [
         {"targets": [address], "labels": {"cluster": cluster, "process": name}}
         for name, address in _reachable_addresses(places).items()
     ]
+
+
+def _advertised(folder: DataFolder, places: dict[str, str]) -> dict[str, str]:
+    """Return where other hosts reach the processes that listen on all interfaces."""
+    hosts = read_cluster(folder.path).hosts
+    own_host = next((hosts[name] for name in places if name in hosts), None)
+    if folder.is_operators or own_host is None:
+        return {}
+    return {
+        name: listening.shown(hosts.get(name, own_host), port_of(place))
+        for name, place in places.items()
+        if place.rpartition(":")[0].strip("[]") in listening.EVERYWHERE
+    }

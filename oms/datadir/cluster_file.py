@@ -4,6 +4,7 @@ Written by `oms cluster init`, the same in every folder of a venue of several ma
 one of them is formatted, run or asked. It has no secret. A node has five ports in a row.
 """
 
+from collections.abc import Collection
 from pathlib import Path
 from typing import Annotated, Final
 
@@ -63,6 +64,18 @@ class ClusterFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     @property
     def addresses(self) -> list[NodeAddress]:
         return [node.address for node in self.nodes]
+
+    @property
+    def hosts(self) -> dict[str, str]:
+        """The host of each node and gateway, by name."""
+        of_nodes = {node.node_id: node.host for node in self.nodes}
+        return of_nodes | {one.name: one.host for one in self.gateways}
+
+    def hosts_of(self, names: Collection[str]) -> list[str]:
+        return list(dict.fromkeys(host for name, host in self.hosts.items() if name in names))
+
+    def names_on(self, host: str) -> list[str]:
+        return [name for name, own in self.hosts.items() if own == host]
 
 
 def read_cluster(folder: Path) -> ClusterFile:

@@ -12,7 +12,8 @@ from typing import Final
 import msgspec
 
 from oms.datadir.cluster_file import read_cluster
-from oms.datadir.folder import DataFolder, sync_folder, to_toml, write_whole
+from oms.datadir.cluster_revision import publish_cluster
+from oms.datadir.folder import DataFolder, sync_folder, write_whole
 from oms.errors import InvalidArgument
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
@@ -84,4 +85,4 @@ def _withdraw(folder: DataFolder, name: str) -> None:
 
 def _write_keys(folder: DataFolder, published: list[PublicKey]) -> None:
     cluster = msgspec.structs.replace(read_cluster(folder.path), keys=published)
-    write_whole(folder.path / CLUSTER_FILE, to_toml(cluster))
+    publish_cluster(cluster, folder.path)

@@ -99,11 +99,10 @@ class Host:
             )
         return known[wanted]
 
-    def format_node(self, node: HostedNode, listen: str | None, *, is_joining: bool) -> bool:
+    def format_node(self, node: HostedNode, listen: str | None) -> bool:
         """Make a node's folder. `listen`: the host on which it listens, if others reach it at
-        another one. `is_joining`: it has no vote until it has caught up. Returns False for a node
-        that was formatted before: it keeps its folder and gets the addresses of `cluster.toml`.
-        Raises: SettingsError.
+        another one. Returns False for a node that was formatted before: it keeps its folder and
+        gets the addresses of `cluster.toml`. Raises: SettingsError.
         """
         listen = listen and self._host_without_port(node, listen)
         if self._has_node(node.node_id):
@@ -127,13 +126,26 @@ class Host:
         addresses = self._nodes_for(node, listen)
         if self.is_restored(node):
             settings = new_node_settings(self.folder, node.node_id, addresses)
-            restored.install_node(self.path, settings, is_joining=is_joining)
+            restored.install_node(self.path, settings)
         else:
-            is_joining = is_joining or bool(self.cluster.retired)
-            make_node(self.folder, node.node_id, addresses, is_joining=is_joining)
-        nodes = [*self.folder.venue.nodes, node.address]
+            is_joining = bool(self.cluster.retired)
+            make_node(
+                self.folder, node.node_id, addresses, is_joining=is_joining, needs_admission=True
+            )
+        # A host that has kept its gateways still lists the node that this one replaces.
+        for name in self.cluster.retired:
+            (self.folder.keys / keys.secret_file(keys.node_name(name))).unlink(missing_ok=True)
+        nodes = [one for one in self.folder.venue.nodes if one.node_id not in self.cluster.retired]
+        nodes.append(node.address)
         keep(self.folder, msgspec.structs.replace(self.folder.venue, nodes=nodes))
         return True
+
+    def listening_host(self, name: str) -> str:
+        """Return the host on which a formatted node or gateway listens."""
+        if not self._has_node(name):
+            return listening.split(load_gateway(self.folder, name).listen)[0]
+        own = next(one for one in load_node(self.folder, name).nodes if one.node_id == name)
+        return listening.split(own.raft)[0]
 
     def is_restored(self, node: HostedNode) -> bool:
         """Whether the node begins with the log of a backup."""

@@ -18,13 +18,14 @@ import shutil
 import tempfile
 from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
 import msgspec
 
 from oms.config import NodeSettings, SettingsError
 from oms.config.fix import FILE_NAME as FIX_FILE
 from oms.datadir.cluster_file import ClusterFile, HostedNode, read_cluster
+from oms.datadir.cluster_revision import publish_cluster
 from oms.datadir.folder import (
     REPLACING_FILE,
     VENUE_FILE,
@@ -40,7 +41,8 @@ from oms.datadir.folder import (
 )
 from oms.datadir.processes import COMPANIONS
 from oms.errors import CommandRejected
-from oms.local import gateway_files
+from oms.local import gateway_files, gateway_hosts
+from oms.local.gateway_hosts import NewFolder
 from oms.local.new_venue import write_folder
 from oms.local.process_folders import make_node
 from oms.local.site import NODE_NAME, Placed, check_places
@@ -227,18 +229,6 @@ def refused(why: str, do: str) -> SettingsError:
     return CommandRejected(what="no node was replaced", why=why, do=do, read=READ)
 
 
-class NewFolder(NamedTuple):
-    """Shape: the folder for the new node's machine, and its host; the other nodes' hosts, if they
-    need the new `cluster.toml` because gateways have another key; the secrets that the folder
-    lacks, each with a machine that has it.
-    """
-
-    path: Path
-    host: str
-    told: list[str]
-    elsewhere: dict[str, str]
-
-
 def replace_in_site(
     folder: DataFolder,
     old: str,
@@ -246,10 +236,13 @@ def replace_in_site(
     at: Placed | None,
     statuses: dict[str, Status | None],
     enter: Callable[[Replaced], None],
+    responding: Collection[str] = (),
 ) -> NewFolder:
     """Write the new node's folder, have `enter` put the change into the log, then write the
     operator's `cluster.toml`. `at`: the new node's address; None: the old one's. `statuses`: of all
-    nodes now. Raises: SettingsError, also from `enter`.
+    nodes now. `responding`: the processes that accept connections.
+
+    Raises: SettingsError, also from `enter`.
     """
     cluster = read_cluster(folder.path)
     known = [node.node_id for node in cluster.nodes]
@@ -270,32 +263,43 @@ def replace_in_site(
     after = replaced(cluster, old, new, pair.public)
     if at is not None:
         after = msgspec.structs.replace(after, nodes=[_moved_to(one, at) for one in after.nodes])
-        check_places(after.nodes, after.gateways, what="no node was replaced")
-    hosts = {node.node_id: node.host for node in after.nodes}
-    own = {keys.secret_file(name): pair.secret}
-    elsewhere = {keys.CLUSTER_KEY: hosts[voter]}
-    gateway_hosts = [one.host for one in after.gateways]
-    if hosts[new] in gateway_hosts:
-        others = [host for host in gateway_hosts if host != hosts[new]]
-        if others:
-            # The host of a node that does not respond may be lost too.
-            silent = {hosts.get(name) for name, status in statuses.items() if status is None}
-            source = next((host for host in others if host not in silent), others[0])
-            elsewhere[keys.secret_file(keys.Role.GATEWAY)] = source
-        else:  # no machine has it any more
-            after, secret = _with_new_gateways_key(after)
-            own[keys.secret_file(keys.Role.GATEWAY)] = secret
+    hosts = after.hosts
+    running = [*responding, *(name for name, status in statuses.items() if status is not None)]
+    gateways = _gateways_lost_with(cluster, old, running, new_host=hosts[new])
+    after = gateway_hosts.moved(after, gateways, hosts[new])
+    if at is not None:
+        check_places(after.nodes, after.gateways, what="no node was replaced", new=[new])
+    after, own, elsewhere = gateway_hosts.keys_for(after, gateways, running)
+    own[keys.secret_file(name)] = pair.secret
+    elsewhere = {keys.CLUSTER_KEY: hosts[voter]} | elsewhere
+    if any(one.name == keys.node_name(voter) + FORMER for one in after.keys):
+        elsewhere[keys.FORMER_CLUSTER_KEY] = hosts[voter]
     if is_begun:
         _update_folder(out, after, own)
     else:
         _create_folder(out, after, _shared_files(folder, after, hosts[new]), own)
     place = next(node.address for node in after.nodes if node.node_id == new)
     enter(Replaced(old=old, key=pair.public.decode(), **msgspec.structs.asdict(place)))
-    write_whole(folder.path / CLUSTER_FILE, to_toml(after))
+    publish_cluster(after, out, folder.path)
     # As a file, too: subscribers' folders have no cluster.toml.
     write_whole(folder.keys / keys.public_file(keys.node_name(new)), pair.public)
-    told = [host for host in dict.fromkeys(hosts.values()) if host != hosts[new]]
-    return NewFolder(out, hosts[new], told if len(own) > 1 else [], elsewhere)
+    gateway_hosts.update_public_files(folder, after)
+    has_new_key = gateway_hosts.SHARED_SECRET in own
+    return NewFolder(out, hosts[new], [new, *gateways], elsewhere, has_new_key)
+
+
+def _gateways_lost_with(
+    cluster: ClusterFile, node_id: str, running: Collection[str], *, new_host: str
+) -> list[str]:
+    """Return the gateways that are set up again with a node's replacement.
+
+    They do not move to a host that has gateways of its own, whose ports they could need.
+    """
+    host = cluster.hosts[node_id]
+    is_occupied = new_host != host and any(one.host == new_host for one in cluster.gateways)
+    if is_occupied or host in cluster.hosts_of(running):
+        return []
+    return [one.name for one in cluster.gateways if one.host == host]
 
 
 def _shared_files(folder: DataFolder, cluster: ClusterFile, host: str) -> dict[str, bytes]:
@@ -334,14 +338,6 @@ def _update_folder(out: Path, cluster: ClusterFile, own: dict[str, bytes]) -> No
     for name, secret in own.items():
         write_whole(out / "keys" / name, secret)
     write_whole(out / CLUSTER_FILE, to_toml(cluster))
-
-
-def _with_new_gateways_key(cluster: ClusterFile) -> tuple[ClusterFile, bytes]:
-    name = str(keys.Role.GATEWAY)
-    pair = keys.generate_apart([name])[name]
-    known = [one for one in cluster.keys if one.name != name]
-    made = [*known, PublicKey(name, pair.public.decode())]
-    return msgspec.structs.replace(cluster, keys=made), pair.secret
 
 
 def _check_voters(old: str, statuses: dict[str, Status | None]) -> str:

@@ -21,6 +21,7 @@ from oms.config import GatewaySettings, NodeSettings, SettingsError, load
 from oms.datadir.cluster_file import ClusterFile, read_cluster
 from oms.datadir.folder import JOURNAL, sync_folder, to_toml, write_whole
 from oms.errors import StorageError
+from oms.local.process_folders import is_node_made
 from oms.replication.vote_file import VoteFile
 from oms.transport import keys
 
@@ -52,12 +53,16 @@ def node_in(host: Path) -> Path:
     return host / RESTORED / "node"
 
 
+def list_in(host: Path) -> Path:
+    return host / RESTORED / _LIST
+
+
 def write_list(host: Path, node_key: str, log_index: int, term: int) -> None:
     node = node_in(host)
     paths = sorted(path for path in node.rglob("*") if path.is_file())
     files = [_File(str(path.relative_to(node)), _sha256_of(path)) for path in paths]
     listed = RestoredLog(node_key, log_index, term, len(files), files)
-    write_whole(host / RESTORED / _LIST, to_toml(listed))
+    write_whole(list_in(host), to_toml(listed))
 
 
 def node_key(cluster: ClusterFile, node_id: str) -> str:
@@ -66,7 +71,7 @@ def node_key(cluster: ClusterFile, node_id: str) -> str:
 
 def read_list(host: Path) -> RestoredLog:
     """Raises: SettingsError."""
-    path = host / RESTORED / _LIST
+    path = list_in(host)
     if not path.is_file():
         raise _incomplete(host, f"{path} is missing")
     listed = load(path, RestoredLog)
@@ -75,10 +80,10 @@ def read_list(host: Path) -> RestoredLog:
     return listed
 
 
-def install_node(host: Path, settings: NodeSettings, *, is_joining: bool) -> None:
+def install_node(host: Path, settings: NodeSettings) -> None:
     """Turn `restored/node` into the node's directory, in one step. Raises: SettingsError."""
     node, home, listed = node_in(host), Path(settings.data), read_list(host)
-    if home.exists():  # An interrupted run has already renamed it.
+    if is_node_made(home):  # An interrupted run has already renamed it.
         return
     if listed.node_key != node_key(read_cluster(host), settings.node_id):
         raise _incomplete(host, f"{node.parent} belongs to another node or to another restore")
@@ -92,7 +97,7 @@ def install_node(host: Path, settings: NodeSettings, *, is_joining: bool) -> Non
             os.fsync(copied.fileno())
     vote_path, cluster_id = node / JOURNAL / "vote", int(settings.cluster_id, 16)
     vote_path.unlink(missing_ok=True)
-    VoteFile.create(vote_path, cluster_id, is_joining=is_joining)
+    VoteFile.create(vote_path, cluster_id, needs_admission=True)
     with closing(VoteFile(vote_path, cluster_id)) as vote:
         vote.store(listed.term, None)
     kept = host / RESTORED / f"{settings.node_id}.toml"

@@ -18,9 +18,8 @@ import itertools
 import os
 import re
 import shutil
-import socket
 import tempfile
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from ipaddress import ip_address
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -38,7 +37,8 @@ from oms.datadir.cluster_file import (
     HostedNode,
     place,
 )
-from oms.datadir.folder import sync_folder, to_toml, write_whole
+from oms.datadir.cluster_revision import publish_cluster
+from oms.datadir.folder import sync_folder, write_whole
 from oms.datadir.gateway_kinds import KINDS, Gateway
 from oms.datadir.processes import COMPANIONS
 from oms.errors import InvalidArgument
@@ -47,7 +47,8 @@ from oms.local.fix_files import files_of_several_hosts
 from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
-from oms.transport.published_keys import CLUSTER_FILE, READ, PublicKey
+from oms.transport.names import resolve
+from oms.transport.published_keys import READ, PublicKey
 
 OPERATOR: Final = "operator"
 # Default ports of gateways: for OUCH 9000, for FIX 9001. An ITCH gateway has 9004 and 9005.
@@ -160,6 +161,7 @@ def write_folders(site: Path, new: NewVenue, api_keys: Mapping[str, bytes]) -> N
             if file == FIX_FILE or gateway_files.is_needed(file, protocols)
         }
         write_folder(site / name, cluster, needed.get(name, {}) | shared, own)
+    publish_cluster(cluster, *(site / name for name in secrets_by_folder(cluster)))
     sync_folder(site)
 
 
@@ -190,8 +192,7 @@ def allow_administration(site: Path, cluster: ClusterFile, gateways: Sequence[st
     for home, own in gateways_by_folder(cluster).items():
         for name in administering_keys(cluster, own):
             write_whole(site / home / "keys" / keys.secret_file(name), pairs[name].secret)
-    for home in secrets_by_folder(cluster):
-        write_whole(site / home / CLUSTER_FILE, to_toml(cluster))
+    publish_cluster(cluster, *(site / home for home in secrets_by_folder(cluster)))
 
 
 def gateways_by_folder(cluster: ClusterFile) -> dict[str, list[str]]:
@@ -209,7 +210,7 @@ def another_gateway(cluster: ClusterFile, protocol: str, at: str) -> HostedGatew
     names = (f"{KINDS[protocol].letter}{number}" for number in itertools.count(1))
     name = next(name for name in names if name not in taken)
     gateway = gateway_at(parse(f"{name}={at}", what=what))
-    check_places(cluster.nodes, [*cluster.gateways, gateway], what=what)
+    check_places(cluster.nodes, [*cluster.gateways, gateway], what=what, new=[name])
     return gateway
 
 
@@ -227,9 +228,16 @@ def gateway_at(one: Placed) -> HostedGateway:
 
 
 def check_places(
-    nodes: Sequence[HostedNode], gateways: Sequence[HostedGateway], *, what: str = _NOT_MADE
+    nodes: Sequence[HostedNode],
+    gateways: Sequence[HostedGateway],
+    *,
+    what: str = _NOT_MADE,
+    new: Collection[str] | None = None,
 ) -> None:
-    """Check names and addresses of a venue. `what`: of the error. Raises: SettingsError."""
+    """Check names and addresses of a venue. `what`: of the error. Raises: SettingsError.
+
+    If `new` is given, only those processes' hosts must resolve, because other hosts may be lost.
+    """
     if not nodes:
         raise _refused(
             "no node was specified", "specify three or five nodes, each with --node NAME=HOST", what
@@ -251,11 +259,23 @@ def check_places(
             raise _refused(
                 f"the name {name} is used twice", "give each process a unique name", what
             )
+    _check_addresses(nodes, gateways, what, names if new is None else new)
+
+
+def _check_addresses(
+    nodes: Sequence[HostedNode], gateways: Sequence[HostedGateway], what: str, new: Collection[str]
+) -> None:
     spans = [(node.node_id, node.host, node.port, PORTS_OF_NODE) for node in nodes]
     spans += [(one.name, one.host, one.port, KINDS[one.protocol].ports) for one in gateways]
     taken: dict[tuple[str, int], str] = {}
+    resolved: dict[str, str] = {}
     for name, host, first, count in spans:
-        number = _address_of(host, what)
+        try:
+            number = resolved[name] = _address_of(host, what)
+        except SettingsError:
+            if name in new:
+                raise
+            number = host
         for port in range(first, first + count):
             if port > listening.PORT_MAX:
                 raise _refused(
@@ -272,7 +292,8 @@ def check_places(
                     f" {name}={place(host, first + 10)}",
                     what,
                 )
-    apart = {ip_address(_address_of(node.host, what)).is_loopback for node in nodes}
+    known = [resolved[node.node_id] for node in nodes if node.node_id in resolved]
+    apart = {ip_address(number).is_loopback for number in known}
     if len(apart) > 1:
         raise _refused(
             "some nodes have a loopback address, which the nodes on other hosts cannot reach",
@@ -293,14 +314,13 @@ def _address_of(host: str, what: str) -> str:
     if not is_name(host):
         return host
     try:
-        found = socket.getaddrinfo(host, None, socket.AF_INET, socket.SOCK_STREAM)
-    except (OSError, UnicodeError) as error:
+        return resolve(host)
+    except OSError as error:
         raise _refused(
-            f"cannot resolve {host} to an IPv4 address: {error}",
+            f"cannot resolve {host}: {error}",
             "correct the host name, or specify an IP address; write an IPv6 address as [fd00::11]",
             what,
         ) from error
-    return str(found[0][4][0])
 
 
 def _refused(why: str, do: str, what: str = _NOT_MADE) -> SettingsError:

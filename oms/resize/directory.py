@@ -19,6 +19,7 @@ from oms.backup.node_restore import copy_node
 from oms.config import NodeSettings, load
 from oms.datadir import reserved_cores
 from oms.datadir.cluster_file import read_cluster
+from oms.datadir.cluster_revision import publish_cluster, read_revision, write_cluster
 from oms.datadir.folder import (
     RESIZING_FILE,
     VENUE_FILE,
@@ -33,14 +34,13 @@ from oms.local import restored
 from oms.local.process_folders import new_node_settings
 from oms.local.replacement import SET_ASIDE
 from oms.node.snapshot_shelf import NodeFolder, stopped
-from oms.replication import members
+from oms.replication import lineage, members
 from oms.replication.vote_file import VoteFile
 from oms.resize import plan
 from oms.resize.files import NEW_NODES, Progress, check_stopped, read_json, write_json
 from oms.resize.plan import Action, Decision, Report, Resize, Step, rejected
 from oms.resize.reports import report_of
 from oms.transport import keys
-from oms.transport.published_keys import CLUSTER_FILE
 
 SEALED: Final = "node.toml.resizing"
 RETIRED: Final = "node.toml.retired"
@@ -206,6 +206,9 @@ class Directory:
         with closing(VoteFile(node.journal / "vote", node.cluster_id)) as vote:
             if vote.term < decision.term:
                 vote.store(decision.term, None)
+        if not self.folder.may_ask:
+            # The nodes that stay and the new hosts found the resized cluster together.
+            lineage.write(node.journal, lineage.after_resize(name, decision.term))
         # The node's own entry has the addresses on which it listens, which can differ behind NAT.
         own = next(one for one in settings.nodes if one.node_id == name)
         nodes = [own if one.node_id == name else one for one in decision.nodes]
@@ -259,8 +262,12 @@ def publish_keys(folder: DataFolder, resize: Resize, decision: Decision) -> None
     sync_folder(folder.keys)
     if decision.cluster is not None:
         listed = [node.node_id for node in read_cluster(folder.path).nodes]
-        if listed != resize.new:
-            write_whole(folder.path / CLUSTER_FILE, to_toml(decision.cluster))
+        if listed == resize.new:
+            return
+        if folder.is_operators:
+            publish_cluster(decision.cluster, folder.path)
+        else:  # Only the operator's directory assigns revisions.
+            write_cluster(folder.path, decision.cluster, read_revision(folder.path))
 
 
 def _move(source: Path, target: Path) -> None:

@@ -69,7 +69,12 @@ def _planned(folder: DataFolder, cluster: ClusterFile, request: Request) -> Resi
         raise rejected("on several hosts, the nodes must be named", f"specify {option}")
     check_keys_settled(folder)
     added = [HostedNode(one.name, one.host, one.port or NODE_PORT) for one in request.added]
-    check_places([*cluster.nodes, *added], cluster.gateways, what="the cluster was not resized")
+    check_places(
+        [*cluster.nodes, *added],
+        cluster.gateways,
+        what="the cluster was not resized",
+        new=[node.node_id for node in added],
+    )
     hosts = [node.host for node in (*cluster.nodes, *added)]
     for node in added:
         if hosts.count(node.host) > 1:

@@ -19,6 +19,7 @@ from oms.datadir import reserved_cores
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import COMPANIONS, Processes, Program
 from oms.errors import CommandRejected
+from oms.runtime import first_process
 from oms.runtime.children import WITHOUT_BLAS_THREADS
 from oms.service.exit_codes import exit_code
 
@@ -49,6 +50,19 @@ def program(data: Path, name: str) -> Program:
     return Program(name, _NODE_MODULE, data / name / "node.toml")
 
 
+def exit_if_sealed(data: Path) -> None:
+    """Exit without a restart during a resize, whose next step needs every process stopped."""
+    if os.path.lexists(data / "resizing.json"):
+        error = CommandRejected(
+            what=f"a resize of the cluster in {data} is incomplete",
+            why="its processes cannot start until the resize is finished or canceled",
+            do="continue with `oms cluster resize`",
+            read="docs/changing-nodes.md, Change the number of nodes",
+        )
+        sys.stderr.write(f"{error}\n")
+        sys.exit(os.EX_CONFIG)
+
+
 def _claim_or_exit(processes: Processes, name: str) -> None:
     """Ensure that no running process loses its pid file, without which `oms down` cannot stop it.
 
@@ -77,12 +91,14 @@ def _claim_or_exit(processes: Processes, name: str) -> None:
 
 def main() -> None:
     """Become the process, or end with an exit code that tells systemd whether to try again."""
+    first_process.continue_as_child()
     parser = argparse.ArgumentParser(prog="oms.service.main", description=__doc__)
     parser.add_argument("--data", type=Path, required=True, help="The venue's data directory.")
     others = ", ".join(COMPANIONS)
     parser.add_argument("name", help=f"The process to run: a node, a gateway, or one of {others}.")
     arguments = parser.parse_args()
     data: Path = arguments.data
+    exit_if_sealed(data)
     try:
         reserved_cores.move_to_shared_cpus(data)
         command = program(data, arguments.name).command()

@@ -62,6 +62,8 @@ CLUSTER_KEY: Final = "cluster.key"
 CLUSTER_KEY_BYTES: Final = 32
 FORMER_CLUSTER_KEY: Final = "cluster.key.former"
 API_KEYS: Final = "api-keys."  # and a number, which each API key's credential has
+# A number follows. It names a replaced key that a host may still use (oms/local/gateway_hosts.py).
+EARLIER_GATEWAY: Final = "gateway-earlier-"
 _RAW_KEY_BYTES: Final = 32
 _API_SECRETS_KEPT: Final = 1_024
 _READ: Final = "docs/protocols/nodes.md, Sockets of a node"
@@ -207,7 +209,11 @@ class KeyFolder:
         """Key pair of `name` ("gateway", `node_name(...)`, ...). Raises: SettingsError."""
         secret = _read_z85_key(self._checked_secret(secret_file(name), name))
         public = zmq.curve_public(secret)
-        if public not in sockets.either(self.public(name)):
+        valid = list(sockets.either(self.public(name)))
+        if name == Role.GATEWAY:
+            listed = self._published.items()
+            valid += [key for owner, key in listed if owner.startswith(EARLIER_GATEWAY)]
+        if public not in valid:
             raise not_its_key(
                 self._path, name, "the secret key does not match the public key in cluster.toml"
             )

@@ -15,7 +15,8 @@ import typer
 from oms.admin.trading_day import NS, date_of, trading_day, zone
 from oms.cli import up_metrics, up_service
 from oms.cli.admin.administrator import administrator
-from oms.cli.cluster.copies import FOLDER, copies_of_schedule
+from oms.cli.cluster import script
+from oms.cli.cluster.copies import copies_of_schedule
 from oms.cli.dates import trading_date
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
@@ -148,8 +149,8 @@ def _print_copies(venue: LocalVenue) -> None:
         return
     path, is_suspended = venue.folder.path, suspension(venue.timetable).exists()
     if lines := copies_of_schedule(path, read_cluster(path), is_suspended=is_suspended):
-        print("run these commands to update the calendar of the HTTP and gRPC gateways;")
-        print(f"they assume that each host's data directory is {FOLDER}:", *lines, sep="\n  ")
+        script.comment("the HTTP and gRPC gateways need the schedule for their calendar")
+        script.print_commands(lines)
 
 
 def _start_process(venue: LocalVenue) -> None:

@@ -9,6 +9,7 @@ import ssl
 import time
 from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from typing import Final
 
 from oms.cli.cluster import grpc_health
@@ -17,7 +18,8 @@ from oms.datadir import listening
 from oms.datadir.folder import DataFolder, GatewayAddress, settings_in_force
 from oms.local.health import ServedCertificate, certificate_complaint
 
-ANSWER_S: Final = 1.0
+ANSWER_S: Final = 1.0  # For each round trip. A gateway without TLS may never respond.
+KNOWN_TLS_ANSWER_S: Final = 5.0
 
 
 def certificate_complaints(
@@ -34,14 +36,18 @@ def certificate_complaints(
     ]
     if not gateways:
         return {}
+    check = partial(_complaint, now_s=now_s or time.time(), is_tls_known=not folder.is_operators)
     with ThreadPoolExecutor(len(gateways)) as threads:
-        served = list(threads.map(_served_by, gateways))
-    complaints = {
-        gateway.name: certificate_complaint(certificate, now_s=now_s or time.time())
-        for gateway, certificate in zip(gateways, served, strict=True)
-        if certificate is not None
-    }
-    return {name: complaint for name, complaint in complaints.items() if complaint}
+        complaints = zip(gateways, threads.map(check, gateways), strict=True)
+        return {gateway.name: complaint for gateway, complaint in complaints if complaint}
+
+
+def _complaint(gateway: GatewayAddress, *, now_s: float, is_tls_known: bool) -> str:
+    try:
+        served = _served_by(gateway, KNOWN_TLS_ANSWER_S if is_tls_known else ANSWER_S)
+    except TimeoutError:
+        return "its certificate is unknown, because the handshake timed out" if is_tls_known else ""
+    return "" if served is None else certificate_complaint(served, now_s=now_s)
 
 
 def _may_use_tls(folder: DataFolder, name: str) -> bool:
@@ -53,8 +59,11 @@ def _may_use_tls(folder: DataFolder, name: str) -> bool:
         return False
 
 
-def _served_by(gateway: GatewayAddress) -> ServedCertificate | None:
-    """The certificate that a new client receives; None if there is no TLS handshake."""
+def _served_by(gateway: GatewayAddress, timeout_s: float) -> ServedCertificate | None:
+    """The certificate that a new client receives; None if there is no TLS handshake.
+
+    Raises: TimeoutError.
+    """
     from cryptography import x509  # slow to import, and most venues have no TLS
 
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -64,12 +73,14 @@ def _served_by(gateway: GatewayAddress) -> ServedCertificate | None:
     host, port = listening.split(gateway.listen)
     try:
         with (
-            socket.create_connection((listening.reached_at(host), port), ANSWER_S) as plain,
+            socket.create_connection((listening.reached_at(host), port), timeout_s) as plain,
             context.wrap_socket(plain) as encrypted,
         ):
             der = encrypted.getpeercert(binary_form=True) or b""
             has_reload_failed = _has_reload_failed(encrypted)
         certificate = x509.load_der_x509_certificate(der)
+    except TimeoutError:
+        raise
     except (OSError, ValueError):
         return None
     return ServedCertificate(

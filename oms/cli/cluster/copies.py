@@ -1,14 +1,14 @@
-"""The commands with which an operator copies a new node, gateway or keys to the machines. Pure."""
+"""The commands with which an operator copies a new node, gateway or keys to the machines."""
 
 import shlex
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Final
 
-from oms.datadir.cluster_file import ClusterFile, HostedGateway, HostedNode
+from oms.cli.cluster.script import FOLDER, oms, oms_on, ssh
+from oms.datadir.cluster_file import ClusterFile, HostedNode
 from oms.local.gateway_files import API_PROTOCOLS, SCHEDULE_FILES
+from oms.local.gateway_hosts import NewFolder
 from oms.local.new_venue import GENESIS
-from oms.local.replacement import NewFolder
 from oms.local.restored import RESTORED
 from oms.local.site import gateways_by_folder
 from oms.resize.files import NEW_NODES, RESIZES_FILE, report_file
@@ -16,19 +16,42 @@ from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE
 
-FOLDER: Final = "/var/lib/quorate"  # of each machine, as the page has it
 
-
-def copies(operators: Path, made: NewFolder) -> list[str]:
-    """The commands for a node's replacement, in their order. `operators`: that folder."""
-    new, file = shlex.quote(str(made.path)), shlex.quote(str(operators / CLUSTER_FILE))
-    secrets = made.elsewhere.items()
+def copies(made: NewFolder) -> list[str]:
+    """The commands that deliver a new directory, whether or not its target exists."""
+    new, secrets = shlex.quote(str(made.path)), made.elsewhere.items()
     return [
         *(f"scp {_there(host, f'/keys/{name}')} {new}/keys/{name}" for name, host in secrets),
-        f"scp -r {new} {_there(made.host)}",
-        *(f"scp {file} {_there(host, f'/{CLUSTER_FILE}')}" for host in made.told),
+        ssh(made.host, f"install -d -m 700 {FOLDER}"),
+        f"scp -r {new}/* {_there(made.host, '/')}",
         f"rm -r {new}",
     ]
+
+
+def updates_by_host(operators: Path, cluster: ClusterFile) -> dict[str, list[str]]:
+    return {host: update_of_host(operators, cluster, host) for host in cluster.hosts.values()}
+
+
+def update_of_host(operators: Path, cluster: ClusterFile, host: str) -> list[str]:
+    """The commands that give a host the operator's `cluster.toml`."""
+    file = shlex.quote(str(operators / CLUSTER_FILE))
+    return [
+        f"scp {file} {_there(host, f'/{CLUSTER_FILE}')}",
+        *settings_updates(cluster, host, cluster.names_on(host)),
+    ]
+
+
+def settings_updates(cluster: ClusterFile, host: str, names: Sequence[str]) -> list[str]:
+    """Settings must not list a retired node, because `cluster.toml` no longer has its key."""
+    commands = format_commands(cluster, names) if cluster.retired else []
+    return [oms_on(host, command) for command in commands]
+
+
+def format_commands(cluster: ClusterFile, names: Sequence[str]) -> list[str]:
+    commands = [f"node format {one.node_id}" for one in cluster.nodes if one.node_id in names]
+    if gateways := [one.name for one in cluster.gateways if one.name in names]:
+        commands.append(f"gateway format {' '.join(gateways)}")
+    return commands
 
 
 def copies_of_keys(operators: Path, cluster: ClusterFile, staged: Path | None) -> list[str]:
@@ -37,10 +60,8 @@ def copies_of_keys(operators: Path, cluster: ClusterFile, staged: Path | None) -
         f"{FOLDER}/keys/{name}" for name in (keys.CLUSTER_KEY, keys.FORMER_CLUSTER_KEY)
     )
     does = f"rm -f {former}" if staged is None else f"cp -pn {known} {former}"
-    file = shlex.quote(str(operators / CLUSTER_FILE))
-    hosts = dict.fromkeys(host for _, host in _hosts(cluster))
-    lines = [f"scp {file} {_there(host, f'/{CLUSTER_FILE}')}" for host in hosts]
-    lines += [f"ssh root@{node.host} {does}" for node in cluster.nodes]
+    lines = [line for update in updates_by_host(operators, cluster).values() for line in update]
+    lines += [ssh(node.host, does) for node in cluster.nodes]
     if staged is not None:
         new = shlex.quote(str(staged))
         lines += [f"scp {new}/{name}/* {_there(host, '/keys/')}" for name, host in _hosts(cluster)]
@@ -56,8 +77,8 @@ def copies_of_api_secret(
     lines: list[str] = []
     for host in dict.fromkeys(one.host for one in cluster.gateways if one.protocol == "http"):
         lines.append(f"scp {file} {_there(host, '/keys/')}")
-        lines.append(f"ssh root@{host} chown --reference={there} {there}/{new}")
-        lines += [f"ssh root@{host} rm -f {there}/{name}" for name in former]
+        lines.append(ssh(host, f"chown --reference={there} {there}/{new}"))
+        lines += [ssh(host, f"rm -f {there}/{name}") for name in former]
     return lines
 
 
@@ -69,26 +90,9 @@ def copies_of_schedule(operators: Path, cluster: ClusterFile, *, is_suspended: b
     for host in dict.fromkeys(hosts):
         lines += [
             f"scp {shlex.quote(str(operators / schedule))} {_there(host, f'/{schedule}')}",
-            f"ssh root@{host} chown --reference={FOLDER} {FOLDER}/{schedule}",
-            f"ssh root@{host} {'touch' if is_suspended else 'rm -f'} {FOLDER}/{suspension}",
+            ssh(host, f"chown --reference={FOLDER} {FOLDER}/{schedule}"),
+            ssh(host, f"{'touch' if is_suspended else 'rm -f'} {FOLDER}/{suspension}"),
         ]
-    return lines
-
-
-def copies_for_gateway(
-    operators: Path, gateway: HostedGateway, others: Sequence[str], shared: Sequence[str] = ()
-) -> list[str]:
-    """In their order. `others`: the machines that have gateways, and with them the key. `shared`:
-    further files of the operator's folder that the gateway reads.
-    """
-    secret, host = f"/keys/{keys.secret_file(keys.Role.GATEWAY)}", gateway.host
-    lines = [
-        f"scp {shlex.quote(str(operators / name))} {_there(host, f'/{name}')}"
-        for name in (CLUSTER_FILE, *shared)
-    ]
-    if host not in others:
-        lines.insert(0, f"ssh root@{host} mkdir -p -m 700 {FOLDER}/keys")
-        lines.append(f"scp -3 {_there(others[0], secret)} {_there(host, secret)}")
     return lines
 
 
@@ -101,15 +105,15 @@ def copies_for_administration(
     """
     (host,) = (one.host for one in cluster.gateways if one.name == gateway)
     name, there = keys.secret_file(key_name(gateway)), f"{FOLDER}/keys"
-    file, secret = (shlex.quote(str(operators / one)) for one in (CLUSTER_FILE, f"keys/{name}"))
+    secret = shlex.quote(str(operators / "keys" / name))
     others = dict.fromkeys(other for _, other in _hosts(cluster) if other != host)
     hosts = [*others, host] if is_on else [host, *others]
-    lines = [f"scp {file} {_there(one, f'/{CLUSTER_FILE}')}" for one in hosts]
+    lines = [line for one in hosts for line in update_of_host(operators, cluster, one)]
     if not is_on:
-        return [*lines, f"ssh root@{host} rm -f {there}/{name}"]
+        return [*lines, ssh(host, f"rm -f {there}/{name}")]
     return [
         f"scp {secret} {_there(host, '/keys/')}",
-        f"ssh root@{host} chown --reference={there} {there}/{name}",
+        ssh(host, f"chown --reference={there} {there}/{name}"),
         *lines,
         f"rm {secret}",
     ]
@@ -122,7 +126,7 @@ def copies_for_reports(operators: Path, cluster: ClusterFile, nodes: Sequence[st
     for node in hosted:
         name = report_file(node.node_id)
         lines.append(f"scp {_there(node.host, f'/{name}')} {shlex.quote(str(operators / name))}")
-    return [*lines, f"oms cluster resize --cluster {shlex.quote(str(operators))}"]
+    return [*lines, oms(f"cluster resize --cluster {shlex.quote(str(operators))}")]
 
 
 def copies_of_resize(operators: Path, hosts: Sequence[str]) -> list[str]:
@@ -131,7 +135,7 @@ def copies_of_resize(operators: Path, hosts: Sequence[str]) -> list[str]:
     lines: list[str] = []
     for host in dict.fromkeys(hosts):
         lines.append(f"scp {file} {_there(host, f'/{RESIZES_FILE}')}")
-        lines.append(f"ssh root@{host} oms cluster resize --data {FOLDER}")
+        lines.append(oms_on(host, "cluster resize"))
     return lines
 
 
@@ -141,19 +145,19 @@ def copies_for_new_node(operators: Path, node: HostedNode, source: str) -> list[
     files = " ".join(shlex.quote(str(operators / name)) for name in (CLUSTER_FILE, GENESIS))
     log = _there(source, f"/{NEW_NODES}/{node.node_id}/{RESTORED}")
     return [
-        f"ssh root@{node.host} mkdir -p -m 700 {FOLDER} {FOLDER}/keys",
+        ssh(node.host, f"install -d -m 700 {FOLDER} {FOLDER}/keys"),
         f"scp {files} {_there(node.host, '/')}",
         f"scp {shlex.quote(str(operators / NEW_NODES / secret))} {_there(node.host, '/keys/')}",
         f"scp -3 {_there(source, key)} {_there(node.host, key)}",
         f"scp -3 -r {log} {_there(node.host, '/')}",
-        f"ssh root@{node.host} oms node format {node.node_id} --data {FOLDER}",
+        oms_on(node.host, f"node format {node.node_id}"),
     ]
 
 
 def removals_after_resize(operators: Path, source: str) -> list[str]:
     """The commands that delete the new nodes' secret keys and logs from the other hosts."""
     return [
-        f"ssh root@{source} rm -rf {FOLDER}/{NEW_NODES}",
+        ssh(source, f"rm -rf {FOLDER}/{NEW_NODES}"),
         f"rm -rf {shlex.quote(str(operators / NEW_NODES))}",
     ]
 

@@ -10,7 +10,7 @@ from typing import Annotated
 import typer
 
 from oms.cli import up_metrics, up_service
-from oms.cli.cluster import copies
+from oms.cli.cluster import copies, script
 from oms.cli.options import Data
 from oms.cli.texts import say
 from oms.datadir import reserved_cores
@@ -125,14 +125,18 @@ def _coordinate(folder: DataFolder, request: Request) -> None:
     found = several_hosts.coordinate(folder, request)
     cluster = read_cluster(folder.path)
     if found is None:
-        print(f"the venue already has the nodes {', '.join(one.node_id for one in cluster.nodes)}")
+        script.comment(
+            f"the venue already has the nodes {', '.join(one.node_id for one in cluster.nodes)}"
+        )
     elif found.is_canceled:
-        print(f"the resize is canceled; the nodes remain {', '.join(found.old)}")
-        _print_commands(copies.copies_of_resize(folder.path, list(found.hosts.values())))
+        script.comment(f"the resize is canceled; the nodes remain {', '.join(found.old)}")
+        script.print_commands(copies.copies_of_resize(folder.path, list(found.hosts.values())))
     elif found.decision is None:
         awaited = plan.awaited(found, several_hosts.received_reports(folder, found))
-        print(f"the resize to {', '.join(found.new)} needs reports from {', '.join(awaited)}")
-        _print_commands(copies.copies_for_reports(folder.path, cluster, awaited))
+        script.comment(
+            f"the resize to {', '.join(found.new)} needs reports from {', '.join(awaited)}"
+        )
+        script.print_commands(copies.copies_for_reports(folder.path, cluster, awaited))
     else:
         hosts = [*found.hosts.values(), *(gateway.host for gateway in cluster.gateways)]
         _print_decision(folder, found, found.decision, hosts)
@@ -141,26 +145,19 @@ def _coordinate(folder: DataFolder, request: Request) -> None:
 def _print_decision(
     folder: DataFolder, done: Resize, decision: Decision, hosts: Sequence[str]
 ) -> None:
-    print(f"the resize is decided; the nodes are now {', '.join(done.new)}")
+    script.comment(f"the resize is decided; the nodes are now {', '.join(done.new)}")
     commands = copies.copies_of_resize(folder.path, hosts)
     source = done.hosts[decision.source.node_id]
     has_copies = bool(done.added) and (folder.path / files.NEW_NODES).exists()
     if has_copies:
         for node in done.added:
             commands += copies.copies_for_new_node(folder.path, node, source)
-    _print_commands(commands)
-    print(f"then start all hosts; see {plan.READ}")
+    script.print_commands(commands)
+    script.comment(f"then start all hosts; see {plan.READ}")
     if has_copies:
-        print("when the cluster is healthy, delete the copies:")
-        for command in copies.removals_after_resize(folder.path, source):
-            print(f"  {command}")
+        removals = copies.removals_after_resize(folder.path, source)
+        script.print_for_later("when the cluster is healthy, delete the copies:", removals)
     _warn(done)
-
-
-def _print_commands(commands: Sequence[str]) -> None:
-    print(f"run these commands, which assume that each host's data directory is {copies.FOLDER}:")
-    for command in commands:
-        print(f"  {command}")
 
 
 def _warn(done: Resize) -> None:

@@ -94,7 +94,7 @@ def test_a_gateway_comes_to_a_machine_of_the_venue(site: Path, tmp_path: Path) -
     with pytest.raises(SettingsError, match="specify the operator's directory"):
         oms(words, OMS_CLUSTER=there)
     said = oms(words, OMS_CLUSTER=operators)
-    assert f"scp {operators}/cluster.toml root@127.0.0.1:/var/lib/quorate/cluster.toml" in said
+    assert f"scp -r {operators}/new-gateways/g2/* root@127.0.0.1:/var/lib/quorate/" in said
     assert "oms gateway format g2 --data /var/lib/quorate" in said
     shutil.copy(operators / "cluster.toml", there)
     shutil.copy(site / "n1/keys/gateway.secret", there / "keys")

@@ -46,7 +46,7 @@ def owned(monkeypatch: pytest.MonkeyPatch) -> list[set[str]]:
 @pytest.mark.parametrize(
     "verb",
     [
-        lambda data: replace.replace("n1", "n4", data),
+        lambda data: replace.replace(data, "n1", "n4"),
         lambda data: snapshot.restore(data / "file", data, node="n1"),
         lambda data: skip.skip(data, 1, "0" * 64),
         tables.rebuild,
@@ -99,5 +99,5 @@ def test_a_change_of_address_leaves_the_service_its_files(
 
 def test_a_new_nodes_folder_is_the_services(data: Path, owned: list[set[str]]) -> None:
     """Otherwise the service could not open the node's journal."""
-    replace.replace("n1", "n4", data)
+    replace.replace(data, "n1", "n4")
     assert "n4/journal" in owned[-1]

@@ -6,12 +6,12 @@ import msgspec
 import pytest
 
 from oms.admin.genesis import genesis_commands
-from oms.cli.cluster.copies import copies_for_gateway
 from oms.config import SettingsError, venue_config
 from oms.config.fix import FixSettings, differing_keys, settings_of
 from oms.config.fix_file import has_wire_log, read_fix_settings
-from oms.datadir.folder import load_gateway, settings_in_force, to_toml
+from oms.datadir.folder import load_gateway, open_folder, settings_in_force, to_toml
 from oms.datadir.gateway_kinds import named
+from oms.local import gateway_hosts
 from oms.local.fix_files import files_of_one_host
 from oms.local.new_venue import format_folder
 from oms.local.process_folders import add_gateway, next_gateway
@@ -175,8 +175,8 @@ def test_every_host_of_several_gets_the_file(tmp_path):
     cluster = make_site(tmp_path / "site", config, NODES, [Placed("f1", "127.0.0.4", 0)])
     for name in ("n1", "n2", "n3", "f1", "operator"):
         assert read_fix_settings(tmp_path / "site" / name) == settings_of(config.fix)
-    commands = copies_for_gateway(tmp_path, cluster.gateways[0], ["127.0.0.4"], ["fix.toml"])
-    assert commands[-1] == f"scp {tmp_path}/fix.toml root@127.0.0.4:/var/lib/quorate/fix.toml"
+    made = gateway_hosts.issue(open_folder(tmp_path / "site/operator"), cluster, ["f1"], [])
+    assert read_fix_settings(made.path) == settings_of(config.fix)
 
 
 @pytest.mark.parametrize(

@@ -29,7 +29,7 @@ def check_words(text: str) -> None:
 def format_node(site: Path, name: str = "n1") -> bool:
     """Format a node's folder, as on its own machine."""
     host = Host(site / name)
-    return host.format_node(host.node(None), None, is_joining=False)
+    return host.format_node(host.node(None), None)
 
 
 def format_gateway(site: Path) -> None:

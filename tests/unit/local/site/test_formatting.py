@@ -21,7 +21,7 @@ from tests.unit.local.site.folders import check_words, format_gateway, format_no
 def test_a_host_is_formatted_and_its_processes_find_their_keys(site: Path) -> None:
     """What `oms node run` and `oms gateway run` start reads these files."""
     host = Host(site / "n2")
-    host.format_node(host.node(None), "0.0.0.0", is_joining=False)
+    host.format_node(host.node(None), "0.0.0.0")
     settings = load(site / "n2/n2/node.toml", NodeSettings)
     assert [node.raft for node in settings.nodes] == [
         "10.0.1.11:7001", "0.0.0.0:8001", "[fd00::13]:7001",
@@ -60,7 +60,7 @@ def _of_another_host(site: Path) -> None:
 
 
 def _readable(site: Path) -> None:
-    (site / "n1/keys/node-n1.secret").chmod(0o640)
+    (site / "n1/keys/node-n1.secret").chmod(0o644)
 
 
 def _readable_cluster_key(site: Path) -> None:
@@ -145,9 +145,9 @@ def test_a_node_listens_at_a_host_and_the_ports_that_others_know(site: Path) -> 
     """Brackets are no part of an address."""
     host = Host(site / "n3")
     with pytest.raises(SettingsError, match="on ports 7001 to 7005"):
-        host.format_node(host.node(None), "0.0.0.0:7001", is_joining=False)
+        host.format_node(host.node(None), "0.0.0.0:7001")
     assert not (site / "n3/n3").exists()
-    host.format_node(host.node(None), "[::]", is_joining=False)
+    host.format_node(host.node(None), "[::]")
     assert load(site / "n3/n3/node.toml", NodeSettings).nodes[2].raft == "[::]:7001"
 
 

@@ -17,7 +17,7 @@ from tests.unit.local.site.folders import check_words, format_gateway, format_no
 def test_formatting_again_takes_over_addresses_and_keeps_the_log(site: Path) -> None:
     """Formatting takes the new addresses from `cluster.toml`; journal and settings stay."""
     host = Host(site / "n2")
-    host.format_node(host.node(None), "0.0.0.0", is_joining=False)
+    host.format_node(host.node(None), "0.0.0.0")
     format_gateway(site)
     journal = {path: path.read_bytes() for path in (site / "n2/n2/journal").iterdir()}
     settings = site / "n2/n2/node.toml"
@@ -56,7 +56,7 @@ def test_who_listens_where_it_is_reached_moves_along(
     )
     for _ in range(2):
         node, door = Host(site / "n1"), Host(site / "g1")
-        node.format_node(node.node(None), listen, is_joining=False)
+        node.format_node(node.node(None), listen)
         door.format_gateway(door.gateway("g1"), listen and f"{listen}:9000")
         for name in ("n1", "g1"):
             file = site / name / "cluster.toml"
@@ -78,7 +78,7 @@ def test_who_listens_where_it_is_reached_moves_along(
         (lambda text: text.replace(b'"', b"\x94"), "save it as UTF-8"),
         (lambda text: text.replace(b"port = 7001", b'port = "7001"'), "Expected `int`"),
         (lambda text: text.replace(b'"UTC"', b'"UTC."'), "'UTC.' is not a known time zone"),
-        (lambda text: text.replace(b'"n1"', b'"n1'), "line 6"),
+        (lambda text: text.replace(b'"n1"', b'"n1'), "line 7"),
         (lambda text: text[:-60], "gateway 2"),
         (lambda _text: b"", "missing required key"),
     ],

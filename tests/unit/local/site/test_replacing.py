@@ -105,10 +105,10 @@ def test_another_node_takes_a_lost_ones_place(site: Path) -> None:
     operators = open_folder(site / "operator")
     said = standing(n1=False, n2=False, n3=None)
     entered: list[Replaced] = []
-    out, host, told, elsewhere = replace_in_site(
+    out, host, processes, elsewhere, _ = replace_in_site(
         operators, "n3", "n4", parse("n4=10.0.1.33"), said, entered.append
     )
-    assert (host, told, elsewhere) == ("10.0.1.33", [], {"cluster.key": "10.0.1.11"})
+    assert (host, processes, elsewhere) == ("10.0.1.33", ["n4"], {"cluster.key": "10.0.1.11"})
     cluster = read_cluster(out)
     assert cluster == read_cluster(site / "operator")
     assert [(by.old, by.node_id, by.raft) for by in entered] == [("n3", "n4", "10.0.1.33:7001")]
@@ -141,7 +141,7 @@ def test_a_lost_machines_gateways_come_back_with_its_node(
     former = keys.load(site / "n1/keys", "gateway")
     said = standing(n1=None, n2=False, n3=False)
     made = replace_in_site(open_folder(site / "operator"), "n1", "n4", None, said, accepted)
-    assert made.told == ([] if has_others else ["10.0.1.12", "fd00::13"])
+    assert made.has_new_gateway_key != has_others
     assert made.elsewhere.get("gateway.secret") == ("10.0.1.12" if has_others else None)
     for name in made.elsewhere:
         shutil.copy(site / "n2/keys" / name, made.path / "keys")
