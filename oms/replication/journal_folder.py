@@ -18,7 +18,13 @@ FIRST_SEGMENT_BYTES: Final = 8 << 20  # the first start waits for this one to be
 
 
 def format_folder(
-    folder: Path, *, cluster_id: int, node_id: str, segment_bytes: int, is_joining: bool
+    folder: Path,
+    *,
+    cluster_id: int,
+    node_id: str,
+    segment_bytes: int,
+    is_joining: bool,
+    needs_admission: bool,
 ) -> None:
     """Make an empty journal; `folder` must not exist or be empty. Raises: SettingsError."""
     making = folder.with_name(folder.name + ".making")
@@ -34,7 +40,9 @@ def format_folder(
         os.fsync(fd)
     finally:
         os.close(fd)
-    VoteFile.create(making / "vote", cluster_id, is_joining=is_joining)
+    VoteFile.create(
+        making / "vote", cluster_id, is_joining=is_joining, needs_admission=needs_admission
+    )
     sync_folder(making)
     try:
         making.rename(folder)

@@ -42,6 +42,9 @@ class LogStatus(msgspec.Struct, frozen=True):
     unreachable: tuple[str, ...] = ()  # The peers to which this node has no working link.
     lost_entries: tuple[LostEntries, ...] = ()  # What this leader's followers have lost.
     has_lost_entries: bool = False  # This log is fenced, and its owner must close it at once.
+    needs_admission: bool = False  # The node neither votes nor acknowledges. It is also joining.
+    awaited: tuple[str, ...] = ()  # The members for which its admission waits.
+    of_other_history: tuple[str, ...] = ()  # The members whose logs began separately from this one.
 
 
 @dataclass(frozen=True, slots=True)

@@ -137,6 +137,37 @@ class Replacements(_Message, frozen=True, tag=11):
     changes: list[Change]
 
 
+class Lineage(msgspec.Struct, frozen=True, array_like=True):
+    """The origin of a history, as it is sent in `Introduction` and stored in the file `lineage`."""
+
+    founders: dict[str, bytes]  # The random ID of each known founder's disk, by node name.
+    has_unrecorded_members: bool = False  # A node without this record has taken part.
+
+
+class Introduction(_Message, frozen=True, tag=12):
+    """The first message on a link, which is repeated when the admission or the lineage changes.
+
+    This message and the next two are sent only to a peer whose handshake has `ADMISSION_MARK`.
+    """
+
+    is_admitted: bool
+    has_term: bool  # The sender's term is not 0.
+    lineage: Lineage
+
+
+class AskStanding(_Message, frozen=True, tag=13):
+    """A node that is not admitted requests a `Standing`."""
+
+
+class Standing(_Message, frozen=True, tag=14):
+    """The sender's state when it received `AskStanding`."""
+
+    term: _Index
+    is_joining: bool
+    votes_in: bytes  # The hash of its member list. Empty without a vote, or during a replacement.
+    connected: list[str]  # The nodes with which it has a link or an unfinished handshake.
+
+
 Message = (
     RequestVote
     | Vote
@@ -149,6 +180,9 @@ Message = (
     | TimeoutNow
     | Current
     | Replacements
+    | Introduction
+    | AskStanding
+    | Standing
 )
 
 _ENCODER: Final = msgspec.msgpack.Encoder()

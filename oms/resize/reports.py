@@ -48,7 +48,9 @@ def report_of(resize: Resize, node: NodeFolder, settings: NodeSettings) -> Repor
     return Report(
         resize_id=resize.resize_id,
         node_id=name,
-        obstacle=_obstacle(node, is_fenced=vote.is_fenced, is_joining=vote.is_joining),
+        obstacle=_obstacle(
+            node, is_fenced=vote.is_fenced, is_joining=vote.is_joining or vote.needs_admission
+        ),
         term=vote.term,
         last_term=log.last_term,
         last_index=log.last_index,

@@ -35,6 +35,10 @@ class Archives:
                 for path in (*day.glob(EVENTS), *sorted(day.glob(SEGMENTS))):
                     self._recorded[name].setdefault(path, path.read_bytes())
 
+    def forget(self, name: str) -> None:
+        """Discard the records of a node whose volume was emptied."""
+        self._recorded[name].clear()
+
     def check(self, name: str) -> None:
         """Compare this node's archive with the recorded files."""
         for path, content in self._recorded[name].items():

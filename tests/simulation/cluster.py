@@ -34,6 +34,12 @@ class Cluster:
 
         self.world.after(delay_ns, unless_healing)
 
+    def format_on_hosts(self) -> None:
+        """In half of all runs, the nodes begin on separate hosts, and must be admitted first."""
+        if self.world.stream("hosts").random() < 0.5:
+            for node in self.nodes.values():
+                node.empty_volume()
+
     def leader(self) -> Any:  # a member of whichever kind
         """The node that leads in the highest term, if one does."""
         leading = [

@@ -329,6 +329,25 @@ class Disk:
         self._unsynced.clear()
         self._names.clear()
 
+    @contextlib.contextmanager
+    def emptied(self, owner: str) -> Iterator[None]:
+        """Delete a stopped node's files except its settings. What the block writes is durable."""
+        folder = self.root / owner
+        for path in sorted(folder.rglob("*"), reverse=True):
+            if path.suffix != ".toml":
+                self.real["rmdir" if path.is_dir() else "unlink"](path)
+        for trouble in (self.orders, self.full, self.broken, self._flips, self._dead):
+            trouble.pop(owner, None)
+        self._settle_below(folder)
+        yield
+        self._settle_below(folder)
+
+    def _settle_below(self, folder: Path) -> None:
+        self._names = [one for one in self._names if folder not in one.target.parents]
+        self._unsynced = {
+            inode: one for inode, one in self._unsynced.items() if folder not in one.path.parents
+        }
+
     def born(self, owner: str) -> None:
         """A process begins."""
         self._dead.pop(owner, None)

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from tests.simulation import ambushes, troubles
+from tests.simulation import ambushes, real_hosts, troubles
 from tests.simulation.hits import Venue
 
 NODE_COUNT: Final = 3  # The default size of a simulated cluster.
@@ -39,7 +39,7 @@ def plan(
     draw = random.Random(f"{seed}/plan")
     kinds = list(only)
     if not only:
-        mix = [kind for kind in KINDS if kind not in {_OLD_DAYS, _RAISE}]
+        mix = [kind for kind in KINDS if kind not in {_OLD_DAYS, _RAISE, *real_hosts.KINDS}]
         kinds = [kind for kind in mix if draw.random() < 0.5] or [draw.choice(mix)]
         kinds += [kind for kind in kinds if kind in _DANGEROUS for _ in range(2)]
         if node_count > NODE_COUNT:
@@ -54,7 +54,17 @@ def plan(
     own = random.Random(f"{seed}/raises")
     raises = 0 if only or own.random() < 0.5 else own.randint(1, 4)
     first = len(planned)
-    return planned + [Fault(first + n, own.randrange(duration_ns), _RAISE) for n in range(raises)]
+    planned += [Fault(first + n, own.randrange(duration_ns), _RAISE) for n in range(raises)]
+    return planned if only else planned + plan_for_hosts(seed, duration_ns, len(planned))
+
+
+def plan_for_hosts(seed: int, duration_ns: int, first_number: int) -> list[Fault]:
+    """Return the seed's faults of `real_hosts`."""
+    draw = random.Random(f"{seed}/hosts")
+    return [
+        Fault(first_number + n, draw.randrange(duration_ns), draw.choice(list(real_hosts.KINDS)))
+        for n in range(draw.randrange(6))
+    ]
 
 
 _OLD_DAYS: Final = "old days"
@@ -96,6 +106,7 @@ KINDS: Final[dict[str, Callable[[Venue, random.Random], None]]] = {
     "clocks set": troubles.set_clocks,
     _OLD_DAYS: ambushes.hit_old_days,
     _RAISE: troubles.raise_capacities,
+    **real_hosts.KINDS,
 }
 # With three nodes, other kinds already cover these.
 OF_SEVERAL: Final = {"several fail": troubles.fail_several, "split": troubles.split}

@@ -20,7 +20,7 @@ from oms.replication import snapshot_file
 from oms.replication.journal import DiskJournal
 from oms.replication.port import SnapshotOffer
 from oms.replication.raft_log import RaftLog
-from tests.simulation import faults
+from tests.simulation import faults, real_hosts
 from tests.simulation.agreement import Agreement
 from tests.simulation.cluster import Cluster
 from tests.simulation.faults import NODE_COUNT, Fault
@@ -43,13 +43,13 @@ _LINK = struct.Struct("<QQQ")
 class LogNode(Member):
     """One log and its owner."""
 
+    cluster_id = CLUSTER_ID
     memory_bytes = 3_000  # followers that lag are served from the journal
 
     def __init__(self, logs: "Logs", name: str, addresses: dict[str, str]) -> None:
         super().__init__(logs.seams, name, logs.agreement.committed)
         self._logs = logs
         self.addresses = addresses  # as its settings have them
-        self.folder = logs.seams.disk.root / name
         self._snapshots = self.folder / "snapshots"
         self._log: RaftLog | None = None
         self._forget()
@@ -98,6 +98,12 @@ class LogNode(Member):
         """Unless its disk is gone."""
         if self in {self._logs.nodes.get(self.name), self._logs.retired.get(self.name)}:
             super().start()
+
+    def empty_volume(self, *, is_joining: bool = False) -> None:
+        """The issued directory has the current members, and shows whether one was replaced."""
+        self.addresses = addresses(self._logs.nodes)
+        has_retired = bool(self._logs.retired or self.world.seen["replaced"])
+        super().empty_volume(is_joining=is_joining or has_retired)
 
     def begin(self) -> None:
         """From the newest snapshot."""
@@ -230,7 +236,8 @@ class Logs(Cluster):
                 is_one_down = not all(node.is_up for node in self.nodes.values())
                 self.world.seen["exchanged with a node down"] += is_one_down
                 members = addresses([*self.nodes, by.node_id])
-                new = self.add_joining(by.node_id, members)
+                new = self.nodes[by.node_id] = LogNode(self, by.node_id, members)
+                new.empty_volume()
                 draw = new.draw
                 for node in self.nodes.values():
                     if draw.random() < 0.5:
@@ -257,8 +264,10 @@ class Logs(Cluster):
     def play(self) -> None:
         """Faults, then health; what was broken is in `world.faults`."""
         world = self.world
+        self.format_on_hosts()
         self.wake(self.nodes.values())
         self.expect(plan(self.seed, list(self.kinds)), self.kinds)
+        self.expect(faults.plan_for_hosts(self.seed, DURATION_NS, FAULTS), real_hosts.KINDS)
         world.run(world.now_ns + DURATION_NS, lambda: bool(world.faults))
         self.heal()
 
@@ -335,6 +344,8 @@ def replace(logs: Logs, draw: Random) -> None:
     """
     if logs.world.seen["replaced"] or logs.world.seen["asked to exchange"]:
         return
+    if real_hosts.without_log(logs):
+        return
     logs.world.seen["replaced"] += 1
     for node in logs.nodes.values():
         node.kill(is_power_lost=draw.random() < 0.3)
@@ -364,6 +375,10 @@ def exchange(logs: Logs, draw: Random, lost: LogNode | None = None) -> None:
         return
     logs.world.seen["asked to exchange"] += 1
     old, new, names = lost or some_node(logs, draw), draw.choice(free), sorted(logs.nodes)
+    is_too_many = len(real_hosts.without_log(logs) | {old.name}) > tolerated(logs)
+    if is_too_many and logs.world.seen["volume emptied"]:
+        return
+    old.is_given_up = True
     where = addresses([new])[new]
     by = Replaced(old.name, new, where, *[""] * 5)
     old.kill(is_power_lost=draw.random() < 0.3)

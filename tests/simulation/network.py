@@ -51,6 +51,7 @@ class End:
             return
         world, queue = self.network.world, self.under_way
         due_ns = world.monotonic_ns() + self.network.delay_ns(self.process, self.peer.process)
+        due_ns += self.network.queueing_ns(self.peer.process.name, sum(map(len, item)))
         queue.append((max(due_ns, queue[-1][0]) if queue else due_ns, item))
         self.bytes_under_way += sum(map(len, item))
         self._schedule()
@@ -79,6 +80,12 @@ class End:
         """There is room again, or the way is free again."""
         if self.under_way:
             self._schedule()
+
+    def hurry(self) -> None:
+        """Make everything that is under way due now, because a narrow link has become wide."""
+        now_ns = self.network.world.now_ns
+        self.under_way = deque((now_ns, item) for _, item in self.under_way)
+        self._is_scheduled = False
 
     def _schedule(self) -> None:
         if not self._is_scheduled:
@@ -172,8 +179,19 @@ class Network:
         self._cut: dict[tuple[str, str], None] = {}  # source, target
         self._down: dict[str, None] = {}  # machines without power
         self.slow_ns: dict[tuple[str, str], int] = {}
+        self.bytes_per_s: dict[str, int] = {}  # The bandwidth into a machine, if it is limited.
+        self._busy_until_ns: dict[str, int] = {}
 
     # ---- ways
+
+    def queueing_ns(self, target: str, size: int) -> int:
+        """Occupy the link into a machine, and return the time until the item has passed it."""
+        if target not in self.bytes_per_s:
+            return 0
+        now_ns = self.world.now_ns
+        begins_ns = max(now_ns, self._busy_until_ns.get(target, 0))
+        self._busy_until_ns[target] = begins_ns + size * SECOND // self.bytes_per_s[target]
+        return self._busy_until_ns[target] - now_ns
 
     def delay_ns(self, source: Process, target: Process) -> int:
         """How long the next item takes."""
@@ -197,6 +215,11 @@ class Network:
         """Every way is free and fast."""
         self._cut.clear()
         self.slow_ns.clear()
+        for end in self._ends:
+            if end.peer.process.name in self.bytes_per_s:
+                end.hurry()
+        self.bytes_per_s.clear()
+        self._busy_until_ns.clear()
         self._resume()
 
     def set_power(self, name: str, *, is_on: bool) -> None:

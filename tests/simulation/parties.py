@@ -60,6 +60,8 @@ class NodeProcess(Member):
     def __init__(self, seams: Seams, name: str, settings: Path, on_commit: Committed) -> None:
         super().__init__(seams, name, on_commit)
         self._settings = settings
+        self.cluster_id = int(load(settings, NodeSettings).cluster_id, 16)
+        self.on_emptied: Callable[[str], None] = lambda _name: None
         self.archive_days = seams.world.stream(f"archive days {name}").choice((0, 0, 1, 2, 3))
         self.on_start: Callable[[str], None] = lambda _name: None  # before it reads its disk
         self.node: Node | None = None
@@ -85,6 +87,10 @@ class NodeProcess(Member):
         """What its newest durable snapshot covers, 0: there is none."""
         newest = None if self.node is None else self.node.parts.snapshots.newest()
         return 0 if newest is None else newest.log_index
+
+    def empty_volume(self, *, is_joining: bool = False) -> None:
+        super().empty_volume(is_joining=is_joining)
+        self.on_emptied(self.name)
 
     def begin(self) -> None:
         """Settings, objects, loop, as `oms.node.main` does."""

@@ -9,7 +9,7 @@ from random import Random
 from typing import Final, TypeVar
 
 from oms.replication.packed_file import PACKED
-from tests.simulation import ambushes, troubles
+from tests.simulation import ambushes, real_hosts, troubles
 from tests.simulation.hits import Venue, start_later
 from tests.simulation.member import Member
 from tests.simulation.world import MS, SECOND
@@ -73,7 +73,12 @@ def _during_compression(venue: Venue, draw: Random, strike: Callable[[Member], N
     venue.seams.on_old_days_step.append(watch)
 
 
+def empty_witness(venue: Venue, _draw: Random) -> None:
+    real_hosts.empty_witness(venue, LastChoice())
+
+
 RARE_STATES: Final = {
+    "volume emptied": empty_witness,
     "archive_not_tidied": fill_disk_in_compression,
     "power cut in compression": cut_power_in_compression,
     "snapshot installed": install_snapshot,

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.property
 # Most runs reach each of these states. The rarer ones are in CONSTRUCTED.
 COMMON = (
     "died at an IO", "joined", "replaced", "segments archived", "steady confirmation",
-    "steady proposal",
+    "steady proposal", "volume emptied", "admitted", "long delay", "narrow link",
 )  # fmt: skip
 
 ONCE_FAILED = (
@@ -65,7 +65,7 @@ def play(logs, tmp_path, seen):
         logs.play()
     assert not logs.world.faults
     assert not [one for one in Path("/proc/self/fd").iterdir() if tmp_path in one.resolve().parents]
-    assert sum(logs.done.values()) == FAULTS
+    assert sum(logs.done[kind] for kind in logs.kinds) == FAULTS
     seen.update(logs.done)
     seen.update(logs.world.seen)
     seen["acknowledged"] += len(logs.acknowledged)

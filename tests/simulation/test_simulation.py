@@ -28,6 +28,7 @@ RARE = (
     "message overtaken",
     "message repeated",
     "snapshot_restored",
+    "volume emptied",
 )
 
 

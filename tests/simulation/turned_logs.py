@@ -187,6 +187,16 @@ class TurnedLogs:
             segment_bytes=self.segment_bytes, is_joining=True,
         )  # fmt: skip
 
+    def empty(self, name):
+        """Stop a node that has no snapshot, and format it again as `oms node format` does."""
+        if name in self.logs:
+            self.kill(name)
+        with self._seams.disk.emptied(name):
+            DiskJournal.format(
+                self.folder / name, cluster_id=CLUSTER_ID, node_id=name,
+                segment_bytes=self.segment_bytes, needs_admission=True,
+            )  # fmt: skip
+
     def start_all(self):
         """Start every node that does not run."""
         for name in self.names:

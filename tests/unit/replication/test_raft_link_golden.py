@@ -11,15 +11,19 @@ from oms.plane.log_constants import FRAME_HEAD
 from oms.replication.raft_messages import (
     AppendEntries,
     AppendReply,
+    AskStanding,
     Change,
     Current,
     InstallReply,
     InstallSnapshot,
+    Introduction,
+    Lineage,
     Message,
     PreVote,
     PreVoteReply,
     Replacements,
     RequestVote,
+    Standing,
     TimeoutNow,
     Vote,
     decode,
@@ -44,6 +48,9 @@ MESSAGES: dict[str, Message] = {
     "lead now": TimeoutNow(7),
     "replacements": Replacements([Change(900, 5, True, bytes(range(16)), N6_FOR_N5)]),
     "what is current": Current(9),
+    "introduction": Introduction(True, True, Lineage({"n1": bytes(range(8))})),
+    "ask standing": AskStanding(),
+    "standing": Standing(7, False, bytes(range(16)), ["n1", "n3"]),
 }
 MEMBERS = frozenset({"n1", "n2", "n3"})
 

@@ -1,0 +1,97 @@
+"""Decides when a node that was formatted from an issued directory may take part in Raft.
+
+Such a node cannot tell whether an earlier disk under its name has voted or acknowledged entries. It
+therefore asks its peers until their answers make that irrelevant. raft_gate.py sends the questions
+and acts on the decision, and this module does no I/O. The safety argument is in
+oms/replication/README.md, Admitting an empty node.
+"""
+
+from collections.abc import Collection
+from enum import Enum, auto
+from typing import NamedTuple
+
+from oms.replication.raft_messages import Standing
+from oms.replication.raft_session import members_hash
+
+
+class Decision(Enum):
+    """The next step of a node that has not been admitted."""
+
+    WAIT = auto()
+    FOUND = auto()  # A majority has never held an election, so the venue is new.
+    NOTE_BEGUN = auto()  # The venue is not new. The node must remember that, and keep asking.
+    JOIN = auto()  # The node may acknowledge entries, and votes once it has caught up.
+
+
+class _Answer(NamedTuple):
+    standing: Standing
+    unheard: frozenset[str]  # The peer's connections that had not answered before the question.
+
+
+class Admission:
+    """The answers that one process has received. Each link has at most one open question."""
+
+    def __init__(self, node_id: str, first_term: int) -> None:
+        """`first_term` is the term in which the node was formatted, restored or added."""
+        self._node_id = node_id
+        self._first_term = first_term
+        self.highest_term = first_term
+        self._heard = {node_id}
+        self._heard_when_asked: dict[str, frozenset[str]] = {}
+        self._answers: dict[str, _Answer] = {}
+
+    def ask(self, peer: str) -> bool:
+        """Open a question to a peer. Return False if the previous one is still open."""
+        if peer in self._heard_when_asked:
+            return False
+        self._heard_when_asked[peer] = frozenset(self._heard)
+        return True
+
+    def take(self, peer: str, standing: Standing) -> None:
+        """Record a peer's answer to its open question."""
+        heard = self._heard_when_asked.pop(peer, None)
+        if heard is None:
+            return
+        self._heard.add(peer)
+        self.highest_term = max(self.highest_term, standing.term)
+        self._answers[peer] = _Answer(standing, frozenset(standing.connected) - heard)
+
+    def disconnected(self, peer: str) -> None:
+        """Discard a peer's answer and open question. Its term remains a lower bound."""
+        self._heard_when_asked.pop(peer, None)
+        self._answers.pop(peer, None)
+
+    def decide(self, members: frozenset[str], *, has_begun: bool, may_hurry: bool) -> Decision:
+        """Return the next step.
+
+        Args:
+            members: All members, including this node.
+            has_begun: Whether this node has stored that the venue is not new.
+            may_hurry: Whether a new venue may be founded without an answer from every member.
+        """
+        majority = len(members) // 2 + 1
+        if has_begun:
+            return Decision.JOIN if len(self._witnesses(members)) >= majority else Decision.WAIT
+        standings = [answer.standing for answer in self._answers.values()]
+        if self.highest_term > self._first_term or any(one.is_joining for one in standings):
+            return Decision.NOTE_BEGUN
+        new_count = 1 + sum(one.term == self._first_term for one in standings)
+        needed = majority if may_hurry else len(members)
+        return Decision.FOUND if new_count >= needed else Decision.WAIT
+
+    def awaited(self, members: frozenset[str], *, has_begun: bool) -> tuple[str, ...]:
+        """Return the members that could end the wait, by answering or by becoming voters."""
+        helping = self._voters(members) if has_begun else self._answers.keys()
+        return tuple(sorted(members - {self._node_id, *helping}))
+
+    def _voters(self, members: frozenset[str]) -> Collection[str]:
+        own_list = members_hash(members)
+        return [
+            peer
+            for peer, answer in self._answers.items()
+            if peer in members and answer.standing.votes_in == own_list
+        ]
+
+    def _witnesses(self, members: frozenset[str]) -> list[str]:
+        """Return the voters to which no request of an unheard candidate can still be delivered."""
+        return [peer for peer in self._voters(members) if not self._answers[peer].unheard]

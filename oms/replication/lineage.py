@@ -1,0 +1,83 @@
+"""Tells two histories of one cluster ID apart, by the disks on which each was founded.
+
+A node that founds a venue draws a random number for its disk, and nodes pass on all numbers that
+they know. Any two majorities share a name, so a history that an emptied majority has begun has
+another number for some founder. raft_gate.py keeps such nodes apart.
+
+The file `lineage`, beside the segments: 0 u32 crc32 of the rest   4 MessagePack, a `Lineage`. It is
+missing in a venue that was created on one host, or by a release that did not record founders.
+"""
+
+import os
+import zlib
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from oms.replication.errors import JournalDamagedError
+from oms.replication.raft_messages import Introduction, Lineage
+from oms.replication.segment_maker import sync_folder, write_aside
+
+FILE: Final = "lineage"
+UNRECORDED: Final = Lineage({})
+_CRC_BYTES: Final = 4
+_DISK_ID_BYTES: Final = 8
+
+
+def founded_by(node_id: str) -> Lineage:
+    """Return the lineage with which a founder begins."""
+    return Lineage({node_id: os.urandom(_DISK_ID_BYTES)})
+
+
+def after_resize(node_id: str, term: int) -> Lineage:
+    """Return the lineage of a node that stays. It is not random, because a step can be repeated."""
+    return Lineage({node_id: term.to_bytes(_DISK_ID_BYTES, "little")})
+
+
+def differ(one: Introduction, other: Introduction) -> bool:
+    """Return whether two nodes belong to different histories."""
+    if not (one.is_admitted and other.is_admitted):
+        return False
+    founders = other.lineage.founders
+    if any(founders.get(name, disk) != disk for name, disk in one.lineage.founders.items()):
+        return True
+    return _predates(one, other.lineage) or _predates(other, one.lineage)
+
+
+def _predates(node: Introduction, lineage: Lineage) -> bool:
+    """Return whether a node has a history without founders, which `lineage` cannot be part of."""
+    is_older = node.has_term and not node.lineage.founders
+    return is_older and bool(lineage.founders) and not lineage.has_unrecorded_members
+
+
+def merged(one: Lineage, other: Lineage) -> Lineage:
+    """Return what two admitted nodes of the same history know together."""
+    founders = one.founders | other.founders
+    if not founders:
+        return UNRECORDED
+    is_mixed = any(side.has_unrecorded_members or not side.founders for side in (one, other))
+    return Lineage(dict(sorted(founders.items())), is_mixed)
+
+
+def read(journal: Path) -> Lineage:
+    """Read the lineage in a journal's directory. Raises: JournalDamagedError."""
+    try:
+        data = (journal / FILE).read_bytes()
+    except FileNotFoundError:
+        return UNRECORDED
+    body = data[_CRC_BYTES:]
+    if not body or data[:_CRC_BYTES] != _checksum(body):
+        raise JournalDamagedError(0, f"{journal / FILE} is damaged, so the log's origin is unknown")
+    return msgspec.msgpack.decode(body, type=Lineage)
+
+
+def write(journal: Path, lineage: Lineage) -> None:
+    """Store the lineage durably in a journal's directory. Raises: OSError."""
+    body = msgspec.msgpack.encode(lineage)
+    write_aside(journal / FILE, _checksum(body) + body)
+    sync_folder(journal)
+
+
+def _checksum(body: bytes) -> bytes:
+    return zlib.crc32(body).to_bytes(_CRC_BYTES, "little")

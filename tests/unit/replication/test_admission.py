@@ -1,0 +1,215 @@
+"""A node with an emptied disk causes no loss, and a second history overwrites nothing."""
+
+import itertools
+
+import pytest
+
+from oms.replication import lineage, raft_transport
+from oms.replication.admission import Admission, Decision
+from oms.replication.errors import JournalDamagedError
+from oms.replication.raft_messages import Standing
+from oms.replication.raft_session import NONCE_BYTES, members_hash
+from tests.simulation.turned_logs import TurnedLogs
+from tests.simulation.world import SECOND
+
+FIVE = frozenset({"n1", "n2", "n3", "n4", "n5"})
+
+
+@pytest.fixture
+def hosts(tmp_path):
+    """Three nodes as `oms node format` leaves them."""
+    with TurnedLogs(tmp_path) as cluster:
+        for name in cluster.names:
+            cluster.empty(name)
+        yield cluster
+
+
+def run_for(cluster, seconds):
+    end_ns = cluster.world.now_ns + seconds * SECOND
+    cluster.until(lambda: cluster.world.now_ns >= end_ns, seconds + 1)
+
+
+def wait_for_votes(cluster):
+    cluster.until(lambda: not any(log.status().is_joining for log in cluster.logs.values()))
+    cluster.settle()
+
+
+def has_leader(cluster):
+    return any(log.status().role == "leader" for log in cluster.logs.values())
+
+
+@pytest.mark.parametrize("order", list(itertools.permutations(["n1", "n2", "n3"])), ids="-".join)
+def test_an_emptied_node_loses_nothing_in_any_order_of_starts(hosts, order):
+    wait_for_votes(hosts.begun())
+    hosts.kill("n3")
+    hosts.put(b"acknowledged")
+    hosts.kill("n1")
+    hosts.empty("n2")
+    for name in order[:2]:
+        hosts.start(name)
+        run_for(hosts, 1.2)
+    if "n2" in hosts.logs:
+        assert not has_leader(hosts)
+        assert hosts.logs["n2"].status().awaited == (order[2],)
+    hosts.start(order[2])
+    wait_for_votes(hosts)
+    assert [hosts.entries(name) for name in order] == [[b"first", b"acknowledged"]] * 3
+
+
+def test_an_emptied_node_does_not_count_toward_a_commit(hosts):
+    wait_for_votes(hosts.begun())
+    leader, (emptied, absent) = hosts.leader_name(), hosts.follower_names()
+    hosts.kill(absent)
+    hosts.empty(emptied)
+    hosts.start(emptied)
+    assert hosts.logs[leader].propose(b"unconfirmed")
+    run_for(hosts, 1)
+    assert hosts.entries(leader) == [b"first"]
+    assert hosts.logs[emptied].status().last_index == 1
+
+
+def test_a_running_leader_takes_an_emptied_follower_back(hosts):
+    wait_for_votes(hosts.begun())
+    leader, emptied = hosts.leader(), hosts.follower_names()[0]
+    run_for(hosts, 0.2)
+    term = leader.status().term
+    hosts.empty(emptied)
+    hosts.start(emptied)
+    wait_for_votes(hosts)
+    assert hosts.entries(emptied) == [b"first"]
+    assert (leader.status().term, leader.status().lost_entries) == (term, ())
+
+
+def test_an_acknowledgment_from_the_lost_disk_stops_counting(tmp_path):
+    with TurnedLogs(tmp_path, 5) as cluster:
+        leader = cluster.begun().leader_name()
+        emptied, late, *absent = cluster.follower_names()
+        for name in (late, *absent):
+            cluster.kill(name)
+        assert cluster.logs[leader].propose(b"on two disks")
+        run_for(cluster, 0.02)
+        cluster.empty(emptied)
+        cluster.start(emptied)
+        run_for(cluster, 0.1)
+        cluster.start(late)
+        run_for(cluster, 0.5)
+        assert cluster.logs[late].status().last_index == cluster.logs[leader].status().last_index
+        assert cluster.entries(leader) == [b"first"]
+
+
+def test_five_nodes_admit_an_emptied_node_while_another_is_down(tmp_path):
+    with TurnedLogs(tmp_path, 5) as cluster:
+        emptied, absent, *_ = cluster.begun().follower_names()
+        cluster.kill(absent)
+        cluster.empty(emptied)
+        cluster.start(emptied)
+        wait_for_votes(cluster)
+        assert cluster.entries(emptied) == [b"first"]
+
+
+def test_a_venue_begins_without_its_third_node_which_later_gets_a_vote(hosts):
+    hosts.start("n1")
+    hosts.start("n2")
+    hosts.put(b"early")
+    hosts.start("n3")
+    wait_for_votes(hosts)
+    hosts.kill(hosts.leader_name())
+    hosts.put(b"late")
+    hosts.settle()
+    assert hosts.entries("n3") == [b"early", b"late"]
+
+
+@pytest.mark.parametrize("role", ["candidate", "leader"])
+def test_the_first_election_completes_when_its_winner_dies(hosts, role):
+    hosts.start_all()
+    hosts.until(lambda: any(status.role == role for status in hosts.roles))
+    winner = next(status.node_id for status in hosts.roles if status.role == role)
+    hosts.kill(winner)
+    hosts.put(b"first")
+    hosts.start(winner)
+    wait_for_votes(hosts)
+    assert hosts.entries(winner) == [b"first"]
+
+
+@pytest.mark.parametrize("has_founders", [True, False], ids=["recorded", "from an older release"])
+def test_an_intact_node_keeps_its_log_beside_another_history(tmp_path, has_founders):
+    with TurnedLogs(tmp_path) as cluster:
+        for name in cluster.names if has_founders else ():
+            cluster.empty(name)
+        wait_for_votes(cluster.begun())
+        kept = cluster.logs["n1"].status()
+        cluster.kill("n1")
+        for name in "n2", "n3":
+            cluster.empty(name)
+        for name in "n2", "n3":
+            cluster.start(name)
+        cluster.put(b"other", b"history")
+        intact = cluster.start("n1")
+        run_for(cluster, 1)
+        status = intact.status()
+        assert (status.term, status.last_index) == (kept.term, kept.last_index)
+        assert (status.leader_id, status.of_other_history) == (None, ("n2", "n3"))
+        cluster.kill("n1")
+        run_for(cluster, 0.1)
+        assert cluster.leader().status().of_other_history == ("n1",)
+
+        cluster.empty("n1")  # The operator chooses the new history.
+        cluster.start("n1")
+        wait_for_votes(cluster)
+        assert cluster.entries("n1") == [b"other", b"history"]
+        assert not cluster.leader().status().of_other_history
+
+
+def test_an_emptied_majority_that_has_met_the_log_never_begins_another(hosts):
+    wait_for_votes(hosts.begun())
+    for name in "n2", "n3":
+        hosts.empty(name)
+    hosts.start_all()
+    run_for(hosts, 1.5)
+    for name in hosts.names:
+        hosts.kill(name)
+    for name in "n2", "n3":
+        hosts.start(name)
+    run_for(hosts, 2)
+    assert not has_leader(hosts)
+
+
+def test_peers_without_the_admission_messages_admit_a_new_node(tmp_path, monkeypatch):
+    monkeypatch.setattr(raft_transport, "new_nonce", lambda: bytes(NONCE_BYTES))
+    with TurnedLogs(tmp_path) as cluster:
+        cluster.start("n1")
+        cluster.start("n2")
+        cluster.put(b"early")
+        cluster.kill("n1")
+        cluster.empty("n3")
+        late = cluster.start("n3")
+        run_for(cluster, 1.5)
+        assert late.status().awaited == ("n1",)
+        cluster.start("n1")
+        wait_for_votes(cluster)
+        assert cluster.entries("n3") == [b"early"]
+
+
+def test_a_damaged_lineage_stops_the_node(hosts):
+    hosts.begun().kill("n1")
+    path = hosts.folder / "n1" / lineage.FILE
+    path.write_bytes(path.read_bytes()[:-1])
+    with pytest.raises(JournalDamagedError, match="lineage is damaged"):
+        hosts.start("n1")
+
+
+def test_admission_waits_for_a_candidate_that_a_witness_could_still_elect():
+    """The lost disk of n1 has voted for n5 in term 8, and n5's request to n2 is still in flight."""
+    admission = Admission("n1", first_term=0)
+
+    def answer(peer, term, connected):
+        assert admission.ask(peer)
+        admission.take(peer, Standing(term, False, members_hash(FIVE), connected))
+        return admission.decide(FIVE, has_begun=True, may_hurry=True)
+
+    assert answer("n3", 7, ["n1"]) is Decision.WAIT
+    assert answer("n4", 7, ["n1"]) is Decision.WAIT
+    assert answer("n2", 7, ["n1", "n5"]) is Decision.WAIT
+    assert admission.awaited(FIVE, has_begun=True) == ("n5",)
+    assert answer("n5", 8, ["n1", "n2"]) is Decision.JOIN
+    assert admission.highest_term == 8
