@@ -6,7 +6,7 @@ from typing import Final
 
 from oms.bounds import CLOCK_SKEW_MAX_NS
 from oms.local.health_finding import Finding
-from oms.messages.link import CLOCK_PENDING, CLOCK_PROVISIONAL, Status
+from oms.messages.node_status import CLOCK_PENDING, CLOCK_PROVISIONAL, Status
 
 LOG: Final = "the log"
 APART_NS: Final = 1_000_000_000  # Clocks that differ by less than this agree.
