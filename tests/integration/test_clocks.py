@@ -23,7 +23,7 @@ from tests.support.http_client import fetch, url_of
 from tests.support.node_parts import CONFIG
 from tests.support.node_rig import TIMEOUT_S
 from tests.support.procedures import Terminal
-from tests.support.troubled_venue import DAY_NS, PATIENCE_S, troubled_venue
+from tests.support.troubled_venue import DAY_NS, GATEWAY, PATIENCE_S, troubled_venue
 from tests.support.troubles import MODULE
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
@@ -100,6 +100,19 @@ def test_one_wrong_host_blocks_no_restart_and_cannot_be_accepted(tmp_path):
         assert restarted.returncode == 0, restarted.stdout
         troubled.set_clock(behind, 0)  # This forward step brings the clock to the venue's time.
         troubled.wait_for_health()
+
+
+def test_two_nodes_that_start_with_different_clocks_use_the_earlier_one(tmp_path):
+    with troubled_venue(tmp_path, election_timeout_ms=TEST_ELECTION_TIMEOUT_MS) as troubled:
+        venue = troubled.venue
+        venue.stop()
+        troubled.set_clock("n1", DAY_NS)
+        for name in ("n1", "n2", GATEWAY):
+            venue.start_node(name)
+        troubled.wait_for_health(lambda found: found.verdict is Verdict.DEGRADED)
+        assert troubled.oms("cluster", "transfer", "n1").returncode == 0
+        assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
+        assert "uses the earlier time" in "".join(troubled.health().reasons)
 
 
 def test_a_single_node_keeps_its_time_in_a_restart_but_not_in_a_new_start(tmp_path):

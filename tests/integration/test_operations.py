@@ -187,7 +187,7 @@ def test_damage_is_found_and_a_snapshot_of_another_node_is_restored(oms, tmp_pat
     oms("cluster", "health", "--majority", "--exit-when-healthy", "--timeout", "30")
     restored = [record["log_index"] for record in logged(venue, "n1", "snapshot_restored")]
     assert restored == [log_index]
-    oms("cluster", "health", expect=4)
+    assert "no order gateway is available" in oms("cluster", "health", expect=3).stderr
     venue.stop()
     assert all(
         line["is_as_written"] for name in ("n1", "n2") for line in oms.lines(

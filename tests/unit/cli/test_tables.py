@@ -83,6 +83,8 @@ class Venue:
         """The statuses of the nodes, or their digests, of which n1's differs."""
         if isinstance(request, link.GetStatus):
             return {name: self.known[name] for name in asked}
+        if isinstance(request, link.GetGateways):
+            return dict.fromkeys(asked)
         return {name: link.DigestAt(1, "a" if name == "n1" else "b") for name in asked}
 
     def ask(
@@ -90,6 +92,11 @@ class Venue:
     ) -> msgspec.Struct:
         """No node has events to read."""
         raise NoAnswer(node_id)
+
+
+@pytest.fixture(autouse=True)
+def no_wait_for_the_market(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("oms.cli.cluster.market.READ_S", 0.01)
 
 
 def check(text: str, *words: str) -> None:
@@ -118,6 +125,21 @@ def test_cluster_status_fits_a_terminal(capsys: pytest.CaptureFixture[str]) -> N
         venue, msgspec.structs.replace(found, reasons=[], remarks=[]), as_json=False
     )
     check(capsys.readouterr().out, "-1,234.6 ms", "reserve", "123000001", "12,345.7 MB")
+
+
+def test_a_probe_without_a_response_is_reported() -> None:
+    venue = cast("LocalVenue", Venue())
+    found = health.look(venue, cast("NodeRequests", venue), health.Criteria(lag_max=1))
+    assert "did not report the state of the market" in found.nodes[0].complaint
+    assert "did not report the usage of its tables" in found.nodes[0].complaint
+
+
+def test_a_leader_that_dies_during_the_probes_is_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
+    nodes = Venue()
+    monkeypatch.setattr(health, "look_at_market", lambda *_: nodes.known.update(n1=None))
+    venue, requests = cast("LocalVenue", nodes), cast("NodeRequests", nodes)
+    found = health.look(venue, requests, health.Criteria(lag_max=1))
+    assert found.reasons[0] == "no leader accepts orders"
 
 
 def test_cluster_status_for_programs_has_names(capsys: pytest.CaptureFixture[str]) -> None:

@@ -36,3 +36,8 @@ def test_a_node_that_has_just_started_becomes_the_leader():
 def test_a_lasting_obstacle_is_reported(refusal, timeout_s):
     with pytest.raises(CommandRejected, match=refusal):
         transfer.transfer_leadership(Nodes(refusal), "n1", time.monotonic() + timeout_s)
+
+
+def test_the_election_of_another_node_is_not_a_success():
+    with pytest.raises(CommandRejected, match="n1 has become the leader instead"):
+        transfer.transfer_leadership(Nodes(), "n3", time.monotonic())
