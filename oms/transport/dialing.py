@@ -68,6 +68,13 @@ def is_receiving(socket: "zmq.Socket[bytes]", within_ns: int) -> bool:
     return bool(dial and dial.traffic and dial.traffic.is_receiving(within_ns / 1e9))
 
 
+def round_trip_ns(socket: "zmq.Socket[bytes]") -> int:
+    """The round trip of a measured socket, or 0 while it has no connection."""
+    dial = DIALS.get(socket)
+    readings = dial.traffic.readings() if dial and dial.traffic else {}
+    return round(1e9 * min((one.round_trip_s for one in readings.values()), default=0.0))
+
+
 def stop_measuring(socket: "zmq.Socket[bytes]") -> None:
     """Close the socket's monitor, if it has one. This must precede the closing of the socket."""
     dial = DIALS.get(socket)

@@ -271,6 +271,7 @@ def test_archived_entries_come_from_a_node_that_has_them(stopped, out, nodes, tm
     nodes.first = dict.fromkeys(nodes.node_ids, stopped.last_index - 3)
     nodes.archives["n1"] = stopped.node().path
     follow(out, nodes)
+    assert len(nodes.served) <= len(nodes.node_ids), "the journal came with the archive"
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
 
 

@@ -98,3 +98,9 @@ def test_silence_of_all_is_resent_after_the_short_time() -> None:
     courier, _ = busy_courier(2, 2)
     assert courier.tick(RESEND_AFTER_NS, 0) == 2
     assert courier.tick(RESEND_AFTER_NS + 1, 0) == 0
+
+
+def test_a_command_to_a_distant_leader_is_not_resent_before_it_can_be_decided():
+    courier, _ = busy_courier(1, 1)
+    assert courier.tick(800_000_000, 0, round_trip_ns=300_000_000) == 0
+    assert courier.tick(1_100_000_000, 0, round_trip_ns=300_000_000) == 1
