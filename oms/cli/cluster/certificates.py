@@ -18,8 +18,7 @@ from oms.datadir import listening
 from oms.datadir.folder import DataFolder, GatewayAddress, settings_in_force
 from oms.local.health import ServedCertificate, certificate_complaint
 
-ANSWER_S: Final = 1.0  # For each round trip. A gateway without TLS may never respond.
-KNOWN_TLS_ANSWER_S: Final = 5.0
+ANSWER_S: Final = 5.0  # A gateway without TLS rejects the handshake immediately.
 
 
 def certificate_complaints(
@@ -36,17 +35,17 @@ def certificate_complaints(
     ]
     if not gateways:
         return {}
-    check = partial(_complaint, now_s=now_s or time.time(), is_tls_known=not folder.is_operators)
+    check = partial(_complaint, now_s=now_s or time.time())
     with ThreadPoolExecutor(len(gateways)) as threads:
         complaints = zip(gateways, threads.map(check, gateways), strict=True)
         return {gateway.name: complaint for gateway, complaint in complaints if complaint}
 
 
-def _complaint(gateway: GatewayAddress, *, now_s: float, is_tls_known: bool) -> str:
+def _complaint(gateway: GatewayAddress, *, now_s: float) -> str:
     try:
-        served = _served_by(gateway, KNOWN_TLS_ANSWER_S if is_tls_known else ANSWER_S)
+        served = _served_by(gateway)
     except TimeoutError:
-        return "its certificate is unknown, because the handshake timed out" if is_tls_known else ""
+        return "does not respond to a TLS handshake, so its certificate is unknown"
     return "" if served is None else certificate_complaint(served, now_s=now_s)
 
 
@@ -59,7 +58,7 @@ def _may_use_tls(folder: DataFolder, name: str) -> bool:
         return False
 
 
-def _served_by(gateway: GatewayAddress, timeout_s: float) -> ServedCertificate | None:
+def _served_by(gateway: GatewayAddress) -> ServedCertificate | None:
     """The certificate that a new client receives; None if there is no TLS handshake.
 
     Raises: TimeoutError.
@@ -73,7 +72,7 @@ def _served_by(gateway: GatewayAddress, timeout_s: float) -> ServedCertificate |
     host, port = listening.split(gateway.listen)
     try:
         with (
-            socket.create_connection((listening.reached_at(host), port), timeout_s) as plain,
+            socket.create_connection((listening.reached_at(host), port), ANSWER_S) as plain,
             context.wrap_socket(plain) as encrypted,
         ):
             der = encrypted.getpeercert(binary_form=True) or b""

@@ -1,10 +1,11 @@
 """Gateways and the owner's key are replaced by the printed scripts, while hosts are lost."""
 
 import shutil
+import socket
 
 import pytest
 
-from oms.cli.cluster import delivery
+from oms.cli.cluster import certificates, delivery
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import open_folder
 from oms.local import site as site_module
@@ -145,3 +146,11 @@ def test_a_mistake_changes_nothing(deploy, folder, command, why):
     assert done.returncode != 0
     assert why in done.stderr
     assert read_cluster(path) == before
+
+
+def test_a_hung_gateway_does_not_pass_the_certificate_check(tmp_path, monkeypatch):
+    monkeypatch.setattr(certificates, "ANSWER_S", 0.1)
+    with socket.create_server(("127.0.0.1", 0)) as hung:
+        make(tmp_path / "site", gateways=(f"g1=127.0.0.1:{hung.getsockname()[1]}",))
+        found = certificates.certificate_complaints(open_folder(tmp_path / "site/operator"))
+    assert "does not respond" in found["g1"]
