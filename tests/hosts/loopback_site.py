@@ -12,6 +12,7 @@ import subprocess
 import sys
 import time
 
+from oms.cli.cluster import script
 from oms.datadir.cluster_file import PORTS_OF_NODE
 from oms.datadir.ports import free_ports
 from tests.support.oms_command import oms_here
@@ -127,15 +128,15 @@ class Site:
 
     def run_printed(self, output):
         """Run the shell commands in the output of `oms`, with local paths for those of hosts."""
-        for line in map(str.strip, output.splitlines()):
+        for line in map(str.strip, output.replace(script.oms(""), "oms ").splitlines()):
             if found := re.fullmatch(r"ssh .* systemctl restart \S+@(\w+)\.service", line):
                 self.stop(found[1])
                 self.start(found[1])
             elif line.startswith("oms cluster "):
                 oms(*shlex.split(line)[1:])
-            elif found := re.fullmatch(rf"ssh root@(\S+) oms (.*) --data {_FOLDER}", line):
+            elif found := re.fullmatch(rf"ssh -n root@(\S+) oms (.*) --data {_FOLDER}", line):
                 oms(*found[2].split(), "--data", self.root / found[1])
-            elif found := re.fullmatch(r"ssh root@(\S+) (.*)", line):
+            elif found := re.fullmatch(r"ssh -n root@(\S+) (.*)", line):
                 _shell(found[2].replace(_FOLDER, str(self.root / found[1])))
             elif line.startswith(("scp ", "rm ")):
                 local = re.sub(rf"root@(\S+):{_FOLDER}", rf"{self.root}/\1", line)

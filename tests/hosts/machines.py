@@ -7,7 +7,6 @@ server can fall silent. Nothing of this machine's own network is touched (oms/ch
 
 import contextlib
 import os
-import shutil
 import signal
 import socket
 import subprocess
@@ -67,7 +66,7 @@ class HostMachine(Machine):
         if command.startswith("export "):
             self._exports += f"{command}; "
             return ""
-        said = self.call(f"cd /srv; {self._exports}{command}; echo exit code $?", PATIENCE_S)
+        said = self.call(f"cd /srv; {self._exports}{command}; echo exit code $?", 5 * PATIENCE_S)
         said, _, code = said.rpartition("exit code ")
         assert code == "0\n", f"{self.name}: {command}\n{said}exit code {code}{self.words()}"
         return said
@@ -177,16 +176,6 @@ class Wiretap:
         self._is_over = True
         self._thread.join()
         self._packets.close()
-
-
-def copy(source: Path, target: Path) -> None:
-    """As `scp -r` does, as root."""
-    place = target / source.name if target.is_dir() else target
-    if source.is_dir():
-        shutil.copytree(source, place)
-    else:
-        place.unlink(missing_ok=True)
-        shutil.copy(source, place)
 
 
 def _ip(*words: str) -> None:

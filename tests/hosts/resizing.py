@@ -26,7 +26,7 @@ def resize_site(site, count, names):
         del site.hosts[name], site.ports[name]
     site.start(*site.hosts)
     site.wait_until_healthy()
-    site.run_printed(cleanup)
+    site.run_printed(cleanup.replace("#", ""))
 
 
 def add_host(site, name):

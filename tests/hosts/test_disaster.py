@@ -56,9 +56,6 @@ def test_two_lost_disks_cost_no_acknowledged_order(machines):  # noqa: F811
     write_config(venue.operator.root / "srv/venue.toml", chaos_config(1))
     venue.follow("Set up three hosts")
     start_traders(venue)
-    program = venue.operator.root / "opt/quorate/bin/oms"  # An installation has this file.
-    program.write_text(f'#!/bin/sh\nexec {PYTHON} -m oms.cli.main "$@"\n')
-    program.chmod(0o755)
     venue.follow("Continuous backup", "backup.md")
     venue.until_traded("a continuous backup")
     venue.operator.type("oms cluster transfer n1")

@@ -129,7 +129,7 @@ def test_three_folders_trade_and_their_operator_sees_it(tmp_path: Path) -> None:
         assert f"{other} is now the leader" in oms("cluster", "transfer", other, *venue)
         assert "log index" in oms("snapshot", "create", *venue)
         said = oms("gateway", "add", "--at", f"127.0.0.1:{door + 1}", *venue)
-        assert "sessions for NORA, SVEN, ROOT\nf1 (FIX" in said
+        assert "sessions for NORA, SVEN, ROOT\n# f1 (FIX" in said
         # Reports ask the nodes; what is in their archives by now comes as a file, and they go on.
         assert oms("report", "orders", *venue).count(",ALDER,") == 1
         asked = "oms report rebuild --file LOG --store "

@@ -25,7 +25,8 @@ from oms.chaos.clients import chaos_config
 from oms.check.judge import check
 from oms.check.log_source import choose
 from oms.config import VenueConfig
-from tests.hosts.machines import PATIENCE_S, HostMachine, NameServer, Wiretap, copy
+from tests.hosts import ssh
+from tests.hosts.machines import PATIENCE_S, HostMachine, NameServer, Wiretap
 from tests.hosts.traders import FIX_PORT, OUCH_PORT
 from tests.support.booted_machine import PYTHON, SOURCE
 from tests.support.procedures import ROOT, console_blocks, is_as_shown
@@ -34,7 +35,6 @@ pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
 ORDERS: Final = 100  # that have to be accepted while something is broken
 NAME_MIN: Final = 5  # characters; shorter ones stand in any megabyte of ciphertext
 _LINE: Final = re.compile(r"^(host\d[$#]|operator[$#]|nodes#) (.+)$", re.MULTILINE)
-_COPY: Final = re.compile(r"scp (?:-r )?(?:root@(host\d):)?(\S+) (?:root@(host\d):)?(\S+)")
 
 
 class Machines:
@@ -44,7 +44,6 @@ class Machines:
         *self.nodes, self.gateways, self.operator = machines
         self.by_name = {machine.name: machine for machine in machines[:-1]}
         self.by_name["operator"] = self.operator
-        self.nodes[0].typed_after["oms node format"] = "oms gateway format g2 f2"
         self.traded = self.operator.root / "srv/traded"
 
     def follow(self, title: str, page: str = "machines.md", options: str = "") -> None:
@@ -52,7 +51,7 @@ class Machines:
         chapter = re.split(
             r"\n##+ ", (ROOT / "docs" / page).read_text("utf-8").partition(f"# {title}\n")[2]
         )[0]
-        chapter = chapter.replace(" --out site", f"{MORE_GATEWAYS} {options} --out site")
+        chapter = chapter.replace(" --out site", f" {options} --out site")
         for block in console_blocks(chapter):
             _, *pieces = _LINE.split(block)
             lines = list(zip(pieces[::3], pieces[1::3], pieces[2::3], strict=True))
@@ -61,17 +60,9 @@ class Machines:
                     list(threads.map(lambda one, lines=lines: type_lines(one, lines), self.nodes))
                 continue
             for prompt, command, printed in lines:
-                found = _COPY.fullmatch(command)
-                if found:  # nobody serves ssh here
-                    copy(self._place(found[1], found[2]), self._place(found[3], found[4]))
-                else:
-                    type_lines(self.by_name[prompt[:-1]], [(prompt, command, printed)])
+                type_lines(self.by_name[prompt[:-1]], [(prompt, command, printed)])
         for host in (*self.nodes, self.gateways):
             assert not [*host.root.rglob("admin.secret")], f"{host.name} has the owner's key"
-
-    def _place(self, host: str | None, path: str) -> Path:
-        """A file as this machine has it; without a host it is the operator's."""
-        return (self.by_name[host].root if host else self.operator.root / "srv") / path.lstrip("/")
 
     def status(self) -> dict[str, object]:
         """As the operator's folder has it."""
@@ -135,7 +126,6 @@ class Machines:
         self.until(lambda: self.operator.call(healthy) == "healthy\n", f"health after {what}")
 
 
-MORE_GATEWAYS: Final = " --gateway g2=host1 --gateway f2=host1"  # the page has those of host4
 OPERATOR: Final = "--cluster site/operator"
 
 
@@ -174,6 +164,8 @@ def machines(tmp_path: Path) -> Iterator[tuple[Machines, NameServer]]:
         pytest.skip("only root can boot containers: three machines are not tried")
     if shutil.which("systemd-nspawn") is None:
         pytest.skip("no systemd-nspawn here (apt-get install systemd-container)")
+    if missing := [name for name in ssh.PROGRAMS if shutil.which(name) is None]:
+        pytest.skip(f"missing programs: {', '.join(missing)}")
     if why_not := networks.why_not():
         pytest.skip(f"no networks of their own here: {why_not}")
     for room in ("oms", "gateways"):  # as an installed program is; machines cannot write
@@ -181,6 +173,7 @@ def machines(tmp_path: Path) -> Iterator[tuple[Machines, NameServer]]:
     with contextlib.ExitStack() as ends:
         router = ends.enter_context(contextlib.closing(networks.Router()))
         made = [HostMachine(tmp_path, router, number) for number in (1, 2, 3, 4, 5)]
+        ssh.install_ssh(made[-1], made[:-1])
         names = NameServer(made)
         ends.callback(names.close)
         for machine in made:

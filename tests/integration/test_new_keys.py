@@ -15,6 +15,7 @@ import pytest
 
 from oms.admin.samples import GUEST, demo_config
 from oms.cli.admin.user import api_key
+from oms.cli.cluster import script
 from oms.client import Client, FeedReader
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
 from oms.datadir.cluster_file import PORTS_OF_NODE
@@ -208,7 +209,7 @@ class Machines:
 
     def type(self, line):
         """Type a line; `ssh` and `scp` to a machine use its folder here instead."""
-        if line.startswith("oms "):
+        if line.startswith(script.oms("")):
             oms(*shlex.split(line)[1:])
             return
         if unit := re.fullmatch(
@@ -217,7 +218,7 @@ class Machines:
             self.start(unit[1])
             return
         homes = {host: str(self.site / name) for name, host in HOSTS.items()}
-        there = re.fullmatch(r"ssh root@(\S+) (.+)", line)
+        there = re.fullmatch(r"ssh -n root@(\S+) (.+)", line)
         if there:
             line = there[2].replace("/var/lib/quorate", homes[there[1]])
         line = re.sub(r"root@([^:]+):/var/lib/quorate", lambda found: homes[found[1]], line)
@@ -230,7 +231,7 @@ def check_restart_and_rules(machines):
     assert "add --steps" in oms("cluster", "restart", *operator, code=1)
     assert "operator's" in oms("cluster", "restart", "--data", machines.site / "n1", code=1)
     steps = oms("cluster", "restart", "--steps", *operator).splitlines()
-    assert steps[-3].startswith("oms cluster transfer ")
+    assert steps[-3].startswith(script.oms("cluster transfer "))
     for line in steps:
         machines.type(line)
     assert set(machines.pids().values()).isdisjoint(before.values())

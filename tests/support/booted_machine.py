@@ -144,6 +144,9 @@ def _furnish(root: Path) -> None:
     (root / "etc/systemd/system.conf").write_text(f"[Manager]\nDefaultEnvironment={words}\n")
     python = root / PYTHON.lstrip("/")
     python.symlink_to(f"/opt/python/bin/python{sys.version_info[0]}.{sys.version_info[1]}")
+    program = python.with_name("oms")
+    program.write_text(f'#!/bin/sh\nexport {words}\nexec {PYTHON} -m oms.cli.main "$@"\n')
+    program.chmod(0o755)
     (root / "opt/quorate/pyvenv.cfg").write_text("home = /opt/python/bin\n")
 
 
