@@ -2,12 +2,13 @@
 
 import itertools
 import shutil
+from contextlib import closing
 
 import pytest
 
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import load_gateway, open_folder
-from oms.replication.vote_file import read_vote
+from oms.replication.vote_file import VoteFile, read_vote
 from tests.hosts.loopback_site import Site
 from tests.hosts.resizing import CLEANUP, add_host
 from tests.life.clients import write_config
@@ -24,7 +25,10 @@ def make_site(tmp_path, ends):
     config.write_text(f"users = []\n{without_users}")
     site.create(config)
     for name, end in zip(site.nodes, ends, strict=True):
-        venues.write_log(site.directory(name) / name, end)
+        node = site.directory(name) / name
+        venues.write_log(node, end)
+        with closing(VoteFile(node / "journal/vote", owner_of(node)["cluster_id"])) as vote:
+            vote.admit()
     return site
 
 
