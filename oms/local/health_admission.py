@@ -29,12 +29,12 @@ def admission_findings(statuses: Sequence[Status], node_count: int) -> Iterator[
     """Find the nodes that wait for their admission, and name the nodes for which they wait."""
     waiting = [status for status in statuses if status.needs_admission]
     has_log = any(status.term > one.term for status in statuses for one in waiting)
-    is_majority_lost = has_log and 2 * len(waiting) > node_count
+    is_majority_lost = has_log and 2 * len(waiting) >= node_count
     for status in waiting:
         name, awaited = status.node_id, ", ".join(status.awaited) or "the other nodes"
         remedy = f"start {awaited}, and check that {name} can connect; see {_PAGE}"
         if is_majority_lost:
-            remedy = f"a majority of the nodes has no log; see {_PAGE}, A majority is empty"
+            remedy = f"no majority of the nodes has the log; see {_PAGE}, A majority is empty"
         yield Finding(
             name, f"has a new disk, and waits for {awaited} before it votes or counts", remedy
         )

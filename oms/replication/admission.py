@@ -72,12 +72,13 @@ class Admission:
         majority = len(members) // 2 + 1
         if has_begun:
             return Decision.JOIN if len(self._witnesses(members)) >= majority else Decision.WAIT
-        standings = [answer.standing for answer in self._answers.values()]
+        # A peer below the first term has lost the log of a resize, and shows nothing about it.
+        answers = self._answers.values()
+        standings = [one.standing for one in answers if one.standing.term == self._first_term]
         if self.highest_term > self._first_term or any(one.is_joining for one in standings):
             return Decision.NOTE_BEGUN
-        new_count = 1 + sum(one.term == self._first_term for one in standings)
         needed = majority if may_hurry else len(members)
-        return Decision.FOUND if new_count >= needed else Decision.WAIT
+        return Decision.FOUND if 1 + len(standings) >= needed else Decision.WAIT
 
     def awaited(self, members: frozenset[str], *, has_begun: bool) -> tuple[str, ...]:
         """Return the members that could end the wait, by answering or by becoming voters."""

@@ -23,11 +23,19 @@ FILE: Final = "lineage"
 UNRECORDED: Final = Lineage({})
 _CRC_BYTES: Final = 4
 _DISK_ID_BYTES: Final = 8
+_NO_FOUNDER: Final = b""
 
 
 def founded_by(node_id: str) -> Lineage:
     """Return the lineage with which a founder begins."""
     return Lineage({node_id: os.urandom(_DISK_ID_BYTES)})
+
+
+def joined_by(node_id: str, known: Lineage) -> Lineage:
+    """Record that a node is no founder, so that it cannot become one after it is emptied."""
+    if not known.founders or node_id in known.founders:
+        return known
+    return merged(known, Lineage({node_id: _NO_FOUNDER}))
 
 
 def after_resize(node_id: str, term: int) -> Lineage:

@@ -161,6 +161,12 @@ class ReplicatedLog(Protocol):
         If the report is true, the log is permanently marked as fenced, and the result is True.
         """
 
+    def note_peer_term(self, term: int) -> None:
+        """Take the term of a member's status, while this node needs admission.
+
+        Statuses also arrive from members that refuse a link because of an outdated member list.
+        """
+
     def measure_sync(self) -> int:
         """Write to the log's disk, and return the nanoseconds that the sync takes."""
 

@@ -140,7 +140,7 @@ class Replacements(_Message, frozen=True, tag=11):
 class Lineage(msgspec.Struct, frozen=True, array_like=True):
     """The origin of a history, as it is sent in `Introduction` and stored in the file `lineage`."""
 
-    founders: dict[str, bytes]  # The random ID of each known founder's disk, by node name.
+    founders: dict[str, bytes]  # The disk IDs by node name. A node that joined has an empty ID.
     has_unrecorded_members: bool = False  # A node without this record has taken part.
 
 

@@ -9,6 +9,7 @@ from oms.replication.admission import Admission, Decision
 from oms.replication.errors import JournalDamagedError
 from oms.replication.raft_messages import Standing
 from oms.replication.raft_session import NONCE_BYTES, members_hash
+from oms.replication.vote_file import COPY_OFFSETS
 from tests.simulation.turned_logs import TurnedLogs
 from tests.simulation.world import SECOND
 
@@ -172,6 +173,46 @@ def test_an_emptied_majority_that_has_met_the_log_never_begins_another(hosts):
         hosts.start(name)
     run_for(hosts, 2)
     assert not has_leader(hosts)
+
+
+def test_an_emptied_late_node_cannot_found_and_then_elect_an_outdated_log(hosts):
+    hosts.start("n1")
+    hosts.start("n2")
+    hosts.put(b"early")
+    hosts.start("n3")
+    wait_for_votes(hosts)
+    hosts.kill("n1")
+    hosts.put(b"acknowledged")
+    for name in "n2", "n3":
+        hosts.empty(name)
+    for name, seconds in ("n3", 1.2), ("n2", 0.4), ("n1", 1):  # Only n3 ends its pause in time.
+        hosts.start(name)
+        run_for(hosts, seconds)
+    assert not has_leader(hosts)
+    assert hosts.logs["n1"].status().of_other_history == ("n3",)
+
+
+def test_the_status_of_an_unlinked_member_prevents_a_founding(hosts):
+    hosts.start("n1").note_peer_term(4)
+    hosts.start("n2")
+    run_for(hosts, 2)
+    assert not has_leader(hosts)
+
+
+def test_a_node_that_was_emptied_after_a_resize_does_not_stop_the_first_start():
+    admission = Admission("n4", first_term=7)
+    for peer, term, is_joining in ("n1", 0, True), ("n2", 7, False), ("n3", 7, False):
+        admission.ask(peer)
+        admission.take(peer, Standing(term, is_joining, b"", []))
+    assert admission.decide(FIVE, has_begun=False, may_hurry=True) is Decision.FOUND
+
+
+def test_the_vote_file_has_the_released_version_only_after_the_admission(hosts):
+    """An older release reads only version 2, and would let the node vote."""
+    path = hosts.folder / "n1" / "vote"
+    assert {path.read_bytes()[offset + 4] for offset in COPY_OFFSETS} == {3}
+    wait_for_votes(hosts.begun())
+    assert {path.read_bytes()[offset + 4] for offset in COPY_OFFSETS} == {2}
 
 
 def test_peers_without_the_admission_messages_admit_a_new_node(tmp_path, monkeypatch):

@@ -2,6 +2,7 @@
 
 from types import SimpleNamespace
 
+import msgspec
 import pytest
 
 from oms.messages.enums import EventKind
@@ -83,6 +84,17 @@ def test_a_majority_with_another_digest_fences_this_node(leading: Bench) -> None
     leading.turn(3)
     assert leading.published() == []
     assert leading.one.sequencer.queued == 0
+
+
+def test_peers_that_may_have_another_history_do_not_fence_a_node(leading, monkeypatch):
+    status = msgspec.structs.replace(
+        leading.one.log.status(), unreachable=("n2", "n3"), of_other_history=("n3",)
+    )
+    monkeypatch.setattr(leading.one.log, "status", lambda: status)
+    for peer in ("n2", "n3"):
+        leading.peer_says(peer, leading.one.engine.applied_index, 1)
+        leading.turn()
+    assert leading.one.egress.is_leading
 
 
 def test_equal_digests_change_nothing(leading: Bench) -> None:
