@@ -11,7 +11,7 @@ import signal
 import socket
 import subprocess
 import threading
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -81,6 +81,16 @@ class HostMachine(Machine):
         _ip("rule", "del", "pref", _PARTED, "iif", self._side)
         _ip("rule", "del", "pref", _PARTED, "to", self.address)
 
+    @contextlib.contextmanager
+    def cut_from(self, other: "HostMachine") -> Iterator[None]:
+        """Lose all packets between two machines for the duration of the block."""
+        ways = [("iif", self._side, "to", other.address), ("iif", other._side, "to", self.address)]
+        for way in ways:
+            _ip("rule", "add", "pref", _PARTED, *way, "blackhole")
+        yield
+        for way in ways:
+            _ip("rule", "del", "pref", _PARTED, *way)
+
     def boot(self) -> None:
         """Switch it on."""
         self._is_on = True
@@ -116,6 +126,7 @@ class NameServer:
 
     def __init__(self, machines: Sequence[HostMachine]) -> None:
         self.is_silent = False
+        self.silent_names: set[bytes] = set()
         self._known = {machine.name.encode(): machine.address for machine in machines}
         self._door = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self._door.bind(("0.0.0.0", 53))  # in the router's own network
@@ -127,7 +138,7 @@ class NameServer:
             question, sender = self._door.recvfrom(512)
             if not question:
                 return
-            if not self.is_silent:
+            if not self.is_silent and question[13 : 13 + question[12]] not in self.silent_names:
                 with contextlib.suppress(OSError):  # the asker is off the network by now
                     self._door.sendto(self._answer(question), sender)
 

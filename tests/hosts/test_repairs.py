@@ -17,14 +17,18 @@ PAGE = "lost-hosts.md"
 @pytest.fixture
 def venue(machines):  # noqa: F811
     venue, _ = machines
+    deploy(venue)
+    assert orders_after_one_more(venue.gateways) == 1
+    return venue
+
+
+def deploy(venue):
     shutil.copy(ROOT / "config/dev.toml", venue.operator.root / "srv/venue.toml")
     for node in venue.nodes:  # Five machines share the cores of one.
         node.typed_after["oms node format"] = (
             "sed -i '1i election_timeout_ms = 2000' /var/lib/quorate/n?/node.toml"
         )
     venue.follow("Set up three hosts")
-    assert orders_after_one_more(venue.gateways) == 1
-    return venue
 
 
 def orders_after_one_more(host):
