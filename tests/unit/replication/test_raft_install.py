@@ -8,7 +8,7 @@ from oms import bounds
 from oms.replication import snapshot_receiver, snapshot_sender
 from oms.replication.raft_log import RaftLog
 from oms.replication.raft_messages import AppendEntries, InstallSnapshot, Message
-from oms.replication.raft_transport import RankedNode
+from oms.replication.raft_transport import RaftTransport, RankedNode
 from tests.simulation.turned_logs import Shelf, TurnedLogs
 from tests.support.raft_cluster import Fatal
 
@@ -367,3 +367,24 @@ def test_a_snapshot_that_is_damaged_at_the_leader_is_reported_to_its_source(clus
     assert not damaged.exists()
     assert len(cluster.installed) == 1
     assert numbers(cluster, away) == list(range(305))
+
+
+def test_a_lost_confirmation_does_not_resend_the_entries_in_the_snapshot(cluster, monkeypatch):
+    """The follower restarts after the installation, which can discard its last reply."""
+    away = leave_behind(cluster)
+    cluster.settle()
+    covered, resent = cluster.snapshot(cluster.leader_name()), []
+    send = RaftTransport.send
+
+    def send_unless_done(transport, node, message):
+        if isinstance(message, AppendEntries) and message.prev_index < covered:
+            resent.extend(message.entries if cluster.installed else ())
+        return getattr(message, "is_done", False) or send(transport, node, message)
+
+    monkeypatch.setattr(RaftTransport, "send", send_unless_done)
+    cluster.start(away)
+    cluster.settle()
+    fill(cluster, 305, 306)
+    cluster.settle()
+    assert numbers(cluster, away) == list(range(306))
+    assert len(resent) == 0
