@@ -11,6 +11,7 @@ import hashlib
 import os
 import struct
 import tomllib
+from collections import deque
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
@@ -24,6 +25,7 @@ from oms.errors import StorageError
 from oms.messages.link import Entry
 from oms.messages.records import BATCH_HEADER
 from oms.replication.journal_archive import make_folder
+from oms.replication.stored_log import LocalFiles, StoredLog
 from oms.runtime import system
 
 ENTRIES: Final = "entries"
@@ -116,6 +118,14 @@ class Appender:
         os.ftruncate(self._fd, end.size)
         self._folder_fd = os.open(self._folder, os.O_RDONLY | os.O_DIRECTORY)
         self._write_end(end)
+
+    def read_last_entry(self) -> Entry | None:
+        """Return the last entry with commands, unless a snapshot replaces it. Raises: OSError."""
+        if followed := deque(read_entries(self._backup, self._kept, self.end), maxlen=1):
+            return followed[0]
+        log = StoredLog(LocalFiles(self._kept.node(self._backup).path))
+        last = log.last_batch(self._kept.log_index)
+        return None if last is None else Entry(last.log_index, last.batch)
 
     def check(self) -> None:
         """The backup's path must lead to what was written. Raises: OSError, SettingsError."""

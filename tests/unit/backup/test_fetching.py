@@ -27,7 +27,7 @@ LOG = Log("n1", io.StringIO())
 def task(stopped, out):
     shutil.rmtree(archive_a_day(stopped, out))
     (stopped.node().path / MARKER).touch()
-    status = SimpleNamespace(events_base=0, replaced=None, leader_id="n1")
+    status = SimpleNamespace(events_base=0, replaced=None, leader_id="n1", of_other_history=())
     return Task(load_node(stopped.folder, "n1"), status)
 
 
@@ -48,6 +48,13 @@ def test_the_work_remains_until_the_other_node_responds(stopped, task, error, ex
     assert (fetch(task, sources, LOG), marker.exists()) == (0, False)
     batches = [one.batch for one in entries_of(stopped.node())]
     assert batches == [one.batch for one in stopped.entries]
+
+
+def test_a_node_of_another_history_is_not_a_source(stopped, task):
+    task.status.of_other_history = ("n2",)
+    assert peers_of(task, LOG) == []
+    assert fetch(task, [], LOG) == EXIT_UNSUPPORTED
+    assert (stopped.node().path / MARKER).exists()
 
 
 def test_a_successor_is_a_source_once_its_key_is_known(stopped, task):

@@ -13,6 +13,7 @@ import pytest
 from oms.admin.requests import NoAnswer
 from oms.cli.report import source
 from oms.cli.report.source import VenueLog
+from oms.errors import StorageError
 from oms.messages import link
 from tests.support.node_on_disk import NodeOnDisk
 
@@ -59,6 +60,8 @@ class Nodes:
         found = [link.Entry(*entry) for entry in ALL[first - 1 : last]][:AT_ONCE]
         self.asked.append(name)
         return link.Entries(found, 1, first - 1 + len(found), is_from_leader=name == self.leader)
+
+    def set_nodes(self, _addresses: object) -> None: ...
 
     def close(self) -> None: ...
 
@@ -127,6 +130,27 @@ def test_a_node_that_does_not_follow_the_leader_is_not_chosen(opened, standing, 
     nodes.leader, nodes.unusual = "n2", {"n1": standing}
     assert list(log.entries(1)) == ALL
     assert set(nodes.asked) == {expected}
+
+
+@pytest.mark.parametrize("is_new_turn", [False, True])
+@pytest.mark.parametrize("is_archived", [False, True])
+def test_no_entry_of_another_history_is_returned(opened, monkeypatch, is_new_turn, is_archived):
+    log = opened({"n1": 9})
+    log._is_of_several = True
+    log._requests.unusual["n1"] = {"of_other_history": ()}
+    assert list(log.entries(1)) == ALL
+    entries = log.entries(1)
+    assert [next(entries), next(entries)] == ALL[:2]
+
+    def ask(_name, request, *_):
+        first = 3 if is_archived else request.from_index
+        return link.Entries([link.Entry(index, b"other") for index in range(first, 10)], first, 9)
+
+    log._requests.ask = ask
+    archive = SimpleNamespace(entries=[(2, b"other")], last=2)
+    monkeypatch.setattr(source, "find_entries", lambda *_: archive)
+    with pytest.raises(StorageError, match="another history"):
+        next(log.entries(3) if is_new_turn else entries)
 
 
 def test_a_single_node_is_never_left(opened):
