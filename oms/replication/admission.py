@@ -10,7 +10,7 @@ from collections.abc import Collection
 from enum import Enum, auto
 from typing import NamedTuple
 
-from oms.replication.raft_messages import Standing
+from oms.replication.raft_messages import PeerState
 from oms.replication.raft_session import members_hash
 
 
@@ -24,7 +24,7 @@ class Decision(Enum):
 
 
 class _Answer(NamedTuple):
-    standing: Standing
+    state: PeerState
     unheard: frozenset[str]  # The peer's connections that had not answered before the question.
 
 
@@ -47,14 +47,14 @@ class Admission:
         self._heard_when_asked[peer] = frozenset(self._heard)
         return True
 
-    def take(self, peer: str, standing: Standing) -> None:
+    def take(self, peer: str, state: PeerState) -> None:
         """Record a peer's answer to its open question."""
         heard = self._heard_when_asked.pop(peer, None)
         if heard is None:
             return
         self._heard.add(peer)
-        self.highest_term = max(self.highest_term, standing.term)
-        self._answers[peer] = _Answer(standing, frozenset(standing.connected) - heard)
+        self.highest_term = max(self.highest_term, state.term)
+        self._answers[peer] = _Answer(state, frozenset(state.connected) - heard)
 
     def disconnected(self, peer: str) -> None:
         """Discard a peer's answer and open question. Its term remains a lower bound."""
@@ -74,11 +74,11 @@ class Admission:
             return Decision.JOIN if len(self._witnesses(members)) >= majority else Decision.WAIT
         # A peer below the first term has lost the log of a resize, and shows nothing about it.
         answers = self._answers.values()
-        standings = [one.standing for one in answers if one.standing.term == self._first_term]
-        if self.highest_term > self._first_term or any(one.is_joining for one in standings):
+        states = [one.state for one in answers if one.state.term == self._first_term]
+        if self.highest_term > self._first_term or any(one.is_joining for one in states):
             return Decision.NOTE_BEGUN
         needed = majority if may_hurry else len(members)
-        return Decision.FOUND if 1 + len(standings) >= needed else Decision.WAIT
+        return Decision.FOUND if 1 + len(states) >= needed else Decision.WAIT
 
     def awaited(self, members: frozenset[str], *, has_begun: bool) -> tuple[str, ...]:
         """Return the members that could end the wait, by answering or by becoming voters."""
@@ -90,7 +90,7 @@ class Admission:
         return [
             peer
             for peer, answer in self._answers.items()
-            if peer in members and answer.standing.votes_in == own_list
+            if peer in members and answer.state.votes_in == own_list
         ]
 
     def _witnesses(self, members: frozenset[str]) -> list[str]:

@@ -155,12 +155,12 @@ class Introduction(_Message, frozen=True, tag=12):
     lineage: Lineage
 
 
-class AskStanding(_Message, frozen=True, tag=13):
-    """A node that is not admitted requests a `Standing`."""
+class AskState(_Message, frozen=True, tag=13):
+    """A node that is not admitted requests a `PeerState`."""
 
 
-class Standing(_Message, frozen=True, tag=14):
-    """The sender's state when it received `AskStanding`."""
+class PeerState(_Message, frozen=True, tag=14):
+    """The sender's state when it received `AskState`."""
 
     term: _Index
     is_joining: bool
@@ -181,8 +181,8 @@ Message = (
     | Current
     | Replacements
     | Introduction
-    | AskStanding
-    | Standing
+    | AskState
+    | PeerState
 )
 
 _ENCODER: Final = msgspec.msgpack.Encoder()

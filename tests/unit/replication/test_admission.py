@@ -7,7 +7,7 @@ import pytest
 from oms.replication import lineage, raft_transport
 from oms.replication.admission import Admission, Decision
 from oms.replication.errors import JournalDamagedError
-from oms.replication.raft_messages import Standing
+from oms.replication.raft_messages import PeerState
 from oms.replication.raft_session import NONCE_BYTES, members_hash
 from oms.replication.vote_file import COPY_OFFSETS
 from tests.simulation.turned_logs import TurnedLogs
@@ -203,7 +203,7 @@ def test_a_node_that_was_emptied_after_a_resize_does_not_stop_the_first_start():
     admission = Admission("n4", first_term=7)
     for peer, term, is_joining in ("n1", 0, True), ("n2", 7, False), ("n3", 7, False):
         admission.ask(peer)
-        admission.take(peer, Standing(term, is_joining, b"", []))
+        admission.take(peer, PeerState(term, is_joining, b"", []))
     assert admission.decide(FIVE, has_begun=False, may_hurry=True) is Decision.FOUND
 
 
@@ -245,7 +245,7 @@ def test_admission_waits_for_a_candidate_that_a_witness_could_still_elect():
 
     def answer(peer, term, connected):
         assert admission.ask(peer)
-        admission.take(peer, Standing(term, False, members_hash(FIVE), connected))
+        admission.take(peer, PeerState(term, False, members_hash(FIVE), connected))
         return admission.decide(FIVE, has_begun=True, may_hurry=True)
 
     assert answer("n3", 7, ["n1"]) is Decision.WAIT

@@ -11,7 +11,7 @@ from oms.plane.log_constants import FRAME_HEAD
 from oms.replication.raft_messages import (
     AppendEntries,
     AppendReply,
-    AskStanding,
+    AskState,
     Change,
     Current,
     InstallReply,
@@ -19,11 +19,11 @@ from oms.replication.raft_messages import (
     Introduction,
     Lineage,
     Message,
+    PeerState,
     PreVote,
     PreVoteReply,
     Replacements,
     RequestVote,
-    Standing,
     TimeoutNow,
     Vote,
     decode,
@@ -49,8 +49,8 @@ MESSAGES: dict[str, Message] = {
     "replacements": Replacements([Change(900, 5, True, bytes(range(16)), N6_FOR_N5)]),
     "what is current": Current(9),
     "introduction": Introduction(True, True, Lineage({"n1": bytes(range(8))})),
-    "ask standing": AskStanding(),
-    "standing": Standing(7, False, bytes(range(16)), ["n1", "n3"]),
+    "ask state": AskState(),
+    "state": PeerState(7, False, bytes(range(16)), ["n1", "n3"]),
 }
 MEMBERS = frozenset({"n1", "n2", "n3"})
 
