@@ -23,6 +23,7 @@ RELEASES = {
     "0.28.0": "d0890ce7",  # The last without the compiled data plane.
     "0.34.3": "3d369e98",  # The last without standby.
     "0.35.0": "c6c86dce",  # The last without sparse statuses.
+    "0.36.0": "e9f86194",  # The last without the admission of empty nodes.
 }
 BUILD_S = 1_200
 _OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"
