@@ -287,7 +287,8 @@ class Network:
             if process.is_up and process.life == life:
                 call()
 
-        self.world.after(self._draw.randrange(100, 600) * US, arrive)
+        # The slow syncs of a start do not delay the process, so they must not delay its sockets.
+        self.world.at(self.world.now_ns + self._draw.randrange(100, 600) * US, arrive)
 
     def refuse(self, end: End) -> None:
         """What was sent found nobody: the sender learns it, if anything gets back."""
