@@ -45,6 +45,7 @@ class OutputsFetch:
         self._peer = 0
         self._next_seq = event_log.base + 1
         self._crc = 0
+        self._senders: set[int] = set()  # The peers whose events are in the checksum.
 
     @property
     def is_over(self) -> bool:
@@ -124,14 +125,23 @@ class OutputsFetch:
             return
         self._crc = zlib.crc32(data, self._crc)
         self._next_seq += count
+        self._senders.add(self._peer)
         if self._next_seq <= self._event_log.missing_to:
             self._ask_for_next(now_ns)
         elif self._crc == self._wanted_crc:
             self._say.info("outputs_fetched", peer=self.peers[self._peer].node_id)
             self._event_log.filled()
         else:
-            self._change_peer("the checksum of the records does not match the snapshot", now_ns)
-            self._next_seq, self._crc = self._event_log.base + 1, 0
+            self._start_over(now_ns)
+
+    def _start_over(self, now_ns: int) -> None:
+        """Discard a wrong copy. Keep the peer if the wrong bytes may have come from another one."""
+        last = self._peer
+        self._change_peer("the checksum of the records does not match the snapshot", now_ns)
+        if len(self._senders) > 1:
+            self._peer = last
+        self._next_seq, self._crc = self._event_log.base + 1, 0
+        self._senders.clear()
 
     def close(self) -> None:
         for peer in self.peers:

@@ -146,3 +146,15 @@ def test_a_day_that_is_over_meanwhile_needs_no_fetching(fetching: Fetching) -> N
     assert fetching.answer(0, request_id, piece(BASE + 1, 10)) == []
     assert fetching.run(RETRY_NS) == []
     assert fetching.log.event_seq == END + 50
+
+
+def test_a_peer_is_not_left_for_the_wrong_bytes_of_another(fetching):
+    wrong = bytearray(piece(BASE + 1, 4))
+    wrong[70] ^= 1
+    for _ in range(10):
+        asked = fetching.run(RETRY_NS)
+        while asked:
+            [(peer, request_id, first)] = asked
+            damaged = bytes(wrong) if first == BASE + 1 else b""
+            asked = fetching.answer(peer, request_id, piece(first, 4) if peer else damaged)
+    assert fetching.log.read(BASE + 1, 99) == piece(BASE + 1, END - BASE)
