@@ -80,6 +80,7 @@ class StoredLog:
 
     def __init__(self, files: Files) -> None:
         self._files = files
+        self._headers: dict[str, fmt.SegmentHeader] = {}
         self._loaded: tuple[str, bytes, dict[int, fmt.Record]] = "", b"", {}
         segments, excerpts = _list(files)
         own = self._own_extents(segments)
@@ -146,7 +147,9 @@ class StoredLog:
 
     def _scan(self, name: str, header: fmt.SegmentHeader, extents: list[Extent]) -> None:
         """Apply a segment's entries, truncations and base records to `extents`."""
-        for record in records(self._files.read(name), header):
+        data = self._files.read(name)
+        self._header(name, data)
+        for record in records(data, header):
             index, term, newest = record.log_index, record.term, extents[-1]
             if record.kind == KIND_ENTRY:
                 extents[-1] = Extent(name, newest.first, index, newest.term_before, term)
@@ -189,10 +192,14 @@ class StoredLog:
         return data, by_index[index]
 
     def _header(self, name: str, data: bytes) -> fmt.SegmentHeader | None:
+        """Parse a header, and reject it if the node has been emptied since it was first read."""
         try:
-            return fmt.unpack_segment_header(data)
+            header = fmt.unpack_segment_header(data)
         except ValueError as error:
             raise SegmentDamaged(f"{self._files}/{name}: {error}") from error
+        if header is not None and self._headers.setdefault(name, header) != header:
+            raise OSError(f"{self._files}/{name} was replaced")
+        return header
 
 
 def _has_only_entries(header: fmt.SegmentHeader, after: fmt.SegmentHeader) -> bool:

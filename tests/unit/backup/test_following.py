@@ -309,7 +309,7 @@ def test_the_process_continues_from_the_successor_of_a_node(
     public = keys.generate_apart(["n3"])["n3"].public.decode()
     address = msgspec.structs.astuple(venue.nodes[1])[1:]
     nodes.replaced = (link.Replaced("n2", "n3", *address, public),)
-    nodes.applied = {"n1": base.log_index, "n2": base.log_index, "n3": stopped.last_index}
+    nodes.applied = {"n1": base.log_index - 1, "n2": base.log_index, "n3": stopped.last_index}
     nodes.first["n3"], connect = 1, backup_key.connect
 
     def connect_to_the_played_nodes(*arguments):

@@ -4,10 +4,12 @@ import shutil
 import time
 from contextlib import closing
 from random import Random
+from types import SimpleNamespace
 
 import pytest
 
 from oms.backup.filling import fill_entries
+from oms.backup.remote_files import RemoteFiles
 from oms.messages import link
 from oms.node import stored_files
 from oms.replication.errors import JournalDamagedError
@@ -105,3 +107,35 @@ def test_only_the_files_with_history_are_served(tmp_path, name):
     for request in (link.ListStored(name), link.ReadStored(name)):
         with pytest.raises(ValueError, match="the node's history"):
             stored_files.answer(tmp_path, request)
+
+
+def remote(node):
+    requests = SimpleNamespace(ask=lambda _name, request, *_: stored_files.answer(node, request))
+    return RemoteFiles(requests, node.name)
+
+
+def test_a_segment_that_was_completed_after_its_transfer_leaves_no_gap(tmp_path):
+    node = write_node(tmp_path / "n1", Random(1))
+    for path in node.glob("archive/*/segment-????????"):
+        path.rename(node / "journal" / path.name)
+    entry = next(StoredLog(LocalFiles(node)).entries(25))  # The term changes at this entry.
+    contents = {path: path.read_bytes() for path in node.glob("journal/segment-????????")}
+    current = node / "journal" / f"segment-{entry.segment:08}"
+    current.write_bytes(contents[current][: entry.offset])
+    for path, data in contents.items():
+        if path > current:
+            path.write_bytes(bytes(len(data)))
+    files = remote(node)
+    StoredLog(files)
+    for path, data in contents.items():
+        path.write_bytes(data)
+    assert StoredLog(files).gaps == []
+
+
+def test_the_files_of_a_node_that_was_emptied_meanwhile_are_rejected(tmp_path):
+    node = write_node(tmp_path / "n1", Random(1))
+    log = StoredLog(LocalFiles(node))
+    shutil.rmtree(node)
+    write_node(tmp_path / "n2", Random(1)).rename(node)
+    with pytest.raises(OSError, match="was replaced"):
+        list(log.entries())
