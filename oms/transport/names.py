@@ -7,12 +7,15 @@ connection must choose the same family, so IPv6 is used only for a name without 
 
 import contextlib
 import socket
+import sys
 import time
 from threading import Thread
 from typing import Final
 
 from oms.config import is_name
-from oms.runtime import affinity
+
+if sys.platform == "linux":  # Only Linux pins threads, and a client may lack the modules of Unix.
+    from oms.runtime import affinity
 
 REFRESH_S: Final = 1.0  # The least time between two lookups of a name that has an address.
 RETRY_S: Final = 0.2  # The same limit for a name that has never been resolved.
@@ -64,7 +67,8 @@ class _Name:
         return self.address
 
     def _refresh(self) -> None:
-        affinity.unpin()
+        if sys.platform == "linux":
+            affinity.unpin()
         try:
             self.query()
         except OSError:

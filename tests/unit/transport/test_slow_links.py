@@ -1,7 +1,10 @@
 """Requests reach a real ROUTER socket through a slow link, and through names that fail or move."""
 
 import contextlib
+import os
 import socket
+import subprocess
+import sys
 import threading
 import time
 
@@ -12,7 +15,7 @@ import zmq
 from oms.admin.requests import NoAnswer, NodeRequests
 from oms.config import NodeAddress
 from oms.messages import link
-from oms.transport import dialing, keys, names, sockets
+from oms.transport import dialing, keys, names, sockets, traffic
 from oms.transport.watchdog import OVERDUE_NS, Watchdog
 
 PAIR = sockets.KeyPair(*zmq.curve_keypair())
@@ -153,3 +156,22 @@ def test_only_a_silent_socket_is_replaced_for_a_changed_address(port, records):
 def test_ipv6_is_used_only_for_a_name_without_ipv4(records):
     records.update(both=["::1", "127.0.0.1"], only=["::1"])
     assert [names.resolve(one) for one in ("both", "only", "::1")] == ["127.0.0.1", "::1", "::1"]
+
+
+def test_the_resolver_of_clients_needs_no_module_of_unix():
+    program = (
+        "import sys, oms.config; sys.platform = 'win32'; sys.modules['fcntl'] = None;"
+        "import oms.transport.names"
+    )
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="it requires SOCK_NONBLOCK")
+def test_a_measurement_does_not_change_a_reused_descriptor():
+    with socket.socket() as other:
+        socket.setdefaulttimeout(5)
+        try:
+            traffic._read(other.fileno())
+        finally:
+            socket.setdefaulttimeout(None)
+        assert os.get_blocking(other.fileno())
