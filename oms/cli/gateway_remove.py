@@ -20,7 +20,7 @@ from oms.datadir.cluster_revision import publish_cluster
 from oms.datadir.folder import DataFolder, is_of_several, open_folder
 from oms.errors import InvalidArgument
 from oms.local import administering
-from oms.local.gateway_hosts import SHARED_SECRET
+from oms.local.gateway_hosts import SHARED_SECRET, withdraw_shared_keys
 from oms.local.process_folders import keep
 from oms.local.replacement import SET_ASIDE
 from oms.local.venue import LocalVenue
@@ -45,6 +45,12 @@ def remove(
     """
     folder, names = open_folder(data), list(dict.fromkeys(names))
     known = [one.name for one in folder.venue.gateways]
+    if is_of_several(folder.path) and not folder.is_operators:
+        # The script can be repeated, and can name a gateway that was never formatted.
+        _check_removable_here(folder, names)
+        if absent := [name for name in names if name not in known]:
+            print(f"this host does not have {', '.join(absent)}")
+        names = [name for name in names if name in known]
     for name in names:
         if name not in known:
             raise _rejected(
@@ -65,6 +71,8 @@ def _remove_from_cluster(folder: DataFolder, names: list[str]) -> None:
     reachable = before.hosts_of(delivery.responding_processes(before))
     kept = [one for one in before.gateways if one.name not in names]
     after = msgspec.structs.replace(before, gateways=kept)
+    if not kept:
+        after = withdraw_shared_keys(folder, after)
     publish_cluster(after, folder.path)
     commands = copies.updates_by_host(folder.path, after)
     for host in before.hosts_of(names):
@@ -73,7 +81,9 @@ def _remove_from_cluster(folder: DataFolder, names: list[str]) -> None:
         commands[host] = [*copies.update_of_host(folder.path, after, host), removal]
     script.comment(f"removed {', '.join(names)} from cluster.toml")
     delivery.print_by_host(commands, reachable)
-    if not kept:
+    if kept:
+        delivery.warn_of_shared_key(names)
+    else:
         say("warning: the venue has no gateway, so nobody can trade; run `oms gateway add`")
 
 
@@ -95,7 +105,8 @@ def _check_removable_here(folder: DataFolder, names: list[str]) -> None:
 
 def _remove_here(folder: DataFolder, names: list[str]) -> None:
     with contextlib.closing(LocalVenue(folder)) as venue:
-        up_service.stop(venue, names)
+        if names:  # An empty list would stop every process.
+            up_service.stop(venue, names)
         with venue.locked():
             _withdraw_keys(folder, names)
             kept = [one for one in folder.venue.gateways if one.name not in names]
@@ -107,7 +118,8 @@ def _remove_here(folder: DataFolder, names: list[str]) -> None:
         venue.reopen()
         up_metrics.keep(venue)
         up_service.update_units(venue)
-    print(f"removed {', '.join(names)}")
+    if names:
+        print(f"removed {', '.join(names)}")
 
 
 def _withdraw_keys(folder: DataFolder, names: list[str]) -> None:

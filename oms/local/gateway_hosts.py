@@ -85,6 +85,15 @@ def without_earlier_keys(cluster: ClusterFile) -> ClusterFile:
     return msgspec.structs.replace(cluster, keys=kept)
 
 
+def withdraw_shared_keys(folder: DataFolder, cluster: ClusterFile) -> ClusterFile:
+    """Remove the keys of a venue's last gateways, which no rotation would replace."""
+    names = str(keys.Role.GATEWAY), keys.Role.GATEWAY + FORMER
+    for name in names:
+        (folder.keys / keys.public_file(name)).unlink(missing_ok=True)
+    kept = [one for one in without_earlier_keys(cluster).keys if one.name not in names]
+    return msgspec.structs.replace(cluster, keys=kept)
+
+
 def moved(cluster: ClusterFile, gateways: Collection[str], host: str, port: int = 0) -> ClusterFile:
     """Return the cluster with these gateways on another host. Port 0 keeps their ports."""
     listed = [

@@ -226,6 +226,14 @@ class Host:
             )
         return known[name]
 
+    def check_listed(self, gateway: HostedGateway) -> None:
+        if gateway.name not in self.cluster.hosts:
+            raise self._refused(
+                f"{gateway.name} has been removed from the venue",
+                "cluster.toml no longer lists it",
+                "delete its service, its issued directory and its volume",
+            )
+
     def format_gateway(self, gateway: HostedGateway, listen: str | None) -> bool:
         """Write a gateway's settings. `listen`: the HOST:PORT on which it listens, if clients reach
         it at another one; kept until another one is given. Returns False for a gateway that had

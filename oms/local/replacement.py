@@ -246,10 +246,14 @@ def replace_in_site(
     """
     cluster = read_cluster(folder.path)
     known = [node.node_id for node in cluster.nodes]
+    out = folder.path.parent / new
+    running = [*responding, *(name for name, status in statuses.items() if status is not None)]
+    if _awaits_delivery(out, cluster, old, new, at):
+        _write_public_files(folder, cluster, new)
+        return _undelivered_folder(out, cluster, new, _check_voters(new, statuses), running)
     if old not in known:
         raise refused(f"the venue has no node {old!r}", f"specify one of {', '.join(known)}")
     check_new_name(new, [*known, *cluster.retired])
-    out = folder.path.parent / new
     is_begun = out.exists()
     if is_begun and not _is_made_for(out, cluster, old, new):
         raise refused(f"{out} already exists", "choose another name, or move that directory away")
@@ -264,16 +268,13 @@ def replace_in_site(
     if at is not None:
         after = msgspec.structs.replace(after, nodes=[_moved_to(one, at) for one in after.nodes])
     hosts = after.hosts
-    running = [*responding, *(name for name, status in statuses.items() if status is not None)]
     gateways = _gateways_lost_with(cluster, old, running, new_host=hosts[new])
     after = gateway_hosts.moved(after, gateways, hosts[new])
     if at is not None:
         check_places(after.nodes, after.gateways, what="no node was replaced", new=[new])
     after, own, elsewhere = gateway_hosts.keys_for(after, gateways, running)
     own[keys.secret_file(name)] = pair.secret
-    elsewhere = {keys.CLUSTER_KEY: hosts[voter]} | elsewhere
-    if any(one.name == keys.node_name(voter) + FORMER for one in after.keys):
-        elsewhere[keys.FORMER_CLUSTER_KEY] = hosts[voter]
+    elsewhere = _cluster_keys_of(after, voter) | elsewhere
     if is_begun:
         _update_folder(out, after, own)
     else:
@@ -281,11 +282,50 @@ def replace_in_site(
     place = next(node.address for node in after.nodes if node.node_id == new)
     enter(Replaced(old=old, key=pair.public.decode(), **msgspec.structs.asdict(place)))
     publish_cluster(after, out, folder.path)
-    # As a file, too: subscribers' folders have no cluster.toml.
-    write_whole(folder.keys / keys.public_file(keys.node_name(new)), pair.public)
-    gateway_hosts.update_public_files(folder, after)
+    _write_public_files(folder, after, new)
     has_new_key = gateway_hosts.SHARED_SECRET in own
     return NewFolder(out, hosts[new], [new, *gateways], elsewhere, has_new_key)
+
+
+def _write_public_files(folder: DataFolder, cluster: ClusterFile, new: str) -> None:
+    """Subscribers copy these files, because their directories have no `cluster.toml`."""
+    name = keys.node_name(new)
+    write_whole(folder.keys / keys.public_file(name), keys.KeyFolder(folder.keys).public(name))
+    gateway_hosts.update_public_files(folder, cluster)
+
+
+def _cluster_keys_of(cluster: ClusterFile, voter: str) -> dict[str, str]:
+    files = [keys.CLUSTER_KEY]
+    if any(one.name == keys.node_name(voter) + FORMER for one in cluster.keys):
+        files.append(keys.FORMER_CLUSTER_KEY)
+    return dict.fromkeys(files, cluster.hosts[voter])
+
+
+def _awaits_delivery(
+    out: Path, cluster: ClusterFile, old: str, new: str, at: Placed | None
+) -> bool:
+    """Whether this replacement is the venue's latest change, and its directory is still here."""
+    if cluster.retired[-1:] != [old]:
+        return False
+    if at is not None and any(_moved_to(one, at) != one for one in cluster.nodes):
+        return False
+    before = msgspec.structs.replace(cluster, retired=cluster.retired[:-1])
+    return _is_made_for(out, before, old, new) and read_cluster(out) == cluster
+
+
+def _undelivered_folder(
+    out: Path, cluster: ClusterFile, new: str, voter: str, running: Collection[str]
+) -> NewFolder:
+    """Describe the directory of a recorded replacement again, without changing any key."""
+    host, elsewhere = cluster.hosts[new], _cluster_keys_of(cluster, voter)
+    gateways = [one.name for one in cluster.gateways if one.host == host]
+    gateways = [name for name in gateways if name not in running]
+    holders = [one.host for one in cluster.gateways if one.host != host]
+    sources = [one for one in holders if one in cluster.hosts_of(running)]
+    has_key = (out / "keys" / gateway_hosts.SHARED_SECRET).exists()
+    if gateways and holders and not has_key:
+        elsewhere[gateway_hosts.SHARED_SECRET] = (sources or holders)[0]
+    return NewFolder(out, host, [new, *gateways], elsewhere, has_key and not sources)
 
 
 def _gateways_lost_with(

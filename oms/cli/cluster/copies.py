@@ -24,7 +24,6 @@ def copies(made: NewFolder) -> list[str]:
         *(f"scp {_there(host, f'/keys/{name}')} {new}/keys/{name}" for name, host in secrets),
         ssh(made.host, f"install -d -m 700 {FOLDER}"),
         f"scp -r {new}/* {_there(made.host, '/')}",
-        f"rm -r {new}",
     ]
 
 
@@ -34,11 +33,14 @@ def updates_by_host(operators: Path, cluster: ClusterFile) -> dict[str, list[str
 
 def update_of_host(operators: Path, cluster: ClusterFile, host: str) -> list[str]:
     """The commands that give a host the operator's `cluster.toml`."""
-    file = shlex.quote(str(operators / CLUSTER_FILE))
     return [
-        f"scp {file} {_there(host, f'/{CLUSTER_FILE}')}",
+        copy_of_cluster_file(operators, host),
         *settings_updates(cluster, host, cluster.names_on(host)),
     ]
+
+
+def copy_of_cluster_file(operators: Path, host: str) -> str:
+    return f"scp {shlex.quote(str(operators / CLUSTER_FILE))} {_there(host, f'/{CLUSTER_FILE}')}"
 
 
 def settings_updates(cluster: ClusterFile, host: str, names: Sequence[str]) -> list[str]:

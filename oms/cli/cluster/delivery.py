@@ -4,6 +4,7 @@ The commands for a host that does not respond are printed as comments, with a wa
 therefore completes while other hosts are still down.
 """
 
+import shlex
 from collections.abc import Collection, Sequence
 from pathlib import Path
 
@@ -24,11 +25,14 @@ def responding_processes(cluster: ClusterFile) -> list[str]:
 
 
 def print_by_host(
-    commands: dict[str, list[str]], reachable: Collection[str], first: Sequence[str] = ()
+    commands: dict[str, list[str]],
+    reachable: Collection[str],
+    first: Sequence[str] = (),
+    last: Sequence[str] = (),
 ) -> None:
-    """Print the commands of `first`, and then those of each host."""
+    """Print the commands of `first`, those of each host, and those of `last`."""
     now = [line for host, lines in commands.items() if host in reachable for line in lines]
-    script.print_commands([*first, *now])
+    script.print_commands([*first, *now, *last])
     for host, lines in commands.items():
         if host not in reachable:
             say(f"warning: no process on {host} responds, so the script does not update that host")
@@ -42,8 +46,14 @@ def print_new_folder(operators: Path, made: NewFolder, responding: Collection[st
     del others[made.host]
     existing = [name for name in cluster.names_on(made.host) if name not in made.processes]
     running = [name for name in existing if name in responding]
-    own = [*copies.copies(made), *copies.settings_updates(cluster, made.host, running)]
-    print_by_host(others, cluster.hosts_of(responding), own)
+    own = [
+        *copies.copies(made),
+        copies.copy_of_cluster_file(operators, made.host),  # Another repair may have changed it.
+        *copies.settings_updates(cluster, made.host, running),
+    ]
+    # The directory is deleted last, so that a script that has failed can be repeated.
+    removal = f"rm -r {shlex.quote(str(made.path))}"
+    print_by_host(others, cluster.hosts_of(responding), own, [removal])
     steps = [*copies.format_commands(cluster, made.processes), "install-systemd --now"]
     script.print_for_later(
         f"then run on {made.host}, as root:",
@@ -53,3 +63,10 @@ def print_new_folder(operators: Path, made: NewFolder, responding: Collection[st
         say("no responding host has the gateways' key, so a new key was created")
         if any(one.name.startswith(keys.EARLIER_GATEWAY) for one in cluster.keys):
             say("the earlier key stays valid; run `oms cluster keys` when the venue is healthy")
+
+
+def warn_of_shared_key(gateways: Sequence[str]) -> None:
+    say(
+        f"warning: the key of {', '.join(gateways)} stays valid, because other gateways share it;"
+        " to revoke the old host's copy, run `oms cluster keys` when the venue is healthy"
+    )

@@ -43,6 +43,8 @@ def replace_gateways(folder: DataFolder, names: list[str], at: str | None) -> No
     made = gateway_hosts.issue(folder, cluster, names, responding)
     script.comment(f"{', '.join(names)} will run on {made.host}")
     delivery.print_new_folder(folder.path, made, responding)
+    if not made.has_new_gateway_key:
+        delivery.warn_of_shared_key(names)
 
 
 def _rejected(why: str, do: str) -> CommandRejected:

@@ -8,7 +8,9 @@ import sys
 import pytest
 
 from oms.cli import host_work
+from oms.cli.cluster import delivery
 from oms.datadir.cluster_file import read_cluster
+from oms.datadir.cluster_revision import read_revision
 from oms.datadir.folder import RESIZING_FILE, load_node, open_folder, to_toml
 from oms.local import issued, new_keys
 from oms.local.replacement import replace_in_site
@@ -154,3 +156,24 @@ def test_only_the_processes_own_group_may_read_a_secret(site, monkeypatch):
 def test_services_are_not_started_for_another_root(site):
     output = oms("install-systemd", "--now", "--print", "--data", site / "operator", code=2)
     assert "cannot be used with --print" in output
+
+
+@pytest.mark.parametrize("newline", ["\n", "\r\n"])
+@pytest.mark.parametrize("prefix", ["\ufeff", "# Our venue\n\n", "  "])
+def test_an_edited_file_keeps_its_revision(site, data, prefix, newline):
+    start(site / "n1", data)
+    edited = to_toml(read_cluster(data)).replace("10.0.1.12", "10.0.1.99")
+    text = f"{prefix}# revision {read_revision(data) + 1}\n{edited}"
+    (site / "n1/cluster.toml").write_text(text, encoding="utf-8", newline=newline)
+    start(site / "n1", data)
+    assert read_cluster(data).hosts["n2"] == "10.0.1.99"
+
+
+def test_a_removed_gateway_does_not_start_again(site, data, monkeypatch):
+    monkeypatch.setattr(delivery, "responding_processes", lambda _: [])
+    outdated = shutil.copytree(site / "g1", site / "outdated")
+    oms("gateway", "run", "g1", "--from", outdated, "--data", data)
+    assert "stays valid" in oms("gateway", "remove", "g1", "--data", site / "operator")
+    shutil.copy(site / "operator/cluster.toml", site / "g1")
+    for source in (site / "g1", outdated):
+        assert "removed" in oms("gateway", "run", "g1", "--from", source, "--data", data, code=1)

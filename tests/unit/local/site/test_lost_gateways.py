@@ -2,11 +2,13 @@
 
 import shutil
 import socket
+import subprocess
 
 import pytest
 
 from oms.cli.cluster import certificates, delivery
 from oms.datadir.cluster_file import read_cluster
+from oms.datadir.cluster_revision import read_revision
 from oms.datadir.folder import open_folder
 from oms.local import site as site_module
 from oms.local.replacement import replace_in_site
@@ -154,3 +156,48 @@ def test_a_hung_gateway_does_not_pass_the_certificate_check(tmp_path, monkeypatc
         make(tmp_path / "site", gateways=(f"g1=127.0.0.1:{hung.getsockname()[1]}",))
         found = certificates.certificate_complaints(open_folder(tmp_path / "site/operator"))
     assert "does not respond" in found["g1"]
+
+
+@pytest.mark.parametrize("command", ["cluster replace host5", "gateway remove g1"])
+def test_a_script_that_failed_at_one_host_can_be_repeated(deploy, command):
+    hosts = deploy("g1=host1", "g2=host5")
+    oms("gateway", "format", "g1", "--data", hosts.root / "host1")
+    hosts.lose("host5")
+    output = hosts.operate(*command.split())
+    away = (hosts.root / "host3").rename(hosts.root / "away")
+    with pytest.raises(subprocess.CalledProcessError):
+        hosts.run_printed(output)
+    away.rename(hosts.root / "host3")
+    hosts.run_printed(output)
+    assert read_revision(hosts.root / "host3") == read_revision(hosts.operator)
+
+
+def test_a_script_that_runs_late_delivers_the_current_file(deploy):
+    hosts = deploy("g1=host4", "h1=host5")
+    hosts.lose("host4", "host5")
+    output = hosts.operate("cluster", "replace", "host4")
+    hosts.repair("gateway remove h1")
+    hosts.run_printed(output)
+    assert read_cluster(hosts.root / "host4") == read_cluster(hosts.operator)
+
+
+def test_the_key_of_the_last_gateway_is_withdrawn(deploy):
+    hosts = deploy("g1=host4")
+    key = hosts.key("host4")
+    hosts.lose("host4")
+    hosts.repair("gateway remove g1")
+    assert not hosts.admits(key)
+
+
+@pytest.mark.parametrize("gateways", [("h1=host1",), ("h1=host1", "g1=host2"), ("g1=host2",)])
+def test_a_recorded_replacement_can_be_repeated_for_its_script(deploy, gateways):
+    hosts = deploy(*gateways)
+    hosts.lose("host1")
+
+    def replace(**lost):
+        statuses = standing(n2=False, n3=False, **lost)
+        made = replace_in_site(open_folder(hosts.operator), "n1", "n4", None, statuses, accepted)
+        secrets = {path.name: path.read_bytes() for path in made.path.glob("keys/*")}
+        return made, secrets, read_cluster(hosts.operator)
+
+    assert replace(n1=None) == replace(n4=None)
