@@ -54,6 +54,12 @@ class GatewayList:
         gateway_ids = [one.gateway_id for one in self._connected(now_ns)]
         self._distrusted_until_ns = dict.fromkeys(gateway_ids, now_ns + DISTRUST_NS)
 
+    def trust_pushing(self, now_ns: int) -> None:
+        """End the distrust of the gateways whose pushes reach this leader again."""
+        for gateway_id in list(self._distrusted_until_ns):
+            if not self._leases.is_silent(gateway_id, now_ns):
+                del self._distrusted_until_ns[gateway_id]
+
     def _connected(self, now_ns: int) -> list[AnnounceGateway]:
         return [
             one

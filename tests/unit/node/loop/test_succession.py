@@ -89,3 +89,12 @@ def test_a_node_that_received_no_pushes_does_not_invite_leadership_back(leading)
 def test_a_faster_disk_is_no_reason_to_leave_the_gateways(leading, handovers, count, expected):
     run(leading, 5, pushes=True, announces=gateway(), sync_ns=10**8, order_gateways=count)
     assert handovers == expected
+
+
+def test_a_gateway_counts_again_once_its_pushes_arrive(leading, handovers):
+    run(leading, 6, announces=gateway())
+    run(leading, 5, pushes=True, announces=gateway(), sync_ns=10**8, order_gateways=0)
+    assert handovers == ["n2"]  # The slow disk has not caused a second one.
+    leading.log.role = "follower"
+    run(leading, 1, announces=gateway())
+    assert leading.statuses()[-1].order_gateways == 1
