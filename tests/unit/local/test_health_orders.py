@@ -1,11 +1,13 @@
 """The result is `not accepting` whenever no order can be accepted, and silence passes no check."""
 
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from msgspec.structs import replace
 
-from oms.cli.cluster import probes
+from oms.admin.requests import NoAnswer, RequestRefused
+from oms.cli.cluster import health, probes
 from oms.local.health import ENDED, Verdict, is_any_node_accepting, judge
 from oms.messages.link import AnnounceGateway, Gateways, GetStatus, LostEntries, Status
 
@@ -99,3 +101,31 @@ def test_stopped_gateways(stopped, is_majority_enough, verdict):
         is_majority_enough=is_majority_enough,
     )
     assert found.verdict is verdict
+
+
+@pytest.mark.parametrize(
+    ("error", "reasons"),
+    [(NoAnswer, ["n1: did not report its digest in time"]), (RequestRefused, [])],
+)
+def test_a_digest_may_be_forgotten_but_must_not_go_unanswered(error, reasons):
+    statuses = cluster(applied_index=1)
+    requests = Mock(ask_all=Mock(return_value={"n1": None}), ask=Mock(side_effect=error))
+    report = probes.probe_digests(requests, statuses, 0)
+    assert judge(statuses, report.digests, compared_at=0, probed=report.findings).reasons == reasons
+
+
+@pytest.mark.parametrize(
+    "change", [{"unreachable": ("n2", "n3")}, {"may_lead": False}, {"room": "reserve"}]
+)
+@pytest.mark.parametrize("is_repaired", [False, True])
+def test_the_result_follows_a_change_of_the_leader_during_the_probes(
+    monkeypatch, change, is_repaired
+):
+    states = [cluster() | {"n3": None}, cluster(**change) | {"n3": None}]
+    if is_repaired:
+        states.reverse()
+    looks = [judge(statuses, {}, compared_at=0) for statuses in states]
+    monkeypatch.setattr(health, "_look_once", Mock(side_effect=looks))
+    requests = Mock(ask_all=Mock(return_value={"n1": states[1]["n1"]}))
+    found = health.look(Mock(), requests, health.Criteria(lag_max=0))
+    assert found.verdict is (Verdict.DEGRADED if is_repaired else Verdict.NOT_ACCEPTING)
