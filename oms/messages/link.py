@@ -221,6 +221,7 @@ class AnnounceGateway(msgspec.Struct, frozen=True, array_like=True, gc=False, ta
     rules_known: int  # the highest rule version that its release supports
     is_connected: bool = True  # It also has its connections for this node's commands and events.
     takes_orders: bool = True  # A market data gateway sends False, except up to release 0.36.0.
+    key_name: str = ""  # The node names the sender's key here, except up to release 0.36.0.
 
 
 class GetGateways(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=21):

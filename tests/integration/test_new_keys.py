@@ -246,6 +246,20 @@ def check_restart_and_rules(machines):
     machines.wait_healthy()
 
 
+def check_gateway_with_former_key(machines, former):
+    """The rotation cannot end while a healthy gateway lacks its new secret."""
+    path = machines.site / "n2/keys/gateway.secret"
+    new = path.read_bytes()
+    shutil.copy(former, path)
+    machines.start("g2")
+    machines.wait_healthy()
+    refusal = oms("cluster", "keys", "--end", *machines.operator, code=1)
+    assert "no connection from g2 with the new key" in refusal
+    path.write_bytes(new)
+    machines.start("g2")
+    machines.wait_healthy()
+
+
 def test_the_keys_of_several_machines_are_changed_while_clients_trade(tmp_path):
     """By the operator's manual, line by line."""
     config = Path(__file__).resolve().parents[2] / "config/dev.toml"
@@ -272,6 +286,8 @@ def test_the_keys_of_several_machines_are_changed_while_clients_trade(tmp_path):
             for name in re.search("one at a time: (.+)", said)[1].split(", "):
                 machines.start(name)
                 machines.wait_healthy()
+            if not words:
+                check_gateway_with_former_key(machines, tmp_path / "before/keys/gateway.secret")
         check_orders(trader, machines.doors, "NORTHWIND", "NORA")
         with LocalVenue.open(machines.site / "operator") as venue:
             check_former_keys(venue, tmp_path / "before")

@@ -14,7 +14,7 @@ VALID_NS = 6_000_000_000
 
 
 def announcement(gateway_id: int) -> link.AnnounceGateway:
-    return link.AnnounceGateway(gateway_id, f"g{gateway_id}", "1.2.3", 12)
+    return link.AnnounceGateway(gateway_id, f"g{gateway_id}", "1.2.3", 12, key_name="gateway")
 
 
 def test_the_leader_counts_a_gateway_without_an_announcement(leader: OneReplica) -> None:

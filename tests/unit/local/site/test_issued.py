@@ -80,6 +80,7 @@ def test_an_outdated_directory_does_not_undo_a_replacement(site, data):
 
 def test_no_earlier_stage_undoes_a_change_of_keys(site, data, monkeypatch):
     monkeypatch.setattr(new_keys, "_check_nodes", lambda *_: None)
+    monkeypatch.setattr(new_keys, "_check_gateways", lambda *_: [])
     source, operator, stages = site / "n1", open_folder(site / "operator"), []
 
     def issue():

@@ -11,8 +11,10 @@ from oms.datadir.cluster_file import read_cluster
 from oms.datadir.cluster_revision import read_revision
 from oms.datadir.folder import open_folder
 from oms.local import site as site_module
+from oms.local.new_keys import judge_gateways
 from oms.local.replacement import replace_in_site
 from oms.local.site import allow_administration, parse
+from oms.messages.link import AnnounceGateway, Gateways
 from oms.transport import keys
 from tests.hosts.loopback_site import Site, oms
 from tests.support.oms_command import oms_here
@@ -201,3 +203,15 @@ def test_a_recorded_replacement_can_be_repeated_for_its_script(deploy, gateways)
         return made, secrets, read_cluster(hosts.operator)
 
     assert replace(n1=None) == replace(n4=None)
+
+
+def test_a_rotation_waits_for_silent_gateways_and_for_former_keys(deploy):
+    hosts = deploy("g1=host4", "g2=host5", "g3=host6", "g4=host7")
+
+    def announced(**used):
+        listed = [AnnounceGateway(1, name, "", 0, key_name=key) for name, key in used.items()]
+        return Gateways(listed, 0)
+
+    of_earlier_release = announced(g1="", g2="", g4="")
+    answers = [announced(g1="gateway", g2="gateway-former"), of_earlier_release, None]
+    assert judge_gateways(read_cluster(hosts.operator), answers) == (["g2", "g3"], ["g4"])
