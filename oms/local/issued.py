@@ -17,14 +17,13 @@ import zmq
 
 from oms.config.fix import FILE_NAME as FIX_FILE
 from oms.datadir.cluster_file import ClusterFile, read_cluster
-from oms.datadir.cluster_revision import read_revision
 from oms.datadir.folder import is_formatted, refuse_content, sync_folder, write_whole
 from oms.errors import InvalidConfiguration, StorageError
 from oms.local import api_secrets, restored
 from oms.local.gateway_files import SCHEDULE_FILES
 from oms.local.new_venue import GENESIS
 from oms.transport import keys
-from oms.transport.published_keys import CLUSTER_FILE, FORMER
+from oms.transport.published_keys import CLUSTER_FILE, FORMER, read_revision
 
 READ: Final = "docs/reference/issued-directories.md"
 # The last revision that was copied. An earlier release removes the revision from `cluster.toml`.

@@ -10,7 +10,7 @@ from collections.abc import Collection
 from enum import Enum, auto
 from typing import NamedTuple
 
-from oms.replication.raft_messages import PeerState
+from oms.replication.raft_messages import NO_KEYS, KeyList, PeerState
 from oms.replication.raft_session import members_hash
 
 
@@ -31,10 +31,12 @@ class _Answer(NamedTuple):
 class Admission:
     """The answers that one process has received. Each link has at most one open question."""
 
-    def __init__(self, node_id: str, first_term: int) -> None:
+    def __init__(self, node_id: str, first_term: int, key_list: KeyList = NO_KEYS) -> None:
         """`first_term` is the term in which the node was formatted, restored or added."""
         self._node_id = node_id
         self._first_term = first_term
+        self._key_list = key_list
+        self.has_withdrawn_keys = False  # Their holders may be connected, so the process must end.
         self.highest_term = first_term
         self._heard = {node_id}
         self._heard_when_asked: dict[str, frozenset[str]] = {}
@@ -53,6 +55,9 @@ class Admission:
         if heard is None:
             return
         self._heard.add(peer)
+        own, other = self._key_list, state.key_list
+        if other.revision > own.revision and not set(own.keys) <= set(other.keys):
+            self.has_withdrawn_keys = True
         self.highest_term = max(self.highest_term, state.term)
         self._answers[peer] = _Answer(state, frozenset(state.connected) - heard)
 
@@ -69,6 +74,8 @@ class Admission:
             has_begun: Whether this node has stored that the venue is not new.
             may_hurry: Whether a new venue may be founded without an answer from every member.
         """
+        if self.has_withdrawn_keys:
+            return Decision.WAIT
         majority = len(members) // 2 + 1
         if has_begun:
             return Decision.JOIN if len(self._witnesses(members)) >= majority else Decision.WAIT

@@ -43,6 +43,7 @@ class LogStatus(msgspec.Struct, frozen=True):
     lost_entries: tuple[LostEntries, ...] = ()  # What this leader's followers have lost.
     has_lost_entries: bool = False  # This log is fenced, and its owner must close it at once.
     needs_admission: bool = False  # The node neither votes nor acknowledges. It is also joining.
+    has_withdrawn_keys: bool = False  # The node is not admitted, and its owner must stop it.
     awaited: tuple[str, ...] = ()  # The members for which its admission waits.
     of_other_history: tuple[str, ...] = ()  # The members whose logs began separately from this one.
 

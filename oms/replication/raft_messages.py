@@ -159,6 +159,16 @@ class AskState(_Message, frozen=True, tag=13):
     """A node that is not admitted requests a `PeerState`."""
 
 
+class KeyList(msgspec.Struct, frozen=True, array_like=True):
+    """The revision of a host's `cluster.toml`, and its public keys except those of nodes."""
+
+    revision: int
+    keys: list[bytes]
+
+
+NO_KEYS: Final = KeyList(0, [])
+
+
 class PeerState(_Message, frozen=True, tag=14):
     """The sender's state when it received `AskState`."""
 
@@ -166,6 +176,7 @@ class PeerState(_Message, frozen=True, tag=14):
     is_joining: bool
     votes_in: bytes  # The hash of its member list. Empty without a vote, or during a replacement.
     connected: list[str]  # The nodes with which it has a link or an unfinished handshake.
+    key_list: KeyList = NO_KEYS
 
 
 Message = (

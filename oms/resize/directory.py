@@ -19,7 +19,7 @@ from oms.backup.node_restore import copy_node
 from oms.config import NodeSettings, load
 from oms.datadir import reserved_cores
 from oms.datadir.cluster_file import read_cluster
-from oms.datadir.cluster_revision import publish_cluster, read_revision, write_cluster
+from oms.datadir.cluster_revision import publish_cluster, write_cluster
 from oms.datadir.folder import (
     RESIZING_FILE,
     VENUE_FILE,
@@ -41,6 +41,7 @@ from oms.resize.files import NEW_NODES, Progress, check_stopped, read_json, writ
 from oms.resize.plan import Action, Decision, Report, Resize, Step, rejected
 from oms.resize.reports import report_of
 from oms.transport import keys
+from oms.transport.published_keys import read_revision
 
 SEALED: Final = "node.toml.resizing"
 RETIRED: Final = "node.toml.retired"

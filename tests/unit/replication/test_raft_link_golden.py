@@ -17,6 +17,7 @@ from oms.replication.raft_messages import (
     InstallReply,
     InstallSnapshot,
     Introduction,
+    KeyList,
     Lineage,
     Message,
     PeerState,
@@ -50,7 +51,7 @@ MESSAGES: dict[str, Message] = {
     "what is current": Current(9),
     "introduction": Introduction(True, True, Lineage({"n1": bytes(range(8))})),
     "ask state": AskState(),
-    "state": PeerState(7, False, bytes(range(16)), ["n1", "n3"]),
+    "state": PeerState(7, False, bytes(range(16)), ["n1", "n3"], KeyList(5, [b"k"])),
 }
 MEMBERS = frozenset({"n1", "n2", "n3"})
 

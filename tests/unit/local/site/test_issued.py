@@ -10,11 +10,11 @@ import pytest
 from oms.cli import host_work
 from oms.cli.cluster import delivery
 from oms.datadir.cluster_file import read_cluster
-from oms.datadir.cluster_revision import read_revision
 from oms.datadir.folder import RESIZING_FILE, load_node, open_folder, to_toml
 from oms.local import issued, new_keys
 from oms.local.replacement import replace_in_site
 from oms.service import main as service
+from oms.transport.published_keys import read_revision
 from tests.support.oms_command import oms_here
 from tests.unit.local.site.folders import make
 from tests.unit.local.site.test_replacing import accepted, standing

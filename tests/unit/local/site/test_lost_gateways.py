@@ -8,7 +8,6 @@ import pytest
 
 from oms.cli.cluster import certificates, delivery
 from oms.datadir.cluster_file import read_cluster
-from oms.datadir.cluster_revision import read_revision
 from oms.datadir.folder import open_folder
 from oms.local import site as site_module
 from oms.local.new_keys import judge_gateways
@@ -16,6 +15,7 @@ from oms.local.replacement import replace_in_site
 from oms.local.site import allow_administration, parse
 from oms.messages.link import AnnounceGateway, Gateways
 from oms.transport import keys
+from oms.transport.published_keys import read_revision
 from tests.hosts.loopback_site import Site, oms
 from tests.support.oms_command import oms_here
 from tests.unit.local.site.folders import host_key, make
