@@ -20,7 +20,14 @@ from oms.replication import snapshot_file
 from oms.replication.journal_archive import make_folder
 from oms.replication.packed_file import PACKED, pack_in_steps
 from oms.replication.segment_maker import sync_folder
-from oms.replication.stored_log import FIRST_COMMANDS, Files, LocalFiles, StoredLog, days_of
+from oms.replication.stored_log import (
+    FIRST_COMMANDS,
+    Files,
+    LocalFiles,
+    Position,
+    StoredLog,
+    days_of,
+)
 from oms.runtime import system
 
 FREE_BYTES_MIN: Final = 8 * JOURNAL_SEGMENT_BYTES  # This space is left for the node's journal.
@@ -41,10 +48,12 @@ def fill_entries(node: Path, source: Files, from_day: str = "") -> list[Path]:
 
 
 def _fill_gaps(node: Path, source: Files, from_day: str) -> list[Path]:
-    gaps = StoredLog(LocalFiles(node)).gaps
+    own = StoredLog(LocalFiles(node))
+    gaps = own.gaps
     if not gaps:
         return []
-    log, written = StoredLog(source), []
+    base_term = next(one.term_before for one in own.extents if one.first > own.base_index)
+    log, written = StoredLog(source, gaps[0][0], Position(own.base_index, base_term)), []
     newest_day = max([*days_of(source), *days_of(LocalFiles(node))], default="0" * 8)
     for order in skips_of(source).values():
         if any(order.log_index in gap for gap in gaps):

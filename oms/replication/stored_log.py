@@ -42,6 +42,13 @@ class JournalEntry:
     offset: int
 
 
+class Position(NamedTuple):
+    """Identifies an entry, and by Raft's log matching property all entries before it."""
+
+    log_index: int
+    term: int
+
+
 class Files(Protocol):
     """A node's files, named relative to its directory. All methods raise OSError."""
 
@@ -51,8 +58,11 @@ class Files(Protocol):
     def header(self, name: str) -> bytes:
         """Return the uncompressed header of a segment."""
 
-    def read(self, name: str) -> bytes:
-        """Return the uncompressed content of a file."""
+    def read(self, name: str, until: Position | None = None, /) -> bytes:
+        """Return a file's uncompressed content. Records after the entry `until` may be missing."""
+
+    def tail(self, name: str, since: int, after: fmt.SegmentHeader, /) -> bytes | None:
+        """Return a shortened segment that has the entries from `since` on, if that saves work."""
 
 
 class Extent(NamedTuple):
@@ -78,12 +88,18 @@ class StoredLog:
         base_index: The log is complete from the entry after this index to `last_index`.
     """
 
-    def __init__(self, files: Files) -> None:
+    def __init__(self, files: Files, since: int = 0, until: Position | None = None) -> None:
+        """`since` and `until` limit what is read. The result is valid only between the two.
+
+        The entry `until` must be committed, so that no later record can truncate it.
+        """
         self._files = files
+        self._until = until
+        self._tails: dict[str, bytes] = {}
         self._headers: dict[str, fmt.SegmentHeader] = {}
         self._loaded: tuple[str, bytes, dict[int, fmt.Record]] = "", b"", {}
         segments, excerpts = _list(files)
-        own = self._own_extents(segments)
+        own = self._own_extents(segments, since)
         if not own:
             raise SegmentDamaged(f"{files}/journal has no segment")
         self.extents = self._joined(own[-1], [*excerpts, *own[:-1]])
@@ -127,29 +143,64 @@ class StoredLog:
             raise SegmentDamaged(f"{self._files}/{extent.name} is damaged, or has changed")
         return data[: record.offset + record_bytes(record.length)]
 
-    def _own_extents(self, segments: dict[int, str]) -> list[Extent]:
+    def _own_extents(self, segments: dict[int, str], since: int) -> list[Extent]:
         headers = {
             number: self._header(name, self._files.header(name))
             for number, name in sorted(segments.items())
         }
+        # No segment has a surviving entry at or after the first index of a later segment.
+        starts = (number for number, one in headers.items() if one and one.first_index <= since)
+        start = max(starts, default=0)
+        oldest, after = headers.get(start), headers.get(start + 1)
+        if oldest and after and self._until is None:  # An excerpt needs its segment's start.
+            headers[start] = self._shorten(segments[start], oldest, since, after)
         extents: list[Extent] = []
         for number, header in headers.items():
+            if number < start:
+                continue
             if header is None:  # The node has prepared this segment, but has not used it yet.
                 continue
             first, term, after = header.first_index, header.term_before, headers.get(number + 1)
             extents.append(Extent(segments[number], first, first - 1, term, term))
+            if self._reaches_until(extents[-1]):
+                break
             if after and _has_only_entries(header, after):
                 last = after.first_index - 1
                 extents[-1] = extents[-1]._replace(last=last, last_term=after.term_before)
             else:
                 self._scan(segments[number], header, extents)
+            if self._reaches_until(extents[-1]):
+                break
         return extents
+
+    def _shorten(
+        self, name: str, header: fmt.SegmentHeader, since: int, after: fmt.SegmentHeader
+    ) -> fmt.SegmentHeader | None:
+        """Use only a segment's end, unless nearly all of it is needed. Return the header to use."""
+        if 8 * (since - header.first_index) < after.first_index - header.first_index:
+            return header
+        if (tail := self._files.tail(name, since, after)) is None:
+            return header
+        self._tails[name] = tail
+        del self._headers[name]
+        return self._header(name, tail)
+
+    def _read(self, name: str) -> bytes:
+        return self._tails.get(name) or self._files.read(name, self._until)
+
+    def _reaches_until(self, extent: Extent) -> bool:
+        until = self._until
+        return (
+            until is not None and extent.last >= until.log_index and extent.last_term == until.term
+        )
 
     def _scan(self, name: str, header: fmt.SegmentHeader, extents: list[Extent]) -> None:
         """Apply a segment's entries, truncations and base records to `extents`."""
-        data = self._files.read(name)
+        data = self._read(name)
         self._header(name, data)
         for record in records(data, header):
+            if self._reaches_until(extents[-1]):
+                return
             index, term, newest = record.log_index, record.term, extents[-1]
             if record.kind == KIND_ENTRY:
                 extents[-1] = Extent(name, newest.first, index, newest.term_before, term)
@@ -181,7 +232,7 @@ class StoredLog:
 
     def _record(self, name: str, index: int) -> tuple[bytes, fmt.Record]:
         if self._loaded[0] != name:
-            data = self._files.read(name)
+            data = self._read(name)
             header = self._header(name, data)
             found = () if header is None else records(data, header)
             by_index = {one.log_index: one for one in found if one.kind == KIND_ENTRY}
@@ -259,8 +310,11 @@ class LocalFiles:
     def header(self, name: str) -> bytes:
         return read_header(self._find(name))
 
-    def read(self, name: str) -> bytes:
+    def read(self, name: str, _until: Position | None = None, /) -> bytes:
         return read_file(self._find(name))
+
+    def tail(self, _name: str, _since: int, _after: fmt.SegmentHeader, /) -> bytes | None:
+        return None
 
     def _find(self, name: str) -> Path:
         """A running node may have archived or compressed a segment since it was listed."""

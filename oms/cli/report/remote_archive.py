@@ -29,17 +29,20 @@ class Stretch(NamedTuple):
 def find_entries(
     requests: NodeRequests, nodes: Sequence[Status], wanted: range, cluster_id: int
 ) -> Stretch:
-    """Find the first node that has the start of `wanted`. Raises: LogGapError, OSError."""
+    """Find the first node that has the start of `wanted`. Raises: LogGapError, OSError.
+
+    The stretch continues beyond `wanted`, because the journal is fetched to index the archive.
+    """
     gap_ends, failures = [], []
     for node in nodes:
         files = RemoteFiles(requests, node.node_id)
         try:
-            log = StoredLog(files)
+            log = StoredLog(files, wanted[0])
         except OSError as error:
             failures.append(str(error))
             continue
         gap = next((gap for gap in log.gaps if gap[-1] >= wanted[0]), None)
-        last = min(wanted[-1], node.applied_index, gap[0] - 1 if gap else log.last_index)
+        last = min(node.applied_index, gap[0] - 1 if gap else log.last_index)
         if last >= wanted[0]:
             return Stretch(_entries(files, log, wanted[0], last), last)
         if gap and wanted[0] in gap and not node.is_fetching_archive:

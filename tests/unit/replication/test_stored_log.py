@@ -8,14 +8,15 @@ from types import SimpleNamespace
 
 import pytest
 
+from oms.backup import remote_files
 from oms.backup.filling import fill_entries
-from oms.backup.remote_files import RemoteFiles
+from oms.backup.remote_files import RemoteFiles, committed_entries
 from oms.messages import link
 from oms.node import stored_files
 from oms.replication.errors import JournalDamagedError
 from oms.replication.journal import DiskJournal
 from oms.replication.journal_reader import JournalReader
-from oms.replication.stored_log import OWN_TYPE, LocalFiles, StoredLog
+from oms.replication.stored_log import OWN_TYPE, LocalFiles, Position, StoredLog
 from tests.support.journals import flip
 from tests.support.seeds import seed_of_this_run
 
@@ -112,6 +113,20 @@ def test_only_the_files_with_history_are_served(tmp_path, name):
 def remote(node):
     requests = SimpleNamespace(ask=lambda _name, request, *_: stored_files.answer(node, request))
     return RemoteFiles(requests, node.name)
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_partial_transfer_returns_no_truncated_entry(tmp_path, monkeypatch, seed):
+    monkeypatch.setattr(remote_files, "PAUSE_S", 0)
+    monkeypatch.setattr(remote_files, "JOURNAL_SEGMENT_BYTES", 1 << 14)
+    for module in (remote_files, stored_files):
+        monkeypatch.setattr(module, "PIECE_BYTES", 1 << 12)
+    node = write_node(tmp_path / "n1", Random(seed))
+    expected = [(index, batch) for index, _, batch in COMMITTED]
+    for index, term, _ in COMMITTED[seed::3]:
+        assert list(committed_entries(remote(node), index, LAST)) == expected[index - 1 :]
+        log = StoredLog(remote(node), until=Position(index, term))
+        assert [(one.log_index, one.batch) for one in log.entries(1, index)] == expected[:index]
 
 
 def test_a_segment_that_was_completed_after_its_transfer_leaves_no_gap(tmp_path):
