@@ -112,6 +112,7 @@ class Appender:
         self._folder = kept.content(backup) / FOLLOWED
         self._hash = check_entries(backup, kept, end)
         self.end = end
+        self._size, self._last_entry_ns = end.size, end.last_entry_ns  # With uncommitted entries.
         self._changed_ns = 0  # The change time of the entries after the last write or check.
         make_folder(self._folder)
         self._fd = os.open(self._folder / ENTRIES, os.O_WRONLY | os.O_CREAT, 0o600)
@@ -143,27 +144,32 @@ class Appender:
             )
         if read_end(self._backup, self._kept) != self.end.with_checksum():
             raise damaged(self._backup, f"{FOLLOWED}/{END} was replaced")
-        if (opened.st_size, opened.st_ctime_ns) != (self.end.size, self._changed_ns):
+        if (opened.st_size, opened.st_ctime_ns) != (self._size, self._changed_ns):
             check_entries(self._backup, self._kept, self.end)
             self._changed_ns = opened.st_ctime_ns
 
-    def append(self, entries: Sequence[Entry], log_index: int, digest: str) -> None:
-        """Make the entries durable. The log has `digest` at `log_index`. Raises: OSError."""
+    def write(self, entries: Sequence[Entry]) -> None:
+        """Add entries to the file. They belong to the backup after `commit`. Raises: OSError."""
         self.check()
         data = b"".join(_HEAD.pack(one.log_index, len(one.batch)) + one.batch for one in entries)
         written = 0
         while written < len(data):
-            written += os.pwrite(self._fd, data[written:], self.end.size + written)
-        system.sync_data(self._fd)
+            written += os.pwrite(self._fd, data[written:], self._size + written)
+        self._size += len(data)
+        self._changed_ns = os.fstat(self._fd).st_ctime_ns
         self._hash.update(data)
-        batches = [one.batch for one in entries if one.batch]
-        last_entry_ns = time_of_batch(batches[-1]) if batches else self.end.last_entry_ns
+        if batches := [one.batch for one in entries if one.batch]:
+            self._last_entry_ns = time_of_batch(batches[-1])
+
+    def commit(self, log_index: int, digest: str) -> None:
+        """Make the entries durable. The log has `digest` at `log_index`. Raises: OSError."""
+        system.sync_data(self._fd)
         end = End(
             log_index,
             digest,
-            max(self.end.timestamp_ns, last_entry_ns),
-            last_entry_ns,
-            self.end.size + len(data),
+            max(self.end.timestamp_ns, self._last_entry_ns),
+            self._last_entry_ns,
+            self._size,
             self._hash.hexdigest(),
         )
         self._write_end(end)

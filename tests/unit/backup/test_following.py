@@ -42,6 +42,7 @@ class Nodes:
     """n1 leads. Each node has applied the log up to `applied`, and has it from `first` on."""
 
     node_ids = ("n1", "n2")
+    foreign = ()
 
     def __init__(self, stopped):
         self.archives, self.replaced = {}, None
@@ -67,6 +68,7 @@ class Nodes:
             return SimpleNamespace(
                 node_id=name,
                 replaced=self.replaced,
+                of_other_history=self.foreign,
                 accepting=name == self.leader,
                 applied_index=applied,
                 digest=self.digests[applied],

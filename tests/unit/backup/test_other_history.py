@@ -48,3 +48,12 @@ def test_a_page_is_stored_before_the_digest_is_reached(stopped, out):
     stopped.back_up(out, stopped.middle_index)
     follow(out, FailingNodes(stopped))
     assert stopped.middle_index < verify(out, no_progress).end.log_index < stopped.last_index
+
+
+def test_a_node_that_differs_from_the_leader_is_not_a_source(stopped, out, tmp_path):
+    stopped.back_up(out, stopped.middle_index)
+    nodes = Nodes(stopped)
+    nodes.foreign = ("n2",)
+    follow(out, nodes)
+    assert set(nodes.served) == {"n1"}
+    assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
