@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from oms.datadir.last_words import Ending
-from oms.datadir.processes import TIMETABLE
+from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.local.health_admission import TWO_HISTORIES, admission_findings, history_findings
 from oms.local.health_clocks import clock_findings, log_findings
 from oms.local.health_finding import Finding
@@ -235,22 +235,44 @@ def advice(
     return "wait with `oms cluster health --exit-when-healthy`"
 
 
-def advice_from_afar(found: Health) -> str:
-    """The same on another machine, where a silent node may have ended or be out of reach."""
+def advice_from_afar(found: Health, causes: Sequence[Finding] = ()) -> str:
+    """The same on another machine, where a silent node may have ended or be out of reach.
+
+    `causes` explain the silence of some processes.
+    """
     if TWO_HISTORIES in found.remedies:
         return TWO_HISTORIES
-    silent = [node.node_id for node in found.nodes if node.status is None]
-    silent = [name for name in silent if name not in found.to_replace]
-    silent += [name for name in found.ended if name != TIMETABLE]
+    if found.leader_id is None:  # A gateway does not open its port without a leader.
+        found = msgspec.structs.replace(found, ended=[])
+    silent = [name for name in silent_processes(found) if name not in found.to_replace]
     if silent and found.verdict is not Verdict.HEALTHY:
         unit = f"quorate-{'gateway' if silent[0] in found.ended else 'node'}@{silent[0]}"
-        return (
+        remedies = {cause.subject: cause.remedy for cause in causes}
+        return remedies.get(silent[0]) or (
             f"check that the host of {silent[0]} is up and reachable, and that `{unit}` is running"
             " there"
         )
     if TIMETABLE in found.ended:
         return "run `oms admin timetable resume` on the host where the trading schedule was set"
-    return advice(found, running=(), lost=())
+    if found.ended and found.verdict is Verdict.DEGRADED:
+        name = found.ended[0]
+        removal = f"to do without `{name}`, delete {name}.toml from the operator's directory"
+        start = "start `quorate-history` on this host with `oms install-systemd --now`"
+        return f"{start}; {removal}" if name == HISTORY else removal
+    return advice(msgspec.structs.replace(found, ended=[]), running=(), lost=())
+
+
+def silent_processes(found: Health) -> list[str]:
+    """Return the nodes that do not respond, and then the gateways."""
+    nodes = [node.node_id for node in found.nodes if node.status is None]
+    return nodes + [name for name in found.ended if name not in COMPANIONS]
+
+
+def with_causes(found: Health, causes: Sequence[Finding]) -> Health:
+    """Append the cause of each silence to the reason that reports it."""
+    suffixes = {cause.subject: f": {cause.text}" for cause in causes}
+    reasons = [reason + suffixes.get(reason.partition(":")[0], "") for reason in found.reasons]
+    return msgspec.structs.replace(found, reasons=reasons)
 
 
 def leader_of(statuses: Iterable[Status | None]) -> Status | None:
