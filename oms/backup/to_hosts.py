@@ -17,6 +17,7 @@ from oms.backup.opening import venue_files
 from oms.datadir.cluster_file import ClusterFile, HostedGateway
 from oms.datadir.folder import to_toml, write_whole
 from oms.datadir.gateway_kinds import KINDS
+from oms.datadir.processes import HISTORY
 from oms.errors import InvalidArgument
 from oms.local import api_secrets, site
 from oms.local import restored as restored_files
@@ -46,6 +47,9 @@ def restore_to_hosts(
     roles = (keys.Role.GATEWAY, keys.Role.ADMIN)
     cluster, secrets = with_keys(kept.cluster_id, nodes, roles, kept.time_zone)
     files, api_keys = venue_files(backup, options)
+    # These files record whether the backup's host ran `history`. Each new host chooses for itself.
+    for suffix in ("toml", "off", "on-demand"):
+        files.pop(f"{HISTORY}.{suffix}", None)
     names = [node.node_id for node in nodes]
     with site.making(out) as making:
         first, *others = (

@@ -205,3 +205,11 @@ def test_an_option_that_would_have_no_effect_is_rejected(tmp_path, monkeypatch, 
     monkeypatch.chdir(tmp_path)
     assert message in run(*words.split(), code=2)
     assert not list(tmp_path.iterdir())
+
+
+def test_the_operator_does_not_inherit_the_reporting_process_of_a_host(stopped, out, tmp_path):
+    (stopped.folder.path / "history.toml").touch()
+    stopped.back_up(out)
+    assert list(out.rglob("history.toml"))
+    init_from(out, tmp_path / "site")
+    assert not (tmp_path / "site/operator/history.toml").exists()
