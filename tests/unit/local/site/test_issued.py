@@ -10,7 +10,7 @@ import pytest
 from oms.cli import host_work
 from oms.cli.cluster import delivery
 from oms.datadir.cluster_file import read_cluster
-from oms.datadir.folder import RESIZING_FILE, load_node, open_folder, to_toml
+from oms.datadir.folder import RESIZING_FILE, load_gateway, load_node, open_folder, to_toml
 from oms.local import issued, new_keys
 from oms.local.replacement import replace_in_site
 from oms.service import main as service
@@ -178,3 +178,41 @@ def test_a_removed_gateway_does_not_start_again(site, data, monkeypatch):
     shutil.copy(site / "operator/cluster.toml", site / "g1")
     for source in (site / "g1", outdated):
         assert "removed" in oms("gateway", "run", "g1", "--from", source, "--data", data, code=1)
+
+
+def test_issued_settings_apply_at_every_start_unless_the_directory_is_outdated(site, data):
+    file = site / "n1/n1.settings.toml"
+    for timeout_ms in (1000, 2000):
+        file.write_text(f"election_timeout_ms = {timeout_ms}")
+        start(site / "n1", data)
+        assert load_node(open_folder(data), "n1").election_timeout_ms == timeout_ms
+    file.write_text("election_timeout_ms = 500")
+    cluster = site / "n1/cluster.toml"
+    cluster.write_text(cluster.read_text().replace("10.0.1.12", "10.0.1.22"))
+    assert "is ignored" in start(site / "n1", data)
+    assert load_node(open_folder(data), "n1").election_timeout_ms == 2000
+
+
+def test_a_gateway_with_an_empty_volume_has_its_issued_certificate(tmp_path, data):
+    make(tmp_path / "site", gateways=("h1=10.0.1.14",))
+    source = tmp_path / "site/h1"
+    (source / "h1.settings.toml").write_text('tls_certificate = "v.pem"\nhosts = ["venue.test"]')
+    (source / "h9.settings.toml").touch()
+    assert "h9.settings.toml is ignored" in oms("gateway", "run", "--from", source, "--data", data)
+    settings = load_gateway(open_folder(data), "h1")
+    assert settings.tls_certificate == str(source / "v.pem")
+    assert settings.hosts == ["venue.test", "10.0.1.14"]
+
+
+@pytest.mark.parametrize(
+    ("line", "reason"),
+    [
+        ("election_timeout = 1000", "unknown key `election_timeout`"),
+        ("election_timeout_ms = 1", "election_timeout_ms: Expected"),
+        ("has_journal = false", "`has_journal` cannot be set here"),
+        ('metrics = ""', "--metrics"),
+    ],
+)
+def test_invalid_issued_settings_prevent_the_start(site, data, line, reason):
+    (site / "n1/n1.settings.toml").write_text(line)
+    assert reason in start(site / "n1", data, code=1)
