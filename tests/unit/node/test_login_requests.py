@@ -1,5 +1,7 @@
 """A login's key hears what the login may read at that moment, and nothing else."""
 
+from unittest.mock import Mock
+
 import msgspec
 import pytest
 import zmq
@@ -8,7 +10,7 @@ from oms.messages import link
 from oms.messages.admin_commands import Grant, SetCapacity, SetCredential
 from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind, Entitlement
-from oms.node import login_requests
+from oms.node import login_requests, queries
 from oms.node.login_requests import FOLLOW_WAIT_NS, FRAMES_PER_TURN
 from oms.node.waiting_topics import NEWS_PERIOD_NS, PROMPT_BURST
 from oms.transport.topics import FOLLOWED_TOPICS_MAX
@@ -381,3 +383,17 @@ def test_only_an_awaited_topic_needs_a_general_turn(reader: KeyedReader) -> None
     assert logins.wait_ns(reader.now_ns) > NEWS_PERIOD_NS
     reader.one.apply(order(2, account_id=2))
     assert logins.wait_ns(reader.now_ns) == 0
+
+
+@pytest.mark.parametrize("is_short", [False, True])
+def test_a_backup_key_gets_a_short_page_on_request(
+    reader: KeyedReader, monkeypatch: pytest.MonkeyPatch, *, is_short: bool
+) -> None:
+    monkeypatch.setattr(queries, "ENTRIES_AT_ONCE", 1)
+    batch = bytes(queries.SHORT_REPLAY_BYTES)
+    reader.one.queries.log = Mock(first_index=1, read=lambda at, _: [(at, 1, batch)])
+    monkeypatch.setattr(reader.one.queries.logins, "may_read_log", lambda key: key == KEY)
+    reader.ask(link.ReplayLog(1, is_short=is_short))
+    [(*_, code, body)] = reader.one.router.take()
+    assert code == link.ANSWER
+    assert msgspec.msgpack.decode(body, type=link.Entries).is_end is not is_short
