@@ -350,7 +350,7 @@ LOG_FAULTS: Final = [
         "lost one counts", "a lost node counts until it is known that another one has its place",
         [(Members, "look", count_lost)],
         test="tests/simulation/test_logs.py::"
-             "test_faults_lose_nothing_and_leave_one_history[109]",
+             "test_faults_lose_nothing_and_leave_one_history[71]",
     ),
     LogFault(
         "vote forgotten", "the vote is forgotten at a restart",

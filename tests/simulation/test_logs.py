@@ -21,7 +21,7 @@ COMMON = (
 )  # fmt: skip
 
 ONCE_FAILED = (
-    109,  # finds a lost node that counts while another one takes its place (tests/mutants)
+    71,  # finds a lost node that counts while another one takes its place (tests/mutants)
     19,  # a leader that died within a handshake was never dialed again by a joining node
     1287,  # a disk that was full, and failed then, was full for ever
     4051,  # settings named a new member, and the node had not noted that its entry was committed
