@@ -118,10 +118,9 @@ def test_the_directory_above_the_venue_is_refused(venue):
 def test_a_node_without_a_leader_is_not_copied(venue, tmp_path, monkeypatch):
     monkeypatch.setattr(source, "PATIENCE_S", 0.5)
     leader = venue.leader()
-    follower = next(node.node_id for node in venue.nodes if node.node_id != leader)
-    for node in venue.nodes:
-        if node.node_id != follower:
-            venue.kill(node.node_id)
+    follower, other = (node.node_id for node in venue.nodes if node.node_id != leader)
+    venue.kill(other)  # It could otherwise elect the follower between the two kills.
+    venue.kill(leader)
     copy = tmp_path / "copy"
     done = oms_here("backup", str(copy), "--data", str(venue.folder.path), environment={})
     assert done.returncode == 1
