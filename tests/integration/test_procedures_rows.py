@@ -28,6 +28,7 @@ ELSEWHERE = {  # which test types it, and with which words
     "oms up --robots": ("integration/test_up_down.py", '"up", "--robots"'),
     "oms up --pin": ("integration/test_pinning.py", '"up", "--pin"'),
     "oms install-systemd": ("integration/test_systemd.py", "oms install-systemd --data"),
+    "oms install-systemd --now": ("hosts/test_repairs.py", "oms install-systemd --now"),
     "oms admin rules 7": ("hosts/test_older_folder.py", '"admin", "rules", "7"'),
     "oms cluster resize": ("integration/test_resize.py", '"cluster", "resize"'),
     "oms down history": ("integration/test_upgrade.py", '"down", "history"'),

@@ -16,7 +16,7 @@ add_later(
         ("health", "health", "Check the health of the cluster, and suggest a remedy."),
         ("transfer", "transfer", "Transfer leadership to another node (planned failover)."),
         ("accept-time", "accept_time", "Adopt a forward clock step that the nodes have refused."),
-        ("replace", "replace", "Replace a lost node with a new, empty node."),
+        ("replace", "replace", "Replace a lost node, or the gateways of a lost host."),
         ("resize", "resize", "Change a stopped venue to one, three or five nodes."),
         ("restart", "restart", "Restart every process, one at a time, while the venue trades."),
         ("keys", "keys", "Rotate all keys while the venue trades."),

@@ -106,7 +106,7 @@ def test_relays_stand_before_a_node_that_took_anothers_place(tmp_path: Path) -> 
     with closing(Relays()) as relays:
         links = Links(venue, relays)
         doors = links.doors()
-        replace("n1", "n4", venue.folder.path)
+        replace(old="n1", new="n4", data=venue.folder.path)
         venue.reopen()
         links.lay()
         real = {node.node_id: node for node in venue.nodes}
