@@ -116,7 +116,7 @@ BENCHMARKS: Final = {
     "demo": [Command("oms demo --seconds 10", uses_stderr=True)],
     "pauses": [Command("bench_pauses.py --seconds 20")],
     "idle": [Command("bench_rest.py --seconds 10"), Command("bench_start.py", modules=("grpc",))],
-    "distance": [Command("bench_distance.py")],
+    "distance": [Command("bench_distance.py --rounds 2 --seconds 3")],
     "pinning": [Command("bench_pin.py --rounds 6")],
     "api-orders": [Command("bench_api_orders.py", modules=("grpc", "requests"))],
     "log": [Command("bench_raft.py --engine")],
