@@ -3,7 +3,7 @@
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from oms.gateways.api import channel_table, venue
+from oms.gateways.api import venue
 from oms.link.directory import NOBODY, DirectoryIndex
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind, Protocol
@@ -121,18 +121,17 @@ def test_an_auditor_sees_an_old_order_which_its_owner_can_still_change() -> None
     play(scenario)
 
 
-def test_a_role_cannot_make_the_gateway_load_too_many_accounts(
+def test_a_role_can_list_more_accounts_than_a_search_loads(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(venue, "SEARCHED_ACCOUNTS_MAX", 2)
-    monkeypatch.setattr(channel_table, "ROLE_ACCOUNTS_MAX", 1)
 
     async def scenario(api: ServedApi) -> None:
         add_users(api.venue)
         await api.log_in("AUDIT", PASSWORD)
         assert (await api.call("GET", "/v1/orders/77")).status == 404
         assert (await api.call("GET", "/v1/orders?account=B1")).status == 200
-        assert (await api.call("GET", "/v1/orders?account=A1")).body["code"] == "CAPACITY"
+        assert (await api.call("GET", "/v1/orders?account=A1")).status == 200
         await api.log_in()
         assert (await api.call("POST", "/v1/orders", order("one"))).status == 201
 
