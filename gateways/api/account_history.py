@@ -1,16 +1,17 @@
 """Keeps what an account's present state does not show: today's trading, and replaced orders.
 
-`channels.py` calls this module for each event of a followed account. It is pure. Everything is
+`channels.py` calls this module for each event of a followed account. Everything is
 derived from the events that the nodes keep, so every gateway has the same figures.
 """
 
-from collections import deque
 from collections.abc import Callable
 from copy import copy
 from typing import Final, NamedTuple
 
 from oms.gateways.api.balance_changes import BalanceChanges
 from oms.gateways.api.prevented_matches import PreventedMatches
+from oms.gateways.api.storage.keyed_log import KeyedLog
+from oms.gateways.api.storage.record_log import RecordLog
 from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import Event, unpack_event, unpack_prevented
 from oms.messages.order import BUSTED, EXECUTED, REPLACED, Happened, Orders, OrderState
@@ -78,9 +79,8 @@ class AccountHistory:
         self.prevented = PreventedMatches()
         self._counted_since = 0
         self._turnovers: dict[int, Turnover] = {}  # The keys are instrument IDs.
-        self._recent_fills: deque[Event] = deque(maxlen=_RECENT_FILLS_MAX)
-        self._replacements: dict[int, deque[Replacement]] = {}  # The keys are order IDs.
-        self._replaced_ids: deque[int] = deque()  # One for each replacement, the oldest first.
+        self._recent_fills = RecordLog(Event, _RECENT_FILLS_MAX)
+        self._replacements = KeyedLog(Replacement, REPLACEMENTS_MAX)  # The keys are order IDs.
 
     def apply(self, orders: Orders, data: bytes, offset: int) -> Happened:
         """Apply the account's next event to its orders, and record it."""
@@ -123,7 +123,7 @@ class AccountHistory:
     def replacements(self, order_id: int) -> list[Replacement]:
         """An order's replacements on this and the previous trading day, the oldest first."""
         self.follow_day()
-        return list(self._replacements.get(order_id, ()))
+        return self._replacements.find(order_id)
 
     def _count(self, event: Event) -> None:
         self.follow_day()
@@ -134,20 +134,11 @@ class AccountHistory:
 
     def _record(self, replacement: Replacement, order: OrderState) -> None:
         self.follow_day()
-        self._replacements.setdefault(order.order_id, deque()).append(replacement)
-        self._replaced_ids.append(order.order_id)
-        if len(self._replaced_ids) > REPLACEMENTS_MAX:
-            self._forget_oldest()
-
-    def _forget_oldest(self) -> None:
-        order_id = self._replaced_ids.popleft()
-        self._replacements[order_id].popleft()
-        if not self._replacements[order_id]:
-            del self._replacements[order_id]
+        self._replacements.append(order.order_id, replacement)
 
     def _follow_reset(self, reset_ns: int) -> None:
         """Start new sums with the fills after a reset, if the sums contain earlier ones."""
-        if not self._recent_fills or self._recent_fills[0].timestamp_ns > reset_ns:
+        if not (reset_ns and self._recent_fills) or self._recent_fills[0].timestamp_ns > reset_ns:
             return
         later = [event for event in self._recent_fills if event.timestamp_ns > reset_ns]
         self._turnovers.clear()
@@ -165,7 +156,4 @@ class AccountHistory:
         previous_day_seq, self._counted_since = self._counted_since, self._day_seq()
         self._turnovers.clear()
         self._recent_fills.clear()
-        while self._replaced_ids:
-            if self._replacements[self._replaced_ids[0]][0].event_seq >= previous_day_seq:
-                break
-            self._forget_oldest()
+        self._replacements.drop_until(lambda one: one.event_seq >= previous_day_seq)

@@ -8,7 +8,8 @@ decrease.
 """
 
 import sqlite3
-from collections import deque
+from array import array
+from bisect import bisect_right
 from collections.abc import Sequence
 from functools import partial
 from typing import Final, NamedTuple
@@ -18,6 +19,7 @@ from oms.messages.enums import EventKind
 from oms.messages.event_records import Event
 
 _EVENTS_MAX: Final = 1_024  # A node's answer is rarely older than so many events of the account.
+_DROPPED_AT_ONCE: Final = 64
 _RETRY_NS: Final = 200_000_000  # A database that is behind is read at most this often.
 _WITHOUT_EFFECT: Final = frozenset((EventKind.ORDER_REJECTED, EventKind.CANCEL_REJECTED))
 
@@ -49,7 +51,8 @@ class BalanceChanges:
     """The changes of one account."""
 
     def __init__(self) -> None:
-        self._events: deque[tuple[int, int]] = deque(maxlen=_EVENTS_MAX)  # Numbers and times.
+        self._seqs = array("Q")  # These two arrays describe the account's latest events.
+        self._times_ns = array("q")
         self._last: _Reading | None = None
         self._first_seq = 0  # The event of the first reading.
         self._stored = _Stored()
@@ -58,7 +61,10 @@ class BalanceChanges:
     def note(self, event: Event) -> None:
         """Record the account's next event."""
         if event.kind not in _WITHOUT_EFFECT:
-            self._events.append((event.event_seq, event.timestamp_ns))
+            self._seqs.append(event.event_seq)
+            self._times_ns.append(event.timestamp_ns)
+            if len(self._seqs) > _EVENTS_MAX + _DROPPED_AT_ONCE:
+                del self._seqs[:_DROPPED_AT_ONCE], self._times_ns[:_DROPPED_AT_ONCE]
 
     async def read_database(
         self, database: PastDays, account_id: int, seq: int, commands: Commands, now_ns: int
@@ -71,7 +77,7 @@ class BalanceChanges:
         needed_seq = max(self._first_seq, commands[-1][0])
         if self._stored.seq >= needed_seq or now_ns < self._retry_ns or not database.exists:
             return
-        needs_orders = not self._events
+        needs_orders = not self._seqs
         read = partial(_read_stored, account_id, with_orders=needs_orders)
         self._stored = max(self._stored, await database.try_to_read(read) or _Stored())
         if self._stored.seq < needed_seq:
@@ -79,8 +85,8 @@ class BalanceChanges:
 
     def changed_ns(self, balances: object, seq: int, commands: Commands, now_ns: int) -> int:
         """The time of the last change in the balances that a node had after the event `seq`."""
-        included = (one for one in reversed(self._events) if one[0] <= seq)
-        event_seq, event_ns = next(included, (0, 0))
+        index = bisect_right(self._seqs, seq) - 1
+        event_seq, event_ns = (self._seqs[index], self._times_ns[index]) if index >= 0 else (0, 0)
         known_ns, last = max(event_ns, self._stored.changed_ns), self._last
         if known_ns and self._stored.seq >= max(self._first_seq, commands[-1][0]):
             changed_ns = known_ns  # Nothing is missing, so every gateway has this result.

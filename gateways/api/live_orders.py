@@ -34,7 +34,7 @@ class LiveOrders:
     async def find_owners(self, states: OrderStates) -> None:
         """Complete old orders from the reporting database and the nodes. Raises: Refusal."""
         await self._recovery.complete_orders(states)
-        live = (one for one in states.by_id.values() if not one.is_over)
+        live = states.open_orders()
         for session_id in {one.session_id for one in live if one.session_id and not one.has_terms}:
             await self._read_live_orders(states, session_id)
         if not _is_owner_missing(states):
@@ -65,7 +65,8 @@ class LiveOrders:
             async with self._turn:
                 found, seq = await self._questions.ask(GetOpenOrders(session_id), Orders)
             await self._wait_for_event(seq)
-            if not any(one.event_seq > seq and not one.first_seq for one in states.by_id.values()):
+            orders = states.table.open_after(seq)
+            if not any(one.event_seq > seq and not one.first_seq for one in orders):
                 break  # No old order has changed since the node's answer.
         for view in found.orders:
             if view.account_id == states.account_id:
@@ -98,4 +99,4 @@ class LiveOrders:
 
 
 def _is_owner_missing(states: OrderStates) -> bool:
-    return any(not (one.session_id or one.is_over) for one in states.by_id.values())
+    return any(not one.session_id for one in states.open_orders())

@@ -9,6 +9,7 @@ from copy import copy
 from dataclasses import dataclass
 from typing import Final
 
+from oms.gateways.api.order_states import OrderStates
 from oms.messages.enums import EventKind, OrdStatus
 from oms.messages.event_records import Event, unpack_event
 from oms.messages.order import (
@@ -86,8 +87,8 @@ class _Changes:
 class OldOrders:
     """The old orders of one account. `present` includes the channel's events up to `seq`."""
 
-    def __init__(self, present: Orders, seq: int) -> None:
-        self._present = {order_id: copy(order) for order_id, order in present.by_id.items()}
+    def __init__(self, present: OrderStates, seq: int) -> None:
+        self._present = {order.order_id: copy(order) for order in present.table.behind(0)}
         self._seq = seq
         self._first_event_seq = 0
         self._by_id: dict[int, _Changes] = {}  # Former order IDs stay, because busts have them.

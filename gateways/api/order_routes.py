@@ -169,10 +169,12 @@ async def _orders(call: Call) -> Answer:
         return Answer(c.Orders(rows, None if is_last else rows[-1].order_id))
     instrument_id, since_seq = venue.instrument_id(wanted.symbol), _since_seq(call, wanted)
     from_ns = since_ns(wanted.since)
-    ids = states.behind(wanted.cursor, is_newest_first=wanted.newest_first)
+    candidates = states.table.behind(
+        wanted.cursor, is_newest_first=wanted.newest_first, only_open=bool(wanted.open)
+    )
     found = (
         state
-        for state in map(states.by_id.__getitem__, ids)
+        for state in candidates
         if instrument_id in {0, state.instrument_id}
         and state.first_seq >= since_seq
         and state.created_ns >= from_ns
@@ -196,19 +198,14 @@ async def _executions(call: Call) -> Answer:
     states = await venue.states(call.asker, wanted.account)
     instrument_id, since_seq = venue.instrument_id(wanted.symbol), _since_seq(call, wanted)
     newest_first, cursor = wanted.newest_first, wanted.cursor
-    from_ns = since_ns(wanted.since)
-    fills = reversed(states.fills) if newest_first else iter(states.fills)
-
-    def is_behind(seq: int) -> bool:
-        return seq < cursor or not cursor if newest_first else seq > cursor
-
+    if cursor and not newest_first:
+        since_seq = max(since_seq, cursor + 1)
+    start = states.count_fills_before(since_seq, since_ns(wanted.since))
+    stop = states.count_fills_before(cursor) if cursor and newest_first else len(states.fills)
     found = (
         describe.execution(fill, states.account_id, venue.names)
-        for fill in fills
+        for fill in states.fills.between(start, stop, is_newest_first=newest_first)
         if instrument_id in {0, fill.event.instrument_id}
-        and fill.event.event_seq >= since_seq
-        and fill.event.timestamp_ns >= from_ns
-        and is_behind(fill.event.event_seq)
     )
     rows, is_last = _page(found, wanted.limit)
     return Answer(c.Executions(rows, None if is_last else rows[-1].seq))

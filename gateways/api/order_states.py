@@ -1,22 +1,25 @@
 """Keeps the orders and executions of an account, from its events.
 
-Called by `channels.py` for each event of a followed account, in order. Pure. Bounds: CLOSED_MAX
-closed orders, FILLS_MAX executions, REQUESTS_MAX requests with ids: the newest.
+Called by `channels.py` for each event of a followed account, in order. It keeps the newest
+CLOSED_MAX closed orders, FILLS_MAX executions and REQUESTS_MAX requests with IDs. These are in a
+file (`storage/`), and only the open orders are objects in memory.
 """
 
-from collections import OrderedDict, deque
+from bisect import bisect_left
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
 from itertools import takewhile
 from typing import Final
 
 import msgspec
-from msgspec.structs import replace
-from sortedcontainers import SortedDict
 
 from oms.bounds import LINK_ORDERS_MAX
 from oms.gateways.api.missed_entry import MissedEntry
+from oms.gateways.api.order_table import FormerIds, OrdersById, OrdersByRef
+from oms.gateways.api.storage.keyed_log import KeyedLog, SortedPairs
+from oms.gateways.api.storage.record_log import RecordLog
 from oms.messages.enums import OrdStatus
-from oms.messages.event_records import Event, unpack_event
+from oms.messages.event_records import Event, OrderTerms, unpack_event
 from oms.messages.order import (
     BUSTED,
     EXECUTED,
@@ -29,13 +32,14 @@ from oms.messages.order import (
     previous_name,
     recall,
 )
-from oms.messages.terms import TERMS
+from oms.messages.terms import NO_TERMS, TERMS
 from oms.messages.views import OrderView
 from oms.wire.order_events import apply_event
 
 CLOSED_MAX: Final = 10_000
 FILLS_MAX: Final = 10_000
 REQUESTS_MAX: Final = 10_000
+_SHARED_TERMS_MAX: Final = 4_096
 SUFFIX_MARK: Final = "~"  # A dialect can append data to a client order ID behind this character.
 # A row that was converted from the reporting database of 0.13.0 lacks these fields. A GTT order's
 # expiry in `terms` counts from `entered_ns`, so the two must come from the same source.
@@ -44,7 +48,7 @@ _NOT_CONVERTED: Final = frozenset(
 )
 
 
-class Fill(msgspec.Struct, gc=False):
+class Fill(msgspec.Struct, gc=False, array_like=True):
     """One side of a trade: its event, and what the order was called then."""
 
     event: Event
@@ -57,16 +61,17 @@ class OrderStates(Orders):
 
     def __init__(self, account_id: int) -> None:
         self.account_id = account_id
-        self._sorted = SortedDict()
-        super().__init__(self._sorted, apply_event)
-        self.fills: deque[Fill] = deque(maxlen=FILLS_MAX)
-        self._closed: deque[int] = deque()
-        # By session_id and client order id: the order as it was right after the request.
-        self._requests: OrderedDict[tuple[int, str], OrderState] = OrderedDict()
-        # Likewise: orders that were live when this began, and had no recent event.
+        self.table = OrdersById()
+        super().__init__(self.table, apply_event)
+        self.by_ref = OrdersByRef()
+        self.fills = RecordLog(Fill, FILLS_MAX)
+        self._former_ids: FormerIds | None = None
+        # The order as it was right after a request, by a hash of session ID and client order ID.
+        self._requests = KeyedLog(OrderState, REQUESTS_MAX)
+        # By those two IDs: orders that were live when this began, and had no recent event.
         self._older: dict[tuple[int, str], OrderState] = {}
-        # The IDs of the orders whose client order ID has a suffix, by the part before that.
-        self._by_stem: dict[str, set[int]] = {}
+        # The IDs of the orders whose client order ID has a suffix, by a hash of the part before it.
+        self._by_stem = SortedPairs()
         # The orders that the reporting database has yet to complete, by order ID.
         self.incomplete: dict[int, MissedEntry] = {}
         # By session ID, the gateway's last event when a node was last asked for the open orders.
@@ -92,11 +97,31 @@ class OrderStates(Orders):
             self._mark_busted(event)
         if has_ended:
             self._note_closed(order)
+        elif event.kind not in REFUSALS:
+            self._store(order)
         if is_renamed and event.kind == REPLACED:
             self._forget_stem(order.order_id, previous_name(data, offset) or "")
         if is_renamed:
             self._note_request(order)
         return happened
+
+    def _store(self, order: OrderState) -> None:
+        """Call this after changing an order, which is only a copy if the order is closed."""
+        if order.terms is not NO_TERMS:
+            order.terms = _shared(order.terms)
+        self.table.store(order)
+        if self._former_ids is not None:
+            self._former_ids.store(order)
+
+    def _keep_former_id(self, order: OrderState, replace: Event) -> None:
+        self._former_ids = self._former_ids or FormerIds()
+        self._former_ids.add(former_id=order.order_id, order_id=replace.order_id)
+
+    def _by_former_id(self, bust: Event) -> OrderState | None:
+        return self._former_ids.find(bust.order_id, self.table) if self._former_ids else None
+
+    def start_day(self) -> None:
+        self._former_ids = None
 
     def _follow_new_id(self, event: Event) -> None:
         """A replace over OUCH can give an order another ID."""
@@ -116,13 +141,19 @@ class OrderStates(Orders):
     def forget(self, before_seq: int) -> None:
         """A day begins: drop what ended before that event, the first of the day before."""
         self.start_day()
-        while self._closed:
-            order = self.by_id.get(self._closed[0])
-            if order is not None and order.event_seq >= before_seq:
-                break
-            self._drop_oldest()
-        while self.fills and self.fills[0].event.event_seq < before_seq:
-            self.fills.popleft()
+        self.table.closed.drop_until(lambda order: order.event_seq >= before_seq)
+        self._by_stem.keep_values(self.table.__contains__)
+        for order_id in [one for one in self.incomplete if one not in self.table]:
+            del self.incomplete[order_id]
+        self.fills.drop_oldest(self.count_fills_before(before_seq))
+
+    def count_fills_before(self, event_seq: int, time_ns: int = 0) -> int:
+        """The number of fills that precede that event or that time."""
+
+        def is_later(fill: Fill) -> bool:
+            return fill.event.event_seq >= event_seq and fill.event.timestamp_ns >= time_ns
+
+        return bisect_left(self.fills, 1, key=is_later) if event_seq or time_ns else 0
 
     def learn(self, data: bytes, offset: int) -> None:
         """Take an ORDER_STATUS, which is all there is of orders without recent events."""
@@ -137,6 +168,7 @@ class OrderStates(Orders):
                 self._note_closed(found)
         elif not order.has_terms:
             recall(order, data, offset)
+            self._store(order)
             self._note_stem(order)
             if order.session_id and not order.is_over:  # It was adopted without its name.
                 self._older[order.session_id, order.client_order_id] = order
@@ -163,7 +195,7 @@ class OrderStates(Orders):
 
     def note_incomplete(self) -> bool:
         """Add the old orders without recent events to `incomplete`. Returns whether it has any."""
-        for order in self.by_id.values():
+        for order in self.table.behind(0):
             if not order.first_seq:
                 self.incomplete.setdefault(order.order_id, MissedEntry())
         return bool(self.incomplete)
@@ -195,6 +227,7 @@ class OrderStates(Orders):
         for name in OrderState.__struct_fields__:
             if then.has_terms or name not in _NOT_CONVERTED:
                 setattr(order, name, getattr(then, name))
+        self._store(order)
         self._note_stem(order)
         if not order.is_over:
             self._older[order.session_id, order.client_order_id] = order
@@ -226,11 +259,8 @@ class OrderStates(Orders):
         order.terms = order.terms._replace(**{name: one for name, one in seen.items() if one})
         order.is_hidden = view.is_hidden
 
-    def behind(self, order_id: int, *, is_newest_first: bool = False) -> Iterator[int]:
-        """Order numbers above that one; or the newest first, those below it (0: all)."""
-        ends = (None, order_id or None) if is_newest_first else (order_id, None)
-        found: Iterator[int] = self._sorted.irange(*ends, (False, False), reverse=is_newest_first)
-        return found
+    def open_orders(self) -> Iterator[OrderState]:
+        return self.table.behind(0, only_open=True)
 
     @staticmethod
     def first_ids(link_id: int) -> range:
@@ -245,29 +275,30 @@ class OrderStates(Orders):
         found = [order for order in near if order.link_id == link_id]
         if not (found and (found[0].is_named or len(found) == found[0].link.size)):
             # A replace over OUCH gives an order a new, higher order ID.
-            later = map(self.by_id.__getitem__, self._sorted.irange(link_id))
+            later = self.table.behind(link_id - 1)
             found = [order for order in later if order.link_id == link_id]
         return sorted(found, key=lambda order: order.link.place)
 
     def request_of(self, session_ids: Iterable[int], client_order_id: str) -> OrderState | None:
         """The order as it was right after a request with that id from one of these sessions."""
         for session_id in session_ids:
-            if found := self._requests.get((session_id, client_order_id)):
-                return found
+            position = self._find_request((session_id, client_order_id))
+            if position is not None:
+                return self._requests[position]
         return None
 
     def named(self, session_ids: Iterable[int], client_order_id: str) -> OrderState | None:
         """The order that one of these sessions has given that id."""
         for session_id in session_ids:
             key = session_id, client_order_id
-            then = self._requests.get(key) or self._older.get(key)
+            then = self.request_of((session_id,), client_order_id) or self._older.get(key)
             if then is not None:
                 return self.by_id.get(then.order_id)
         return None
 
     def with_suffix(self, stem: str) -> Iterator[OrderState]:
         """The orders whose client order ID is `stem` with a suffix, the newest first."""
-        order_ids = sorted(self._by_stem.get(stem, ()), reverse=True)
+        order_ids = reversed(self._by_stem.values_of(hash(stem)))
         orders = filter(None, map(self.by_id.get, order_ids))
         return (one for one in orders if one.client_order_id.startswith(stem + SUFFIX_MARK))
 
@@ -279,39 +310,52 @@ class OrderStates(Orders):
     def _note_stem(self, order: OrderState) -> None:
         stem, mark, _ = order.client_order_id.partition(SUFFIX_MARK)
         if mark:
-            self._by_stem.setdefault(stem, set()).add(order.order_id)
+            self._by_stem.add(hash(stem), order.order_id)
 
     def _forget_stem(self, order_id: int, client_order_id: str) -> None:
         stem = client_order_id.partition(SUFFIX_MARK)[0]
-        if stem in self._by_stem:
-            self._by_stem[stem].discard(order_id)
-            if not self._by_stem[stem]:
-                del self._by_stem[stem]
+        self._by_stem.discard(hash(stem), order_id)
 
     def _drop_oldest(self) -> None:
-        order = self.by_id.pop(self._closed.popleft(), None)
-        if order is not None:
+        may_have_entries = self.incomplete or self._by_stem.keys  # Otherwise a read is saved.
+        if may_have_entries and (order := self.table.closed.oldest()):
             self.incomplete.pop(order.order_id, None)
             self._forget_stem(order.order_id, order.client_order_id)
+        self.table.closed.drop_oldest()
+
+    def _find_request(self, key: tuple[int, str]) -> int | None:
+        for position in self._requests.positions(hash(key)):
+            then = self._requests[position]
+            if (then.session_id, then.client_order_id) == key:
+                return position
+        return None
 
     def _note_request(self, order: OrderState) -> None:
         self._note_stem(order)
         key = order.session_id, order.client_order_id
-        self._requests[key] = replace(order)
-        self._requests.move_to_end(key)
-        if len(self._requests) > REQUESTS_MAX:
-            self._requests.popitem(last=False)
+        earlier = self._find_request(key)
+        if earlier is not None:
+            self._requests.remove(hash(key), earlier)
+        self._requests.append(hash(key), order)
 
     def _note_closed(self, order: OrderState) -> None:
-        self._closed.append(order.order_id)
-        if len(self._closed) > CLOSED_MAX:
+        self.table.close(order)
+        if self._former_ids is not None:
+            self._former_ids.close(order)
+        while len(self.table.closed) > CLOSED_MAX:
             self._drop_oldest()
 
     def _mark_busted(self, event: Event) -> None:
-        for fill in reversed(self.fills):
+        for age, fill in enumerate(reversed(self.fills), 1):
             if (fill.event.match_id, fill.event.side) == (event.match_id, event.side):
-                fill.is_busted = True
+                self.fills[-age] = Fill(fill.event, fill.client_order_id, is_busted=True)
                 break
+
+
+@lru_cache(maxsize=_SHARED_TERMS_MAX)
+def _shared(terms: OrderTerms) -> OrderTerms:
+    """Let orders with equal terms share one tuple, because the garbage collector visits each."""
+    return terms
 
 
 def _compared_state(order: OrderState) -> tuple[int, int, int, int, int]:

@@ -1,23 +1,23 @@
-"""Records the trades that self-trade prevention has stopped in one account, for Binance. Pure.
+"""Records the trades that self-trade prevention has stopped in one account, for Binance.
 
 The engine reports each affected order, the resting one first, but does not name the other order.
 That order is inferred from the account's own events, and is unknown if another account has it.
 """
 
-from collections import deque
 from itertools import takewhile
 from typing import Final
 
 import msgspec
 
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.storage.record_log import RecordLog
 from oms.messages.enums import Liquidity, SelfTrade, Side
 from oms.messages.event_records import Event, Prevented
-from oms.messages.order import Orders
 
 MATCHES_MAX: Final = 10_000  # The newest ones are kept.
 
 
-class PreventedMatch(msgspec.Struct, gc=False):
+class PreventedMatch(msgspec.Struct, gc=False, array_like=True):
     """A trade that did not happen. An order ID is 0 if it is unknown."""
 
     seq: int  # The last event of the match.
@@ -36,7 +36,7 @@ class PreventedMatches:
     """The prevented matches of one account."""
 
     def __init__(self) -> None:
-        self._matches: deque[PreventedMatch] = deque(maxlen=MATCHES_MAX)
+        self._matches = RecordLog(PreventedMatch, MATCHES_MAX)
         self._entered: Event | None = None
 
     def note_entry(self, event: Event) -> None:
@@ -60,8 +60,10 @@ class PreventedMatches:
         else:
             match.taker_id, match.taker_qty = event.order_id, event.qty
             if prevented.mode != SelfTrade.CANCEL_NEWEST and self._is_second_half(match):
-                first_half = self._matches.pop()
+                first_half = self._matches[-1]
                 match.maker_id, match.maker_qty = first_half.maker_id, first_half.maker_qty
+                self._matches[-1] = match
+                return
         self._matches.append(match)
 
     def _taker_of(self, match: PreventedMatch) -> int:
@@ -80,16 +82,15 @@ class PreventedMatches:
         return [*takewhile(lambda one: one.seq >= seq, reversed(self._matches))][::-1]
 
 
-def maker_of(match: PreventedMatch, orders: Orders) -> int:
+def maker_of(match: PreventedMatch, orders: OrderStates) -> int:
     """The resting order's ID. If it had no event, it is the oldest open one at the price."""
     if match.maker_id:
         return match.maker_id
     resting = (
         one.order_id
-        for one in orders.by_id.values()
+        for one in orders.table.open_after(match.seq)
         if (one.instrument_id, one.price) == (match.instrument_id, match.price)
         and (one.side == Side.BUY) != match.is_taker_buying
         and one.first_seq < match.seq
-        and (not one.is_over or one.event_seq > match.seq)
     )
     return next(resting, 0)

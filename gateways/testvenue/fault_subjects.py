@@ -56,10 +56,9 @@ async def _matches_open_order(call: Call, request: c.MassCancel) -> bool:
     instrument_id = venue.instrument_id(request.symbol)
     states = await venue.orders_of(call.asker, account_id)
     return any(
-        not order.is_over
-        and instrument_id in {0, order.instrument_id}
+        instrument_id in {0, order.instrument_id}
         and request.side in {None, "BUY" if order.side == Side.BUY else "SELL"}
-        for order in states.by_id.values()
+        for order in states.open_orders()
     )
 
 

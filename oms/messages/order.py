@@ -208,7 +208,7 @@ class Orders:
         self.by_id = by_id
         self._apply_event = apply
         # Live ones, by session_id and user_ref_num: some replaces give an order another order_id.
-        self.by_ref: dict[tuple[int, int], OrderState] = {}
+        self.by_ref: MutableMapping[tuple[int, int], OrderState] = {}
         # By order_ids under which they traded before a replace: a busted trade has that one.
         self._before: dict[int, OrderState] = {}
 
@@ -224,7 +224,7 @@ class Orders:
         if event.kind in REFUSALS:  # a refused request leaves the order that it is about as it was
             return Happened(event, order or refused(*read_event(data, offset), data, offset))
         if order is None:
-            order = self._before.get(event.order_id) if event.kind == BUSTED else self._find(event)
+            order = self._by_former_id(event) if event.kind == BUSTED else self._find(event)
         if order is None:  # forgotten
             return happened(data, offset)
         was_over, was_called = order.status in OVER, order.client_order_id
@@ -242,6 +242,12 @@ class Orders:
         """Forget former order_ids: no trade of an earlier day can be busted."""
         self._before.clear()
 
+    def _keep_former_id(self, order: OrderState, _replace: Event) -> None:
+        self._before[order.order_id] = order
+
+    def _by_former_id(self, bust: Event) -> OrderState | None:
+        return self._before.get(bust.order_id)
+
     def _find(self, event: Event) -> OrderState:
         """The order of an event with a new order_id: a new one, or one that was replaced."""
         old = None
@@ -255,7 +261,7 @@ class Orders:
         else:
             self.by_id.pop(old.order_id, None)
             if old.traded:
-                self._before[old.order_id] = old
+                self._keep_former_id(old, event)
             order, old.order_id = old, event.order_id
         self.by_id[event.order_id] = order
         return order

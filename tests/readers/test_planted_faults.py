@@ -72,9 +72,10 @@ def count_fills_twice(result, *_arguments):
         row.filled += event.qty
 
 
-def lose_quantity(result, *_arguments):
+def lose_quantity(result, states, *_arguments):
     if result.event.kind == EventKind.ORDER_EXECUTED and result.order.is_over:
         result.order.traded = 0
+        states.table.store(result.order)
 
 
 def skip_trades(self, events):

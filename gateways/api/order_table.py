@@ -1,0 +1,153 @@
+"""The tables in which `order_states.py` finds the orders of one account.
+
+An open order is one object, which its events change, so a request can hold it while it waits.
+A closed order is a record in a file (`storage/`). Whoever changes one must store it again.
+"""
+
+import heapq
+from collections.abc import Iterator, MutableMapping
+from itertools import takewhile
+from operator import attrgetter
+from typing import Any, Final
+
+from oms.gateways.api.storage.keyed_log import KeyedLog
+from oms.gateways.api.storage.paged_map import PagedMap
+from oms.messages.order import OrderState
+
+_ABOVE_ALL_IDS: Final = 1 << 64
+_USER_REF_NUMS: Final = 1 << 32
+_ORDER_ID: Final = attrgetter("order_id")
+
+
+class OrdersById(MutableMapping[int, OrderState]):
+    """The open and the closed orders by their order IDs, in ascending order."""
+
+    def __init__(self) -> None:
+        self.closed = KeyedLog(OrderState)
+        self._open: PagedMap[OrderState] = PagedMap()
+
+    def get(self, order_id: int, default: Any = None) -> Any:
+        order = self._open.get(order_id)
+        if order is not None:
+            return order
+        positions = self.closed.positions(order_id)
+        return self.closed[positions[0]] if positions else default
+
+    def __getitem__(self, order_id: int) -> OrderState:
+        order: OrderState | None = self.get(order_id)
+        if order is None:
+            raise KeyError(order_id)
+        return order
+
+    def __contains__(self, order_id: object) -> bool:
+        assert isinstance(order_id, int)
+        return self._open.get(order_id) is not None or bool(self.closed.positions(order_id))
+
+    def __setitem__(self, order_id: int, order: OrderState) -> None:
+        for position in self.closed.positions(order_id):
+            if order.is_over:
+                self.closed[position] = order
+                return
+            self.closed.remove(order_id, position)
+        self._open.put(order_id, order)
+
+    def __delitem__(self, order_id: int) -> None:
+        if order_id not in self:
+            raise KeyError(order_id)
+        self._open.pop(order_id)
+        for position in self.closed.positions(order_id):
+            self.closed.remove(order_id, position)
+
+    def __iter__(self) -> Iterator[int]:
+        return map(_ORDER_ID, self.behind(0))
+
+    def __len__(self) -> int:
+        return len(self._open) + len(self.closed)
+
+    def close(self, order: OrderState) -> None:
+        """Move an order that has just ended out of memory."""
+        self._open.pop(order.order_id)
+        self.closed.append(order.order_id, order)
+
+    def store(self, order: OrderState) -> None:
+        """Keep the changes to an order, if it is one of the closed ones."""
+        if self._open.get(order.order_id) is None and self.closed.positions(order.order_id):
+            self[order.order_id] = order
+
+    def behind(
+        self, order_id: int, *, is_newest_first: bool = False, only_open: bool = False
+    ) -> Iterator[OrderState]:
+        """The orders after that ID in the chosen direction. The ID 0 selects all orders."""
+        if is_newest_first and not order_id:
+            order_id = _ABOVE_ALL_IDS
+        in_memory = self._open.beyond(order_id, is_descending=is_newest_first)
+        if only_open:
+            return (order for order in in_memory if not order.is_over)
+        closed = self.closed.beyond(order_id, is_descending=is_newest_first)
+        return iter(heapq.merge(in_memory, closed, key=_ORDER_ID, reverse=is_newest_first))
+
+    def open_after(self, event_seq: int) -> Iterator[OrderState]:
+        """The orders that are open, or were closed after that event, in ascending order."""
+        closed = takewhile(lambda order: order.event_seq > event_seq, self.closed.newest_first())
+        parts = self.behind(0, only_open=True), sorted(closed, key=_ORDER_ID)
+        return iter(heapq.merge(*parts, key=_ORDER_ID))
+
+
+class OrdersByRef(MutableMapping[tuple[int, int], OrderState]):
+    """The open orders by their session IDs and UserRefNums, without a tuple for each of them."""
+
+    def __init__(self) -> None:
+        self._orders: PagedMap[OrderState] = PagedMap()
+
+    def __getitem__(self, ref: tuple[int, int]) -> OrderState:
+        order = self._orders.get(ref[0] * _USER_REF_NUMS + ref[1])
+        if order is None:
+            raise KeyError(ref)
+        return order
+
+    def __setitem__(self, ref: tuple[int, int], order: OrderState) -> None:
+        self._orders.put(ref[0] * _USER_REF_NUMS + ref[1], order)
+
+    def __delitem__(self, ref: tuple[int, int]) -> None:
+        if self._orders.pop(ref[0] * _USER_REF_NUMS + ref[1]) is None:
+            raise KeyError(ref)
+
+    def __iter__(self) -> Iterator[tuple[int, int]]:
+        return (divmod(key, _USER_REF_NUMS) for key in self._orders)
+
+    def __len__(self) -> int:
+        return len(self._orders)
+
+
+class FormerIds:
+    """The orders that have traded today and then got another ID from a replace over OUCH.
+
+    A bust has the ID of the trade's time, and can come after the order has left `OrdersById`.
+    """
+
+    def __init__(self) -> None:
+        self._successors = KeyedLog(int)
+        self._open_ids: set[int] = set()
+        self._closed = KeyedLog(OrderState)
+
+    def add(self, *, former_id: int, order_id: int) -> None:
+        self._successors.append(former_id, order_id)
+        self._open_ids.discard(former_id)
+        self._open_ids.add(order_id)
+
+    def close(self, order: OrderState) -> None:
+        if order.order_id in self._open_ids:
+            self._open_ids.remove(order.order_id)
+            self._closed.append(order.order_id, order)
+
+    def store(self, order: OrderState) -> None:
+        for position in self._closed.positions(order.order_id):
+            self._closed[position] = order
+
+    def find(self, former_id: int, orders: OrdersById) -> OrderState | None:
+        order_id = former_id
+        while successors := self._successors.find(order_id):
+            order_id = successors[0]
+        if order_id == former_id:
+            return None
+        return orders.get(order_id) or next(iter(self._closed.find(order_id)), None)

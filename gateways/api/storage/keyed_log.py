@@ -1,0 +1,126 @@
+"""A `RecordLog` whose records can also be found by a number, such as an order ID or a hash.
+
+The index consists of arrays, which need 24 bytes for each record. They contain no objects for the
+garbage collector to visit, and are never rehashed.
+"""
+
+from array import array
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable, Iterator, Sequence
+from itertools import compress
+from typing import Final, Generic, TypeVar
+
+from oms.gateways.api.storage.record_log import RecordLog
+
+# A removed record keeps its place until it is the oldest one, up to this multiple of `most`.
+_PLACES_PER_RECORD: Final = 4
+
+_T = TypeVar("_T")
+
+
+class KeyedLog(Generic[_T]):
+    """The newest `most` records. A record keeps its position, and several can have one key."""
+
+    def __init__(self, kind: type[_T], most: int | None = None) -> None:
+        self._most = most
+        self._records = RecordLog(kind)
+        self._keys = array("q")  # The key of each of the records.
+        self._index = SortedPairs()  # The keys and positions of the records that are not removed.
+
+    def __len__(self) -> int:
+        return len(self._index.keys)
+
+    def __getitem__(self, position: int) -> _T:
+        return self._records[position - self._records.dropped_count]
+
+    def __setitem__(self, position: int, record: _T) -> None:
+        self._records[position - self._records.dropped_count] = record
+
+    def positions(self, key: int) -> Sequence[int]:
+        """The positions of the records with this key, the oldest first."""
+        return self._index.values_of(key)
+
+    def find(self, key: int) -> list[_T]:
+        return [self[position] for position in self._index.values_of(key)]
+
+    def beyond(self, key: int, *, is_descending: bool) -> Iterator[_T]:
+        """The records with higher keys, or with lower ones, in the order of their keys."""
+        keys, positions = self._index.keys, self._index.values
+        if is_descending:
+            return map(self.__getitem__, reversed(positions[: bisect_left(keys, key)]))
+        return map(self.__getitem__, positions[bisect_right(keys, key) :])
+
+    def newest_first(self) -> Iterator[_T]:
+        for index in reversed(range(len(self._keys))):
+            if index + self._records.dropped_count in self.positions(self._keys[index]):
+                yield self._records[index]
+
+    def append(self, key: int, record: _T) -> None:
+        self._index.add(key, self._records.dropped_count + len(self._keys))
+        self._keys.append(key)
+        self._records.append(record)
+        most = self._most
+        while most and (len(self) > most or len(self._keys) > most * _PLACES_PER_RECORD):
+            self.drop_oldest()
+
+    def remove(self, key: int, position: int) -> None:
+        self._index.discard(key, position)
+
+    def oldest(self) -> _T | None:
+        """The record in the oldest place, or None if it has been removed."""
+        is_kept = self._records.dropped_count in self.positions(self._keys[0])
+        return self._records[0] if is_kept else None
+
+    def drop_oldest(self) -> None:
+        self._index.discard(self._keys.pop(0), self._records.dropped_count)
+        self._records.drop_oldest(1)
+
+    def drop_until(self, is_recent: Callable[[_T], bool]) -> None:
+        """Drop the records before the first recent one. All later ones must be recent too."""
+        if self._records and not is_recent(self._records[0]):
+            count = bisect_left(self._records, 1, key=is_recent)
+            self._records.drop_oldest(count)
+            del self._keys[:count]
+            first = self._records.dropped_count
+            self._index.keep_values(lambda position: position >= first)
+
+
+class SortedPairs:
+    """A set of pairs of a key and a value, which are integers of 64 bits."""
+
+    def __init__(self) -> None:
+        self.keys = array("q")
+        self.values = array("q")
+
+    def values_of(self, key: int) -> Sequence[int]:
+        """The values of this key in ascending order."""
+        keys = self.keys
+        if not keys or key > keys[-1]:
+            return ()
+        start = bisect_left(keys, key)
+        return self.values[start : bisect_right(keys, key, start)] if keys[start] == key else ()
+
+    def add(self, key: int, value: int) -> None:
+        place, is_there = self._locate(key, value)
+        if not is_there:
+            self.keys.insert(place, key)
+            self.values.insert(place, value)
+
+    def discard(self, key: int, value: int) -> None:
+        place, is_there = self._locate(key, value)
+        if is_there:
+            del self.keys[place], self.values[place]
+
+    def keep_values(self, is_kept: Callable[[int], bool]) -> None:
+        kept = [*map(is_kept, self.values)]
+        self.keys = array("q", compress(self.keys, kept))
+        self.values = array("q", compress(self.values, kept))
+
+    def _locate(self, key: int, value: int) -> tuple[int, bool]:
+        keys = self.keys
+        start = bisect_left(keys, key)
+        if start == len(keys) or keys[start] != key:
+            return start, False
+        stop = bisect_right(keys, key, start)
+        place = bisect_left(self.values, value, start, stop)
+        return place, place < stop and self.values[place] == value
