@@ -52,17 +52,16 @@ class DialectConnection(abc.ABC):
         """Carry out a client's request; the answer is the result or a refusal."""
 
     @abc.abstractmethod
-    def messages(self) -> AsyncIterator[bytes]:
-        """The messages for the client, until the stream ends."""
+    def batches(self) -> AsyncIterator[list[bytes]]:
+        """The messages for each write to the client, if any, until the stream ends."""
 
     def close(self) -> None:  # noqa: B027 - A connection without tasks has nothing to do.
         """Stop the connection's tasks. The gateway calls this once the connection has ended."""
 
-    def public_request(self) -> DialectRequest:
-        """A request for market data, with the key from the handshake. Raises: Refusal."""
+    def check_public_access(self) -> None:
+        """Check that the key from the handshake allows market data. Raises: Refusal."""
         who, _ = self.endpoint.log_in(self.http_request, {}, is_public=True)
         self.stream.depend_on(who)
-        return self.endpoint.request(who, {}, self.http_request.peer)
 
     def act_as(self, request: DialectRequest) -> DialectRequest:
         """Subscribe with this request's login from now on. Returns it with its present rights."""

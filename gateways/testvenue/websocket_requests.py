@@ -31,6 +31,10 @@ class WebSocketRequests:
         self._receive = receive
         self._unanswered: deque[tuple[int | str | None, str]] = deque()  # The IDs and kinds.
 
+    @property
+    def has_unanswered(self) -> bool:
+        return bool(self._unanswered)
+
     async def receive(self) -> Message:
         message = await self._receive()
         request = _read(message)

@@ -158,8 +158,8 @@ class Socket:
     def start(self, opened):
         async def read():
             with self.exits:
-                async for text in opened.messages():
-                    self._messages.append(json.loads(text))
+                async for texts in opened.batches():
+                    self._messages += map(json.loads, texts)
 
         self._reading = asyncio.ensure_future(read())
 

@@ -7,10 +7,11 @@ before the confirmation and none is missing after it. A rejected request changes
 import asyncio
 from collections.abc import Iterable, Mapping
 from decimal import Decimal
-from typing import Final
+from typing import Final, NamedTuple
 
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import read_time
+from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.alpaca import market_rows
 from oms.gateways.dialects.alpaca.streamed_bars import BAR_CHANNELS, StreamedBars
 from oms.gateways.dialects.connection import DialectConnection, JsonMessage
@@ -39,6 +40,33 @@ _RESUMPTIONS: Final = {
 }
 
 Subscriptions = dict[str, set[str]]  # symbols by channel
+
+
+class Tick(NamedTuple):
+    """A trade or a quote, whose message is the same for all subscribers."""
+
+    channel: str
+    symbol: str
+    row: JsonMessage
+    trade_ns: int = 0
+
+
+def tick_of(venue: Venue, event: JsonMessage) -> Tick | None:
+    """Translate an event of the channel `market`, if it is a trade or a quote."""
+    symbol, kind = event["channel"].partition(":")[2], event["event"]
+    if kind == "TOP":
+        return Tick("quotes", symbol, _quote(symbol, event))
+    if kind not in {"TRADE", "CALL_TRADE"}:
+        return None
+    trade = PublicTrade(
+        trade_id=int(event["match_id"]),
+        time_ns=read_time(event["time"]) or 0,
+        price=Decimal(event["price"]),
+        qty=Decimal(event["qty"]),
+        taker_side=event["side"] if kind == "TRADE" else None,
+    )
+    row = market_rows.trade_row(trade, venue.instrument(symbol))
+    return Tick("trades", symbol, {"T": "t", "S": symbol} | row, trade.time_ns)
 
 
 class MarketFeed:
@@ -124,29 +152,21 @@ class MarketFeed:
         wanted = {channel: self._expand(self._confirmed[channel]) for channel in BAR_CHANNELS}
         return await self._bars.due(wanted)
 
+    def take(self, tick: Tick) -> bool:
+        """Note a trade or a quote, and return whether the client is to get it."""
+        if tick.trade_ns:
+            self._bars.note_trade(tick.symbol, tick.trade_ns)
+        return self._has(tick.channel, tick.symbol)
+
     def translate(self, event: JsonMessage) -> JsonMessage | None:
-        """The message for an event of the channel `market`, if the client is to get one."""
+        """The message for any other event of the channel `market`, if the client is to get one."""
         symbol, kind = event["channel"].partition(":")[2], event["event"]
-        if kind == "TOP":
-            return _quote(symbol, event) if self._has("quotes", symbol) else None
         if kind == "PHASE":
             status = self._status(symbol, event)
             return status if self._has("statuses", symbol) else None
         if kind == "TRADE_BUSTED":
             self._bars.recheck(symbol)
             return _canceled_trade(symbol, event) if self._has("trades", symbol) else None
-        if kind in {"TRADE", "CALL_TRADE"}:
-            trade = PublicTrade(
-                trade_id=int(event["match_id"]),
-                time_ns=read_time(event["time"]) or 0,
-                price=Decimal(event["price"]),
-                qty=Decimal(event["qty"]),
-                taker_side=event["side"] if kind == "TRADE" else None,
-            )
-            self._bars.note_trade(symbol, trade.time_ns)
-            if self._has("trades", symbol):
-                row = market_rows.trade_row(trade, self._venue.instrument(symbol))
-                return {"T": "t", "S": symbol} | row
         return None
 
     def _has(self, channel: str, symbol: str) -> bool:

@@ -7,6 +7,7 @@ MessagePack. `trade_updates.py` and `market_feed.py` make the data messages.
 import asyncio
 import json
 from collections.abc import AsyncIterator
+from functools import lru_cache
 from typing import Final
 
 import msgspec
@@ -15,9 +16,10 @@ from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import End, Stream
 from oms.gateways.api.text import NS, read_time
+from oms.gateways.api.venue import Venue
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca.market import FEEDS
-from oms.gateways.dialects.alpaca.market_feed import MarketFeed
+from oms.gateways.dialects.alpaca.market_feed import MarketFeed, Tick, tick_of
 from oms.gateways.dialects.alpaca.trade_updates import TradeUpdates
 from oms.gateways.dialects.connection import DialectConnection, JsonMessage, encode
 from oms.gateways.dialects.endpoint import DialectEndpoint
@@ -28,6 +30,7 @@ _ACCOUNT_PATH: Final = "stream"
 _MARKET_PATHS: Final = tuple(f"v2/{feed}" for feed in FEEDS)
 _AUTH_ACTIONS: Final = ("auth", "authenticate")
 _TRADE_UPDATES: Final = "trade_updates"
+_EVENT: Final = b'{"type":"event"'
 _TIMESTAMP_TYPE: Final = -1  # MessagePack's extension type
 _SECONDS_BITS: Final = 34
 # SDKs recognize an error by its code and its exact text.
@@ -173,35 +176,61 @@ class AlpacaConnection(DialectConnection):
 
     # ---- to the client
 
-    async def messages(self) -> AsyncIterator[bytes]:
-        async for text in self.stream.messages():
-            message = json.loads(text)
-            if "type" not in message:
-                if self._feed is not None and message[0]["T"] == "subscription":
-                    self._feed.confirm(message[0])
-                yield self._encode(message)
-            elif message["type"] == "error":
-                yield self._encode(self._rejection(Refusal(message["code"], message["detail"])))
-            elif self._path == _ACCOUNT_PATH:
-                if "order" in message and self.owner is not None:
-                    for update in await self._trade_updates.translate(self.owner, message):
-                        yield self._encode({"stream": _TRADE_UPDATES, "data": update})
-            elif self._feed is not None:
-                if rows := await _market_rows(self._feed, message):
-                    yield self._encode(rows)
-            elif asyncio.get_running_loop().time() > self._connected_at + AUTHENTICATE_WITHIN_S:
-                yield self._encode([_error(404)])
-                self.stream.end(End.GONE)
+    async def batches(self) -> AsyncIterator[list[bytes]]:
+        venue = self.endpoint.shared.venue
+        async for texts in self.stream.batches():
+            feed, ready = self._feed, list[bytes]()
+            for text in texts:
+                if feed and text.startswith(_EVENT) and (shared := _shared_tick(venue, text)):
+                    tick, as_json, packed = shared
+                    if feed.take(tick):
+                        ready.append(packed if self.is_packed else as_json)
+                    continue
+                yield ready  # The translation can wait for a node.
+                ready = []
+                if self.stream.over.is_set():
+                    break
+                async for message in self._translate(json.loads(text)):
+                    yield [self._encode(message)]
+            yield ready
         if self._feed is not None and self.stream.why is End.TOO_SLOW:
-            yield self._encode([_error(407)])
+            yield [self._encode([_error(407)])]
+
+    async def _translate(self, message: JsonMessage | list[JsonMessage]) -> AsyncIterator[object]:
+        if isinstance(message, list):
+            if self._feed is not None and message[0]["T"] == "subscription":
+                self._feed.confirm(message[0])
+            yield message
+        elif "type" not in message:
+            yield message
+        elif message["type"] == "error":
+            yield self._rejection(Refusal(message["code"], message["detail"]))
+        elif self._path == _ACCOUNT_PATH:
+            if "order" in message and self.owner is not None:
+                for update in await self._trade_updates.translate(self.owner, message):
+                    yield {"stream": _TRADE_UPDATES, "data": update}
+        elif self._feed is not None:
+            if rows := await _market_rows(self._feed, message):
+                yield rows
+        elif asyncio.get_running_loop().time() > self._connected_at + AUTHENTICATE_WITHIN_S:
+            yield [_error(404)]
+            self.stream.end(End.GONE)
 
     def _encode(self, message: object) -> bytes:
-        if not self.is_packed:
-            return encode(message)
-        for row in message if isinstance(message, list) else ():
-            if "t" in row:
-                row["t"] = _packed_time(row["t"])
-        return msgspec.msgpack.encode(message)
+        return _pack(message) if self.is_packed else encode(message)
+
+
+@lru_cache(maxsize=4_096)
+def _shared_tick(venue: Venue, text: bytes) -> tuple[Tick, bytes, bytes] | None:
+    """Translate a market event once for all connections, into JSON and MessagePack."""
+    tick = tick_of(venue, msgspec.json.decode(text))
+    return None if tick is None else (tick, encode([tick.row]), _pack([tick.row]))
+
+
+def _pack(message: object) -> bytes:
+    if isinstance(message, list):
+        message = [row | {"t": _packed_time(row["t"])} if "t" in row else row for row in message]
+    return msgspec.msgpack.encode(message)
 
 
 async def _market_rows(feed: MarketFeed, message: JsonMessage) -> list[JsonMessage]:

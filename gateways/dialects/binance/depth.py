@@ -50,13 +50,13 @@ async def snapshot(venue: Venue, symbol: str, levels: int) -> JsonMessage:
 
 
 class DepthUpdates:
-    """One subscriber's position in the changes of a book."""
+    """One stream's position in the changes of a book."""
 
     def __init__(self, venue: Venue, symbol: str) -> None:
         self._venue = venue
         self._symbol = symbol
         self._book = NO_BOOK
-        self._number = 0  # The last market data message that the subscriber knows.
+        self._number = 0  # The last market data message that the stream has covered.
 
     async def start(self) -> None:
         """Start at the book's present state. Raises: Refusal."""

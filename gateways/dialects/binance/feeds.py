@@ -1,4 +1,4 @@
-"""Binance's market streams. A feed makes the events of one stream for one connection.
+"""Binance's market streams. A feed makes the events of one stream for all its subscribers.
 
 Trades and best prices are translated from the instrument's channel as they happen. The other feeds
 are polled, and read the same sources as the REST endpoints.
@@ -141,6 +141,10 @@ class PolledFeed(abc.ABC):
     async def poll(self) -> list[object]:
         """The events that are due. Raises: Refusal, and then the next call makes up for it."""
 
+    def first_events(self, events: list[object]) -> list[object]:
+        """What a new subscriber gets instead of the `events` of the latest poll."""
+        return events
+
 
 class _DepthUpdates(PolledFeed):
     def __init__(self, request: DialectRequest, symbol: str, period_s: float) -> None:
@@ -191,7 +195,13 @@ class _Klines(PolledFeed):
         rows = [self._describe(one, is_closed=one.start_ns < present_ns) for one in found]
         changed = [row for row in rows if row != self._sent]
         self._open_ns, self._sent = present_ns, rows[-1] if rows else {}
-        return [_head(self._request, "kline", self._symbol) | {"k": row} for row in changed]
+        return [self._event(row) for row in changed]
+
+    def first_events(self, events: list[object]) -> list[object]:
+        return [self._event(self._sent)] if self._sent and not events else events
+
+    def _event(self, row: JsonMessage) -> JsonMessage:
+        return _head(self._request, "kline", self._symbol) | {"k": row}
 
     def _describe(self, candle: Bar, *, is_closed: bool) -> JsonMessage:
         row = dict(zip("tohlcvTqnVQB", klines.write_row(candle, self._interval), strict=True))
@@ -252,17 +262,21 @@ class _AllStatistics(PolledFeed):
         self._request = request
         self._kind = kind
         self._sent: dict[str, JsonMessage] = {}  # Each symbol's last event, without its times.
+        self._latest: list[JsonMessage] = []
 
     async def poll(self) -> list[object]:
         symbols = list(self._request.call.venue.names.symbols)
         events = [await _statistics_event(self._request, self._kind, symbol) for symbol in symbols]
-        changed = []
+        self._latest, changed = events, []
         for event in events:
             figures = {letter: value for letter, value in event.items() if letter not in "EOC"}
             if figures != self._sent.get(event["s"]):
                 self._sent[event["s"]] = figures
                 changed.append(event)
         return [changed] if changed else []
+
+    def first_events(self, events: list[object]) -> list[object]:
+        return [self._latest] if self._latest else events
 
 
 Feed = LiveFeed | PolledFeed

@@ -22,7 +22,6 @@ from oms.gateways.dialects.table import ServiceRefusal
 from oms.messages.words import NS_PER_MS
 
 _FROM_CHANNEL: Final = b'{"type":'  # Other messages in the queue are already in Binance's form.
-_END_OF_BATCH: Final = b""  # It is queued behind the market events that have arrived together.
 _decode_message = msgspec.json.Decoder(JsonMessage).decode
 
 
@@ -115,34 +114,19 @@ class BinanceConnection(DialectConnection):
             response |= {"code": error["code"], "msg": error["msg"]}
         self.stream.say(encode(response))
 
-    async def messages(self) -> AsyncIterator[bytes]:
-        batch: dict[str, list[JsonMessage]] = {}  # The market events of each channel.
-        async for text in self.stream.messages():
-            if text == _END_OF_BATCH:
-                outgoing = [
-                    message
-                    for channel, events in batch.items()
-                    for message in self._market.translate(channel, events)
-                ]
-                batch.clear()
-            elif text.startswith(_FROM_CHANNEL):
-                outgoing = await self._translate(_decode_message(text), batch)
-            else:
-                outgoing = [text]
-            for message in outgoing:
-                yield message
-
-    async def _translate(
-        self, message: JsonMessage, batch: dict[str, list[JsonMessage]]
-    ) -> list[bytes]:
-        """Translate a channel's message, or add it to the batch if it is a market event."""
-        if message["type"] == "error":
-            return self._session.end_lost_subscriptions()
-        if message["type"] not in {"event", "account"}:
-            return []
-        if not message["channel"].startswith("market:"):
-            return await self._session.translate(message)
-        if not batch:
-            self.stream.say(_END_OF_BATCH)
-        batch.setdefault(message["channel"], []).append(message)
-        return []
+    async def batches(self) -> AsyncIterator[list[bytes]]:
+        async for texts in self.stream.batches():
+            ready: list[bytes] = []
+            for text in texts:
+                if not text.startswith(_FROM_CHANNEL):
+                    ready.append(text)
+                    continue
+                message = _decode_message(text)
+                if message["type"] == "error":
+                    ready += self._session.end_lost_subscriptions()
+                elif message["type"] in {"event", "account"}:
+                    yield ready  # The translation can wait for a node.
+                    if self.stream.over.is_set():
+                        return
+                    ready = await self._session.translate(message)
+            yield ready

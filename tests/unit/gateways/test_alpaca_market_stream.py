@@ -8,7 +8,7 @@ import msgspec
 import pytest
 import websockets.asyncio.client as ws
 
-from oms.gateways.api import stream as api_stream
+from oms.gateways.api import outbox
 from oms.gateways.dialects import connection
 from oms.gateways.dialects.alpaca import market_feed, stream
 from oms.messages.enums import Phase, Side
@@ -25,7 +25,7 @@ both_encodings = pytest.mark.parametrize("encoding", ["json", "msgpack"])
 
 @pytest.fixture(autouse=True)
 def _quick_heartbeats(monkeypatch) -> None:
-    monkeypatch.setattr(api_stream, "HEARTBEAT_S", 0.02)
+    monkeypatch.setattr(outbox, "HEARTBEAT_S", 0.02)
     monkeypatch.setattr(stream, "AUTHENTICATE_WITHIN_S", 100)
 
 

@@ -7,12 +7,13 @@ from unittest.mock import Mock
 import pytest
 
 from oms.gateways.api.stream import Stream
+from oms.gateways.api.turns import Pacing
 from tests.readers.bot_gateway import SkippingLoop
 
 
 def test_an_idle_stream_has_a_heartbeat_every_second():
     with closing(SkippingLoop()) as loop:
-        messages, start_s = Stream(Mock(), Mock(), Mock()).messages(), loop.time()
+        messages, start_s = Stream(Mock(), Mock(), Pacing(), Mock()).messages(), loop.time()
         for second in range(1, 5):
             assert json.loads(loop.run_until_complete(anext(messages)))["type"] == "heartbeat"
             assert loop.time() - start_s == pytest.approx(second)

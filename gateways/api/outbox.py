@@ -1,0 +1,159 @@
+"""The unsent messages of one stream, and the decision when they are written.
+
+`stream.py` fills the outbox, and the connection's task empties it. Public messages wait for a turn
+(`turns.py`), and all others leave at once. The messages of one channel always keep their order, and
+a response or heartbeat follows every message that was queued before it.
+"""
+
+import abc
+import asyncio
+from collections import deque
+from collections.abc import AsyncIterator
+from enum import Enum
+from typing import Final
+
+from oms.bounds import SEND_BUFFER_BYTES_MAX
+from oms.gateways.api.turns import Pacing
+
+HEARTBEAT_S: Final = 1.0
+PAST_AHEAD_BYTES: Final = 1 << 20  # With more unsent bytes, no further past messages are read.
+BATCH_MAX: Final = 256  # The maximum number of messages in one write.
+
+
+class End(Enum):
+    """Why a stream is over."""
+
+    GONE = "the client has disconnected, or the gateway is stopping"
+    TOO_SLOW = "the client is reading too slowly"
+    FAULT = "an internal error occurred in the gateway"
+    REVOKED = "the stream's password or key has been revoked"
+
+
+class Outbox(abc.ABC):
+    """A connection reads either `batches` or `messages`. Each item counts as sent at the next."""
+
+    def __init__(self, pacing: Pacing) -> None:
+        self.pacing = pacing
+        self.over = asyncio.Event()
+        self.why = End.GONE  # It is valid once the stream is over.
+        self._turns = pacing.batch_writes
+        self._urgent: deque[bytes] = deque()
+        self._public: deque[bytes] = deque()  # They follow the urgent messages.
+        self._unsent_bytes = 0
+        self._has_room = asyncio.Event()
+        self._has_turn = False
+        self._is_heartbeat_due = False
+        self._sleep: asyncio.Future[None] | None = None
+
+    @abc.abstractmethod
+    def _heartbeat(self) -> bytes:
+        """Return a heartbeat that counts all messages so far."""
+
+    def say(self, text: bytes) -> None:
+        """Send a message at once, after all that are waiting."""
+        self._add_urgent(text, overtakes=False)
+
+    def say_own(self, text: bytes) -> None:
+        """Send a message about the client's account at once.
+
+        If each message needs its own write, a crowd's backlog of market data would delay this one.
+        """
+        is_single = self._turns is self.pacing.single_writes
+        self._add_urgent(text, overtakes=is_single and self._turns.is_crowded)
+
+    def say_in_turn(self, text: bytes) -> None:
+        """Send a message that many other streams may get too."""
+        self._unsent_bytes += len(text)
+        if self._unsent_bytes > SEND_BUFFER_BYTES_MAX:
+            self.end(End.TOO_SLOW)
+            return
+        if not self._public:
+            self._turns.add(self._take_turn)
+        self._public.append(text)
+
+    def _add_urgent(self, text: bytes, *, overtakes: bool) -> None:
+        self._unsent_bytes += len(text)
+        if self._unsent_bytes > SEND_BUFFER_BYTES_MAX:
+            self.end(End.TOO_SLOW)
+            return
+        if not self._urgent:
+            self.pacing.own_writes.add(self._wake)
+        if not overtakes:
+            self._urgent += self._public
+            self._public.clear()
+        self._urgent.append(text)
+
+    def end(self, why: End) -> None:
+        """End the stream. Only the first reason counts."""
+        if not self.over.is_set():
+            self.why = why
+            self.over.set()
+        self._wake()
+
+    async def wait_for_room(self) -> None:
+        while self._unsent_bytes > PAST_AHEAD_BYTES and not self.over.is_set():
+            self._has_room.clear()
+            await self._has_room.wait()
+
+    async def batches(self) -> AsyncIterator[list[bytes]]:
+        """Yield the messages for each write, with a heartbeat every second."""
+        loop = asyncio.get_running_loop()
+        loop.call_later(HEARTBEAT_S, self._request_heartbeat)
+        while not self.over.is_set():
+            if not (self._urgent or self._has_turn):
+                self._sleep = loop.create_future()
+                await self._sleep
+            texts, self._has_turn = [*self._urgent, *self._public], False
+            self._urgent.clear()
+            self._public.clear()
+            if self._is_heartbeat_due:
+                texts.append(self._take_heartbeat(loop))
+            for first in range(0, len(texts), BATCH_MAX):
+                if self.over.is_set():
+                    return
+                batch = texts[first : first + BATCH_MAX]
+                yield batch
+                self._count_sent(sum(map(len, batch)))
+
+    async def messages(self) -> AsyncIterator[bytes]:
+        """Yield single messages, for a connection that cannot join them into one write."""
+        loop, self._turns = asyncio.get_running_loop(), self.pacing.single_writes
+        loop.call_later(HEARTBEAT_S, self._request_heartbeat)
+        while not self.over.is_set():
+            if self._urgent:
+                text = self._urgent.popleft()
+            elif self._has_turn and (self._public or self._is_heartbeat_due):
+                text = self._public.popleft() if self._public else self._take_heartbeat(loop)
+                self._has_turn = False
+                if self._public or self._is_heartbeat_due:
+                    self._turns.add(self._take_turn)
+            else:
+                self._has_turn, self._sleep = False, loop.create_future()
+                await self._sleep
+                continue
+            yield text
+            self._count_sent(len(text))
+
+    def _count_sent(self, byte_count: int) -> None:
+        self._unsent_bytes -= byte_count
+        if self._unsent_bytes <= PAST_AHEAD_BYTES:
+            self._has_room.set()
+
+    def _request_heartbeat(self) -> None:
+        self._is_heartbeat_due = True
+        self._turns.add(self._take_turn)
+
+    def _take_heartbeat(self, loop: asyncio.AbstractEventLoop) -> bytes:
+        self._is_heartbeat_due = False
+        loop.call_later(HEARTBEAT_S, self._request_heartbeat)
+        text = self._heartbeat()
+        self._unsent_bytes += len(text)
+        return text
+
+    def _take_turn(self) -> None:
+        self._has_turn = True
+        self._wake()
+
+    def _wake(self) -> None:
+        if self._sleep is not None and not self._sleep.done():
+            self._sleep.set_result(None)

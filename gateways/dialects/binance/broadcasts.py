@@ -1,0 +1,157 @@
+"""Runs each of Binance's market streams once, for all connections that have subscribed to it.
+
+`market_streams.py` adds and removes the subscribers. A feed runs only while it has a subscriber.
+Its events are queued in their final form, so they keep their order with a connection's responses.
+"""
+
+import asyncio
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, field
+from typing import Final
+from weakref import WeakValueDictionary
+
+import msgspec
+
+from oms.gateways.api.calls import Shared, fault
+from oms.gateways.api.channels import Channel
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.stream import End, Stream
+from oms.gateways.api.turns import Turns
+from oms.gateways.dialects.binance.feeds import LiveFeed, PolledFeed
+from oms.gateways.dialects.connection import JsonMessage, encode
+from oms.gateways.dialects.endpoint import DialectEndpoint
+
+_decode = msgspec.json.Decoder(JsonMessage).decode
+
+
+@dataclass(eq=False, slots=True)
+class Subscriber:
+    """One connection."""
+
+    stream: Stream
+    is_combined: bool  # Each event is wrapped with the name of its stream.
+
+
+@dataclass(eq=False)
+class _Audience:
+    """The subscribers of one stream. The value is True until a subscriber's first poll."""
+
+    name: str
+    subscribers: dict[Subscriber, bool] = field(default_factory=dict)
+
+    def send(self, events: Iterable[object], subscribers: Collection[Subscriber]) -> None:
+        for event in events:
+            raw = encode(event)
+            combined = encode({"stream": self.name, "data": msgspec.Raw(raw)})
+            for one in subscribers:
+                one.stream.say_in_turn(combined if one.is_combined else raw)
+
+    def fail(self) -> None:
+        for one in self.subscribers:
+            one.stream.end(End.FAULT)
+
+
+class _Instrument:
+    """Listens to an instrument's channel, and translates the events that arrive together."""
+
+    def __init__(self, shared: Shared) -> None:
+        self.feeds: dict[str, tuple[LiveFeed, _Audience]] = {}
+        self._shared = shared
+        self._texts: list[bytes] = []
+
+    def say(self, text: bytes) -> None:
+        if not self._texts:
+            asyncio.get_running_loop().call_soon(self._translate)
+        self._texts.append(text)
+
+    async def wait_for_room(self) -> None:
+        """The listener reads no past events."""
+
+    def fail(self) -> None:
+        for _, audience in self.feeds.values():
+            audience.fail()
+
+    def _translate(self) -> None:
+        events, self._texts = [*map(_decode, self._texts)], []
+        for name, (feed, audience) in self.feeds.items():
+            try:
+                audience.send(feed.translate(events), audience.subscribers)
+            except Exception as error:  # noqa: BLE001 - the edge of one stream
+                fault(self._shared, name, error)
+                audience.fail()
+
+
+class Broadcasts:
+    """The running feeds of one gateway. The `feed` of a later subscriber is not used."""
+
+    def __init__(self, shared: Shared, polls: Turns) -> None:
+        self._shared = shared
+        self._polls = polls
+        self._instruments: dict[Channel, _Instrument] = {}
+        self._polled: dict[str, tuple[asyncio.Task[None], _Audience]] = {}
+
+    async def join_live(self, who: Subscriber, name: str, feed: LiveFeed, channel: Channel) -> None:
+        """This does not suspend the caller, because it requests no past events."""
+        if channel not in self._instruments:
+            self._instruments[channel] = _Instrument(self._shared)
+            await channel.listen(self._instruments[channel], channel.seq, lambda: None)
+        _, audience = self._instruments[channel].feeds.setdefault(name, (feed, _Audience(name)))
+        audience.subscribers[who] = False
+        if channel.is_over:
+            audience.fail()
+
+    def leave_live(self, who: Subscriber, name: str, channel: Channel) -> None:
+        feeds = self._instruments[channel].feeds
+        _, audience = feeds[name]
+        del audience.subscribers[who]
+        if not audience.subscribers:
+            del feeds[name]
+        if not feeds:
+            channel.leave(self._instruments.pop(channel))
+
+    def join_polled(self, who: Subscriber, name: str, feed: PolledFeed) -> None:
+        if name not in self._polled:
+            audience = _Audience(name)
+            self._polled[name] = asyncio.ensure_future(self._poll(feed, audience)), audience
+        _, audience = self._polled[name]
+        audience.subscribers[who] = True
+
+    def leave_polled(self, who: Subscriber, name: str) -> None:
+        task, audience = self._polled[name]
+        del audience.subscribers[who]
+        if not audience.subscribers:
+            del self._polled[name]
+            task.cancel()
+
+    async def _poll(self, feed: PolledFeed, audience: _Audience) -> None:
+        loop = asyncio.get_running_loop()
+        due_at = loop.time()
+        while audience.subscribers:
+            due_at = max(due_at + feed.period_s, loop.time())
+            await asyncio.sleep(due_at - loop.time())
+            await self._polls.wait()
+            await self._shared.venue.catch_up()
+            try:
+                _send_polled(feed, await feed.poll(), audience)
+            except Refusal as refusal:  # If no node answers, the next poll makes up for this one.
+                if refusal.code == "INTERNAL":
+                    audience.fail()
+            except Exception as error:  # noqa: BLE001 - the edge of one stream
+                fault(self._shared, audience.name, error)
+                audience.fail()
+
+
+def _send_polled(feed: PolledFeed, events: list[object], audience: _Audience) -> None:
+    subscribers = audience.subscribers
+    audience.send(events, [one for one, is_new in subscribers.items() if not is_new])
+    if newcomers := [one for one, is_new in subscribers.items() if is_new]:
+        audience.send(feed.first_events(events), newcomers)
+        subscribers.update(dict.fromkeys(newcomers, False))
+
+
+_IN_USE: Final[WeakValueDictionary[DialectEndpoint, Broadcasts]] = WeakValueDictionary()
+
+
+def broadcasts_of(endpoint: DialectEndpoint, polls: Turns) -> Broadcasts:
+    """Return the object that the endpoint's connections share."""
+    return _IN_USE.setdefault(endpoint, Broadcasts(endpoint.shared, polls))

@@ -1,0 +1,57 @@
+"""Extends uvicorn's WebSocket with an ASGI message that carries a batch of messages.
+
+`stream.py` sends the batches, and each batch becomes one write. The frames are built here, which is
+valid because a server's frames have no mask, and the gateway negotiates no extension.
+"""
+
+import struct
+from collections.abc import Iterator
+from functools import lru_cache, partial
+from itertools import chain
+from typing import Final
+
+from starlette.types import Message
+from uvicorn.protocols.utils import ClientDisconnected
+from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
+from websockets.protocol import State
+
+BATCH: Final = "websocket.send_batch"  # The message has the keys `payloads` and `is_binary`.
+
+
+class BatchingWebSocket(WebSocketsSansIOProtocol):
+    """A WebSocket that also accepts messages of the type BATCH."""
+
+    async def send(self, message: Message) -> None:  # type: ignore[override]
+        if message["type"] != BATCH:
+            await super().send(message)  # type: ignore[arg-type]
+            return
+        if not self.writable.is_set():
+            await self.writable.wait()
+        if self.disconnected or self.conn.state is not State.OPEN:
+            raise ClientDisconnected
+        self.transport.write(frames(message["payloads"], is_binary=message["is_binary"]))
+
+
+def split_batch(batch: Message) -> Iterator[Message]:
+    """Yield the standard ASGI messages that have the same effect."""
+    for payload in batch["payloads"]:
+        body = {"bytes": payload} if batch["is_binary"] else {"text": payload.decode()}
+        yield {"type": "websocket.send"} | body
+
+
+def frames(payloads: list[bytes], *, is_binary: bool) -> bytes:
+    headers = map(_binary_header if is_binary else _text_header, map(len, payloads))
+    return b"".join(chain.from_iterable(zip(headers, payloads, strict=True)))
+
+
+def _header(first_byte: int, length: int) -> bytes:
+    """RFC 6455, section 5.2, has the layout."""
+    if length < 126:
+        return struct.pack("!BB", first_byte, length)
+    if length < 1 << 16:
+        return struct.pack("!BBH", first_byte, 126, length)
+    return struct.pack("!BBQ", first_byte, 127, length)
+
+
+_text_header: Final = lru_cache(maxsize=4_096)(partial(_header, 0x81))
+_binary_header: Final = lru_cache(maxsize=4_096)(partial(_header, 0x82))
