@@ -66,6 +66,7 @@ class GatewayNumbers:
             connections = server.connections
             connected = len(connections) + server.acceptor.handshake_count
             sheet.gauge("quorate_gateway_connections", "Number of connected clients.", connected)
+            server.limit.describe(sheet)
             logged_in = sum(1 for one in connections if one.session.session_id)
             sheet.gauge("quorate_gateway_sessions", "Number of logged-in clients.", logged_in)
             if isinstance(log, CountedLog):

@@ -26,17 +26,20 @@ class Acceptor:
 
     `capacity` returns how many more connections the server may have; it does not know about
     handshakes. Without TLS the server sees each connection at once and applies its limit itself.
+    `note_refusal` receives the address of each client for which there is no capacity.
     """
 
     def __init__(
         self,
         make_protocol: MakeProtocol,
         capacity: Callable[[], int],
+        note_refusal: Callable[[object], None],
         certificate: Certificate | None,
         log: Log,
     ) -> None:
         self._make_protocol = make_protocol
         self._capacity = capacity
+        self._note_refusal = note_refusal
         self._certificate = certificate
         self._log = log
         self._loop = asyncio.get_running_loop()
@@ -99,9 +102,7 @@ class Acceptor:
             self._loop.call_later(_PAUSE_S, self._watch, listening)
             return
         if len(self._handshakes) >= self._capacity():
-            self._log.warning(
-                "connection_refused", peer=str(peer), reason="connection limit reached"
-            )
+            self._note_refusal(peer)
             client.close()
             return
         handshake = self._loop.create_task(self._shake_hands(client))

@@ -21,7 +21,7 @@ def test_the_reject_codes_are_the_enums() -> None:
 def test_bounds_on_the_page_are_the_bounds() -> None:
     """A number that is written twice is compared."""
     for text in (
-        f"{bounds.CONNECTIONS_MAX} connections",
+        f"{bounds.CONNECTIONS_MAX:,} connections",
         f"{bounds.SESSION_IN_FLIGHT_MAX:,} commands",
         f"{bounds.CLIENT_FRAME_BYTES_MAX:,} bytes",
         f"{bounds.SEND_BUFFER_BYTES_MAX >> 20} MiB",

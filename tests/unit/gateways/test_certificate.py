@@ -33,7 +33,7 @@ class Gateway:
         self.log = io.StringIO()
         self.certificate = certificate_in(file, self.log)
         log = Log("g1", self.log)
-        self.acceptor = Acceptor(asyncio.Protocol, lambda: 10, self.certificate, log)
+        self.acceptor = Acceptor(asyncio.Protocol, lambda: 10, pytest.fail, self.certificate, log)
         self.port = 0
 
     async def serial(self) -> int:

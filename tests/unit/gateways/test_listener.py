@@ -95,6 +95,7 @@ def test_connections_are_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
         assert not first.is_over
         assert not second.is_over
         assert "connection_refused" in served.log.getvalue()
+        assert served.listener.limit.refused_count == 1
         first.writer.close()
         await served.until(lambda: len(served.listener.connections) == 1)
         await served.logged_in()

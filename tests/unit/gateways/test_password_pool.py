@@ -9,7 +9,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from oms import bounds
 from oms.admin.genesis import OWN_ACCOUNT, add_user
 from oms.gateways.tcp import password_pool
 from oms.gateways.tcp.actions import CheckPassword
@@ -40,7 +39,7 @@ def test_no_number_of_logins_at_once_is_called_a_wrong_password(
     monkeypatch.setattr(password_pool, "is_right_password", lambda *_, **__: is_open.wait(30))
 
     async def scenario(served: ServedVenue) -> None:
-        clients = [await served.connect() for _ in range(bounds.CONNECTIONS_MAX)]
+        clients = [await served.connect() for _ in range(512)]
         for client in clients:
             client.login()
         listener = served.listener

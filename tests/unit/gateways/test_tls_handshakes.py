@@ -30,7 +30,7 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A certificate, for gateways with a small connection limit."""
     monkeypatch.setattr(bounds, "CONNECTIONS_MAX", LIMIT)
     monkeypatch.setattr(protocol, "CONNECTIONS_MAX", LIMIT)
-    set_grpc_option(monkeypatch, "grpc.max_allowed_incoming_connections", LIMIT)
+    monkeypatch.setattr(grpc_server, "CONNECTIONS_MAX", LIMIT)
     make_certificate(tmp_path / "venue.pem")
     return tmp_path / "venue.pem"
 
