@@ -67,10 +67,12 @@ class Identity:
     """See the module's header. `secret` is shared by the venue's gateways.
 
     `seal_keys` returns the keys of `token_seals.py`, or none unless this gateway may administer.
+    `recent_seal_keys` reads no file. It can be a second late, so it must not grant any access.
     """
 
     def __init__(self, secret: bytes, seal_keys: Callable[[], Sequence[bytes]] = tuple) -> None:
         self.seal_keys = seal_keys
+        self.recent_seal_keys = seal_keys
         self._key = blake2b(secret, person=b"quorate tokens", digest_size=32).digest()
         self._checked: dict[str, tuple[int, int]] = {}  # user_id and expiry, until names change
         self._names: Names | None = None

@@ -38,6 +38,10 @@ class OwnKey:
             self._next_look_ns = now_ns + LOOK_EVERY_NS
             self.seal_keys()
 
+    def recent_seal_keys(self) -> list[bytes]:
+        """Return the latest result of `seal_keys`, without reading the directory of keys."""
+        return self._seal_keys
+
     def seal_keys(self) -> list[bytes]:
         """Return the present keys for sealing tokens, or none if the gateway may not administer."""
         try:

@@ -4,6 +4,7 @@ A role is a grant on account 0, and is looked up for each request, so its remova
 existing tokens. The engine decides about every change. These checks limit what a role may read.
 """
 
+from collections.abc import Sequence
 from enum import StrEnum
 from typing import Final
 
@@ -43,7 +44,12 @@ def require_role(asker: Asker, *allowed: Role) -> None:
 
 def require_administration(call: Call) -> None:
     """Raise a Refusal unless this gateway may administer, and can trust the request's login."""
-    keys, gateway = call.logins.identity.seal_keys(), call.venue.gateway
+    check_administration(call, call.logins.identity.seal_keys())
+
+
+def check_administration(call: Call, keys: Sequence[bytes]) -> None:
+    """Do the checks of `require_administration` with these keys for seals."""
+    gateway = call.venue.gateway
     if not keys:
         text = f"the venue's owner can enable it with `oms gateway administration {gateway} on`"
         raise Refusal("ADMINISTRATION_OFF", f"administration is off at gateway {gateway}; {text}")

@@ -35,6 +35,7 @@ class Gateway(ApiProcess):
     def make_server(self, directory: DirectoryIndex) -> HttpServer:
         service = self.make_service(directory)
         service.shared.logins.identity.seal_keys = self._own_key.seal_keys
+        service.shared.logins.identity.recent_seal_keys = self._own_key.recent_seal_keys
         service.venue.reset_ns = partial(reset_mark.completed_ns, self.data)
         host = HostFacts(self.time_zone, self._api_secrets, partial(reset_mark.current, self.data))
         return HttpServer(

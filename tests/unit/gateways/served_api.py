@@ -200,7 +200,8 @@ async def serve(
 ) -> HttpServer:  # fmt: skip
     """A gateway that listens."""
     service = make_service(venue, log, rates)
-    service.shared.logins.identity.seal_keys = lambda: getattr(venue, "seal_keys", ())
+    identity = service.shared.logins.identity
+    identity.seal_keys = identity.recent_seal_keys = lambda: getattr(venue, "seal_keys", ())
     service.venue.reset_ns = lambda: getattr(venue, "reset_ns", 0)
     server = HttpServer(
         service,
