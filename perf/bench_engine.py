@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
 """Nanoseconds per operation of the engine on a workload file, everything switched on.
 
-    python perf/bench_engine.py --workload FILE [--rounds N] [--ids counter|uuid]
-                                [--beside far|peg|shown-peg] [--json]
+    python perf/bench_engine.py --workload FILE [--rounds N] [--beside far|peg|shown-peg] [--json]
 
 Every operation of the file becomes a command record of a session: admission and `client_seq`,
 entitlements, lot, tick, price collar, order and value limits, position limit, share and cash
 holds are checked, accounts and positions move with every trade, and every event record is written
 and taken into the digest, as in the node. Entries hold `--batch` commands. The commands have no
-client order IDs, like those of OUCH. With `--ids`, each has one, like those of FIX, REST and gRPC.
+client order IDs, like those of OUCH. bench_ids.py measures those of FIX, REST and gRPC.
 
 A first, untimed pass applies one command per entry, learns what was executed (a replace names the
 chain's total) and compares trades, volume, notional and the order-sensitive trade hash with the
@@ -26,6 +25,7 @@ import gc
 import statistics
 import sys
 import time
+from collections.abc import Sequence
 from itertools import pairwise, product
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -48,13 +48,14 @@ from oms.messages.enums import (
     OrdType,
     Phase,
     Policy,
+    Protocol,
+    SessionOption,
     Side,
     TimeInForce,
 )
 from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch
 from oms.messages.records import BATCH_HEADER, BATCH_MARKER, BATCH_VERSION, ORDER
-from perf.client_order_ids import ID_STYLES, IdAssigner
 from perf.figures import show
 from perf.workloads.file_format import (
     CANCEL,
@@ -77,9 +78,9 @@ MEANS: Final = {  # each operation's command, and its first event unless it is r
     REDUCE: (CommandKind.CANCEL_ORDER, EventKind.ORDER_CANCELED),
     REPLACE: (CommandKind.REPLACE_ORDER, EventKind.ORDER_REPLACED),
 }
-LEADING_KINDS: Final = bytes([EventKind.ORDER_NAME, EventKind.ORDER_TERMS])
 COMPANY: Final = ("far", "peg", "shown-peg")  # of the orders, see `company`
 ACCOUNTS: Final = 8
+GATEWAY_SESSION: Final = ACCOUNTS + 1  # It sends for the others if commands have client order IDs.
 TICK: Final = 100  # 0.01, where the file's prices leave room for it
 COLLAR_BPS: Final = 10_000  # checked for every order, and wide enough never to refuse one
 START_NS: Final = 1_700_000_000_000_000_000
@@ -147,7 +148,9 @@ def tick_of(workload: Workload) -> int:
     return TICK if int(workload.records["price"].max()) * TICK <= PRICE_MAX else 1
 
 
-def opening(workload: Workload, id_style: str | None = None) -> list[bytes]:
+def opening(
+    workload: Workload, *, has_ids: bool = False, more: Sequence[c.Command] = ()
+) -> list[bytes]:
     """Genesis and logins: one session for each account, rich accounts, wide limits."""
     tick = tick_of(workload)
     price, symbol = workload.records["price"], workload.records["symbol"]
@@ -164,7 +167,9 @@ def opening(workload: Workload, id_style: str | None = None) -> list[bytes]:
     made += [ac.AddParticipant(*FREE, n, b"P%d" % n) for n in parties]
     made += [ac.AddAccount(*FREE, n, n, b"A%d" % n, 1 << 40, 1 << 62, 1 << 60, 0) for n in parties]
     made += [ac.AddUser(*FREE, n, n, b"U%d" % n, b"", b"") for n in parties]
-    made += [ac.OpenSession(*FREE, n, n, n, 1) for n in parties]
+    protocol = Protocol.FIX if has_ids else Protocol.OUCH
+    options = {GATEWAY_SESSION: SessionOption.ASKS_FOR_OTHERS} if has_ids else {}
+    made += [ac.OpenSession(*FREE, n, n, n, protocol, options.get(n, 0)) for n in parties]
     made += [ac.Grant(*FREE, n, n, Entitlement.ENTER) for n in parties]
     made += [ac.DepositCash(*FREE, n, MONEY_MAX // (ACCOUNTS + 1)) for n in parties]
     made += [
@@ -172,12 +177,12 @@ def opening(workload: Workload, id_style: str | None = None) -> list[bytes]:
         for n in parties
         for symbol_id in range(workload.symbols)
     ]
-    made.append(ac.StartDay(*FREE, 20240102, START_NS))
+    made += [*more, ac.StartDay(*FREE, 20240102, START_NS)]
     genesis = c.Genesis(
         1, RULE_VERSION, len(made), max(1024, workload.max_live * 2 + 2 * workload.symbols),
         workload.symbols, len(parties), len(parties), len(parties), len(parties),
         len(parties) * workload.symbols,
-        client_order_ids_max=2 * len(workload.records) if id_style else 0,  # A user may use half.
+        client_order_ids_max=2 * len(workload.records) if has_ids else 0,  # A user may use half.
     )  # fmt: skip
     every = [genesis, *made, *[c.Login(n, n, 1) for n in parties]]
     return [pack_batch(START_NS, every[n : n + 1000]) for n in range(0, len(every), 1000)]
@@ -188,6 +193,8 @@ def start_engine(entries: list[bytes]) -> Engine:
     engine = Engine()
     for index, entry in enumerate(entries):
         engine.apply(index + 1, entry)
+        if EventKind.ADMIN_REJECTED in engine.events()[::EVENT_BYTES]:
+            sys.exit("the engine rejected a command that sets up the venue")
     return engine
 
 
@@ -248,24 +255,19 @@ class Translator:
             self.total[file_id] = 0
 
 
-def first_pass(workload: Workload, entries: list[bytes], id_style: str | None = None) -> Measured:
+def first_pass(workload: Workload, entries: list[bytes]) -> Measured:
     """Apply one command per entry; learn executions, add up the trades."""
     engine = start_engine(entries)
     translator = Translator(tick_of(workload))
-    assigner = IdAssigner(id_style) if id_style else None
     trades = volume = notional = trade_hash = refused = 0
     commands = bytearray()
     columns = [workload.records[name].tolist() for name in COLUMNS]
     for index, row in enumerate(zip(*columns, strict=True), start=len(entries) + 1):
         record = translator.record(*row)
-        answer = translator.answer
-        if assigner:
-            record = assigner.name(record)
-            answer = EventKind.CANCEL_REJECTED if answer == EventKind.COMMAND_IGNORED else answer
         commands += record
-        engine.apply(index, entry_header(len(record) // COMMAND_BYTES) + record)
+        engine.apply(index, entry_header(1) + record)
         data = engine.events()
-        refused += data[::EVENT_BYTES].lstrip(LEADING_KINDS)[0] != answer
+        refused += data[0] != translator.answer
         taker = row[4]
         if EventKind.ORDER_EXECUTED not in data[::EVENT_BYTES]:
             translator.settle(op=row[0], ioc=row[2], file_id=taker)
@@ -375,13 +377,12 @@ def main() -> int:
     parser.add_argument("--workload", type=Path, required=True)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--batch", type=int, default=256, help="commands in one log entry")
-    parser.add_argument("--ids", choices=ID_STYLES, help="give each command a client order ID")
     parser.add_argument("--beside", choices=COMPANY, help="also with such orders in each book")
     parser.add_argument("--json", action="store_true", help="one line of JSON, nothing else")
     asked = parser.parse_args()
     workload = read_workload(asked.workload)
-    entries = opening(workload, asked.ids)
-    measured = first_pass(workload, entries, asked.ids)
+    entries = opening(workload)
+    measured = first_pass(workload, entries)
     wrong = differences(workload, measured)
     if wrong:
         print(f"{asked.workload}: " + "; ".join(wrong), file=sys.stderr)
@@ -402,7 +403,6 @@ def main() -> int:
             kept.append(elapsed / workload.ops)
     result = {
         "workload": workload.name,
-        "client_order_ids": asked.ids or "none",
         "ns_per_op": round(statistics.median(rounds), 1),
         "ns_per_op_rounds": [round(figure, 1) for figure in rounds],
         "rounds": asked.rounds,

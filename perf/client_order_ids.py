@@ -1,52 +1,105 @@
-"""Gives the commands of an engine workload client order IDs, as FIX, REST and gRPC do.
+"""Turns the commands of an engine workload into the requests that FIX and REST gateways send.
 
-bench_engine.py and compare_builds.py use it for `--ids`. Every request has an ID of its own, and a
-cancel or replace identifies its order by that order's current ID. The trades stay the same.
+bench_ids.py and compare_builds.py use it. The FIX gateway's own translator makes each command from
+the fields of a client's message, so it has the policies and texts that a venue really sees.
 """
 
 import random
-import struct
 import uuid
-from typing import Final
+from collections.abc import Iterator
+from typing import Final, NamedTuple
 
-from oms.bounds import COMMAND_BYTES
+from msgspec.structs import replace
+
+from oms.gateways.fix.translate import Translator
+from oms.link.directory import DirectoryIndex
 from oms.messages import commands as c
-from oms.messages.enums import CommandKind
+from oms.messages.enums import CommandKind, NameOption, Side, TimeInForce
 from oms.messages.packing import pack_batch
-from oms.messages.records import BATCH_HEADER
+from oms.messages.records import BATCH_HEADER, ORDER
+from oms.messages.views import Directory
+from perf.bench_engine import ACCOUNTS, GATEWAY_SESSION, NEVER
 
-ID_STYLES: Final = ("counter", "uuid")
-_NAMED_KIND_OFFSET: Final = CommandKind.NAMED_NEW_ORDER - CommandKind.NEW_ORDER
-# The kind, session_id, user_ref_num and orig_user_ref_num of an order record.
-_NUMBERS: Final = struct.Struct("<B7xI40xII")
-_UNKNOWN_ID: Final = b"UNKNOWN"
-_ANY_REQUEST: Final = c.CancelOrder(0, 0, 0, 0, 0, 0, 0)
+DAY: Final = b"0"  # These are values of TimeInForce (59).
+GOOD_TILL_CANCEL: Final = b"1"
+_IMMEDIATE_OR_CANCEL: Final = b"3"
+_UNKNOWN_ORDER: Final = {b"11": b"UNKNOWN", b"54": b"1", b"55": b"S0"}
+
+Fields = dict[bytes, bytes]
 
 
-class IdAssigner:
-    """Turns the order records of one workload into named commands, in their order."""
+class Request(NamedTuple):
+    """A FIX message of a session."""
 
-    def __init__(self, style: str) -> None:
-        self._style = style
-        self._draw = random.Random(1)
-        self._count = 0
-        self._ids: dict[tuple[int, int], bytes] = {}  # The keys are session_id and user_ref_num.
+    session_id: int
+    msg_type: bytes
+    fields: Fields
 
-    def name(self, record: bytes) -> bytes:
-        """Return the records of the named command."""
-        kind, session_id, number, orig_number = _NUMBERS.unpack_from(record)
-        own, meant = self._next_id(), None
-        if kind != CommandKind.NEW_ORDER:
-            target = orig_number if kind == CommandKind.REPLACE_ORDER else number
-            meant = c.Meant(self._ids.get((session_id, target), _UNKNOWN_ID))
-        if kind != CommandKind.CANCEL_ORDER and number:
-            self._ids[session_id, number] = own
-        entry = pack_batch(0, [c.Named(0, 0, 0, 0, _ANY_REQUEST, own, meant=meant)])
-        id_records = entry[BATCH_HEADER.size : -COMMAND_BYTES]
-        return id_records + bytes([kind + _NAMED_KIND_OFFSET]) + record[1:]
 
-    def _next_id(self) -> bytes:
-        self._count += 1
-        if self._style == "counter":
-            return b"%d" % self._count
-        return str(uuid.UUID(int=self._draw.getrandbits(128), version=4)).encode()
+def fix_commands(records: bytes, directory: Directory, time_in_force: bytes) -> list[c.Named]:
+    """Return the FIX gateway's command for each order record. The trades stay the same."""
+    names = DirectoryIndex(directory)
+    translators = {
+        number: Translator(session_id=number, conn_epoch=1, default_account_id=number, names=names)
+        for number in range(1, ACCOUNTS + 1)
+    }
+    return [
+        translators[session_id].request(msg_type, fields, NEVER)
+        for session_id, msg_type, fields in _requests(records, time_in_force)
+    ]
+
+
+def for_other_sessions(commands: list[c.Named]) -> list[c.Named]:
+    """Return the commands as REST and gRPC send them, from the gateway's session and with a
+    deadline.
+    """
+    return [
+        replace(
+            command,
+            session_id=GATEWAY_SESSION,
+            client_seq=number,
+            msg_seq=0,
+            options=int(NameOption.ANSWERS_REPEAT),
+            asker_session_id=command.session_id,
+            enter_before_ns=NEVER,
+        )
+        for number, command in enumerate(commands, 1)
+    ]
+
+
+def records_of(commands: list[c.Named]) -> bytes:
+    return b"".join(pack_batch(0, [command])[BATCH_HEADER.size :] for command in commands)
+
+
+def _requests(records: bytes, time_in_force: bytes) -> Iterator[Request]:
+    """Every request has a UUID as its ClOrdID. A reduction is a replace at the same price."""
+    draw = random.Random(1)
+    orders: dict[tuple[int, int], Fields] = {}  # The keys are session_id and user_ref_num.
+    for count, record in enumerate(ORDER.iter_unpack(records), 1):
+        kind, side, _, lifetime, _, _, _, session_id = record[:8]
+        instrument_id, price, quantity, number, orig_number = record[12:17]
+        fields = {
+            b"11": str(uuid.UUID(int=draw.getrandbits(128), version=4)).encode(),
+            b"34": b"%d" % count,
+            b"1": b"A%d" % session_id,
+        }
+        terms = {
+            b"38": b"%d" % quantity,
+            b"40": b"2",
+            b"44": b"%d.%04d" % divmod(price, 10_000),
+            b"59": _IMMEDIATE_OR_CANCEL if lifetime == TimeInForce.IOC else time_in_force,
+        }
+        if kind == CommandKind.NEW_ORDER:
+            msg_type = b"D"
+            fields[b"54"] = b"1" if side == Side.BUY else b"2"
+            fields[b"55"] = b"S%d" % (instrument_id - 1)
+        else:
+            order = orders.pop((session_id, orig_number or number), _UNKNOWN_ORDER)
+            msg_type = b"G" if quantity else b"F"
+            fields |= {b"41": order[b"11"], b"54": order[b"54"], b"55": order[b"55"]}
+            if kind == CommandKind.CANCEL_ORDER and quantity:
+                terms[b"44"] = order[b"44"]
+        if quantity:
+            fields |= terms
+            orders[session_id, number] = fields
+        yield Request(session_id, msg_type, fields)

@@ -26,8 +26,15 @@ import numpy.typing as npt
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms._core import Engine
-from perf.bench_engine import command_offsets, first_pass, opening, pack_entries, read_workload
-from perf.client_order_ids import ID_STYLES
+from perf.bench_engine import (
+    command_offsets,
+    first_pass,
+    opening,
+    pack_entries,
+    read_workload,
+    start_engine,
+)
+from perf.client_order_ids import DAY, fix_commands, records_of
 from perf.figures import show_stolen_time
 
 Times = npt.NDArray[np.int64]
@@ -71,13 +78,15 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=10)
     parser.add_argument("--operations", type=int, default=500_000, help="of the file, at most")
     parser.add_argument("--batch", type=int, default=256, help="commands in one log entry")
-    parser.add_argument("--ids", choices=ID_STYLES, help="give each command a client order ID")
+    parser.add_argument("--ids", action="store_true", help="send the commands as FIX does")
     asked = parser.parse_args()
     workload = read_workload(asked.workload)
     operations = workload.records[: workload.warm + asked.operations]
     workload = workload._replace(records=operations)
-    before = opening(workload, asked.ids)
-    commands = first_pass(workload, before, asked.ids).commands
+    before = opening(workload, has_ids=asked.ids)
+    commands = first_pass(workload, opening(workload)).commands
+    if asked.ids:
+        commands = records_of(fix_commands(commands, start_engine(before).directory(), DAY))
     cut = command_offsets(commands)[workload.warm]
     before += pack_entries(commands[:cut], asked.batch)
     entries = pack_entries(commands[cut:], asked.batch)

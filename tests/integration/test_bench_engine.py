@@ -53,18 +53,17 @@ def test_the_engine_makes_the_trades_of_the_header(options, tmp_path):
     assert result["trades"] > 0
 
 
-@pytest.mark.parametrize(("family", "style"), [("exch", "uuid"), ("equity", "counter")])
-def test_client_order_ids_do_not_change_the_trades(family, style, tmp_path):
-    """The workload has enough IDs for the engine to prefetch them."""
+@pytest.mark.parametrize("family", ["exch", "equity"])
+def test_most_fix_requests_take_the_fast_path_and_make_the_same_trades(family, tmp_path):
+    """The FIX gateway adds a text to an order that is good till canceled."""
     workload = tmp_path / "workload.bin"
-    _generate(workload, family, "--ops", "6000")
-    done = _measure(workload, "perf/bench_engine.py", "--ids", style)
+    _generate(workload, family, "--ops", "3000")
+    done = _measure(workload, "perf/bench_ids.py")
     assert done.returncode == 0, done.stderr
     result = json.loads(done.stdout)
-    assert int(result["trade_hash"], 16) == int.from_bytes(
-        workload.read_bytes()[TRADE_HASH_AT:][:8], "little"
-    )
-    assert result["events"] > 2 * result["ops"]  # Each response follows a record with its ID.
+    assert result["fills"] > 0
+    assert result["fix_day"]["fast_share"] == result["fix_gtc"]["fast_share"] > 0.8
+    assert result["fix_with_fees_and_limits"]["fast_share"] == result["rest"]["fast_share"] == 0
 
 
 def test_the_least_program_says_what_the_engine_says(tmp_path):

@@ -16,12 +16,12 @@ from tests.mutants import progress
 from tests.properties.compare import compare_one_venue, engine_factory
 from tests.properties.comparison import EngineDisagreement
 from tests.properties.generator import Generator, LinkGenerator
+from tests.properties.plain_ids import PlainIdGenerator
 from tests.scenarios.core_lacks import CORE_LACKS
 from tests.scenarios.play import SCENARIOS, difference
 
 ROOT: Final = Path(__file__).parents[2]
-VENUES: Final = 16
-LINK_VENUES: Final = 8
+GENERATORS: Final = (*[Generator] * 16, *[LinkGenerator] * 8, *[PlainIdGenerator] * 12)
 COMMANDS: Final = 1_000
 Step = tuple[str, Callable[[], bool]]  # what it is, and whether it passes
 
@@ -37,7 +37,7 @@ def steps() -> Iterator[Step]:
         try:
             compare_one_venue(
                 f"fault.{number}", COMMANDS, make_engine, is_shortened=False,
-                make_generator=Generator if number < VENUES else LinkGenerator,
+                make_generator=GENERATORS[number],
             )  # fmt: skip
         except EngineDisagreement:
             return False
@@ -46,7 +46,7 @@ def steps() -> Iterator[Step]:
     for path in SCENARIOS:
         if not CORE_LACKS & {path.stem, path.stem.partition("_")[0]}:
             yield f"scenario {path.stem}", partial(play, path)
-    for number in range(VENUES + LINK_VENUES):
+    for number in range(len(GENERATORS)):
         yield f"random venue {number + 1}", partial(compare, number)
 
 

@@ -1,6 +1,6 @@
 """Compare the engines on any number of random commands.
 
-    python -m tests.properties.compare --commands 200000 --seed 7 [--processes 2] [--links]
+    python -m tests.properties.compare --commands 200000 --seed 7 [--processes 2] [--links | --ids]
 
 After every entry the events and the incremental digest are compared, and the whole state every few
 entries, as often as --state-every sets it. Prints the seed, the rate and the mix of events, so
@@ -20,6 +20,7 @@ from typing import NamedTuple
 from tests.properties.comparison import Comparison, EngineDisagreement, EngineFactory, Mix
 from tests.properties.generator import Generator, LinkGenerator
 from tests.properties.minimise import failure_of, minimise, scenario_of
+from tests.properties.plain_ids import PlainIdGenerator
 from tests.properties.steps import Step
 from tests.scenarios.core_lacks import CORE_HAS
 
@@ -102,7 +103,9 @@ def main() -> int:
     parser.add_argument("--engine", default=CORE, help="module with the engine under test")
     parser.add_argument("--processes", type=int, default=1)
     parser.add_argument("--state-every", type=int, default=0, metavar="ENTRIES")
-    parser.add_argument("--links", action="store_true", help="venues in which most links trade")
+    kinds = parser.add_mutually_exclusive_group()
+    kinds.add_argument("--links", action="store_true", help="venues in which most links trade")
+    kinds.add_argument("--ids", action="store_true", help="plain orders with client order IDs")
     asked = parser.parse_args()
     print(f"seed {asked.seed}, {asked.commands} commands, {asked.engine} against the oracle")
     mix: Mix = Mix()
@@ -114,7 +117,7 @@ def main() -> int:
             min(COMMANDS_OF_ONE_VENUE, asked.commands - number * COMMANDS_OF_ONE_VENUE),
             asked.engine,
             asked.state_every,
-            LinkGenerator if asked.links else Generator,
+            LinkGenerator if asked.links else PlainIdGenerator if asked.ids else Generator,
         )
         for number in range(venues)
     ]

@@ -59,7 +59,7 @@ TESTS: Final = (
     *PLANE_TESTS,
     "tests/scenarios", "tests/unit/core", "tests/properties/test_random_logs.py",
     "tests/properties/test_shrinking.py", "tests/properties/test_extremes.py",
-    "tests/properties/test_history_fast_path.py",
+    "tests/properties/test_history_fast_path.py", "tests/properties/test_plain_ids.py",
     *sorted(str(path.relative_to(ROOT)) for path in ROOT.glob("tests/properties/test_*bounds.py")),
 )  # fmt: skip
 
