@@ -79,6 +79,6 @@ def within_open_files(wanted: int, log: Log) -> int:
             "connection_limit_lowered",
             limit=possible,
             open_files=files,
-            hint=f"for {wanted} connections, allow {wanted + RESERVED_FILES} open files (ulimit -n)",
+            hint=f"allow {wanted + RESERVED_FILES} open files for {wanted} connections",
         )
     return min(wanted, possible)

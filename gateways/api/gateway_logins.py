@@ -21,6 +21,7 @@ class GatewayLogins:
     """See the module's header."""
 
     def __init__(self, reader: EventReader) -> None:
+        self.event_count = 0  # The number of logins and logouts since the gateway started.
         self._sessions: dict[int, SessionView] = {}
         # By session_id, of its last login: its number, whether it has ended, the gateway's number.
         self._logins: dict[int, tuple[int, bool, int]] = {}
@@ -42,6 +43,7 @@ class GatewayLogins:
         ]
 
     def _note_login(self, data: bytes, offset: int) -> None:
+        self.event_count += 1
         kind, session_id, conn_epoch, gateway_id = _LOGIN.unpack_from(data, offset)
         self._set_login(session_id, (conn_epoch, kind == _LOGGED_OUT, gateway_id))
 

@@ -4,7 +4,7 @@ import {fetchBars} from "./loading.js";
 import {cents, decimal, grouped, money, profit, total, units} from "./numbers.js";
 import {availableCash} from "./preview.js";
 import {$, fillTable, make, put, show} from "./rows.js";
-import {balance, fillsToday, HISTORY_MAX, instrument, position, state} from "./state.js";
+import {balance, fillsToday, HISTORY_MAX, instrument, lastEvent, position, quote, state} from "./state.js";
 import {activePositions, detailedPositionColumns, handleButtons, marketValue} from "./tables.js";
 import {capitalized} from "./words.js";
 
@@ -62,7 +62,7 @@ function paintAccount() {
   $("tripped").hidden = !holdings?.trip;
   if (holdings?.trip) put($("tripped"), `${capitalized(holdings.trip.detail)}.`);
   if (curve.subject !== curveSubject()) curve = {subject: curveSubject(), loadedAt: 0, points: []};
-  if (holdings && state.hasOrders && Date.now() - curve.loadedAt > CURVE_REFRESH_MS) {
+  if (holdings && state.hasOrders && curve.event !== lastEvent() && Date.now() - curve.loadedAt > CURVE_REFRESH_MS) {
     loadCurve(curve).catch(() => {}); // The next refresh tries again.
   }
   drawCurve($("curve"), curve.points);
@@ -87,8 +87,10 @@ function profitByMinute(bars, fills, heldNow) {
 
 async function loadCurve(target) {
   target.loadedAt = Date.now();
+  const event = lastEvent();
   const fills = Map.groupBy(inCurrency(fillsToday()), (fill) => fill.symbol);
-  const isRelevant = (row) => (row.qty !== "0" || fills.has(row.symbol)) && instrument(row.symbol).last_price;
+  const mayHaveTraded = ({phase, last_price: last}) => last || !phase; // The quote may still be in flight.
+  const isRelevant = (row) => (row.qty !== "0" || fills.has(row.symbol)) && mayHaveTraded(quote(row.symbol));
   const changes = [];
   for (const {symbol, qty} of inCurrency(state.holdings.positions).filter(isRelevant)) {
     const {bars} = await fetchBars(symbol, 1);
@@ -102,7 +104,7 @@ async function loadCurve(target) {
   const points = new Map(changes.length ? [[changes[0][0] - 60000, 0]] : []);
   let running = 0;
   for (const [time, change] of changes) points.set(time, (running += change));
-  target.points = [...points];
+  Object.assign(target, {points: [...points], event});
 }
 
 handleButtons($("positions"));

@@ -1,11 +1,11 @@
 // The Admin page, for users with a role. It loads all rows of the selected table (admin_views.js), so
-// that the search and the order cover them, and reads them again every few seconds.
+// that the search and the order cover them, and reads them again when they may have changed.
 import {namedBy, patchedDirectory, patchedRows} from "./admin_changes.js";
 import {fillButtons, killSwitch, onlyAdministrator, VIEWS} from "./admin_views.js";
 import {call} from "./api.js";
-import {loadUser} from "./loading.js";
 import {grouped} from "./numbers.js";
 import {loadOperations} from "./operations.js";
+import {loadUser} from "./reference_data.js";
 import {loadReports} from "./reports.js";
 import {$, choose, put} from "./rows.js";
 import {SortedTable} from "./sorted_table.js";
@@ -15,6 +15,9 @@ const PAUSE_MIN_MS = 3000;
 const PAUSE_MAX_MS = 30000;
 const PAUSE_FACTOR = 10; // A large table is read less often, because the gateway also serves orders.
 const ROWS_STEP = 5000; // Further rows are loaded on request.
+// Apart from the settings, these fields of `state.changes` affect a view's directory or rows.
+const DIRECTORY_FOLLOWS = {Users: "logins", Instruments: "events"};
+const ROWS_FOLLOW = {Accounts: "events", Orders: "events", Capacity: "events"};
 
 const table = new SortedTable($("overview"), $("adminSearch"), $("adminPages"));
 let view = "Accounts";
@@ -25,21 +28,29 @@ let dueAt = 0;
 let earliestAt = 0; // After an operation, the next load is due at this time.
 let loading = null;
 let formsFor = "";
+let loadedChanges = null; // The value of `state.changes` before the last load.
 
-function load() {
-  loading = loadAll();
+const hasChanged = (field = "settings") =>
+  !loaded || !loadedChanges || [field, "settings"].some((name) => loadedChanges[name] !== state.changes?.[name]);
+
+function load({keepsDirectory = false} = {}) {
+  loading = loadAll(keepsDirectory);
 }
 
-async function loadAll() {
+async function loadAll(keepsDirectory) {
+  const {changes} = state;
   const number = ++loads;
   const startedAt = performance.now();
   const isCurrent = () => number === loads;
   dueAt = Infinity;
   try {
-    await loadForms();
-    const [directory, found] = await Promise.all([call("GET", "/v1/admin/directory"), readRows(isCurrent)]);
+    if (!keepsDirectory) await loadForms();
+    const [directory, found] = await Promise.all([
+      keepsDirectory ? state.directory : call("GET", `/v1/admin/directory${changes ? `?min_seq=${changes.events}` : ""}`),
+      readRows(isCurrent),
+    ]);
     if (!isCurrent()) return;
-    [state.directory, loaded] = [directory, found];
+    [state.directory, loaded, loadedChanges] = [directory, found, changes];
     put($("adminProblem"), "");
   } catch (error) {
     if (!isCurrent()) return;
@@ -134,7 +145,8 @@ $("loadMore").onclick = () => {
 };
 
 function paintAdministration() {
-  if (performance.now() >= dueAt) load();
+  const keepsDirectory = !hasChanged(DIRECTORY_FOLLOWS[view]);
+  if (performance.now() >= dueAt && (!keepsDirectory || hasChanged(ROWS_FOLLOW[view]))) load({keepsDirectory});
   if (loaded) table.paint();
   else showView();
 }

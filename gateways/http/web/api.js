@@ -1,6 +1,7 @@
 // Sends requests to the gateway that served the page. No request is ever sent twice.
 
 const RESPONSE_MS = 8000;
+const LOGIN_RESPONSE_MS = 60000; // Passwords are checked in turn, and a crowd can log in at once.
 const RETRY_MS = 1000;
 const LOOK_UP_MS = 500;
 const ENTER_WITHIN_MS = 5000; // A request takes effect within this time of its arrival, or never.
@@ -18,7 +19,7 @@ export async function send(method, path, body, moreHeaders) {
     method,
     headers: {Authorization: `Bearer ${token}`, "Content-Type": "application/json", ...moreHeaders},
     body: typeof body === "object" ? JSON.stringify(body) : body,
-    signal: AbortSignal.timeout(RESPONSE_MS),
+    signal: AbortSignal.timeout(path === "/v1/tokens" ? LOGIN_RESPONSE_MS : RESPONSE_MS),
   });
   if (response.ok) return response;
   const problem = await response.json();

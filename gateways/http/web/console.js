@@ -8,6 +8,7 @@ import {centerLadder} from "./ladder.js";
 import * as market from "./market.js";
 import * as orders from "./orders.js";
 import {openPasswordDialog} from "./password.js";
+import {followQuotes} from "./reference_data.js";
 import {$, put} from "./rows.js";
 import {onSelectionChange} from "./selection.js";
 import {startSession} from "./session.js";
@@ -90,7 +91,10 @@ $("changePassword").onclick = openPasswordDialog;
 $("help").onclick = () => $("keys").showModal();
 addEventListener("hashchange", showPage);
 onSelectionChange(showPage); // Nothing of the previous selection stays on the screen.
-setInterval(paint, PAINT_MS);
+setInterval(() => {
+  paint();
+  followQuotes();
+}, PAINT_MS);
 showPage();
 startSession(() => {
   showPage();

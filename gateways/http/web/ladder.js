@@ -60,7 +60,7 @@ export function paintLadder() {
   const [bids, asks] = [state.bids, state.asks].map(inLevels);
   const last = inUnits(instrument().last_price);
   const indicative = isCollecting() ? inUnits(state.indicative?.price) : 0n;
-  if (!state.hasBook) layout = [];
+  if (!state.hasBook || !instrument().phase) layout = [];
   else if (!layout.length || !isPointedAt(ladder)) {
     const pricesOf = (levels) => levels.map(({at}) => at);
     const center = onTick(last || inUnits(instrument().reference_price));

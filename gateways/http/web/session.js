@@ -1,6 +1,7 @@
 // Logs the user in and out, and keeps the token and the reference data current.
 import {call, isUnknown, login, persist} from "./api.js";
-import {loadInstruments, loadTrailingStops, loadUser} from "./loading.js";
+import {loadTrailingStops} from "./loading.js";
+import {doubtUser, loadReferenceData, refreshReferenceData} from "./reference_data.js";
 import {$, put} from "./rows.js";
 import {restoreSelection} from "./selection.js";
 import {state} from "./state.js";
@@ -13,8 +14,10 @@ const dialog = $("login");
 let isLoggedIn = false;
 let isRefreshing = false;
 let onLogin = null;
+let expiresAt = NaN; // The token's expiry, in the venue's time.
 
-function storeToken({token}) {
+function storeToken({token, expires_at: expiry}) {
+  expiresAt = Date.parse(expiry);
   login.token = token;
   sessionStorage.token = token;
 }
@@ -51,18 +54,16 @@ function askForLogin() {
 async function refresh() {
   if (!isLoggedIn || isRefreshing || document.hidden) return;
   isRefreshing = true;
-  try {
-    await Promise.all([loadUser(), loadInstruments(), loadTrailingStops()]);
-    restoreSelection();
-  } catch {
-    // The next refresh tries again, and the status bar shows when the gateway is silent.
-  }
+  if (Date.parse(state.cluster?.time) > expiresAt) doubtUser();
+  // After an error, the next refresh tries again. The status bar shows when the gateway is silent.
+  await Promise.allSettled([refreshReferenceData(), loadTrailingStops()]);
   isRefreshing = false;
+  restoreSelection();
 }
 
 async function enter() {
   const previousUser = state.me?.user;
-  await Promise.all([loadUser(), loadInstruments()]);
+  await loadReferenceData();
   if (previousUser && previousUser !== state.me.user) return location.reload();
   isLoggedIn = true;
   dialog.close();

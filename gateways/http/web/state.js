@@ -4,9 +4,10 @@
 export const state = {
   me: null, // The user's name and roles.
   accounts: {}, // The user's permissions, by account.
-  instruments: new Map(), // By symbol.
+  instruments: new Map(), // By symbol. Read the phase and prices of any but the selected one with `quote`.
   cluster: null,
   directory: null, // The venue's users, accounts and settings. Only the Admin page loads it.
+  changes: null, // Values that change with the data of the Admin page, or null without the feed.
   heardAt: Date.now(), // The time of the last stream message.
   latencies: [], // The latest order requests, each as its time and its latency in milliseconds.
 
@@ -60,6 +61,18 @@ export const HISTORY_MAX = 10000;
 
 export const instrument = (symbol = state.symbol) =>
   state.instruments.get(symbol) ?? UNKNOWN_INSTRUMENT;
+
+/** The time at which each symbol's quote was last read. */
+export const quoteUses = new Map();
+
+/** An instrument whose phase and prices stay current while it is painted. They are empty at first. */
+export function quote(symbol) {
+  quoteUses.set(symbol, performance.now());
+  return instrument(symbol);
+}
+
+/** A text that changes with every event of the venue. */
+export const lastEvent = () => Object.values(state.cluster?.nodes ?? {}).join();
 
 export const position = (symbol = state.symbol) =>
   state.holdings?.positions.find((row) => row.symbol === symbol) ?? NO_POSITION;

@@ -3,7 +3,7 @@ import {cents, counted, grouped, money, profit, quotient, sum} from "./numbers.j
 import {averagePrice, price} from "./prices.js";
 import {cancelAll, cancelOrder} from "./requests.js";
 import {clock, make, put} from "./rows.js";
-import {HISTORY_MAX, instrument, isOpen, isUntriggered, may, openOrders, state} from "./state.js";
+import {HISTORY_MAX, instrument, isOpen, isUntriggered, may, openOrders, quote, state} from "./state.js";
 import {beginChange, beginClose} from "./ticket.js";
 import {attributes, inWords, pastVerb, pricing, sideClass, verb} from "./words.js";
 
@@ -75,7 +75,7 @@ export const fillColumns = {
 };
 
 export const marketValue = (position) => sum(position.cost, position.unrealised);
-const lastPrice = ({symbol}) => instrument(symbol).last_price;
+const lastPrice = ({symbol}) => quote(symbol).last_price;
 
 export const positionColumns = {
   Instrument: (position) => position.symbol,

@@ -75,7 +75,7 @@ function draftChange(values, problem) {
 }
 
 function suggestPrice() {
-  if (!needsPrice || !state.hasBook || document.activeElement === fields.price) return;
+  if (!needsPrice || !state.hasBook || !instrument().phase || document.activeElement === fields.price) return;
   needsPrice = false;
   const [best] = currentSide() === "BUY" ? state.bids : state.asks;
   const suggested = best?.[0] ?? instrument().last_price ?? instrument().reference_price;

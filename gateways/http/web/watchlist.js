@@ -3,7 +3,7 @@ import {grouped} from "./numbers.js";
 import {price} from "./prices.js";
 import {$, fillTable, make, Pager, put} from "./rows.js";
 import {select} from "./selection.js";
-import {state} from "./state.js";
+import {quote, state} from "./state.js";
 import {inWords} from "./words.js";
 
 const panel = $("watchlist");
@@ -34,7 +34,7 @@ export function paintWatchlist() {
   if (!panel.clientWidth) return;
   const found = matches();
   const rows = pager.page(found, search.value, found.length ? "" : "No instrument matches");
-  fillTable($("instruments"), columns, rows, (row) => row.symbol, {subject: pager.subject});
+  fillTable($("instruments"), columns, rows.map(({symbol}) => quote(symbol)), (row) => row.symbol, {subject: pager.subject});
 }
 
 export const closeWatchlist = () => panel.classList.remove("is-open");
