@@ -8,7 +8,7 @@ import pytest
 
 from oms.gateways.http import protocol
 from oms.gateways.http.server import KEEP_ALIVE_S
-from tests.unit.gateways.served_api import ServedApi, play
+from tests.unit.gateways.served_api import ServedApi, order, play
 
 ANSWER = re.compile(rb"HTTP/1\.1 (\d+) .*?content-length: (\d+)\r\n.*?\r\n\r\n", re.DOTALL)
 LINES = "Host: localhost\r\nAuthorization: Bearer TOKEN\r\n"
@@ -129,6 +129,28 @@ def test_the_query_of_a_known_head_is_read_anew() -> None:
     play(scenario, rates={"orders": 100_000, "cancels": 100_000, "reads": 100_000})
 
 
+def test_orders_and_files_get_the_same_responses_without_the_router(monkeypatch) -> None:
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        own = (await api.call("POST", "/v1/orders", order("one"))).body["order_id"]
+        ends = (own, f"0{own}", f"{own}/", f"{own}x", f"{own}?x=1", "0", "9" * 20, "9" * 21, "")
+        sent = [
+            request(api, line=f"{method} {path}", lines=lines)
+            for method in ("DELETE", "GET", "PATCH", "POST")
+            for path in (*(f"/v1/orders/{end}" for end in ends), "/web/icon.svg")
+            for lines in (LINES, "Host: localhost\r\n", LINES + "Origin: http://a.example\r\n")
+        ]
+        with monkeypatch.context() as patch:
+            patch.setattr(api.server, "_router", None)
+            assert b"CANCELED" in (await told(api, sent[:1], is_new=False))[0][1]
+        direct = await told(api, sent, is_new=False)
+        assert len(direct) == len(sent) + 1
+        monkeypatch.setattr(protocol.BoundedHttp, "_find_answer", lambda *_: None)
+        assert direct == await told(api, sent, is_new=True)
+
+    play(scenario)
+
+
 def test_pieces_are_put_together() -> None:
     """Wherever a request is cut, alone or with the next one."""
 
@@ -240,6 +262,8 @@ def test_few_and_short_heads_are_remembered(monkeypatch: pytest.MonkeyPatch) -> 
         kept = dict(heads)
         for changes in (
             {"line": f"GET /v1/orders?account={'x' * protocol.HEAD_KEPT_BYTES_MAX}"},
+            {"line": "DELETE /v1/orders/7"},
+            {"line": "GET /v1/orders/7?min_seq=1"},
             {"lines": LINES + "quorate-signature: x\r\n"},
             {"lines": LINES + "Idempotency-Key: x\r\n"},
             {"lines": LINES + f"x: {'x' * protocol.HEAD_KEPT_BYTES_MAX}\r\n"},
