@@ -95,10 +95,11 @@ class Outbox(abc.ABC):
             self._has_room.clear()
             await self._has_room.wait()
 
-    async def batches(self) -> AsyncIterator[list[bytes]]:
+    async def batches(self, *, has_heartbeats: bool = True) -> AsyncIterator[list[bytes]]:
         """Yield the messages for each write, with a heartbeat every second."""
         loop = asyncio.get_running_loop()
-        loop.call_later(HEARTBEAT_S, self._request_heartbeat)
+        if has_heartbeats:
+            self.pacing.repeater.add(HEARTBEAT_S, self._request_heartbeat)
         while not self.over.is_set():
             if not (self._urgent or self._has_turn):
                 self._sleep = loop.create_future()
@@ -107,7 +108,7 @@ class Outbox(abc.ABC):
             self._urgent.clear()
             self._public.clear()
             if self._is_heartbeat_due:
-                texts.append(self._take_heartbeat(loop))
+                texts.append(self._take_heartbeat())
             for first in range(0, len(texts), BATCH_MAX):
                 if self.over.is_set():
                     return
@@ -118,12 +119,12 @@ class Outbox(abc.ABC):
     async def messages(self) -> AsyncIterator[bytes]:
         """Yield single messages, for a connection that cannot join them into one write."""
         loop, self._turns = asyncio.get_running_loop(), self.pacing.single_writes
-        loop.call_later(HEARTBEAT_S, self._request_heartbeat)
+        self.pacing.repeater.add(HEARTBEAT_S, self._request_heartbeat)
         while not self.over.is_set():
             if self._urgent:
                 text = self._urgent.popleft()
             elif self._has_turn and (self._public or self._is_heartbeat_due):
-                text = self._public.popleft() if self._public else self._take_heartbeat(loop)
+                text = self._public.popleft() if self._public else self._take_heartbeat()
                 self._has_turn = False
                 if self._public or self._is_heartbeat_due:
                     self._turns.add(self._take_turn)
@@ -139,13 +140,15 @@ class Outbox(abc.ABC):
         if self._unsent_bytes <= PAST_AHEAD_BYTES:
             self._has_room.set()
 
-    def _request_heartbeat(self) -> None:
+    def _request_heartbeat(self) -> bool:
+        if self.over.is_set():
+            return False
         self._is_heartbeat_due = True
         self._turns.add(self._take_turn)
+        return True
 
-    def _take_heartbeat(self, loop: asyncio.AbstractEventLoop) -> bytes:
+    def _take_heartbeat(self) -> bytes:
         self._is_heartbeat_due = False
-        loop.call_later(HEARTBEAT_S, self._request_heartbeat)
         text = self._heartbeat()
         self._unsent_bytes += len(text)
         return text

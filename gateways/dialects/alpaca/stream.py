@@ -178,7 +178,7 @@ class AlpacaConnection(DialectConnection):
 
     async def batches(self) -> AsyncIterator[list[bytes]]:
         venue = self.endpoint.shared.venue
-        async for texts in self.stream.batches():
+        async for texts in self.stream.batches(has_heartbeats=self._path != _ACCOUNT_PATH):
             feed, ready = self._feed, list[bytes]()
             for text in texts:
                 if feed and text.startswith(_EVENT) and (shared := _shared_tick(venue, text)):

@@ -57,11 +57,12 @@ class _Instrument:
     def __init__(self, shared: Shared) -> None:
         self.feeds: dict[str, tuple[LiveFeed, _Audience]] = {}
         self._shared = shared
+        self._loop = asyncio.get_running_loop()
         self._texts: list[bytes] = []
 
     def say(self, text: bytes) -> None:
         if not self._texts:
-            asyncio.get_running_loop().call_soon(self._translate)
+            self._loop.call_soon(self._translate)
         self._texts.append(text)
 
     async def wait_for_room(self) -> None:

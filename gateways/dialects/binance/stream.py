@@ -115,7 +115,7 @@ class BinanceConnection(DialectConnection):
         self.stream.say(encode(response))
 
     async def batches(self) -> AsyncIterator[list[bytes]]:
-        async for texts in self.stream.batches():
+        async for texts in self.stream.batches(has_heartbeats=False):
             ready: list[bytes] = []
             for text in texts:
                 if not text.startswith(_FROM_CHANNEL):

@@ -12,8 +12,11 @@ from tests.readers.bot_gateway import SkippingLoop
 
 
 def test_an_idle_stream_has_a_heartbeat_every_second():
+    async def open_stream():
+        return Stream(Mock(), Mock(), Pacing(), Mock())
+
     with closing(SkippingLoop()) as loop:
-        messages, start_s = Stream(Mock(), Mock(), Pacing(), Mock()).messages(), loop.time()
+        messages, start_s = loop.run_until_complete(open_stream()).messages(), loop.time()
         for second in range(1, 5):
             assert json.loads(loop.run_until_complete(anext(messages)))["type"] == "heartbeat"
             assert loop.time() - start_s == pytest.approx(second)
