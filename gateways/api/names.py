@@ -132,12 +132,14 @@ class Names:
 
     def _use_instruments(self, changed: list[InstrumentView]) -> None:
         self.instruments = self.instruments | {view.instrument_id: view for view in changed}
-        self._labels = self._labels | {
+        labels = {
             view.instrument_id: Label(
                 view.symbol.strip(_BLANKS), view.price_scale, view.quantity_scale
             )
             for view in changed
         }
+        if not labels.items() <= self._labels.items():
+            self._labels = self._labels | labels
         self.symbols = self.symbols.copy()
         for view in changed:  # Two symbols can differ only in their padding.
             symbol = view.symbol.strip(_BLANKS)

@@ -17,7 +17,7 @@ from oms.config import VenueConfig
 from oms.errors import CommandRejected
 from oms.history.log_files import numbered
 from oms.lab.broker import Broker
-from oms.lab.directory_patch import patched_after
+from oms.lab.directory_patch import EVENTS_PER_INSTRUMENT, patched_after
 from oms.lab.events import Events
 from oms.lab.moments import KeptMoments
 from oms.link.directory import DirectoryIndex
@@ -131,6 +131,7 @@ class Venue(Clock):
         self.now_ns = now_ns
         self._began_ns = now_ns - 1  # clients take a time of 0 for "never"
         self.directory: DirectoryIndex
+        self._directory_seq = 0  # The directory was last updated after this event.
         self.broker: Broker | None = None  # of a recorded day
         self._symbols = Symbols(self.engine)
         self.queries = Queries(
@@ -175,6 +176,7 @@ class Venue(Clock):
 
     def _read_directory(self, patched: DirectoryIndex | None = None) -> DirectoryIndex:
         directory = patched or DirectoryIndex(self.engine.directory())
+        self._directory_seq = self.events.event_seq
         if self.broker is not None:
             self.broker.use_limits(self.engine.account(self.broker.account_id))
             for alias, instrument_id in self.broker.aliases.items():
@@ -189,7 +191,7 @@ class Venue(Clock):
         fork.before, fork.has_log = self.before, self.has_log
         fork.moments = self.moments.copy()
         fork.tape = self.tape.copy() if self.tape else None
-        fork.directory = self.directory
+        fork.directory, fork._directory_seq = self.directory, self._directory_seq
         if self.broker is not None:
             fork.broker, fork._symbols.aliases = self.broker.copy(), self.broker.aliases
         fork._number = self._number
@@ -367,14 +369,17 @@ class Venue(Clock):
             self._is_busy = False
 
     def administer(self, command: Login | AdminCommand | NewOrder) -> bytes:
-        before = self.events.event_seq
+        before, updated_seq = self.events.event_seq, self._directory_seq
         if self.tape is not None and isinstance(command, Login):
             self.tape.take_over(command.session_id)
         self.submit([command])
         with ReportingMemory(self.engine.abandon):
             events = self.events.read(before + 1, self.events.event_seq - before)
+            earlier, worth_scanning = None, EVENTS_PER_INSTRUMENT * len(self.directory.symbols)
+            if self.tape is None and before - updated_seq <= worth_scanning:
+                earlier = self.events.read(updated_seq + 1, before - updated_seq)
             self.directory = self._read_directory(
-                patched_after(events, self.directory, self.engine)
+                patched_after(command, self.directory, self.engine, events=events, earlier=earlier)
             )
             for member, _ in list(self._members.values()):
                 member.use_directory(self.directory)
