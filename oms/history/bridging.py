@@ -14,6 +14,7 @@ from oms.history.admin_names import NAME, rows_of_snapshot
 from oms.history.gap_orders import carry_orders
 from oms.history.gaps import GAP
 from oms.history.holdings import Holdings
+from oms.history.marks import Marks
 from oms.history.names import Names
 from oms.history.store import Progress, Rows, Store, into, once_into
 from oms.messages.directory_parts import SETTINGS
@@ -43,7 +44,7 @@ def bridge(store: Store, engine: Engine, cluster_id: str) -> None:
         day = _carry_holdings(store, engine, names, now, stored_seq, rows)
         carry_orders(store.db, engine, names, rows, stored_seq=stored_seq, day=day)
     rows[into("state", 3)].append((1, now.log_index, engine.snapshot()))
-    store.commit(before, now, [*rows.items(), *names.rows(directory)])
+    store.commit(before, now, [*rows.items(), *names.rows(directory), Marks(engine).take_changes()])
 
 
 def _first_missing_date(store: Store, before: Progress | None) -> int:

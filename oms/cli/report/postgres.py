@@ -88,9 +88,9 @@ def export(
 
             keep_copying(path, connection, data, metrics, accepts_restore=after_restore)
         if data is not None or is_older(path):
-            from oms.cli.report.tables import up_to_date
+            from oms.cli.report.tables import for_reading
 
-            up_to_date(places).close()
+            for_reading(places).close()
         with exiting_at_signal(lambda: say("interrupted; the next run resumes the export")):
             _copy_once(path, connection, accepts_restore=after_restore)
 

@@ -165,7 +165,7 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
         else:
             export_parquet(name, asked.file, filters, asked.out)
         return
-    with output(asked.out) as file, _open_tables(places) as store:
+    with output(asked.out) as file, _open_tables(places, name) as store:
         if places.data is None and places.file is None:
             _say_if_incomplete(store)
         store.db.execute("BEGIN")  # All queries of the report read the same moment.
@@ -230,20 +230,20 @@ def form_for(form: str | None, out: Path | None) -> str:
 
 
 @contextlib.contextmanager
-def _open_tables(places: ReportPaths) -> Iterator[Store]:
+def _open_tables(places: ReportPaths, name: str) -> Iterator[Store]:
     try:
-        with contextlib.closing(_current_tables(places)) as store:
+        with contextlib.closing(_current_tables(places, name)) as store:
             yield store
     except sqlite3.DatabaseError as error:
         do = "find the damaged tables with `oms report check`, or run `oms report rebuild`"
         raise wrong(f"cannot read the reporting database: {error}", do, StorageError) from error
 
 
-def _current_tables(places: ReportPaths) -> Store:
+def _current_tables(places: ReportPaths, name: str = "") -> Store:
     """The tables, brought up to the log; without a log they are read as they are."""
     path = path_of(places)
     if places.data is None and places.file is None and not is_older(path):
         return Store(path, is_read_only=True)
-    from oms.cli.report.tables import up_to_date
+    from oms.cli.report.tables import for_reading
 
-    return up_to_date(places)
+    return for_reading(places, with_process_logs=name == "processes")
