@@ -21,7 +21,7 @@ from typing import Final
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick, place_of
-from oms.wire.itch_book import ItchBooks
+from oms.wire.itch_book import ItchBook, ItchBooks
 from oms.wire.itch_stream import ItchStream
 
 PIECE_BYTES: Final = 1 << 18  # read at a time, or all packets of an entry if they are more
@@ -37,10 +37,10 @@ class Day:
     """The packets of a day, from place 1 on."""
 
     def __init__(
-        self, stream: ItchStream, session: int, *, midnight_ns: int, has_file: bool
+        self, stream: ItchStream, books: ItchBooks, *, midnight_ns: int, has_file: bool
     ) -> None:
         self.midnight_ns = midnight_ns
-        self.books = ItchBooks(next_number=session * PLACES + 1)
+        self.books = books
         self._stream = stream
         self._unshown = b""  # packets that cannot be read yet
         self._has_file = has_file
@@ -70,6 +70,8 @@ class Day:
                 raise OSError(errno.ENOSPC, "the directory for temporary files is full")
             self._firsts.append(self._stream.next_number)
             self._starts.append(self._starts[-1] + len(packets))
+            if not self._has_file:  # No piece can be read, so only the next place is needed.
+                del self._firsts[0], self._starts[0]
             self.books.take(packets)
 
     def read(self, place: int) -> tuple[bytes, int]:
@@ -88,12 +90,19 @@ class Day:
 class Days:
     """The last days by session, the newest last. Without `has_file` they only have books."""
 
-    def __init__(self, symbol_of: Callable[[int], bytes], *, has_file: bool = True) -> None:
+    def __init__(
+        self,
+        symbol_of: Callable[[int], bytes],
+        *,
+        has_file: bool = True,
+        book_type: type[ItchBook] = ItchBook,
+    ) -> None:
         self.days: dict[int, Day] = {}
         self._coming: dict[int, Day] = {}  # they still take over orders, and cannot be read yet
         self.heard_seq = 0  # of the last event
         self.history = 0  # It must be set before the first event.
         self._symbol_of = symbol_of
+        self._book_type = book_type
         self._has_file = has_file
         self._begun = b""  # events of an entry that may go on
 
@@ -124,8 +133,9 @@ class Days:
             date, midnight_ns = _STARTED.unpack_from(events, started * EVENT_BYTES)
             session = date * 100 + (self.history or VERSION)
             stream = ItchStream(self._symbol_of, midnight_ns, True)
+            books = ItchBooks(self._book_type, session * PLACES + 1)
             self._coming[session] = Day(
-                stream, session, midnight_ns=midnight_ns, has_file=self._has_file
+                stream, books, midnight_ns=midnight_ns, has_file=self._has_file
             )
             self._coming[session].take(events[entry_start(events, started) :])
         while self._coming and (not self.days or self.days[self.newest].is_over):

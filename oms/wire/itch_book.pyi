@@ -41,6 +41,10 @@ class ItchBook:
         """The records of `trades_since(0)` without a copy. Later messages do not change them."""
 
 @final
+class BookWithoutTrades(ItchBook):
+    """A book that keeps neither trades nor their sums, so it does not grow during the day."""
+
+@final
 class ItchBooks:
     """All books of a stream."""
 

@@ -57,6 +57,7 @@ cdef class Level:
 
 
 @cython.final
+@cython.no_gc  # It cannot be part of a cycle, and every full collection would visit it.
 @cython.freelist(1_024)
 cdef class Order:
     cdef Level level
@@ -276,6 +277,14 @@ cdef class ItchBook:
             ]
             found.append((<const char*>record)[:sizeof(record)])
         return b"".join(found)
+
+
+@cython.final
+cdef class BookWithoutTrades(ItchBook):
+    cdef int trade(
+        self, int64_t time_ns, int64_t match_id, int64_t price, int64_t qty, const char* side
+    ) except -1:
+        return 0
 
 
 @cython.final
