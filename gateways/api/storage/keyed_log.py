@@ -59,8 +59,8 @@ class KeyedLog(Generic[_T]):
         self._index.add(key, self._records.dropped_count + len(self._keys))
         self._keys.append(key)
         self._records.append(record)
-        most = self._most
-        while most and (len(self) > most or len(self._keys) > most * _PLACES_PER_RECORD):
+        most, kept = self._most, self._index.keys
+        while most and (len(kept) > most or len(self._keys) > most * _PLACES_PER_RECORD):
             self.drop_oldest()
 
     def remove(self, key: int, position: int) -> None:
@@ -118,8 +118,10 @@ class SortedPairs:
 
     def _locate(self, key: int, value: int) -> tuple[int, bool]:
         keys = self.keys
+        if not keys or key > keys[-1]:
+            return len(keys), False
         start = bisect_left(keys, key)
-        if start == len(keys) or keys[start] != key:
+        if keys[start] != key:
             return start, False
         stop = bisect_right(keys, key, start)
         place = bisect_left(self.values, value, start, stop)
