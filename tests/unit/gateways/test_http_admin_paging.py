@@ -17,6 +17,15 @@ async def read_all(world, name, field, limit):
     return values
 
 
+def test_min_seq_does_not_narrow_the_directory():
+    async def scenario(world):
+        whole = (await world.call("ADA", "GET", "/v1/admin/directory")).body
+        assert whole["users"]
+        assert (await world.call("ADA", "GET", "/v1/admin/directory?min_seq=1")).body == whole
+
+    play_administered(scenario)
+
+
 def test_pages_of_any_size_contain_every_row_once(monkeypatch):
     monkeypatch.setattr(read_routes, "_READS_AT_ONCE", 2)
 
