@@ -137,7 +137,8 @@ def test_the_benchmarks_imitate_a_real_console(page, traffic):
         assert periods_ms == [period_s * 1_000]
         assert len(traffic.connections) <= console_traffic.HTTP_CONNECTIONS + 1
         page.run(
-            "return import('/web/api.js').then(({call}) => call('DELETE', '/v1/orders/9')).catch(() => 0)"
+            "return import('/web/api.js')"
+            ".then(({call}) => call('DELETE', '/v1/orders/9')).catch(() => 0)"
         )
         for head in traffic.heads:
             method, target, *_ = head.decode().split()

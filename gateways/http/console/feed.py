@@ -30,7 +30,7 @@ CONSOLES_AT_ONCE: Final = 32
 PAUSE_S: Final = 0.004  # It follows each group of consoles.
 DEFINITIONS_MAX: Final = 100  # After a larger change, the consoles load the catalog again.
 LOAD_BYTES_PER_MS: Final = 20_000  # All consoles together load the catalog at about this rate.
-LOADS_APART_MS_MIN: Final = 2
+LOADS_APART_MS_MIN: Final = 5
 _encode = msgspec.json.Encoder().encode
 _DECODER: Final = msgspec.json.Decoder(m.Request)
 

@@ -33,6 +33,7 @@ const limitColumns = {
 /** Totals are in one currency, which is that of the instrument selected on the Market page. */
 const inCurrency = (rows) => rows.filter((row) => instrument(row.symbol).currency === instrument().currency);
 const curveSubject = () => `${state.account} ${instrument().currency} ${state.cluster?.trading_date}`;
+const curveInputs = () => `${lastEvent()} ${state.holdings.seq} ${state.fills.size}`;
 let curve = {subject: "", loadedAt: 0, points: []};
 
 function paintFigures() {
@@ -62,7 +63,7 @@ function paintAccount() {
   $("tripped").hidden = !holdings?.trip;
   if (holdings?.trip) put($("tripped"), `${capitalized(holdings.trip.detail)}.`);
   if (curve.subject !== curveSubject()) curve = {subject: curveSubject(), loadedAt: 0, points: []};
-  if (holdings && state.hasOrders && curve.event !== lastEvent() && Date.now() - curve.loadedAt > CURVE_REFRESH_MS) {
+  if (holdings && state.hasOrders && curve.inputs !== curveInputs() && Date.now() - curve.loadedAt > CURVE_REFRESH_MS) {
     loadCurve(curve).catch(() => {}); // The next refresh tries again.
   }
   drawCurve($("curve"), curve.points);
@@ -87,7 +88,7 @@ function profitByMinute(bars, fills, heldNow) {
 
 async function loadCurve(target) {
   target.loadedAt = Date.now();
-  const event = lastEvent();
+  const inputs = curveInputs();
   const fills = Map.groupBy(inCurrency(fillsToday()), (fill) => fill.symbol);
   const mayHaveTraded = ({phase, last_price: last}) => last || !phase; // The quote may still be in flight.
   const isRelevant = (row) => (row.qty !== "0" || fills.has(row.symbol)) && mayHaveTraded(quote(row.symbol));
@@ -104,7 +105,7 @@ async function loadCurve(target) {
   const points = new Map(changes.length ? [[changes[0][0] - 60000, 0]] : []);
   let running = 0;
   for (const [time, change] of changes) points.set(time, (running += change));
-  Object.assign(target, {points: [...points], event});
+  Object.assign(target, {points: [...points], inputs});
 }
 
 handleButtons($("positions"));

@@ -46,7 +46,7 @@ async function loadAll(keepsDirectory) {
   try {
     if (!keepsDirectory) await loadForms();
     const [directory, found] = await Promise.all([
-      keepsDirectory ? state.directory : call("GET", `/v1/admin/directory${changes ? `?min_seq=${changes.events}` : ""}`),
+      keepsDirectory ? state.directory : call("GET", "/v1/admin/directory"),
       readRows(isCurrent),
     ]);
     if (!isCurrent()) return;

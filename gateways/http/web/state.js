@@ -8,6 +8,7 @@ export const state = {
   cluster: null,
   directory: null, // The venue's users, accounts and settings. Only the Admin page loads it.
   changes: null, // Values that change with the data of the Admin page, or null without the feed.
+  spreadMs: 0, // The time over which the gateway's consoles should spread a load that all of them need.
   heardAt: Date.now(), // The time of the last stream message.
   latencies: [], // The latest order requests, each as its time and its latency in milliseconds.
 

@@ -62,7 +62,7 @@ def test_the_catalog_keeps_its_version_through_trades_a_new_day_and_a_restart():
 def test_a_changed_tick_table_reaches_both_lists():
     async def scenario(world):
         world.own("set-tick-table", name="T", rows=["0:0.05"])
-        world.own("set-instrument", symbol="OAK", tick_table="T")
+        world.own("assign-tick-table", symbol="OAK", name="T")
         for tick in ("0.05", "0.01"):
             world.own("set-tick-table", name="T", rows=[f"0:{tick}"])
             await world.caught_up()
