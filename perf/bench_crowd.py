@@ -47,12 +47,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--users", type=int, default=1_000)
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=float, default=3, help="of each measurement, at most 15")
+    parser.add_argument("--seconds", type=float, default=3, help="of each measurement")
     parser.add_argument("--only", nargs="+", choices=CASES, default=CASES)
     parser.add_argument("--beside", type=Path, metavar="BUILD", help="another built checkout")
     options = parser.parse_args()
-    if options.users < TRADERS_MIN or not 1 <= options.seconds <= 15:
-        parser.error(f"--users must be at least {TRADERS_MIN}, and --seconds from 1 to 15")
+    if options.users < TRADERS_MIN or options.seconds < 1:
+        parser.error(f"--users must be at least {TRADERS_MIN}, and --seconds at least 1")
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     gc.disable()  # A collection in this process would count as the venue's latency.

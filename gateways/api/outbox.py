@@ -9,7 +9,10 @@ import abc
 import asyncio
 from collections import deque
 from collections.abc import AsyncIterator
+from dataclasses import dataclass
 from enum import Enum
+from itertools import count
+from operator import attrgetter
 from typing import Final
 
 from oms.bounds import SEND_BUFFER_BYTES_MAX
@@ -18,6 +21,8 @@ from oms.gateways.api.turns import Pacing
 HEARTBEAT_S: Final = 1.0
 PAST_AHEAD_BYTES: Final = 1 << 20  # With more unsent bytes, no further past messages are read.
 BATCH_MAX: Final = 256  # The maximum number of messages in one write.
+_NUMBERS: Final = count()
+_NUMBER_OF: Final = attrgetter("number")
 
 
 class End(Enum):
@@ -27,6 +32,51 @@ class End(Enum):
     TOO_SLOW = "the client is reading too slowly"
     FAULT = "an internal error occurred in the gateway"
     REVOKED = "the stream's password or key has been revoked"
+
+
+@dataclass(slots=True)
+class _Entry:
+    """A public message. The numbers give the order of the messages of different broadcasts."""
+
+    number: int
+    text: bytes
+    next: "_Entry | None" = None
+
+
+class Broadcast:
+    """Public messages for many outboxes, in one linked list that each outbox reads in its turn.
+
+    A message visits only the outboxes that have had a turn since the previous message.
+    """
+
+    def __init__(self) -> None:
+        self.outboxes: set[Outbox] = set()
+        self.caught_up: dict[Outbox, None] = {}
+        self._last = _Entry(0, b"")
+
+    def add(self, outbox: "Outbox") -> None:
+        self.outboxes.add(outbox)
+        self.caught_up[outbox] = None
+
+    def remove(self, outbox: "Outbox") -> None:
+        """The outbox keeps the messages so far."""
+        outbox.collect()
+        self.outboxes.remove(outbox)
+        del self.caught_up[outbox]
+
+    def say(self, text: bytes) -> None:
+        entry = self._last.next = _Entry(next(_NUMBERS), text)
+        self._last = entry
+        outboxes, self.caught_up, start = self.caught_up, {}, (self, entry)
+        for outbox in outboxes:
+            outbox.expect(start)
+
+    def fail(self) -> None:
+        for outbox in self.outboxes:
+            outbox.end(End.FAULT)
+
+
+_Start = tuple[Broadcast | None, _Entry]  # The first entry that an outbox has not collected.
 
 
 class Outbox(abc.ABC):
@@ -39,6 +89,7 @@ class Outbox(abc.ABC):
         self._turns = pacing.batch_writes
         self._urgent: deque[bytes] = deque()
         self._public: deque[bytes] = deque()  # They follow the urgent messages.
+        self._starts: list[_Start] = []  # Their messages follow those in `_public`.
         self._unsent_bytes = 0
         self._has_room = asyncio.Event()
         self._has_turn = False
@@ -62,19 +113,44 @@ class Outbox(abc.ABC):
         self._add_urgent(text, overtakes=is_single and self._turns.is_crowded)
 
     def say_in_turn(self, text: bytes) -> None:
-        """Send a message that many other streams may get too."""
-        self._unsent_bytes += len(text)
-        if self._unsent_bytes > SEND_BUFFER_BYTES_MAX:
-            self.end(End.TOO_SLOW)
-            return
-        if not self._public:
+        """Send a public message."""
+        self.expect((None, _Entry(next(_NUMBERS), text)))
+
+    def expect(self, start: _Start) -> None:
+        self._starts.append(start)
+        if len(self._starts) == 1:
             self._turns.add(self._take_turn)
-        self._public.append(text)
+
+    def collect(self) -> None:
+        """Queue the public messages so far, and count them against the limit."""
+        if not self._starts:
+            return
+        entries = []
+        entry: _Entry | None
+        for broadcast, first in self._starts:
+            if broadcast is not None:
+                broadcast.caught_up[self] = None
+            entry = first
+            while entry is not None:
+                entries.append(entry)
+                entry = entry.next
+        if len(self._starts) > 1:
+            entries.sort(key=_NUMBER_OF)
+        self._starts.clear()
+        texts = [one.text for one in entries]
+        if self._admit(sum(map(len, texts))):
+            self._public += texts
+
+    def _admit(self, byte_count: int) -> bool:
+        self._unsent_bytes += byte_count
+        if self._unsent_bytes <= SEND_BUFFER_BYTES_MAX:
+            return True
+        self.end(End.TOO_SLOW)
+        return False
 
     def _add_urgent(self, text: bytes, *, overtakes: bool) -> None:
-        self._unsent_bytes += len(text)
-        if self._unsent_bytes > SEND_BUFFER_BYTES_MAX:
-            self.end(End.TOO_SLOW)
+        self.collect()
+        if not self._admit(len(text)):
             return
         if not self._urgent:
             self.pacing.own_writes.add(self._wake)
@@ -91,6 +167,7 @@ class Outbox(abc.ABC):
         self._wake()
 
     async def wait_for_room(self) -> None:
+        self.collect()
         while self._unsent_bytes > PAST_AHEAD_BYTES and not self.over.is_set():
             self._has_room.clear()
             await self._has_room.wait()
@@ -104,6 +181,7 @@ class Outbox(abc.ABC):
             if not (self._urgent or self._has_turn):
                 self._sleep = loop.create_future()
                 await self._sleep
+            self.collect()
             texts, self._has_turn = [*self._urgent, *self._public], False
             self._urgent.clear()
             self._public.clear()
@@ -121,6 +199,9 @@ class Outbox(abc.ABC):
         loop, self._turns = asyncio.get_running_loop(), self.pacing.single_writes
         self.pacing.repeater.add(HEARTBEAT_S, self._request_heartbeat)
         while not self.over.is_set():
+            if self._starts:
+                self.collect()
+                continue
             if self._urgent:
                 text = self._urgent.popleft()
             elif self._has_turn and (self._public or self._is_heartbeat_due):
@@ -155,7 +236,10 @@ class Outbox(abc.ABC):
 
     def _take_turn(self) -> None:
         self._has_turn = True
-        self._wake()
+        if self._sleep is None or self._sleep.done():
+            self.collect()  # The connection may be blocked by a client that does not read.
+        else:
+            self._sleep.set_result(None)
 
     def _wake(self) -> None:
         if self._sleep is not None and not self._sleep.done():

@@ -29,7 +29,7 @@ class BatchingWebSocket(WebSocketsSansIOProtocol):
             await self.writable.wait()
         if self.disconnected or self.conn.state is not State.OPEN:
             raise ClientDisconnected
-        self.transport.write(frames(message["payloads"], is_binary=message["is_binary"]))
+        self.transport.write(frames(tuple(message["payloads"]), is_binary=message["is_binary"]))
 
 
 def split_batch(batch: Message) -> Iterator[Message]:
@@ -39,7 +39,8 @@ def split_batch(batch: Message) -> Iterator[Message]:
         yield {"type": "websocket.send"} | body
 
 
-def frames(payloads: list[bytes], *, is_binary: bool) -> bytes:
+@lru_cache(maxsize=4)  # Streams whose turns follow each other mostly have equal batches.
+def frames(payloads: tuple[bytes, ...], *, is_binary: bool) -> bytes:
     headers = map(_binary_header if is_binary else _text_header, map(len, payloads))
     return b"".join(chain.from_iterable(zip(headers, payloads, strict=True)))
 

@@ -4,16 +4,18 @@ A client only stores what it receives, with the time. The messages are decoded a
 """
 
 import asyncio
-import json
 import time
 from collections.abc import Iterable
 from typing import Final, Protocol, Self, cast
+
+from msgspec.json import encode
 
 from oms.grpc import quorate_pb2 as pb
 from perf.grpc_stream import Stream
 
 WAIT_S: Final = 60
 _TEXT, _CLOSE, _PING, _PONG = 0x81, 0x88, 0x89, 0x8A
+_PING_HEADER: Final = bytes([_PING, 4])
 Received = tuple[float, bytes]  # The Unix time of a message's arrival, and the message.
 
 
@@ -28,10 +30,11 @@ class Client(Protocol):
 
 
 class WebSocket(asyncio.Protocol):
-    """It answers pings only in `take`, which must therefore be called every 20 seconds."""
+    """It splits the received bytes into messages only in `take`, or to answer a ping."""
 
     def __init__(self) -> None:
         self._chunks: list[Received] = []
+        self._messages: list[Received] = []
         self._rest = b""
         self._has_handshake = asyncio.Event()
 
@@ -56,12 +59,20 @@ class WebSocket(asyncio.Protocol):
     def data_received(self, data: bytes) -> None:
         self._chunks.append((time.time(), data))
         self._has_handshake.set()
+        if _PING_HEADER in data:
+            self._split()
 
     def send(self, requests: Iterable[object]) -> None:
-        self._transport.write(b"".join(_frame(_TEXT, json.dumps(one).encode()) for one in requests))
+        self._transport.write(b"".join(_frame(_TEXT, encode(one)) for one in requests))
 
     def take(self) -> list[Received]:
-        messages = []
+        self._split()
+        messages, self._messages = self._messages, []
+        if self._transport.is_closing():
+            raise ConnectionError(f"the server closed a stream after {messages[-1:]}")
+        return messages
+
+    def _split(self) -> None:
         for arrived_s, chunk in self._chunks:
             data, at = self._rest + chunk, 0
             while at + 2 <= len(data):
@@ -73,16 +84,13 @@ class WebSocket(asyncio.Protocol):
                     break
                 kind, payload, at = data[at], data[start : start + size], start + size
                 if kind == _TEXT:
-                    messages.append((arrived_s, payload))
+                    self._messages.append((arrived_s, payload))
                 elif kind == _PING:
                     self._transport.write(_frame(_PONG, payload))
                 elif kind == _CLOSE:
                     self.close()
             self._rest = data[at:]
         self._chunks.clear()
-        if self._transport.is_closing():
-            raise ConnectionError(f"the server closed a stream after {messages[-1:]}")
-        return messages
 
     def close(self) -> None:
         self._transport.abort()

@@ -2,7 +2,7 @@
 
 import json
 from contextlib import ExitStack
-from unittest.mock import Mock
+from unittest.mock import Mock, patch
 
 import msgspec
 import pytest
@@ -22,7 +22,8 @@ class Watchers:
 
     def __init__(self, stack):
         self.readers = readers = Readers(stack)
-        self.gateway = Gateway(readers.stage, readers._tables, readers._run)
+        with patch("tests.readers.rest_reader.GATEWAY_NAME", "other"):
+            self.gateway = Gateway(readers.stage, readers._tables, readers._run)
         self.venue = venue = self.gateway.venue
         self.texts = {number: [] for number in venue.names.readable(self.gateway.asker)}
         self._channels = StateChannels(venue, self.gateway.run(without_valuations()))
@@ -74,8 +75,8 @@ def test_each_kind_of_change_reaches_exactly_its_accounts(watchers):
         ("admin deposit bob MSFT 10", 1),
         ("admin transfer bob carol cash 5", 2),
         ("act admin transfer bob alice MSFT 10", 2),
-        ("bob sell 10 MSFT @ 10.00", 1),
-        ("alice buy 10 MSFT @ 10.00", 2),
+        ("bob sell 10 MSFT @ 10.00 #1", 1),
+        ("alice buy 10 MSFT @ 10.00 #1", 2),
         ("admin busts 1", 2),
         ("admin kills account bob", 1),
         ("admin phase MSFT HALTED", 0),

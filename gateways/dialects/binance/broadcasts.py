@@ -5,7 +5,7 @@ Its events are queued in their final form, so they keep their order with a conne
 """
 
 import asyncio
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Final
 from weakref import WeakValueDictionary
@@ -14,6 +14,7 @@ import msgspec
 
 from oms.gateways.api.calls import Shared, fault
 from oms.gateways.api.channels import Channel
+from oms.gateways.api.outbox import Broadcast
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import End, Stream
 from oms.gateways.api.turns import Turns
@@ -24,31 +25,66 @@ from oms.gateways.dialects.endpoint import DialectEndpoint
 _decode = msgspec.json.Decoder(JsonMessage).decode
 
 
-@dataclass(eq=False, slots=True)
+@dataclass(eq=False)
 class Subscriber:
     """One connection."""
 
     stream: Stream
     is_combined: bool  # Each event is wrapped with the name of its stream.
+    audiences: set["_Audience"] = field(default_factory=set)  # Those of which it is a member.
+
+    def set_form(self, *, is_combined: bool) -> None:
+        audiences = list(self.audiences)
+        for audience in audiences:
+            audience.remove(self)
+        self.is_combined = is_combined
+        for audience in audiences:
+            audience.add(self)
 
 
-@dataclass(eq=False)
 class _Audience:
-    """The subscribers of one stream. The value is True until a subscriber's first poll."""
+    """The subscribers of one stream."""
 
-    name: str
-    subscribers: dict[Subscriber, bool] = field(default_factory=dict)
+    def __init__(self, name: str) -> None:
+        self.name = name
+        self.newcomers: set[Subscriber] = set()  # They become members at the next poll.
+        self._members = {is_combined: Broadcast() for is_combined in (False, True)}
 
-    def send(self, events: Iterable[object], subscribers: Collection[Subscriber]) -> None:
+    @property
+    def is_empty(self) -> bool:
+        return not (self.newcomers or any(one.outboxes for one in self._members.values()))
+
+    def add(self, who: Subscriber) -> None:
+        who.audiences.add(self)
+        self._members[who.is_combined].add(who.stream)
+
+    def remove(self, who: Subscriber) -> None:
+        self.newcomers.discard(who)
+        if self in who.audiences:
+            who.audiences.remove(self)
+            self._members[who.is_combined].remove(who.stream)
+
+    def send(self, events: Iterable[object]) -> None:
         for event in events:
-            raw = encode(event)
-            combined = encode({"stream": self.name, "data": msgspec.Raw(raw)})
-            for one in subscribers:
-                one.stream.say_in_turn(combined if one.is_combined else raw)
+            for is_combined, members in self._members.items():
+                if members.outboxes:
+                    members.say(self._encode(event, is_combined=is_combined))
+
+    def admit_newcomers(self, first_events: list[object]) -> None:
+        for who in self.newcomers:
+            for event in first_events:
+                who.stream.say_in_turn(self._encode(event, is_combined=who.is_combined))
+            self.add(who)
+        self.newcomers.clear()
+
+    def _encode(self, event: object, *, is_combined: bool) -> bytes:
+        return encode({"stream": self.name, "data": event} if is_combined else event)
 
     def fail(self) -> None:
-        for one in self.subscribers:
-            one.stream.end(End.FAULT)
+        for who in self.newcomers:
+            who.stream.end(End.FAULT)
+        for members in self._members.values():
+            members.fail()
 
 
 class _Instrument:
@@ -76,7 +112,7 @@ class _Instrument:
         events, self._texts = [*map(_decode, self._texts)], []
         for name, (feed, audience) in self.feeds.items():
             try:
-                audience.send(feed.translate(events), audience.subscribers)
+                audience.send(feed.translate(events))
             except Exception as error:  # noqa: BLE001 - the edge of one stream
                 fault(self._shared, name, error)
                 audience.fail()
@@ -97,15 +133,15 @@ class Broadcasts:
             self._instruments[channel] = _Instrument(self._shared)
             await channel.listen(self._instruments[channel], channel.seq, lambda: None)
         _, audience = self._instruments[channel].feeds.setdefault(name, (feed, _Audience(name)))
-        audience.subscribers[who] = False
+        audience.add(who)
         if channel.is_over:
             audience.fail()
 
     def leave_live(self, who: Subscriber, name: str, channel: Channel) -> None:
         feeds = self._instruments[channel].feeds
         _, audience = feeds[name]
-        del audience.subscribers[who]
-        if not audience.subscribers:
+        audience.remove(who)
+        if audience.is_empty:
             del feeds[name]
         if not feeds:
             channel.leave(self._instruments.pop(channel))
@@ -115,39 +151,33 @@ class Broadcasts:
             audience = _Audience(name)
             self._polled[name] = asyncio.ensure_future(self._poll(feed, audience)), audience
         _, audience = self._polled[name]
-        audience.subscribers[who] = True
+        audience.newcomers.add(who)
 
     def leave_polled(self, who: Subscriber, name: str) -> None:
         task, audience = self._polled[name]
-        del audience.subscribers[who]
-        if not audience.subscribers:
+        audience.remove(who)
+        if audience.is_empty:
             del self._polled[name]
             task.cancel()
 
     async def _poll(self, feed: PolledFeed, audience: _Audience) -> None:
         loop = asyncio.get_running_loop()
         due_at = loop.time()
-        while audience.subscribers:
+        while not audience.is_empty:
             due_at = max(due_at + feed.period_s, loop.time())
             await asyncio.sleep(due_at - loop.time())
             await self._polls.wait()
             await self._shared.venue.catch_up()
             try:
-                _send_polled(feed, await feed.poll(), audience)
+                events = await feed.poll()
+                audience.send(events)
+                audience.admit_newcomers(feed.first_events(events))
             except Refusal as refusal:  # If no node answers, the next poll makes up for this one.
                 if refusal.code == "INTERNAL":
                     audience.fail()
             except Exception as error:  # noqa: BLE001 - the edge of one stream
                 fault(self._shared, audience.name, error)
                 audience.fail()
-
-
-def _send_polled(feed: PolledFeed, events: list[object], audience: _Audience) -> None:
-    subscribers = audience.subscribers
-    audience.send(events, [one for one, is_new in subscribers.items() if not is_new])
-    if newcomers := [one for one, is_new in subscribers.items() if is_new]:
-        audience.send(feed.first_events(events), newcomers)
-        subscribers.update(dict.fromkeys(newcomers, False))
 
 
 _IN_USE: Final[WeakValueDictionary[DialectEndpoint, Broadcasts]] = WeakValueDictionary()

@@ -70,7 +70,7 @@ class MarketStreams:
         if not values or not isinstance(values[0], bool):
             detail, text = "combined must be true or false", "Invalid value type: expected Boolean"
             raise ServiceRefusal("MALFORMED", detail, number=INVALID_VALUE, text=text)
-        self._subscriber.is_combined = values[0]
+        self._subscriber.set_form(is_combined=values[0])
         return None
 
     async def subscribe(self, names: Iterable[str]) -> None:

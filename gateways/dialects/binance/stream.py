@@ -116,6 +116,9 @@ class BinanceConnection(DialectConnection):
 
     async def batches(self) -> AsyncIterator[list[bytes]]:
         async for texts in self.stream.batches(has_heartbeats=False):
+            if _FROM_CHANNEL not in b"".join(texts):
+                yield texts
+                continue
             ready: list[bytes] = []
             for text in texts:
                 if not text.startswith(_FROM_CHANNEL):

@@ -5,17 +5,23 @@ import random
 from contextlib import closing
 from functools import partial
 from itertools import pairwise
+from types import SimpleNamespace
 
+import numpy as np
 import pytest
 from websockets.frames import Frame, Opcode
 
 from oms.bounds import SEND_BUFFER_BYTES_MAX
-from oms.gateways.api.outbox import End, Outbox
+from oms.gateways.api.channels import Channel
+from oms.gateways.api.outbox import Broadcast, End, Outbox
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream_messages import Unsubscribed
+from oms.gateways.api.subscriptions import MarketSubscription
 from oms.gateways.api.turns import Pacing, Turns
 from oms.gateways.api.watched_state import WatchedState
 from oms.gateways.http.websocket import frames
+from oms.messages.event_dtype import EVENT_DTYPE
+from oms.messages.event_records import unpack_event
 from tests.readers.bot_gateway import SkippingLoop
 from tests.support.seeds import seed_of_this_run
 
@@ -34,6 +40,7 @@ class Client(Outbox):
     def __init__(self, pacing, writer):
         super().__init__(pacing)
         self.queued, self.received, self.write_count = [], [], 0
+        self.write_s = 0
         self._reading = asyncio.ensure_future(self._read(writer))
 
     def queue(self, kind):
@@ -51,7 +58,7 @@ class Client(Outbox):
         async for item in getattr(self, writer)():
             self.received += item if writer == "batches" else [item]
             self.write_count += 1
-            await asyncio.sleep(0)
+            await asyncio.sleep(self.write_s)
 
 
 async def crowd(count, writer, is_trading=bool):
@@ -110,13 +117,71 @@ def test_constant_orders_neither_starve_nor_reorder_a_channel(run, writer):
     run(scenario())
 
 
-def test_waiting_messages_count_against_the_limit_of_a_slow_client(run):
+@both_writers
+def test_broadcasts_count_against_the_limit_of_a_client_that_does_not_read(run, writer):
     async def scenario():
-        (client,) = await crowd(1, "batches")
-        client.say_in_turn(bytes(SEND_BUFFER_BYTES_MAX))
-        assert not client.over.is_set()
-        client.say_in_turn(b"x")
-        assert client.why is End.TOO_SLOW
+        (slow, quick), broadcast = await crowd(2, writer), Broadcast()
+        slow.write_s = 1_000
+        broadcast.add(slow)
+        broadcast.add(quick)
+        for size in (*[SEND_BUFFER_BYTES_MAX // 4] * 4, 1):
+            assert not slow.over.is_set()
+            broadcast.say(bytes(size))
+            await asyncio.sleep(0.01)
+        assert slow.why is End.TOO_SLOW
+        assert len(quick.received) == 5
+
+    run(scenario())
+
+
+@both_writers
+def test_each_member_gets_exactly_the_broadcasts_of_its_time_in_their_order(run, writer):
+    async def scenario():
+        print(f"seed {seed_of_this_run()}")
+        dice, clients = random.Random(seed_of_this_run()), await crowd(40, writer)
+        members = {Broadcast(): set() for _ in range(3)}
+        for number in range(300):
+            broadcast, client = dice.choice(list(members)), dice.choice(clients)
+            (broadcast.remove if client in members[broadcast] else broadcast.add)(client)
+            members[broadcast] ^= {client}
+            dice.choice(clients).queue(dice.choice(("public", "response")))
+            broadcast.say(text := b"shared %d" % number)
+            for one in members[broadcast]:
+                one.queued.append(text)
+            await asyncio.sleep(dice.choice((0, 0, 0, 0, 0.03)))
+        await asyncio.sleep(0.3)
+        assert [one.received for one in clients] == [one.queued for one in clients]
+
+    run(scenario())
+
+
+def test_a_subscriber_whose_replay_is_ahead_of_the_gateway_gets_each_event_once(run):
+    def record(number):
+        events = np.zeros(1, EVENT_DTYPE)
+        events["topic_seq"] = number
+        return events.tobytes()
+
+    def describe(data, offset, *, is_sent):
+        return unpack_event(data, offset).topic_seq if is_sent else None
+
+    async def replay(_topic, _from_seq):
+        return SimpleNamespace(data=b"".join(map(record, (1, 2, 3))), is_end=True, expired_seq=0)
+
+    async def scenario():
+        current, resumed = await crowd(2, "batches")
+        channel = Channel("market:OAK", "", lambda: SimpleNamespace(hear=describe), replay)
+        channel.followed.is_live = True
+        channel.followed.take_new(record(1), 0, 1)
+        subscriptions = [MarketSubscription(one, channel) for one in (current, resumed)]
+        await subscriptions[0].start(1, list)
+        await subscriptions[1].start(0, list)
+        for number in range(2, 7):
+            channel.followed.take_new(record(number), 0, number)
+            await asyncio.sleep(0.01)
+        assert (b"".join(current.received), b"".join(resumed.received)) == (b"23456", b"123456")
+        for one in subscriptions:
+            one.leave()
+        assert not channel.followed.has_listeners()
 
     run(scenario())
 
@@ -166,4 +231,4 @@ def test_joining_subscribers_and_outages_cause_no_repeated_or_lost_state(run):
 def test_a_batch_has_the_frames_of_the_library(opcode):
     payloads = [b"x" * size for size in (0, 125, 126, 65_535, 65_536)]
     expected = b"".join(Frame(opcode, one).serialize(mask=False) for one in payloads)
-    assert frames(payloads, is_binary=opcode is Opcode.BINARY) == expected
+    assert frames(tuple(payloads), is_binary=opcode is Opcode.BINARY) == expected
