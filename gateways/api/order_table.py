@@ -8,7 +8,7 @@ import heapq
 from collections.abc import Iterator, MutableMapping
 from itertools import takewhile
 from operator import attrgetter
-from typing import Any, Final
+from typing import Final, TypeVar, overload
 
 from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.gateways.api.storage.paged_map import PagedMap
@@ -18,6 +18,8 @@ _ABOVE_ALL_IDS: Final = 1 << 64
 _USER_REF_NUMS: Final = 1 << 32
 _ORDER_ID: Final = attrgetter("order_id")
 
+_T = TypeVar("_T")
+
 
 class OrdersById(MutableMapping[int, OrderState]):
     """The open and the closed orders by their order IDs, in ascending order."""
@@ -26,7 +28,12 @@ class OrdersById(MutableMapping[int, OrderState]):
         self.closed = KeyedLog(OrderState)
         self._open: PagedMap[OrderState] = PagedMap()
 
-    def get(self, order_id: int, default: Any = None) -> Any:
+    @overload
+    def get(self, order_id: int, /) -> OrderState | None: ...
+    @overload
+    def get(self, order_id: int, /, default: OrderState | _T) -> OrderState | _T: ...
+    def get(self, order_id: int, /, default: object = None) -> object:
+        """The inherited method would raise and catch an exception for every new order."""
         order = self._open.get(order_id)
         if order is not None:
             return order
@@ -34,7 +41,7 @@ class OrdersById(MutableMapping[int, OrderState]):
         return self.closed[positions[0]] if positions else default
 
     def __getitem__(self, order_id: int) -> OrderState:
-        order: OrderState | None = self.get(order_id)
+        order = self.get(order_id)
         if order is None:
             raise KeyError(order_id)
         return order

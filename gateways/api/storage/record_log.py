@@ -5,9 +5,10 @@ Records are encoded when they are added, so the garbage collector never visits t
 a copy that other readers may share, and must assign a record again after changing it.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from functools import cache, lru_cache
-from typing import Any, Final, Generic, TypeVar
+from types import GenericAlias
+from typing import Final, Generic, TypeVar, cast
 
 import msgspec
 
@@ -29,7 +30,8 @@ class RecordLog(Generic[_T]):
         self._most = most
         self._blocks: dict[int, Block] = {}  # The key is a position divided by BLOCK_RECORDS.
         self._tail: list[bytes] = []  # These records do not fill a block yet.
-        self._decoder, self._block_decoder = _decoders(kind)
+        self._decoder = cast("msgspec.msgpack.Decoder[_T]", _decoder_of(cast("Hashable", kind)))
+        self._block_decoder = _decoder_of(GenericAlias(tuple, (kind, ...)))
 
     def __del__(self) -> None:
         for block in self._blocks.values():
@@ -41,12 +43,9 @@ class RecordLog(Generic[_T]):
     def __getitem__(self, index: int) -> _T:
         number, place = self._locate(index)
         block = self._blocks.get(number)
-        record: _T = (
-            self._decoder.decode(self._tail[place])
-            if block is None
-            else _decoded(block, self._block_decoder)[place]
-        )
-        return record
+        if block is None:
+            return self._decoder.decode(self._tail[place])
+        return self._read(block)[place]
 
     def __setitem__(self, index: int, record: _T) -> None:
         number, place = self._locate(index)
@@ -54,7 +53,7 @@ class RecordLog(Generic[_T]):
         if block is None:
             self._tail[place] = _encode(record)
             return
-        records = list(_decoded(block, self._block_decoder))
+        records = list(self._read(block))
         records[place] = record
         self._blocks[number] = BLOCKS.write(_encode(records))
         BLOCKS.free(block)
@@ -75,7 +74,7 @@ class RecordLog(Generic[_T]):
             if block is None:
                 yield from map(self._decoder.decode, self._tail[part][::step])
             else:
-                yield from _decoded(block, self._block_decoder)[part][::step]
+                yield from self._read(block)[part][::step]
 
     def append(self, record: _T) -> None:
         if len(self._tail) == BLOCK_RECORDS:
@@ -96,6 +95,9 @@ class RecordLog(Generic[_T]):
         if self._end > self.dropped_count:
             self.drop_oldest(len(self))
 
+    def _read(self, block: Block) -> Sequence[_T]:
+        return cast("Sequence[_T]", _decoded(block, self._block_decoder))
+
     def _write_tail(self) -> None:
         if self:  # Otherwise the tail's records have all been dropped.
             data = _encode([*map(msgspec.Raw, self._tail)])
@@ -110,11 +112,11 @@ class RecordLog(Generic[_T]):
 
 
 @cache
-def _decoders(kind: Any) -> tuple[msgspec.msgpack.Decoder[Any], msgspec.msgpack.Decoder[Any]]:
-    return msgspec.msgpack.Decoder(kind), msgspec.msgpack.Decoder(tuple[kind, ...])
+def _decoder_of(kind: Hashable) -> msgspec.msgpack.Decoder[object]:
+    return msgspec.msgpack.Decoder(kind)
 
 
 @lru_cache(maxsize=DECODED_BLOCKS_MAX)
-def _decoded(block: Block, decoder: msgspec.msgpack.Decoder[Sequence[Any]]) -> Sequence[Any]:
+def _decoded(block: Block, decoder: msgspec.msgpack.Decoder[object]) -> object:
     """Blocks are compared by identity, so one that reuses the same space is not confused."""
     return decoder.decode(BLOCKS.read(block))
