@@ -118,6 +118,8 @@ BENCHMARKS: Final = {
     "idle": [Command("bench_rest.py --seconds 10"), Command("bench_start.py", modules=("grpc",))],
     "distance": [Command("bench_distance.py --rounds 2 --seconds 3")],
     "pinning": [Command("bench_pin.py --rounds 6")],
+    "protocols": [Command("bench_protocols.py", modules=("grpc",))],
+    "cancels": [Command("bench_cancels.py --rounds 1", has_target=True)],
     "api-orders": [Command("bench_api_orders.py", modules=("grpc", "requests"))],
     "log": [Command("bench_raft.py --engine")],
     "check": [Command("bench_check.py --operations 200000", has_target=True)],
