@@ -12,6 +12,7 @@ import argparse
 import asyncio
 import contextlib
 import gc
+import itertools
 import resource
 import sys
 import time
@@ -26,6 +27,10 @@ import uvloop
 
 sys.path.append(str(Path(__file__).resolve().parent.parent))
 
+from oms.admin.instruments import UNSIGNED
+from oms.admin.session import AdminSession
+from oms.gateways.api.watched_state import ACCOUNT_PERIOD_S
+from oms.messages.admin_commands import AdminCommand, DepositCash, Transfer
 from perf.crowd import broadcast
 from perf.crowd.audiences import AUDIENCES, QUIET_ACCOUNTS, Audience
 from perf.crowd.clients import Client, WebSocket, await_text
@@ -73,9 +78,10 @@ def measure_crowds(options: argparse.Namespace) -> dict[str, list[Row]]:
         crowd_venue(options.users) as venue,
         asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner,
     ):
-        for seed in range(options.rounds):
+        seeds = itertools.count()  # Repeated orders would pile up on one side of the book.
+        for _ in range(options.rounds):
             for case in options.only:
-                row = runner.run(measure_case(venue, case, options.seconds, seed))
+                row = runner.run(measure_case(venue, case, options.seconds, next(seeds)))
                 progress(f"{case} " + " ".join(f"{name} {row[name]:.2f}" for name in row))
                 rows[case].append(row)
     return rows
@@ -100,8 +106,8 @@ def compare_builds(options: argparse.Namespace) -> dict[str, list[Row]]:
 async def measure_case(venue: CrowdVenue, case: str, seconds: float, seed: int) -> Row:
     count = len(venue.traders)
     if case == "accounts":
-        few, many = [await quiet_cores(venue, one, seconds) for one in (count // 10, count)]
-        return {"cores_of_a_tenth": few, "cores": many, "cpu_to_a_tenth": many / few}
+        few, many = [await measure_accounts(venue, one, seconds) for one in (count // 10, count)]
+        return many | {"cpu_to_a_tenth": many["cores"] / few["cores"]}
     # The crowd comes first, so that the gateway has loaded all accounts for both sides.
     row = await measure(venue, AUDIENCES[case], count, seconds, seed)
     alone = await measure(venue, AUDIENCES[case], 0, seconds / 2, seed)
@@ -150,12 +156,31 @@ async def measure(
     return row
 
 
-async def quiet_cores(venue: CrowdVenue, count: int, seconds: float) -> float:
+async def measure_accounts(venue: CrowdVenue, count: int, seconds: float) -> Row:
+    """Measure quiet `account` channels, and then payments to the account that has joined last."""
     pid = venue.local.pids()[_GATEWAYS["http"]]
-    async with joined(venue, QUIET_ACCOUNTS, count):
+    session = AdminSession(venue.local.requests())
+    payments: dict[str, AdminCommand] = {
+        "deposit_ms": DepositCash(*UNSIGNED, account_id=count, amount=1),
+        "transfer_ms": Transfer(
+            *UNSIGNED,
+            from_account_id=2 if count == 1 else 1,
+            to_account_id=count,
+            instrument_id=0,
+            amount=1,
+        ),
+    }
+    async with joined(venue, QUIET_ACCOUNTS, count) as clients:
         before_s = cpu_s(pid)
         await asyncio.sleep(seconds)
-        return (cpu_s(pid) - before_s) / seconds
+        row = {"cores": (cpu_s(pid) - before_s) / seconds}
+        for name, command in payments.items():
+            clients[-1].take()
+            event = await asyncio.to_thread(session.execute, command)
+            arrived_s = await await_text(clients[-1], b"balances")
+            row[name] = arrived_s * 1e3 - event.timestamp_ns / 1e6
+            await asyncio.sleep(ACCOUNT_PERIOD_S)
+    return row
 
 
 @contextlib.asynccontextmanager

@@ -8,7 +8,7 @@ a response or heartbeat follows every message that was queued before it.
 import abc
 import asyncio
 from collections import deque
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass
 from enum import Enum
 from itertools import count
@@ -86,6 +86,8 @@ class Outbox(abc.ABC):
         self.pacing = pacing
         self.over = asyncio.Event()
         self.why = End.GONE  # It is valid once the stream is over.
+        # It may write a batch without the connection's task, and returns whether it has.
+        self.write_now: Callable[[list[bytes]], bool] | None = None
         self._turns = pacing.batch_writes
         self._urgent: deque[bytes] = deque()
         self._public: deque[bytes] = deque()  # They follow the urgent messages.
@@ -238,8 +240,23 @@ class Outbox(abc.ABC):
         self._has_turn = True
         if self._sleep is None or self._sleep.done():
             self.collect()  # The connection may be blocked by a client that does not read.
-        else:
-            self._sleep.set_result(None)
+        elif not (self._turns.is_crowded and self._write_without_task()):
+            self._wake()
+
+    def _write_without_task(self) -> bool:
+        """In a crowd, resuming a stream's task costs about as much as the write itself."""
+        if self.write_now is None or self._urgent:
+            return False
+        self.collect()
+        if self._is_heartbeat_due:
+            self._public.append(self._take_heartbeat())
+        texts = list(self._public)
+        if len(texts) > BATCH_MAX or self.over.is_set() or not self.write_now(texts):
+            return False
+        self._public.clear()
+        self._has_turn = False
+        self._count_sent(self._unsent_bytes)
+        return True
 
     def _wake(self) -> None:
         if self._sleep is not None and not self._sleep.done():

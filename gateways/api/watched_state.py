@@ -124,6 +124,8 @@ class WatchedAccount(WatchedState):
         self._account_id = account_id
         self._holdings: object = None
         self._needs_valuation = False
+        self._receives_fees = False
+        self._fees_known_at_seq = -1  # The last administrative command before they were read.
 
     def note_change(self) -> None:
         if not self._is_due:
@@ -136,7 +138,22 @@ class WatchedAccount(WatchedState):
         self._needs_valuation = True
         super()._poll()
 
+    async def _check_for_fees(self) -> None:
+        """No event names the account that receives a fee, so it is read in every period."""
+        recent = self._venue.recent_directory
+        command_seq, _ = recent.commands[-1]
+        if not self._receives_fees and command_seq != self._fees_known_at_seq:
+            schedules, self._fees_known_at_seq = (await recent.read()).fees, command_seq
+            if any(one.fee_account_id == self._account_id for one in schedules):
+                self._receives_fees = True  # Open orders keep a schedule that is changed later.
+                self._pacing.repeater.add(ACCOUNT_PERIOD_S, self._poll_for_fees)
+
+    def _poll_for_fees(self) -> bool:
+        self.note_change()
+        return bool(self._sent or self._newcomers)
+
     async def _read_account(self) -> Reading | None:
+        await self._check_for_fees()
         venue, is_for_newcomers = self._venue, bool(self._newcomers)
         view, seq = await venue.questions.account(self._account_id)
         holdings = _without_valuation(view)

@@ -55,6 +55,10 @@ class DialectConnection(abc.ABC):
     def batches(self) -> AsyncIterator[list[bytes]]:
         """The messages for each write to the client, if any, until the stream ends."""
 
+    @abc.abstractmethod
+    def translate_now(self, texts: list[bytes]) -> list[bytes] | None:
+        """The client's messages for a batch of the stream, or None if they need `batches`."""
+
     def close(self) -> None:  # noqa: B027 - A connection without tasks has nothing to do.
         """Stop the connection's tasks. The gateway calls this once the connection has ended."""
 

@@ -16,20 +16,35 @@ from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIO
 from websockets.protocol import State
 
 BATCH: Final = "websocket.send_batch"  # The message has the keys `payloads` and `is_binary`.
+WRITE_NOW: Final = "quorate.write_now"  # The scope's `state` has `write_now` under this key.
 
 
 class BatchingWebSocket(WebSocketsSansIOProtocol):
     """A WebSocket that also accepts messages of the type BATCH."""
 
+    async def run_asgi(self) -> None:
+        self.scope["state"][WRITE_NOW] = self.write_now
+        try:
+            await super().run_asgi()
+        finally:
+            self.scope["state"].pop(WRITE_NOW, None)  # It is a reference cycle.
+
+    def write_now(self, payloads: list[bytes], *, is_binary: bool = False) -> bool:
+        """Write a batch. Return False if the client is behind or has disconnected."""
+        if self.disconnected or self.conn.state is not State.OPEN or not self.writable.is_set():
+            return False
+        if payloads:
+            self.transport.write(frames(tuple(payloads), is_binary=is_binary))
+        return True
+
     async def send(self, message: Message) -> None:  # type: ignore[override]
         if message["type"] != BATCH:
             await super().send(message)  # type: ignore[arg-type]
             return
-        if not self.writable.is_set():
+        while not self.writable.is_set():
             await self.writable.wait()
-        if self.disconnected or self.conn.state is not State.OPEN:
+        if not self.write_now(message["payloads"], is_binary=message["is_binary"]):
             raise ClientDisconnected
-        self.transport.write(frames(tuple(message["payloads"]), is_binary=message["is_binary"]))
 
 
 def split_batch(batch: Message) -> Iterator[Message]:

@@ -19,6 +19,7 @@ from oms.gateways.api.stream import Streams
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.http.protocol import LatestRequest
+from oms.gateways.http.websocket import WRITE_NOW
 from oms.gateways.testvenue.api_faults import request_kind
 from oms.gateways.testvenue.faults import FaultInjector, Outlet
 from oms.gateways.testvenue.stream_faults import DisturbedStream
@@ -55,6 +56,7 @@ class ConnectionFaults:
         outlet = self._outlets.get(tuple(scope.get("client") or ()))
         if outlet is None:  # The client disconnected before its address was known.
             return receive, send
+        scope.get("state", {}).pop(WRITE_NOW, None)  # Every message must pass the faults.
         requests = WebSocketRequests(receive)
         if scope["type"] == "websocket" and scope["path"].startswith(f"{BINANCE.prefix}/"):
             receive = requests.receive

@@ -135,13 +135,16 @@ class Watch:
         self._call.close()
 
 
-async def await_text(client: Client, text: bytes) -> None:
-    """Discard messages until one contains the text. Raises: ConnectionError, TimeoutError."""
+async def await_text(client: Client, text: bytes) -> float:
+    """Return when a message with this text arrived, and discard all messages so far.
+
+    Raises: ConnectionError, TimeoutError.
+    """
     async with asyncio.timeout(WAIT_S):
         while True:
-            received = b"".join(message for _, message in client.take())
-            if b'"error"' in received:
-                raise ConnectionError(f"a subscription failed: {received!r}")
-            if text in received:
-                return
+            for arrived_s, message in client.take():
+                if b'"error"' in message:
+                    raise ConnectionError(f"a subscription failed: {message!r}")
+                if text in message:
+                    return arrived_s
             await asyncio.sleep(0.02)

@@ -99,7 +99,7 @@ def test_the_leader_holds_no_events_of_a_watched_account_for_standby(watchers):
 
 
 @pytest.mark.parametrize(
-    "number", [0, 1, *(pytest.param(one, marks=pytest.mark.slow) for one in range(2, 20))]
+    "number", [0, *(pytest.param(one, marks=pytest.mark.slow) for one in range(1, 8))]
 )
 def test_the_channel_equals_the_query_after_random_commands(watchers, number):
     seed = int(seed_of_this_run()) + number

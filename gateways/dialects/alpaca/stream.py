@@ -176,15 +176,22 @@ class AlpacaConnection(DialectConnection):
 
     # ---- to the client
 
+    def translate_now(self, texts: list[bytes]) -> list[bytes] | None:
+        venue, feed, ready = self.endpoint.shared.venue, self._feed, []
+        for text in texts:
+            if not (feed and text.startswith(_EVENT) and (shared := _shared_tick(venue, text))):
+                return None
+            tick, as_json, packed = shared
+            if feed.take(tick):
+                ready.append(packed if self.is_packed else as_json)
+        return ready
+
     async def batches(self) -> AsyncIterator[list[bytes]]:
-        venue = self.endpoint.shared.venue
         async for texts in self.stream.batches(has_heartbeats=self._path != _ACCOUNT_PATH):
-            feed, ready = self._feed, list[bytes]()
+            ready: list[bytes] = []
             for text in texts:
-                if feed and text.startswith(_EVENT) and (shared := _shared_tick(venue, text)):
-                    tick, as_json, packed = shared
-                    if feed.take(tick):
-                        ready.append(packed if self.is_packed else as_json)
+                if (ticks := self.translate_now([text])) is not None:
+                    ready += ticks
                     continue
                 yield ready  # The translation can wait for a node.
                 ready = []

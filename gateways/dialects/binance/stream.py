@@ -114,11 +114,11 @@ class BinanceConnection(DialectConnection):
             response |= {"code": error["code"], "msg": error["msg"]}
         self.stream.say(encode(response))
 
+    def translate_now(self, texts: list[bytes]) -> list[bytes] | None:
+        return None if _FROM_CHANNEL in b"".join(texts) else texts
+
     async def batches(self) -> AsyncIterator[list[bytes]]:
         async for texts in self.stream.batches(has_heartbeats=False):
-            if _FROM_CHANNEL not in b"".join(texts):
-                yield texts
-                continue
             ready: list[bytes] = []
             for text in texts:
                 if not text.startswith(_FROM_CHANNEL):

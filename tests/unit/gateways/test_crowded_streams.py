@@ -17,13 +17,14 @@ from tests.unit.gateways.test_binance_market import get
 from tests.unit.gateways.traded_market import TradedMarket, with_api_key
 
 
-@pytest.fixture(autouse=True)
-def _slow_turns(monkeypatch):
+@pytest.fixture(autouse=True, params=["by task", "without task"])
+def _slow_turns(monkeypatch, request):
     def crowded(is_trading):
         pacing = Pacing(is_trading)
         pacing.batch_writes = Turns(per_s=30, burst=0)
         return pacing
 
+    monkeypatch.setattr(Turns, "is_crowded", request.param == "without task")
     monkeypatch.setattr(stream, "Pacing", crowded)
     monkeypatch.setattr(outbox, "HEARTBEAT_S", 0.01)
     monkeypatch.setattr(feeds, "FAST_S", 0.01)

@@ -41,6 +41,7 @@ class Client(Outbox):
         super().__init__(pacing)
         self.queued, self.received, self.write_count = [], [], 0
         self.write_s = 0
+        self.write_now = self._write_some if writer == "batches" else None
         self._reading = asyncio.ensure_future(self._read(writer))
 
     def queue(self, kind):
@@ -53,6 +54,12 @@ class Client(Outbox):
 
     def _heartbeat(self):
         return self._next("heartbeat")
+
+    def _write_some(self, texts):
+        if len(texts) % 2:
+            self.received += texts
+            self.write_count += 1
+        return len(texts) % 2
 
     async def _read(self, writer):
         async for item in getattr(self, writer)():
