@@ -112,6 +112,7 @@ BENCHMARKS: Final = {
     "etcd": [Command("peers/etcd.py --rounds 2 --seconds 2 --warm-up 0.5")],
     "backup": [Command("bench_backup.py --commands 1000000 --seconds 5")],
     "market-data": [Command("bench_feeds.py --rounds 3")],
+    "crowd": [Command("bench_crowd.py", has_target=True, limit_s=600)],
     "bots": [Command("bench_dialects.py", has_target=True)],
     "demo": [Command("oms demo --seconds 10", uses_stderr=True)],
     "pauses": [Command("bench_pauses.py --seconds 20")],
