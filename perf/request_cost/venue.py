@@ -160,11 +160,20 @@ class SizedVenue:
 
 @contextlib.contextmanager
 def sized_venue(size: Size) -> Iterator[SizedVenue]:
+    """Run a venue in which every trader has one open order."""
+    with running_venue(size, _config(size)) as sized:
+        for number in range(size.traders):
+            sized.enter(trader(number), held(number % size.held), "BUY", "9.00")
+        yield sized
+
+
+@contextlib.contextmanager
+def running_venue(size: Size, config: VenueConfig) -> Iterator[SizedVenue]:
     """Run one node, the four default gateways and `history`."""
     with guarded_folder() as folder:
         data = folder / "venue"
         venue = LocalVenue.format(
-            data, _config(size), node_count=1, others=["fix", "http", "grpc"], administers=True,
+            data, config, node_count=1, others=["fix", "http", "grpc"], administers=True,
             election_timeout_ms=_ELECTION_TIMEOUT_MS,
         )  # fmt: skip
         for gateway in venue.folder.venue.gateways:
@@ -176,10 +185,7 @@ def sized_venue(size: Size) -> Iterator[SizedVenue]:
                 host, port = venue.addresses_of("grpc")[0]
                 options = [("grpc.enable_http_proxy", 0)]
                 with grpc.insecure_channel(f"{host}:{port}", options) as channel:
-                    sized = SizedVenue(venue, size, channel)
-                    for number in range(size.traders):
-                        sized.enter(trader(number), held(number % size.held), "BUY", "9.00")
-                    yield sized
+                    yield SizedVenue(venue, size, channel)
             finally:
                 run_oms(OWN, data, "down", "--now")
 
