@@ -262,6 +262,7 @@ def test_few_and_short_heads_are_remembered(monkeypatch: pytest.MonkeyPatch) -> 
         kept = dict(heads)
         for changes in (
             {"line": f"GET /v1/orders?account={'x' * protocol.HEAD_KEPT_BYTES_MAX}"},
+            {"lines": LINES + "".join(f"x{number}:\r\n" for number in range(40))},
             {"line": "DELETE /v1/orders/7"},
             {"line": "GET /v1/orders/7?min_seq=1"},
             {"lines": LINES + "quorate-signature: x\r\n"},
@@ -270,6 +271,30 @@ def test_few_and_short_heads_are_remembered(monkeypatch: pytest.MonkeyPatch) -> 
         ):
             await told(api, [request(api, **changes)] * 2, is_new=False)
             assert heads == kept, changes
+        await told(api, (sent[-1][:-1], sent[-1][-1:]), is_new=False)  # The parser reads it again.
+        assert heads == kept
+
+    play(scenario)
+
+
+def test_clients_without_a_login_neither_fill_the_cache_nor_displace_heads(monkeypatch) -> None:
+    monkeypatch.setattr(protocol, "HEADS_KEPT", 4)
+    monkeypatch.setattr(protocol, "HEADS_WITHOUT_LOGIN", 2)
+
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        heads = api.server._heads
+        heads.clear()
+        anonymous = [
+            request(api, line=f"GET {path}", lines=f"Host: localhost\r\n{header}\r\n")
+            for path in ("/web/icon.svg", "/v1/orders")
+            for header in ("x: 1", "Authorization: Bearer wrong", "X-MBX-APIKEY: wrong")
+        ]
+        await told(api, anonymous, is_new=False)
+        assert list(heads) == anonymous[:2]
+        own = [request(api, lines=f"{LINES}x: {number}\r\n") for number in range(4)]
+        await told(api, [*own, *anonymous], is_new=False)
+        assert list(heads) == own
 
     play(scenario)
 
