@@ -97,10 +97,22 @@ def compare_builds(options: argparse.Namespace) -> dict[str, list[Row]]:
     ):
         for seed in range(options.rounds):
             for case in cases:
-                for name, venue in [("this", this), ("beside", other)][:: 1 if seed % 2 else -1]:
-                    row = runner.run(measure(venue, AUDIENCES[case], 1, options.seconds, seed))
+                venues = dict([("this", this), ("beside", other)][:: 1 if seed % 2 else -1])
+                found = runner.run(measure_together(venues, case, options.seconds, seed))
+                for name, row in found.items():
                     rows[f"{case}.{name}"].append(row)
     return rows
+
+
+async def measure_together(
+    venues: dict[str, CrowdVenue], case: str, seconds: float, seed: int
+) -> dict[str, Row]:
+    """The venues get the same orders shortly after each other, so the host's noise meets both."""
+    tasks = {}
+    for name, venue in venues.items():
+        tasks[name] = asyncio.create_task(measure(venue, AUDIENCES[case], 1, seconds, seed))
+        await asyncio.sleep(0.05)
+    return {name: await task for name, task in tasks.items()}
 
 
 async def measure_case(venue: CrowdVenue, case: str, seconds: float, seed: int) -> Row:
