@@ -81,12 +81,17 @@ class ConsoleFeed:
             return
         await self._venue.catch_up()
         try:
-            request = read_json(text, _DECODER)
-            for symbol in request.show:
-                self._venue.instrument(symbol)
+            self._change_shown(stream, read_json(text, _DECODER))
         except Refusal as refusal:
             stream.refuse(refusal)
-            return
+        except Exception as error:  # noqa: BLE001 - The stream would stay open, but never be read.
+            fault(self._shared, "console", error)
+            stream.end(End.FAULT)
+
+    def _change_shown(self, stream: Stream, request: m.Request) -> None:
+        """Raises: Refusal for an unknown symbol, before anything has changed."""
+        for symbol in request.show:
+            self._venue.instrument(symbol)
         console = self._consoles.get(stream) or self._add(stream)
         self._hide(console, request.hide)
         if added := frozenset(request.show) - console.shown:

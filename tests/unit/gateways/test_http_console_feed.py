@@ -1,5 +1,6 @@
 """The console's feed and the polled routes do work only for what has changed."""
 
+import asyncio
 import json
 from unittest import mock
 
@@ -39,6 +40,22 @@ def test_a_console_receives_the_quotes_that_it_shows(monkeypatch):
             for show, code in ((["NONE"], "NOT_FOUND"), (["OAK"] * 1_001, "MALFORMED")):
                 await request(first, show=show)
                 assert (await until(first, "error"))[0]["code"] == code
+
+    play_administered(scenario)
+
+
+def test_an_internal_error_in_a_request_is_logged_and_closes_the_stream(monkeypatch):
+    monkeypatch.setattr(feed.Catalog, "update", mock.Mock(side_effect=KeyError))
+
+    async def scenario(world):
+        api = world.api
+        await api.log_in()
+        async with api.stream() as socket, asyncio.timeout(20):
+            await request(socket)
+            await socket.wait_closed()
+        assert socket.close_code == 1011
+        assert api.log.getvalue().count("request_fault") == 1
+        api.log.truncate(0)
 
     play_administered(scenario)
 
