@@ -240,11 +240,11 @@ class Outbox(abc.ABC):
         self._has_turn = True
         if self._sleep is None or self._sleep.done():
             self.collect()  # The connection may be blocked by a client that does not read.
-        elif not (self._turns.is_crowded and self._write_without_task()):
+        elif not self._write_without_task():
             self._wake()
 
     def _write_without_task(self) -> bool:
-        """In a crowd, resuming a stream's task costs about as much as the write itself."""
+        """Resuming a stream's task costs about as much as the write itself."""
         if self.write_now is None or self._urgent:
             return False
         self.collect()

@@ -24,7 +24,8 @@ def _slow_turns(monkeypatch, request):
         pacing.batch_writes = Turns(per_s=30, burst=0)
         return pacing
 
-    monkeypatch.setattr(Turns, "is_crowded", request.param == "without task")
+    if request.param == "by task":
+        monkeypatch.setattr(outbox.Outbox, "_write_without_task", lambda _: False)
     monkeypatch.setattr(stream, "Pacing", crowded)
     monkeypatch.setattr(outbox, "HEARTBEAT_S", 0.01)
     monkeypatch.setattr(feeds, "FAST_S", 0.01)

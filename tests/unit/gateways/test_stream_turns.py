@@ -97,7 +97,8 @@ def test_an_own_event_does_not_wait_for_the_crowd(run, writer):
         assert b"own 3" in clients[-1].received
         assert sum(one.write_count for one in clients) < 30
         await asyncio.sleep(0.5)
-        assert {one.write_count for one in clients[:-1]} == {1 if writer == "batches" else 3}
+        waiting = clients[10:-1]  # The first few have got their first message immediately.
+        assert {one.write_count for one in waiting} == {1 if writer == "batches" else 3}
 
     run(scenario())
 
@@ -128,7 +129,7 @@ def test_constant_orders_neither_starve_nor_reorder_a_channel(run, writer):
 def test_broadcasts_count_against_the_limit_of_a_client_that_does_not_read(run, writer):
     async def scenario():
         (slow, quick), broadcast = await crowd(2, writer), Broadcast()
-        slow.write_s = 1_000
+        slow.write_s, slow.write_now = 1_000, lambda _: False
         broadcast.add(slow)
         broadcast.add(quick)
         for size in (*[SEND_BUFFER_BYTES_MAX // 4] * 4, 1):
