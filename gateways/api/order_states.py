@@ -72,6 +72,8 @@ class OrderStates(Orders):
         self._older: dict[tuple[int, str], OrderState] = {}
         # The IDs of the orders whose client order ID has a suffix, by a hash of the part before it.
         self._by_stem = SortedPairs()
+        # By link ID, the IDs of the closed members that are not among the link's `first_ids`.
+        self._renumbered = SortedPairs()
         # The orders that the reporting database has yet to complete, by order ID.
         self.incomplete: dict[int, MissedEntry] = {}
         # By session ID, the gateway's last event when a node was last asked for the open orders.
@@ -110,6 +112,8 @@ class OrderStates(Orders):
         if order.terms is not NO_TERMS:
             order.terms = _shared(order.terms)
         self.table.store(order)
+        if order.link_id and order.is_over:
+            self._note_closed_member(order)
         if self._former_ids is not None:
             self._former_ids.store(order)
 
@@ -143,6 +147,7 @@ class OrderStates(Orders):
         self.start_day()
         self.table.closed.drop_until(lambda order: order.event_seq >= before_seq)
         self._by_stem.keep_values(self.table.__contains__)
+        self._renumbered.keep_values(self.table.__contains__)
         for order_id in [one for one in self.incomplete if one not in self.table]:
             del self.incomplete[order_id]
         self.fills.drop_oldest(self.count_fills_before(before_seq))
@@ -275,8 +280,10 @@ class OrderStates(Orders):
         found = [order for order in near if order.link_id == link_id]
         if not (found and (found[0].is_named or len(found) == found[0].link.size)):
             # A replace over OUCH gives an order a new, higher order ID.
-            later = self.table.behind(link_id - 1)
-            found = [order for order in later if order.link_id == link_id]
+            later = self.table.behind(self.first_ids(link_id)[-1], only_open=True)
+            found += [order for order in later if order.link_id == link_id]
+            closed = filter(None, map(self.by_id.get, self._renumbered.values_of(link_id)))
+            found += [order for order in closed if order.is_over]
         return sorted(found, key=lambda order: order.link.place)
 
     def request_of(self, session_ids: Iterable[int], client_order_id: str) -> OrderState | None:
@@ -317,10 +324,11 @@ class OrderStates(Orders):
         self._by_stem.discard(hash(stem), order_id)
 
     def _drop_oldest(self) -> None:
-        may_have_entries = self.incomplete or self._by_stem.keys  # Otherwise a read is saved.
+        may_have_entries = self.incomplete or self._by_stem.keys or self._renumbered.keys
         if may_have_entries and (order := self.table.closed.oldest()):
             self.incomplete.pop(order.order_id, None)
             self._forget_stem(order.order_id, order.client_order_id)
+            self._renumbered.discard(order.link_id, order.order_id)
         self.table.closed.drop_oldest()
 
     def _find_request(self, key: tuple[int, str]) -> int | None:
@@ -338,8 +346,14 @@ class OrderStates(Orders):
             self._requests.remove(hash(key), earlier)
         self._requests.append(hash(key), order)
 
+    def _note_closed_member(self, order: OrderState) -> None:
+        if order.order_id not in self.first_ids(order.link_id):
+            self._renumbered.add(order.link_id, order.order_id)
+
     def _note_closed(self, order: OrderState) -> None:
         self.table.close(order)
+        if order.link_id:
+            self._note_closed_member(order)
         if self._former_ids is not None:
             self._former_ids.close(order)
         while len(self.table.closed) > CLOSED_MAX:

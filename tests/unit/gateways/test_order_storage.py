@@ -19,9 +19,9 @@ from oms.gateways.api.storage import paged_map, record_log
 from oms.gateways.api.storage.block_file import BlockFile
 from oms.gateways.api.storage.record_log import RecordLog
 from oms.messages import words
-from oms.messages.enums import EventKind
+from oms.messages.enums import EventKind, OrdStatus
 from oms.messages.event_records import unpack_event
-from oms.messages.order import BUSTED, EXECUTED, Orders
+from oms.messages.order import BUSTED, EXECUTED, Orders, OrderState
 from oms.runtime.process_log import Log
 from tests.readers.run import play_seed
 from tests.readers.stage import OPENING, Stage
@@ -95,6 +95,9 @@ class Account:
         assert list(states.table.behind(cursor + 1, is_newest_first=True)) == earlier
         assert dict(states.by_ref) == self.model.by_ref
         assert list(states.fills) == self.fills
+        for link_id in {one.link_id for one in orders} - {0}:
+            members = [one for one in orders if one.link_id == link_id]
+            assert states.of_link(link_id) == sorted(members, key=lambda one: one.link.place)
         suffixed = [one for one in orders[::-1] if one.client_order_id.startswith("stem~")]
         assert list(states.with_suffix("stem")) == suffixed
         for age, ((session_id, name), then) in enumerate(reversed(self.requests.items())):
@@ -225,6 +228,20 @@ def test_repeats_and_lists_keep_their_results_until_the_day_after_next():
         assert await listed(api, "orders") == await listed(api, "executions") == []
 
     play(scenario)
+
+
+@pytest.mark.usefixtures("tiny_blocks")
+def test_the_search_for_a_link_does_not_read_all_later_orders():
+    states, link_id = OrderStates(1), 7
+    orders = [OrderState(number, 1, number, 1, 1, 1) for number in range(100, 200)]
+    orders[50].link_id = link_id  # A replace over OUCH has given this member another ID.
+    for one in orders:
+        one.status = int(OrdStatus.CANCELED)
+        states._note_closed(one)
+    record_log._decoded.cache_clear()
+    assert states.of_link(link_id) == [orders[50]]
+    assert states.of_link(link_id + 1) == []
+    assert record_log._decoded.cache_info().misses == 1
 
 
 def test_closed_orders_leave_few_bytes_and_nothing_for_the_garbage_collector(tmp_path):
