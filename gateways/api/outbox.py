@@ -251,7 +251,10 @@ class Outbox(abc.ABC):
         if self._is_heartbeat_due:
             self._public.append(self._take_heartbeat())
         texts = list(self._public)
-        if len(texts) > BATCH_MAX or self.over.is_set() or not self.write_now(texts):
+        try:
+            if len(texts) > BATCH_MAX or self.over.is_set() or not self.write_now(texts):
+                return False
+        except Exception:  # noqa: BLE001 - The task tries again, where an error ends only its stream.
             return False
         self._public.clear()
         self._has_turn = False

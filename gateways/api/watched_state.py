@@ -153,8 +153,8 @@ class WatchedAccount(WatchedState):
         return bool(self._sent or self._newcomers)
 
     async def _read_account(self) -> Reading | None:
-        await self._check_for_fees()
         venue, is_for_newcomers = self._venue, bool(self._newcomers)
+        await self._check_for_fees()
         view, seq = await venue.questions.account(self._account_id)
         holdings = _without_valuation(view)
         if holdings != self._holdings:

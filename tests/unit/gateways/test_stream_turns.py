@@ -12,10 +12,11 @@ import pytest
 from websockets.frames import Frame, Opcode
 
 from oms.bounds import SEND_BUFFER_BYTES_MAX
+from oms.gateways.api import watched_state
 from oms.gateways.api.channels import Channel
 from oms.gateways.api.outbox import Broadcast, End, Outbox
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream_messages import Unsubscribed
+from oms.gateways.api.stream_messages import Subscribed, Unsubscribed
 from oms.gateways.api.subscriptions import MarketSubscription
 from oms.gateways.api.turns import Pacing, Turns
 from oms.gateways.api.watched_state import WatchedState
@@ -163,6 +164,22 @@ def test_each_member_gets_exactly_the_broadcasts_of_its_time_in_their_order(run,
     run(scenario())
 
 
+def test_an_error_in_the_write_to_one_member_does_not_reach_the_others(run):
+    def fail(_texts):
+        raise RuntimeError
+
+    async def scenario():
+        clients, broadcast = await crowd(3, "batches"), Broadcast()
+        clients[0].write_now = fail
+        for client in clients:
+            broadcast.add(client)
+        broadcast.say(b"trade")
+        await asyncio.sleep(0.01)
+        assert [one.received for one in clients] == [[b"trade"]] * 3
+
+    run(scenario())
+
+
 def test_a_subscriber_whose_replay_is_ahead_of_the_gateway_gets_each_event_once(run):
     def record(number):
         events = np.zeros(1, EVENT_DTYPE)
@@ -231,6 +248,37 @@ def test_joining_subscribers_and_outages_cause_no_repeated_or_lost_state(run):
             values = [int(one.split(b'"')[-2]) for one in texts]
             assert all(a < b for a, b in pairwise([joined_at - 1, *values]))
             assert values[-1] == value
+
+    run(scenario())
+
+
+def test_a_deposit_is_sent_although_it_was_read_for_a_subscriber_that_has_left(run, monkeypatch):
+    monkeypatch.setattr(watched_state, "_without_valuation", lambda cash: cash)
+    monkeypatch.setattr(watched_state.describe, "account", lambda cash, *_: Subscribed(cash, ""))
+
+    async def scenario():
+        cash, staying, leaving, pacing = "before", [], [], Pacing()
+        directory = SimpleNamespace(
+            commands=[(0, 0)], read=lambda: asyncio.sleep(0.01, SimpleNamespace(fees=[]))
+        )
+        venue = SimpleNamespace(
+            recent_directory=directory,
+            questions=SimpleNamespace(account=lambda _: asyncio.sleep(0, (cash, 0))),
+            wait_for_seq=asyncio.sleep,
+            names=None,
+        )
+        pacing.valuations = set()  # In a crowd, the next valuation is many seconds away.
+        account = watched_state.WatchedAccount(venue, pacing, "account:A1", 1)
+        account.join(staying.append)
+        await asyncio.sleep(1)
+        directory.commands.append((1, 0))
+        account.join(leaving.append)
+        await asyncio.sleep(0)
+        account.leave(leaving.append)
+        cash = "after"
+        account.note_change()
+        await asyncio.sleep(1)
+        assert b"after" in staying[-1]
 
     run(scenario())
 
