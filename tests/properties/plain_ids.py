@@ -151,7 +151,7 @@ class PlainIdGenerator:
             "asker_session_id": TRADERS,
             "client_order_id": (*ODD_IDS, *rng.choices(self._ids, k=3)),
             "enter_before_ns": (self._time_ns - 1, self._time_ns, self._time_ns + 50_000),
-            "request": (c.OrderStatusQuery(*FREE),),
+            "request": (c.OrderStatusQuery(*FREE), replace(self._new_order(), order_qty=0)),
             "meant": (None, c.Meant(rng.choice(self._ids[-60:]))),
         }
         return self._with_one_of(named, values)
