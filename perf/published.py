@@ -115,6 +115,7 @@ BENCHMARKS: Final = {
     "crowd": [Command("bench_crowd.py", has_target=True, limit_s=600)],
     "bots": [Command("bench_dialects.py", has_target=True)],
     "demo": [Command("oms demo --seconds 10", uses_stderr=True)],
+    "gateway-memory": [Command("bench_gateway_memory.py", limit_s=1_800)],
     "pauses": [Command("bench_pauses.py --seconds 20")],
     "idle": [Command("bench_rest.py --seconds 10"), Command("bench_start.py", modules=("grpc",))],
     "distance": [Command("bench_distance.py --rounds 2 --seconds 3")],
