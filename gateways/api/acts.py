@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
+from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader, Handle
 from oms.gateways.api.requests import OUTCOME_GRACE_S, Requests
@@ -51,8 +52,8 @@ class Acts:
             reader.handlers[applied] = partial(self._on_applied, reader, reader.handlers[applied])
             reader.handlers[int(EventKind.ADMIN_REJECTED)] = partial(self._on_rejected, reader)
 
-    def deadline_ns(self) -> int:
-        return self._requests.log_ns() + WITHIN_MS * NS_PER_MS
+    def deadline_ns(self, asker: Asker) -> int:
+        return min(self._requests.log_ns() + WITHIN_MS * NS_PER_MS, asker.deadline_ns)
 
     async def send(
         self, act: Act, on_answer: Callable[[ActAnswer], None] = lambda _: None

@@ -13,7 +13,7 @@ from msgspec import Meta
 from oms.bounds import LINK_ORDERS_MAX
 from oms.gateways.api import fields
 
-ENTER_WITHIN_MS: Final = 5_000  # after its arrival a request takes effect within this time or never
+ENTER_WITHIN_MS: Final = 5_000  # A command expires this long after its gateway has sent it.
 PAGE_ROWS: Final = 100
 PAGE_ROWS_MAX: Final = 1_000
 DEPTH_MAX: Final = 100
@@ -483,7 +483,8 @@ class Problem(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     detail: str
     errors: list[Fault] = []
     order: Order | None = None  # the order that the request was about, in its present state
-    certain_at: str | None = None  # after this time, a look-up by client_order_id is final
+    certain_at: str | None = None  # A request that a gateway has sent to the log expires by then.
+    is_final: bool | None = None
     skew_ms: int | None = None  # the client's clock minus the venue's
     reason: str | None = None  # the venue's reason, where it is more exact than the code
     needed: str | None = None  # this, `had` and `limit`: the figures behind the refusal, if any

@@ -9,7 +9,7 @@ from typing import Final
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import link_members, links
-from oms.gateways.api.calls import Answer, Call, Route
+from oms.gateways.api.calls import Answer, Call, Route, WithDeadline
 from oms.gateways.api.idempotency import KEY_PARAMETER, default_id
 from oms.gateways.api.order_routes import CHANGE_PROBLEMS, ENTRY_PROBLEMS, id_in_path, in_time
 from oms.messages.enums import Entitlement
@@ -50,10 +50,11 @@ LINK_ROUTES: Final = (
     Route(
         "POST", "/v1/links", _enter, c.Link, takes=c.LinkEntry, needs=Entitlement.ENTER,
         counts_as="orders", statuses=(201, 200), problems=ENTRY_PROBLEMS, headers=(KEY_PARAMETER,),
+        parameters=WithDeadline,
     ),
     Route("GET", _BY_ID, _look, c.Link, needs=Entitlement.READ, problems=("NOT_FOUND",)),
     Route(
         "DELETE", _BY_ID, _cancel, c.Link, needs=Entitlement.CANCEL, counts_as="cancels",
-        problems=CHANGE_PROBLEMS,
+        parameters=WithDeadline, problems=CHANGE_PROBLEMS,
     ),
 )  # fmt: skip

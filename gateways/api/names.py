@@ -34,6 +34,7 @@ class Label(NamedTuple):
 
 
 NO_INSTRUMENT: Final = Label("", 4, 0)
+NO_DEADLINE: Final = (1 << 63) - 1
 
 
 class Asker(NamedTuple):
@@ -45,6 +46,11 @@ class Asker(NamedTuple):
     user: UserView
     session_id: int
     rights: dict[int, int]
+    deadline_ns: int = NO_DEADLINE  # The request changes nothing after this time of the log.
+
+    def until(self, deadline_ns: int) -> "Asker":
+        """The same user with a further deadline. The earliest deadline applies."""
+        return Asker(self.user, self.session_id, self.rights, min(self.deadline_ns, deadline_ns))
 
     def may(self, account_id: int, rights: int) -> bool:
         return bool(self.rights.get(account_id, 0) & int(rights))  # A flag's `&` is slow.

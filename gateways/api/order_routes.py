@@ -12,8 +12,18 @@ from msgspec import Meta
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import describe, link_members, links
-from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, Route, since_ns
+from oms.gateways.api.calls import (
+    Answer,
+    Call,
+    Limit,
+    NoParameters,
+    Route,
+    WithDeadline,
+    read_deadline,
+    since_ns,
+)
 from oms.gateways.api.fields import ClientOrderId, Name, Time, TradingDate
+from oms.gateways.api.final_lookup import find_or_rule_out
 from oms.gateways.api.idempotency import KEY_PARAMETER, default_id
 from oms.gateways.api.order_life import order_life
 from oms.gateways.api.past_days import DayQuery
@@ -43,10 +53,14 @@ class OrdersWanted(ExecutionsWanted, frozen=True, kw_only=True):
     open: bool | None = None
 
 
-class NamedOrder(NoParameters, frozen=True, kw_only=True):
+class NamedOrder(WithDeadline, frozen=True, kw_only=True):
     """An order by one of the user's own ids."""
 
     client_order_id: ClientOrderId
+
+
+class NamedOrderWanted(NamedOrder, frozen=True, kw_only=True):
+    """A query by client order ID. Its deadline is that of the request that it asks about."""
 
 
 async def _enter(call: Call) -> Answer:
@@ -82,8 +96,15 @@ async def _look(call: Call) -> Answer:
 
 
 async def _look_by_name(call: Call) -> Answer:
-    """Get an order by its client order ID."""
-    return await _look(call)
+    """Get an order by its client order ID.
+
+    Status 404 proves that a request had no effect only if the response has `is_final` set to true.
+    """
+    wanted = call.expect(NamedOrderWanted)
+    if wanted.deadline is None:
+        return await _look(call)
+    name, deadline_ns = wanted.client_order_id, read_deadline(wanted.deadline)
+    return Answer(await find_or_rule_out(call.venue, call.asker, name, deadline_ns))
 
 
 async def _life(call: Call) -> Answer:
@@ -262,6 +283,7 @@ ORDER_ROUTES: Final = (
     Route(
         "POST", "/v1/orders", _enter, c.Order, takes=c.OrderEntry, needs=Entitlement.ENTER,
         counts_as="orders", statuses=(201, 200), problems=ENTRY_PROBLEMS, headers=(KEY_PARAMETER,),
+        parameters=WithDeadline,
     ),
     Route(
         "GET", "/v1/orders", _orders, c.Orders,
@@ -269,15 +291,16 @@ ORDER_ROUTES: Final = (
     ),
     Route(
         "POST", "/v1/orders/cancel", _cancel_all, c.Canceled, takes=c.MassCancel,
-        needs=Entitlement.CANCEL, counts_as="cancels", problems=("OUTCOME_UNKNOWN", "UNAVAILABLE"),
+        needs=Entitlement.CANCEL, counts_as="cancels", parameters=WithDeadline,
+        problems=("TOO_LATE", "OUTCOME_UNKNOWN", "UNAVAILABLE"),
     ),
     Route(
         "GET", _BY_NAME, _look_by_name, c.Order,
-        parameters=NamedOrder, problems=("NOT_FOUND", "OUTCOME_UNKNOWN", "UNAVAILABLE"),
+        parameters=NamedOrderWanted, problems=("NOT_FOUND", "OUTCOME_UNKNOWN", "UNAVAILABLE"),
     ),
     *_changes(_BY_NAME, NamedOrder),
     Route("GET", _BY_ID, _look, c.Order, needs=Entitlement.READ, problems=("NOT_FOUND",)),
-    *_changes(_BY_ID, NoParameters),
+    *_changes(_BY_ID, WithDeadline),
     Route(
         "GET", f"{_BY_ID}/events", _life, c.OrderEvents,
         needs=Entitlement.READ, problems=("NOT_FOUND", "NOT_OFFERED", "CAPACITY"),

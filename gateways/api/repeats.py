@@ -46,6 +46,10 @@ class Repeats:
         """Whether requests of the day before may still be repeated."""
         return self._day_began_ns >= self._oldest_ns
 
+    def knows_ids_since(self, time_ns: int) -> bool:
+        """Whether the log or this class still finds every ID that was accepted since that time."""
+        return time_ns >= min(self._day_began_ns, self._oldest_ns)
+
     def entered(
         self, states: OrderStates, session_ids: Iterable[int], name: str, request: NewOrder,
         link_bits: int = 0,

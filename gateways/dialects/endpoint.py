@@ -125,6 +125,9 @@ class DialectEndpoint:
             return Response(200, operation.answer)
         if kind == "reads":
             await self.shared.venue.recovery.before_query()
+        elif dialect.expiry_ns is not None:
+            deadline_ns = self.shared.venue.requests.in_log_time(dialect.expiry_ns(parameters))
+            who = who._replace(asker=who.asker.until(deadline_ns))
         result = await operation.answer(self.request(who, parameters, peer, signed))
         if isinstance(result, StreamedResponse):
             return Response(200, OpenedResponse(result, who))

@@ -185,6 +185,8 @@ class Dialect(NamedTuple):
     translate_error: ErrorTranslator | None = None  # By default, the error's code alone decides.
     # It returns a request's weight from its name and parameters, if the service has weights.
     weigh: Callable[[str, Mapping[str, str]], int] | None = None
+    # It returns the time at which a checked request expires, if the service's requests have one.
+    expiry_ns: Callable[[Mapping[str, str]], int] | None = None
     alternatives: Mapping[str, str] = MappingProxyType(
         {}
     )  # What to use instead of an unsupported path.

@@ -5,12 +5,12 @@ Called by `calls.py`. The functions put a message's fields into the path, query 
 
 import re
 from collections.abc import Callable
-from functools import partial
 from typing import Final, NamedTuple
 
 from google.protobuf.message import Message
 
 from oms.gateways.api.calls import JsonObject, RequestParts, Route
+from oms.gateways.api.problems import wrong_field
 from oms.gateways.api.routes import ROUTES
 from oms.grpc import quorate_pb2 as pb
 
@@ -41,13 +41,13 @@ def _plain(takes: type[Message], name: str) -> Method:
     route = _ROUTES[name]
     in_path = re.findall(r"{(\w+)}", route.path)
     if route.takes and not in_path:
-        return Method(takes, route, partial(RequestParts, route, {}, {}))
+        return Method(takes, route, lambda said: RequestParts(route, {}, take_deadline(said), said))
 
     def parts(said: JsonObject) -> RequestParts:
         path = {field: said.get(field, "") for field in in_path}
         rest = {field: value for field, value in said.items() if field not in in_path}
         if route.takes:
-            return RequestParts(route, path, {}, rest)
+            return RequestParts(route, path, take_deadline(rest), rest)
         return RequestParts(route, path, rest, {})
 
     return Method(takes, route, parts)
@@ -58,7 +58,20 @@ def _of_order(verb: str, wanted: JsonObject, body: JsonObject) -> RequestParts:
     if "client_order_id" in wanted:
         return RequestParts(_ROUTES[f"{verb} {_BY_NAME}"], {}, wanted, body)
     path = {"order_id": wanted.get("order_id", "")}
-    return RequestParts(_ROUTES[f"{verb} {_BY_ID}"], path, {}, body)
+    return RequestParts(_ROUTES[f"{verb} {_BY_ID}"], path, take_deadline(wanted), body)
+
+
+def take_deadline(said: JsonObject) -> JsonObject:
+    """Remove `deadline` from a message's fields, and return it as the query that REST has."""
+    return {"deadline": said.pop("deadline")} if "deadline" in said else {}
+
+
+def changed_order(said: JsonObject) -> JsonObject:
+    """The `order` of a ChangeOrderRequest, with the request's deadline. Raises: Refusal."""
+    order = part(said, "order")
+    if "deadline" in order:
+        raise wrong_field("order/deadline", "must be set in ChangeOrderRequest itself")
+    return order | take_deadline(said)
 
 
 def part(said: JsonObject, name: str) -> JsonObject:
@@ -77,7 +90,7 @@ METHODS: Final = {
     "ChangeOrder": Method(
         pb.ChangeOrderRequest,
         _ROUTES[f"PATCH {_BY_ID}"],
-        lambda said: _of_order("PATCH", part(said, "order"), part(said, "change")),
+        lambda said: _of_order("PATCH", changed_order(said), part(said, "change")),
     ),
     "CancelOrder": Method(
         pb.OrderWanted, _ROUTES[f"DELETE {_BY_ID}"], lambda said: _of_order("DELETE", said, {})

@@ -51,6 +51,7 @@ def details_of(refusal: Refusal) -> bytes:
     """`google.rpc.Status`: the reason, wrong fields, when to try again, the order concerned."""
     more = {
         "certain_at": refusal.certain_at,
+        "is_final": None if refusal.is_final is None else str(refusal.is_final).lower(),
         "skew_ms": None if refusal.skew_ms is None else str(refusal.skew_ms),
         **refusal.figures(),
     }

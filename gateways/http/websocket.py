@@ -17,6 +17,8 @@ from websockets.protocol import State
 
 BATCH: Final = "websocket.send_batch"  # The message has the keys `payloads` and `is_binary`.
 WRITE_NOW: Final = "quorate.write_now"  # The scope's `state` has `write_now` under this key.
+PING_EVERY_S: Final = 20.0
+PONG_WITHIN_S: Final = 20.0
 
 
 class BatchingWebSocket(WebSocketsSansIOProtocol):
@@ -28,6 +30,11 @@ class BatchingWebSocket(WebSocketsSansIOProtocol):
             await super().run_asgi()
         finally:
             self.scope["state"].pop(WRITE_NOW, None)  # It is a reference cycle.
+
+    def keepalive_timeout(self) -> None:
+        """End a silent connection. uvicorn would wait for the client to read all pending data."""
+        super().keepalive_timeout()
+        self.transport.abort()
 
     def write_now(self, payloads: list[bytes], *, is_binary: bool = False) -> bool:
         """Write a batch. Return False if the client is behind or has disconnected."""

@@ -31,7 +31,7 @@ HELPERS = """
     window.rehearse = async (name, values) => {
         const [real, dialog, result] = [window.fetch, document.querySelector("#confirm"), {}];
         window.fetch = async (path, options) => {
-            if (path !== `/v1/admin/${name}`) return real(path, options);
+            if (path.split("?")[0] !== `/v1/admin/${name}`) return real(path, options);
             result.sent = JSON.parse(options.body);
             return Response.json({message: "", notes: []});
         };

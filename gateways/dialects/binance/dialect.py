@@ -31,6 +31,7 @@ _WINDOW: Final = re.compile(r"[0-9]{1,18}(\.[0-9]{1,3})?")
 _SIGNATURE: Final = b"signature="
 _KEYED_HASHES_KEPT: Final = 1_024
 _US_PER_MS: Final = 1_000
+_NS_PER_US: Final = 1_000
 
 
 def read_parameters(http_request: HttpRequest) -> dict[str, str]:
@@ -85,6 +86,12 @@ def check_time(parameters: Mapping[str, str], now_ms: int) -> None:
         raise Refusal("CLOCK_SKEW", text)
 
 
+def expiry_ns(parameters: Mapping[str, str]) -> int:
+    """The end of a request's `recvWindow`. The log enforces it for a request that is delayed."""
+    window_us = _window_us(parameters.get("recvWindow", str(WINDOW_MS)))
+    return (paging.microseconds(parameters, "timestamp") + window_us) * _NS_PER_US
+
+
 @lru_cache
 def _window_us(text: str) -> int:
     """The value of `recvWindow` in microseconds. Raises: Refusal."""
@@ -109,6 +116,7 @@ BINANCE: Final = Dialect(
     takes="timestamp recvWindow signature",
     key_header=b"x-mbx-apikey",
     check=check,
+    expiry_ns=expiry_ns,
     words=WORDS,
     translate_error=errors.translate_error,
     weigh=weights.of_request,

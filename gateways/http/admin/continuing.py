@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from oms.admin.refused_commands import queues_cancel
 from oms.gateways.api.acts import ActAnswer, Acts
+from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
 from oms.gateways.http.admin import refusals
@@ -24,7 +25,13 @@ PAUSES_S: Final = (0.05, 0.1, 0.25, 0.6, 1.0, 1.0)  # The gateway's other operat
 
 
 async def continue_act(
-    acts: Acts, probe: Act, answer: ActAnswer, *, key: str, commands: Sequence[AdminCommand] = ()
+    acts: Acts,
+    asker: Asker,
+    probe: Act,
+    answer: ActAnswer,
+    *,
+    key: str,
+    commands: Sequence[AdminCommand] = (),
 ) -> ActAnswer:
     """Return the answer for the whole operation. Without `commands`, nothing is applied.
 
@@ -42,7 +49,7 @@ async def continue_act(
             probe,
             commands=remaining,
             key=probe.key ^ (number << 1),  # The lowest bit keeps the key from being 0.
-            enter_before_ns=acts.deadline_ns(),
+            enter_before_ns=acts.deadline_ns(asker),
         )
         try:
             later = await acts.send(act)

@@ -19,7 +19,7 @@ from oms.admin.interfaces import Interface
 from oms.admin.operation import Operation, Result
 from oms.admin.operations import OPERATIONS
 from oms.errors import QuorateError
-from oms.gateways.api.calls import Answer, Call, NoParameters, Route
+from oms.gateways.api.calls import Answer, Call, Route, WithDeadline
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.roles import require_administration, require_role
 from oms.gateways.http.admin import refusals
@@ -51,7 +51,7 @@ _OF_EVERY_RESULT: Final = {
 }
 
 
-class KeyInQuery(NoParameters, frozen=True, kw_only=True):
+class KeyInQuery(WithDeadline, frozen=True, kw_only=True):
     """The parameters of an operation."""
 
     idempotency_key: (

@@ -3,8 +3,21 @@
 const RESPONSE_MS = 8000;
 const LOGIN_RESPONSE_MS = 60000; // Passwords are checked in turn, and a crowd can log in at once.
 const RETRY_MS = 1000;
-const LOOK_UP_MS = 500;
-const ENTER_WITHIN_MS = 5000; // A request takes effect within this time of its arrival, or never.
+const CONSISTENT_QUERY = /^\/v1\/(orders|executions|admin)\b/;
+
+// The newest event that the page knows of. Behind a proxy, another gateway may not have it yet.
+let knownSeq = 0;
+
+export function noteSeq(seq) {
+  if (Number(seq) > knownSeq) knownSeq = Number(seq);
+}
+
+/** After a restore, the venue counts its events from an earlier number. */
+export function forgetSeq() {
+  knownSeq = 0;
+}
+
+export const withParameter = (path, name, value) => `${path}${path.includes("?") ? "&" : "?"}${name}=${value}`;
 
 /** The largest page of `/v1/admin/orders`. */
 export const ORDERS_PER_REQUEST = 5000;
@@ -15,12 +28,14 @@ export const login = {token: "", onExpired: () => {}};
 /** Return the response to a successful request. `body` is an object, or a string of JSON. */
 export async function send(method, path, body, moreHeaders) {
   const {token} = login;
+  if (method === "GET" && knownSeq && CONSISTENT_QUERY.test(path)) path = withParameter(path, "min_seq", knownSeq);
   const response = await fetch(path, {
     method,
     headers: {Authorization: `Bearer ${token}`, "Content-Type": "application/json", ...moreHeaders},
     body: typeof body === "object" ? JSON.stringify(body) : body,
     signal: AbortSignal.timeout(path === "/v1/tokens" ? LOGIN_RESPONSE_MS : RESPONSE_MS),
   });
+  noteSeq(response.headers.get("Quorate-Seq"));
   if (response.ok) return response;
   const problem = await response.json();
   if (response.status === 401 && token === login.token) login.onExpired();
@@ -36,7 +51,7 @@ export const isUnknown = ({code}) =>
   typeof code !== "string" || ["OUTCOME_UNKNOWN", "INTERNAL"].includes(code);
 
 /** Whether a query that has failed in this way can succeed later. */
-const isTemporary = (error) => isUnknown(error) || [401, 429, 503].includes(error.status);
+export const isTemporary = (error) => isUnknown(error) || [401, 412, 429, 503].includes(error.status);
 
 export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -66,25 +81,3 @@ export async function readAll(name, query) {
 }
 
 export const newClientOrderId = () => `page-${Date.now()}-${Math.random().toString(36).slice(2, 8)}`;
-
-/**
- * Return the order with this client order ID, or null once it is certain that there will be none.
- * That is when the log's time has passed `certainAt`, or the deadline named by the first response.
- */
-export async function findOrder(clientOrderId, certainAt) {
-  for (;;) {
-    try {
-      return await call("GET", `/v1/orders/by-client-order-id?client_order_id=${clientOrderId}`);
-    } catch (error) {
-      if (error.status === 404 && error.certain_at) {
-        const logTime = Date.parse(error.certain_at) - ENTER_WITHIN_MS;
-        if (certainAt && logTime > Date.parse(certainAt)) return null;
-        certainAt ??= error.certain_at;
-      } else if (!isTemporary(error)) throw error;
-    }
-    await pause(LOOK_UP_MS);
-  }
-}
-
-/** Return when a request that has had no response can no longer take effect. */
-export const awaitDeadline = (certainAt) => findOrder(newClientOrderId(), certainAt);

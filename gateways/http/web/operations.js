@@ -3,6 +3,7 @@
 import {call, isUnknown} from "./api.js";
 import {isConfirmed} from "./confirmation.js";
 import {consequenceOf} from "./consequences.js";
+import {callWithDeadline, hasPassed} from "./deadlines.js";
 import {checkScope, withKnownNames, withUsers} from "./form_names.js";
 import {InvalidField, readForm} from "./form_values.js";
 import {$, make, put} from "./rows.js";
@@ -15,7 +16,7 @@ const OWNER_FIELDS = ["role"], LOOSENING_FIELDS = ["user", "everything", "lift",
 const COMMON_RESULTS = ["message", "notes", "event_seq", "is_repeat", "idempotency_key", "applied"];
 
 const operations = new Map(); // by name: those that the user's role allows
-const unsettled = new Map(); // by request: the key of a submission whose outcome is unknown
+const unsettled = new Map(); // by request: the key and deadline of a submission whose outcome is unknown
 let description = null, isSending = false, onApplied = () => {};
 
 export const mayPerform = (name) => operations.has(name);
@@ -128,17 +129,22 @@ async function submit(name) {
   if (!consequence || (await isConfirmed(consequence, withUsers(shown)))) await send(name, values);
 }
 async function send(name, values) {
-  const body = JSON.stringify(values), request = `${name} ${body}`, key = unsettled.get(request) ?? newKey();
+  const body = JSON.stringify(values), request = `${name} ${body}`;
+  const earlier = unsettled.get(request), key = earlier?.key ?? newKey();
   report("soft", "Sending…");
+  // A rejection settles nothing while an earlier copy of the request can still take effect.
+  const isOnlyCopy = !earlier || (await hasPassed(earlier.deadline));
   try {
-    const result = await call("POST", PREFIX + name, body, {"Idempotency-Key": key});
+    const result = await callWithDeadline("POST", PREFIX + name, body, {"Idempotency-Key": key});
     unsettled.delete(request);
     const own = Object.entries(result).filter(([field, value]) => !COMMON_RESULTS.includes(field) && value !== null);
     report("buy", result.message, ...result.notes, ...own.map(([field, value]) => `${labelOf(field)}: ${value}`));
     if ($("operation").value === name) showForm(name);
   } catch (error) {
-    if (isUnknown(error)) unsettled.set(request, key);
-    else if (error.applied !== undefined || error.status === 400) unsettled.delete(request);
+    if (isUnknown(error)) {
+      const deadlines = isOnlyCopy ? [error.deadline] : [error.deadline, earlier.deadline];
+      unsettled.set(request, {key, deadline: deadlines.sort().at(-1)}); // A missing deadline sorts last.
+    } else if (isOnlyCopy && (error.applied !== undefined || error.status === 400)) unsettled.delete(request);
     if (unsettled.has(request)) report("warn", "The outcome is not known.", "Send the same values again. They take effect only once.");
     else report("sell", error.message);
     if ($("operation").value === name) markInvalid(error.errors?.[0]?.pointer.split("/")[1]);

@@ -1,5 +1,6 @@
 // The dialog in which users change their own password. This tab stays logged in with a new token.
-import {call, isUnknown} from "./api.js";
+import {isUnknown} from "./api.js";
+import {callWithDeadline} from "./deadlines.js";
 import {$, put} from "./rows.js";
 import {replaceToken} from "./session.js";
 import {state} from "./state.js";
@@ -27,7 +28,7 @@ async function changePassword() {
   if (body.new_password !== $("repeatedPassword").value) return reject("The two new passwords differ.", $("repeatedPassword"));
   put($("passwordOutcome"), "Changing the password…", "soft");
   try {
-    const {notes} = await replaceToken(() => call("POST", "/v1/me/password", body));
+    const {notes} = await replaceToken(() => callWithDeadline("POST", "/v1/me/password", body));
     put($("passwordOutcome"), ["Your password has been changed", ...notes].map(asSentence).join(" "), "buy");
     $("passwordForm").reset();
     $("passwordFields").hidden = $("savePassword").hidden = true;

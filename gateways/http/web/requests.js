@@ -1,6 +1,7 @@
 // Sends the user's orders, changes and cancels, each exactly once, and reports their outcomes.
 // An outcome that is not known is shown as unknown until the venue has settled it.
-import {awaitDeadline, call, findOrder, isUnknown, persist, readAll} from "./api.js";
+import {call, isUnknown, persist, readAll} from "./api.js";
+import {awaitDeadline, callWithDeadline, findOrder} from "./deadlines.js";
 import {counted, grouped} from "./numbers.js";
 import {averagePrice, price} from "./prices.js";
 import {clock, make} from "./rows.js";
@@ -57,15 +58,16 @@ async function submit(what, request, {accept, resolve}) {
   const [sentAt, started] = [Date.now(), performance.now()];
   let result;
   try {
-    const response = await call(...request);
+    const response = await callWithDeadline(...request);
     const latency = performance.now() - started;
     state.latencies = [...state.latencies.slice(-LATENCIES_MAX), [sentAt, latency]];
     result = accept(response, latency);
   } catch (error) {
-    if (isUnknown(error)) {
+    // A late request can be a browser's or a proxy's repeat of a request that was in time.
+    if (isUnknown(error) || (error.code === "TOO_LATE" && error.deadline)) {
       reportUnknown(outcome, what);
       const stillUnknown = ({message}) => ({message: [`The outcome is unknown: ${what}`, message, "warn"]});
-      result = await resolve(error.certain_at).catch(stillUnknown);
+      result = await resolve(error.deadline).catch(stillUnknown);
     } else result = rejection(error);
   }
   settle(outcome, result);
@@ -84,16 +86,20 @@ async function fetchOrder(orderId) {
 /** Send a new order, or the change of the order with `orderId`. Returns whether it took effect. */
 export async function sendOrder(what, body, orderId) {
   const request = orderId ? ["PATCH", `/v1/orders/${orderId}`, body] : ["POST", "/v1/orders", body];
-  const resolve = async (certainAt) => {
+  const seqBefore = state.orders.get(orderId)?.seq;
+  const resolve = async (deadline) => {
     if (body.client_order_id) {
-      const order = await findOrder(body.client_order_id, certainAt);
+      const order = await findOrder(body.client_order_id, deadline);
       return order ? {order: storeOrder(order), note: "found by its client order ID"} : noEffect(what);
     }
-    await awaitDeadline(certainAt);
+    await awaitDeadline(deadline);
     const order = await fetchOrder(orderId);
     const isApplied = ([name, value]) =>
       name === "expire_at" ? Date.parse(order[name]) === Date.parse(value) : +order[name] === +value;
-    return Object.entries(body).every(isApplied) ? {order, note: "found changed"} : noEffect(what);
+    if (Object.entries(body).every(isApplied)) return {order, note: "found changed"};
+    if (order.seq === seqBefore) return noEffect(what);
+    // Another program's change may have followed this one.
+    return {message: ["The request has expired, and the order now has other values", what, "warn"]};
   };
   const accept = (order, latency) => {
     const report = acceptOrder(order, latency);
@@ -104,8 +110,8 @@ export async function sendOrder(what, body, orderId) {
 
 export function cancelOrder({order_id: orderId}) {
   const what = `Cancel order ${orderId}`;
-  const resolve = async (certainAt) => {
-    if (isOpen(await fetchOrder(orderId))) await awaitDeadline(certainAt);
+  const resolve = async (deadline) => {
+    if (isOpen(await fetchOrder(orderId))) await awaitDeadline(deadline);
     const order = await fetchOrder(orderId);
     return isOpen(order) ? noEffect(what) : {order, note: "found by its order ID"};
   };
@@ -119,8 +125,8 @@ export function cancelAll(what, account, symbol, count) {
   // A browser repeats a request whose connection broke, and the repeat finds nothing to cancel.
   const accept = ({canceled}) =>
     ({message: [canceled < count ? "No order is open any more" : `${counted(canceled, "order")} canceled`, what]});
-  const resolve = async (certainAt) => {
-    if (await countOpen()) await awaitDeadline(certainAt);
+  const resolve = async (deadline) => {
+    await awaitDeadline(deadline); // Until then, the request could also cancel the user's next order.
     const left = await countOpen();
     const headline = left ? `${counted(left, "order")} still open` : "No order is open any more";
     return {message: [headline, what, left ? "warn" : ""]};

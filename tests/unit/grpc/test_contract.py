@@ -41,7 +41,8 @@ def test_every_message_has_the_fields_of_the_api(name: str) -> None:
     """What is added there is added here."""
     message: Descriptor = pb.DESCRIPTOR.message_types_by_name[name]
     fields = msgspec.structs.fields(STRUCTS[name])
-    assert {field.name for field in fields} == set(message.fields_by_name)
+    in_query = {"deadline"} if name in {"OrderEntry", "LinkEntry", "MassCancel"} else set()
+    assert {field.name for field in fields} | in_query == set(message.fields_by_name)
     for field in fields:
         kind: FieldDescriptor = message.fields_by_name[field.name]
         if kind.enum_type is not None:
