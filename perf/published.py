@@ -63,8 +63,6 @@ BENCHMARKS: Final = {
     "engine": [
         Command("workload.py exch $WORK/exch.bin --ops 2000000"),
         Command("bench_engine.py --workload $WORK/exch.bin --rounds 10"),
-        Command("bench_engine.py --workload $WORK/exch.bin --rounds 10 --ids counter"),
-        Command("bench_engine.py --workload $WORK/exch.bin --rounds 10 --ids uuid"),
         Command("workload.py equity $WORK/equity.bin --ops 500000"),
         Command("bench_engine.py --workload $WORK/equity.bin --rounds 10"),
         Command("workload.py sweep $WORK/sweep.bin --ops 500000"),
@@ -73,6 +71,15 @@ BENCHMARKS: Final = {
         Command("workload.py sparse $WORK/sparse.bin --ops 500000"),
         Command("bench_engine.py --workload $WORK/sparse.bin --rounds 10"),
     ],
+    "engine-ids": [
+        Command("workload.py exch $WORK/exch.bin --ops 200000"),
+        Command("bench_ids.py --workload $WORK/exch.bin --target 6.5", has_target=True),
+        Command("workload.py equity $WORK/equity.bin --ops 200000"),
+        Command("bench_ids.py --workload $WORK/equity.bin --target 5.3", has_target=True),
+        Command("workload.py sparse $WORK/sparse.bin --ops 200000"),
+        Command("bench_ids.py --workload $WORK/sparse.bin --target 4.3", has_target=True),
+    ],
+    "width": [Command("bench_width.py --rounds 3", has_target=True, modules=("grpc",))],
     "engine-apple": [
         Command("workload.py lobster $APPLE $WORK/apple.bin $WORK/apple-feed.bin"),
         Command("bench_engine.py --workload $WORK/apple.bin --rounds 10"),

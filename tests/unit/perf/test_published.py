@@ -10,7 +10,7 @@ from perf.run_benchmarks import ROOT
 PAGE = (ROOT / "perf/README.md").read_text("utf-8")
 FIGURES = PAGE + (ROOT / "perf/results.md").read_text("utf-8")
 RUNNING = (ROOT / "perf/running.md").read_text("utf-8")
-CITED_BY_NAME = ("engine", "engine-apple")
+CITED_BY_NAME = ("engine", "engine-ids", "engine-apple")
 
 
 @pytest.mark.parametrize("name", [name for name in BENCHMARKS if name not in CITED_BY_NAME])
