@@ -117,6 +117,18 @@ async def _refused(venue: Venue, asker: Asker, request: LinkRequest, outcome: Ou
 
 async def _states_with(venue: Venue, asker: Asker, link_id: int, *, reads: bool) -> OrderStates:
     """The orders of the account that has the link. Raises: Refusal."""
+    states = await _find_states(venue, asker, link_id, reads=reads)
+    if states is None:
+        await venue.catch_up_to(asker, link_id)
+        states = await _find_states(venue, asker, link_id, reads=reads)
+    if states is None:
+        raise _not_found(link_id)
+    return states
+
+
+async def _find_states(
+    venue: Venue, asker: Asker, link_id: int, *, reads: bool
+) -> OrderStates | None:
     async for states in venue.search(asker, link_id, reads=reads):
         if states.of_link(link_id):
             venue.check_target(asker, states, reads=reads)
@@ -124,7 +136,7 @@ async def _states_with(venue: Venue, asker: Asker, link_id: int, *, reads: bool)
     for row in await venue.past_days.recall([link_id]) if reads else ():
         if row.order.link_id == link_id and has_right(asker, row.order.account_id, reads=True):
             return await venue.orders_of(asker, row.order.account_id)
-    raise _not_found(link_id)
+    return None
 
 
 async def _describe(venue: Venue, states: OrderStates, link_id: int) -> c.Link:
