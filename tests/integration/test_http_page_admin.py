@@ -113,7 +113,7 @@ def administer(page, url, world):
         page.wait(lambda text=text: text in page.run("return overview.textContent"))
 
     choose(page, "add-trader")
-    fill(page, name=MARKUP, account="X1", shares="OAK=1,000, ELM=4")
+    fill(page, name=MARKUP, account="X1", shares="oak=1,000, Elm=4")
     page.run("apply.click()")
     assert page.run("return document.querySelectorAll('#confirm b').length") == 0
     confirm(page, f"Add trader {MARKUP}, and deposit 1,000 OAK, 4 ELM?")
@@ -209,3 +209,27 @@ def test_a_report_is_downloaded_as_one_file_however_many_pages_it_has(tmp_path, 
         assert file.read_text() == expected
 
     play(scenario)
+
+
+def test_lists_accept_any_letter_case_and_hints_name_forms(tmp_path):
+    def look(url):
+        with browser(tmp_path) as page:
+            log_in(page, url, "ADA")
+            page.wait(lambda: page.run(FIRST_CELLS) == ["A1", "A2", "B1"])
+            choose(page, "add-user")
+            fill(page, name="NEW", accounts="a1, a2")
+            page.run("apply.click()")
+            page.wait(lambda: "Password: " in page.text("#outcome"))
+            for operation in ("end-day", "start-day"):
+                choose(page, operation)
+                page.run("apply.click()")
+                page.wait(lambda: page.run("return document.querySelector('#confirm').open"))
+                page.press("#confirm [value=yes]", 10)
+                page.wait(lambda: page.run("return apply.ariaDisabled") is None)
+            assert 'with the form "Set phase" (symbol: all' in page.text("#outcome")
+
+    async def scenario(world):
+        await asyncio.to_thread(look, f"http://127.0.0.1:{world.api.server.port}/")
+        assert set(world.venue.engine.directory().users[-1].entitlements) == {1, 2}
+
+    play_administered(scenario)

@@ -6,15 +6,22 @@ import {state} from "./state.js";
 const CREATING = ["add-trader", "add-account", "add-instrument"];
 const KEYWORDS = ["default", "venue", "all"];
 const KINDS = {account: "account", source: "account", target: "account", to: "account", symbol: "instrument"};
+const LISTED_ACCOUNT = /[^,\s](?:[^,]*[^,\s])?/g; // As in "a1, a2".
+const LISTED_SYMBOL = /[^,;=\s]+(?=\s*=)/g; // As in "oak=1,000, elm=4".
+
+const symbolOf = (typed) => match(typed, [...state.instruments.keys()]) ?? typed;
 
 /** Return the texts of a form with the venue's letter case. It throws InvalidField. */
 export function withKnownNames(operation, texts) {
-  if (CREATING.includes(operation) || !state.directory) return texts;
+  if (!state.directory) return texts;
   const resolved = {...texts};
+  if (texts.accounts) resolved.accounts = texts.accounts.replace(LISTED_ACCOUNT, (typed) => accountName(typed, "accounts"));
+  if (texts.shares) resolved.shares = texts.shares.replace(LISTED_SYMBOL, symbolOf);
+  if (CREATING.includes(operation)) return resolved;
   for (const [field, kind] of Object.entries({...KINDS, name: texts.scope})) {
     const typed = texts[field];
     if (!typed || KEYWORDS.includes(typed)) continue;
-    if (kind === "instrument") resolved[field] = match(typed, [...state.instruments.keys()]) ?? typed;
+    if (kind === "instrument") resolved[field] = symbolOf(typed);
     if (kind === "account") resolved[field] = accountName(typed, field);
   }
   return resolved;

@@ -113,6 +113,8 @@ function markInvalid(name) {
   if (input) Object.assign(input, {ariaInvalid: "true"}).focus();
 }
 const newKey = () => [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+/** The gateway's hints name REST routes, which this page offers as forms. */
+const withFormNames = (text) => text.replace(/`POST \/v1\/admin\/([a-z-]+)`/g, (_, name) => `the form "${labelOf(name)}"`);
 function report(kind, headline, ...details) {
   $("outcome").className = kind;
   $("outcome").replaceChildren(make("b", headline), ...details.map((text) => make("span", text)));
@@ -138,7 +140,7 @@ async function send(name, values) {
     const result = await callWithDeadline("POST", PREFIX + name, body, {"Idempotency-Key": key});
     unsettled.delete(request);
     const own = Object.entries(result).filter(([field, value]) => !COMMON_RESULTS.includes(field) && value !== null);
-    report("buy", result.message, ...result.notes, ...own.map(([field, value]) => `${labelOf(field)}: ${value}`));
+    report("buy", result.message, ...result.notes.map(withFormNames), ...own.map(([field, value]) => `${labelOf(field)}: ${value}`));
     if ($("operation").value === name) showForm(name);
   } catch (error) {
     if (isUnknown(error)) {
@@ -146,7 +148,7 @@ async function send(name, values) {
       unsettled.set(request, {key, deadline: deadlines.sort().at(-1)}); // A missing deadline sorts last.
     } else if (isOnlyCopy && (error.applied !== undefined || error.status === 400)) unsettled.delete(request);
     if (unsettled.has(request)) report("warn", "The outcome is not known.", "Send the same values again. They take effect only once.");
-    else report("sell", error.message);
+    else report("sell", withFormNames(error.message));
     if ($("operation").value === name) markInvalid(error.errors?.[0]?.pointer.split("/")[1]);
   }
   onApplied(name, values);
