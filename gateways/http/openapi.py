@@ -14,6 +14,7 @@ import msgspec
 from oms.gateways.api.calls import Route
 from oms.gateways.api.contract import Link, LinkedOrder, Order, Problem
 from oms.gateways.api.problems import CODES, REFUSED
+from oms.gateways.http.openapi_types import Json, add_formats, query_schema
 from oms.runtime.release import installed_version
 
 _REF: Final = "#/components/schemas/{name}"
@@ -34,8 +35,6 @@ _REJECTED: Final = "The venue rejected the request. The field `code` contains th
 # Both are read at the start, because an upgrade can replace the files while the gateway runs.
 _DESCRIPTIONS: Final = (resources.files("oms.gateways.api") / "descriptions.toml").read_bytes()
 _VERSION: Final = installed_version()
-
-Json = dict[str, object]
 
 
 class Descriptions(msgspec.Struct, forbid_unknown_fields=True):
@@ -74,6 +73,7 @@ def describe(routes: tuple[Route, ...]) -> Json:
     for route in routes:
         operation = _operation(route, schemas, texts)
         paths.setdefault(route.path, {})[route.method.lower()] = operation
+    add_formats([paths, schemas])
     return {
         "openapi": "3.1.0",
         "info": {"title": "Quorate", "version": _VERSION, "description": texts.introduction},
@@ -167,7 +167,7 @@ def _query_parameters(route: Route, schemas: dict[str, Json]) -> list[Json]:
             "in": "query",
             "required": name in required,
             "description": of["description"],
-            "schema": _not_null(of),
+            "schema": query_schema(name, _not_null(of)),
         }
         for name, of in properties.items()
     ]
