@@ -13,9 +13,19 @@ from oms.gateways.api.limits import Header
 from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import End, Stream, Streams
+from oms.gateways.dialects.alpaca.dialect import ALPACA
+from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.endpoint import DialectEndpoint, OpenedResponse
 from oms.gateways.dialects.table import Response
-from oms.gateways.http.endpoint import JSON, NO_CONTENT, NOT_KEPT, Reply, read_request, respond
+from oms.gateways.http.endpoint import (
+    JSON,
+    NO_CONTENT,
+    NOT_KEPT,
+    Reply,
+    read_request,
+    reply_problem,
+    respond,
+)
 from oms.gateways.http.stream import SECRETS_PERIOD_S
 
 _encode = msgspec.json.Encoder().encode
@@ -26,6 +36,14 @@ async def reply_in_dialect(
 ) -> Reply:
     """Answer a request that has not passed the router. Its operation must not be streamed."""
     return _reply(await endpoint.answer(request._replace(path=path)))
+
+
+def reply_to_unread(target: str, refusal: Refusal) -> Reply:
+    """Reject a request whose body cannot be read, in the format of the API that it was sent to."""
+    for dialect in (BINANCE, ALPACA):
+        if target.startswith(f"{dialect.prefix}/"):
+            return _reply(dialect.refuse(refusal, "", {}))
+    return reply_problem(refusal)
 
 
 def _reply(response: Response) -> Reply:
