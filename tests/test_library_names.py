@@ -58,7 +58,7 @@ def test_sqlite_knows_each_pragma() -> None:
 def test_uvicorn_has_each_method_that_we_replace() -> None:
     """Else nobody would call ours."""
     ours = {name for name, of in vars(BoundedHttp).items() if callable(of) and name[0] != "_"}
-    assert "on_headers_complete" in ours
+    assert "data_received" in ours
     assert ours <= set(dir(HttpToolsProtocol))
 
 

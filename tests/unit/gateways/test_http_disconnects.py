@@ -146,7 +146,7 @@ def test_a_stream_that_its_client_resets_causes_no_error():
 
 
 def test_a_reset_with_two_requests_in_progress_causes_no_error():
-    """uvicorn reports a lost connection only to the latest request."""
+    """The second request waits unparsed while the first one is answered."""
 
     async def scenario(api):
         await api.log_in()
@@ -159,7 +159,7 @@ def test_a_reset_with_two_requests_in_progress_causes_no_error():
         while not api.server._state.tasks:  # noqa: ASYNC110 - There is no event for this.
             await asyncio.sleep(0.001)
         [answering] = api.server._state.tasks
-        [connection] = [one for one in api.server._state.connections if one.pipeline]
+        [connection] = [one for one in api.server._state.connections if one._is_paused]
         connection.transport.abort()
         writer.transport.abort()
         await run_turns(5)

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 import pytest
 
 from oms.gateways.http import protocol
-from oms.gateways.http.server import KEEP_ALIVE_S
 from tests.unit.gateways.served_api import ServedApi, order, play
 
 ANSWER = re.compile(rb"HTTP/1\.1 (\d+) .*?content-length: (\d+)\r\n.*?\r\n\r\n", re.DOTALL)
@@ -36,9 +35,7 @@ async def told(api: ServedApi, parts: Sequence[bytes], *, is_new: bool) -> list[
             api.server._heads.clear()
         if not served.transport.is_closing():
             served.data_received(part)
-        while (asked := served.cycle) is not None and not served.transport.is_closing():
-            if asked.response_complete or asked.more_body:
-                break
+        while served._is_answering and not served.transport.is_closing():  # noqa: ASYNC110
             await asyncio.sleep(0)
     data = await asyncio.wait_for(reader.read(), 10)
     writer.close()
@@ -174,13 +171,13 @@ def test_pieces_are_put_together() -> None:
 
 def test_a_head_and_a_body_that_arrive_separately_skip_the_parser(monkeypatch) -> None:
     """This is how `requests` and httpx write a request."""
-    parsed, parse = [], protocol.BoundedHttp._parse
+    parsed, parse = [], protocol.parse_head
 
-    def note_and_parse(connection, data):
-        parsed.append(data)
-        parse(connection, data)
+    def note_and_parse(text):
+        parsed.append(text)
+        return parse(text)
 
-    monkeypatch.setattr(protocol.BoundedHttp, "_parse", note_and_parse)
+    monkeypatch.setattr(protocol, "parse_head", note_and_parse)
 
     async def scenario(api: ServedApi) -> None:
         await api.log_in()
@@ -189,7 +186,7 @@ def test_a_head_and_a_body_that_arrive_separately_skip_the_parser(monkeypatch) -
         answers = await told(api, (head, b'{"aa": 1}', head, b'{"bb": 1}'), is_new=False)
         assert b'"/aa"' in answers[0][1]
         assert b'"/bb"' in answers[1][1]
-        assert parsed[:-1] == [head, b'{"aa": 1}']
+        assert parsed[:-1] == [head]
 
     play(scenario)
 
@@ -271,7 +268,7 @@ def test_few_and_short_heads_are_remembered(monkeypatch: pytest.MonkeyPatch) -> 
         ):
             await told(api, [request(api, **changes)] * 2, is_new=False)
             assert heads == kept, changes
-        await told(api, (sent[-1][:-1], sent[-1][-1:]), is_new=False)  # The parser reads it again.
+        await told(api, (sent[-1][:-1], sent[-1][-1:]), is_new=False)
         assert heads == kept
 
     play(scenario)
@@ -295,29 +292,5 @@ def test_clients_without_a_login_neither_fill_the_cache_nor_displace_heads(monke
         own = [request(api, lines=f"{LINES}x: {number}\r\n") for number in range(4)]
         await told(api, [*own, *anonymous], is_new=False)
         assert list(heads) == own
-
-    play(scenario)
-
-
-def test_a_connection_is_closed_only_when_it_has_been_idle_for_long_enough() -> None:
-    """The test runs the connection's timer early, and moves the start of its idle time."""
-
-    async def scenario(api: ServedApi) -> None:
-        await api.log_in()
-        good = request(api, '{"aa": 1}')
-        reader, writer = await asyncio.open_connection("127.0.0.1", api.server.port)
-        writer.write(good)
-        await reader.readuntil(b'"/aa"')
-        [served] = api.server._state.connections
-        served._close_if_idle()
-        assert not served.transport.is_closing()
-        served._idle_since_s -= KEEP_ALIVE_S
-        served.data_received(good[:-9])
-        served._close_if_idle()
-        assert not served.transport.is_closing()
-        served.timeout_keep_alive = 0.01
-        writer.write(b'{"bb": 1}')
-        assert b'"/bb"' in await asyncio.wait_for(reader.read(), 10)  # It reads to the end.
-        writer.close()
 
     play(scenario)

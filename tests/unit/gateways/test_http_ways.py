@@ -16,13 +16,13 @@ MOVES = re.compile(rb'(?<=date: )[^\r]+|(?<=quorate-seq: )\d+|(?<=;r=)\d+|(?<="s
 def request(
     api: ServedApi, first: str, body: str = "", *lines: str, is_chunked: bool = False
 ) -> bytes:
-    """In chunks it is for the application."""
+    """A chunked request also repeats a header, which sends it through the application."""
     head = [first + " HTTP/1.1", f"Host: 127.0.0.1:{api.server.port}", *lines]
     if api.token:
         head.append(f"Authorization: Bearer {api.token}")
     data = body.encode("latin-1")
     if is_chunked:
-        head.append("Transfer-Encoding: chunked")
+        head += ["Transfer-Encoding: chunked", "X: 1", "X: 2"]
         data = b"%x\r\n%b\r\n" % (len(data), data) if data else b""
         data += b"0\r\n\r\n"
     elif data:
