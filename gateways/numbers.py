@@ -26,6 +26,14 @@ class Describes(Protocol):
         """Add them."""
 
 
+@runtime_checkable
+class ReportsReadiness(Protocol):
+    """A server that also reports its readiness on its own port."""
+
+    def why_not_ready(self) -> str:
+        """Return why the gateway cannot take orders, or an empty string."""
+
+
 def describe_paths(sheet: Sheet, *, orders: Mapping[str, int], changes: Mapping[str, int]) -> None:
     """Add the numbers of requests by path, which is `compiled` or `general`."""
     means = "New orders from clients, by the path that translated them: compiled or general."
@@ -43,16 +51,18 @@ class GatewayNumbers:
     _timer: OrderTimer
     _server: Callable[[], object]  # None while clients cannot connect
     _certificate: Certificate | None = None
+    is_stopping: bool = False
 
     def why_not_alive(self) -> str:
         return ""  # an answer proves that the loop runs
 
     def why_not_ready(self) -> str:
-        if self._server() is None:
+        if self.is_stopping:
+            return "the gateway is stopping"
+        server = self._server()
+        if server is None:
             return "waiting for the venue's directory from a node"
-        if self._link.events.leader.leader_id is None:
-            return "the cluster has no leader"
-        return "the leader is not accepting commands" if self._link.is_blocked else ""
+        return (server if isinstance(server, ReportsReadiness) else self._link).why_not_ready()
 
     def metrics(self) -> str:
         sheet, log, server = Sheet(), self._log, self._server()

@@ -50,6 +50,12 @@ class ApiService:
         self.shared = Shared(self.venue, logins, limits, clock, log)
         self.streams = Streams(self.shared)
 
+    def why_not_ready(self) -> str:
+        """Return why the gateway cannot take orders, or an empty string. Every probe uses this."""
+        if not self.venue.names.asking_session_id:
+            return "the venue's directory has no session for this gateway"
+        return self._link.why_not_ready()
+
     def tick(self) -> None:
         self.venue.requests.tick()
         self._passwords.tick(self._link.events.known_ns)

@@ -40,6 +40,7 @@ class Gateway(ApiProcess):
         host = HostFacts(self.time_zone, self._api_secrets, partial(reset_mark.current, self.data))
         return HttpServer(
             service, self.log, hosts=self.settings.hosts,
+            trusted_proxies=self.settings.trusted_proxies or (),
             tls=self.certificate, hooks=self.hooks,
             secret_of=self.secret_of, host=host,
         )  # fmt: skip

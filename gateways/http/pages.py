@@ -63,6 +63,14 @@ def openapi_json() -> bytes:
     return msgspec.json.encode(openapi.describe(routes))
 
 
+def openapi_json_under(prefix: str) -> bytes:
+    """The body of `/openapi.json` for clients that reach the gateway under a path prefix."""
+    if not prefix:
+        return openapi_json()
+    members = msgspec.json.decode(openapi_json(), type=dict[str, msgspec.Raw])
+    return msgspec.json.encode({**members, "servers": [{"url": prefix}]})
+
+
 @cache
 def reference_html() -> bytes:
     """The body of `/docs`."""

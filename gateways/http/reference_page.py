@@ -15,15 +15,15 @@ _PAGE: Final = """<!doctype html>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>Quorate REST API reference</title>
-<link rel="icon" href="/web/icon.svg">
-<link rel="stylesheet" href="/web/reference.css">
+<link rel="icon" href="web/icon.svg">
+<link rel="stylesheet" href="web/reference.css">
 </head><body>
 <nav>
 <a href="#endpoints">Endpoints</a>
 <a href="#schemas">Schemas</a>
 <a href="#error-codes">Error codes</a>
-<a href="/openapi.json">openapi.json</a>
-<a href="/">Web console</a>
+<a href="openapi.json">openapi.json</a>
+<a href="./">Web console</a>
 </nav>
 <main>
 {}

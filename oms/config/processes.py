@@ -4,7 +4,7 @@ None of them decides the outcome of a command.
 """
 
 import os
-from ipaddress import ip_address
+from ipaddress import ip_address, ip_network
 from pathlib import Path
 from typing import Annotated, Final, Literal
 
@@ -105,6 +105,8 @@ class GatewaySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         comp_id: The CompID of this gateway (FIX only). With the default value, the gateway uses the
             `comp_id` of the venue's `fix.toml`.
         hosts: The host names, besides loopback, under which clients reach the gateway (REST only).
+        trusted_proxies: The IP addresses or networks, such as `10.0.0.0/24`, of reverse proxies
+            whose `X-Forwarded-For` header gives the client's address (HTTP gateways only).
         orders_per_second: Each user's rate limit for orders (REST and gRPC only). A burst can be
             ten times as large.
         cancels_per_second: Each user's rate limit for cancels (REST and gRPC only).
@@ -134,9 +136,15 @@ class GatewaySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     tls_key: str = ""
     metrics: MetricsAddress = METRICS_ANYWHERE
     binance_weight_per_minute: Annotated[int, msgspec.Meta(ge=1, le=2_000_000_000)] | None = None
+    trusted_proxies: list[str] | None = None  # Older releases reject the key.
 
     def __post_init__(self) -> None:
         _make_plain(self, "keys")
+        for network in self.trusted_proxies or ():
+            try:
+                ip_network(network)
+            except ValueError as error:
+                raise ValueError(f"trusted_proxies: {error}") from None
 
 
 def plain_path(path: Path) -> Path:

@@ -125,11 +125,13 @@ def _answer(head: bytes, state: ProcessState) -> bytes:
     if _END_OF_HEAD not in head or len(words) != len(("method", "target", "version")):
         return _respond(HTTPStatus.BAD_REQUEST, "the HTTP request is invalid or too long\n")
     method, target, _ = words
-    if method not in {"GET", "HEAD"}:
+    path = target.partition("?")[0]
+    is_probe = method == "OPTIONS" and path in {"/livez", "/readyz"}  # It is HAProxy's default.
+    if method not in {"GET", "HEAD"} and not is_probe:
         return _respond(
             HTTPStatus.METHOD_NOT_ALLOWED, "only GET and HEAD are allowed\n", "Allow: GET, HEAD"
         )
-    status, text, kind = _page(target.partition("?")[0], state)
+    status, text, kind = _page(path, state)
     return _respond(status, text, kind=kind, is_head=method == "HEAD")
 
 

@@ -19,6 +19,9 @@ export function forgetSeq() {
 
 export const withParameter = (path, name, value) => `${path}${path.includes("?") ? "&" : "?"}${name}=${value}`;
 
+/** The path under which a proxy serves the gateway, such as "/exchange". It is usually empty. */
+export const PREFIX = location.pathname.replace(/\/[^/]*$/, "");
+
 /** The largest page of `/v1/admin/orders`. */
 export const ORDERS_PER_REQUEST = 5000;
 
@@ -29,7 +32,7 @@ export const login = {token: "", onExpired: () => {}};
 export async function send(method, path, body, moreHeaders) {
   const {token} = login;
   if (method === "GET" && knownSeq && CONSISTENT_QUERY.test(path)) path = withParameter(path, "min_seq", knownSeq);
-  const response = await fetch(path, {
+  const response = await fetch(PREFIX + path, {
     method,
     headers: {Authorization: `Bearer ${token}`, "Content-Type": "application/json", ...moreHeaders},
     body: typeof body === "object" ? JSON.stringify(body) : body,

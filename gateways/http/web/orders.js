@@ -1,5 +1,5 @@
 // The Orders page: the account's orders, and the history of the selected one.
-import {call} from "./api.js";
+import {call, PREFIX} from "./api.js";
 import {grouped, money} from "./numbers.js";
 import {price} from "./prices.js";
 import {paintOutcomes} from "./requests.js";
@@ -88,13 +88,13 @@ async function showHistory(order, version) {
 /** The request that places the same order, or that returns all orders of its link. */
 function curlCommand(order) {
   const authorization = '-H "Authorization: Bearer $TOKEN"';
-  if (order.link_id) return `curl ${location.origin}/v1/links/${order.link_id} \\\n  ${authorization}`;
+  if (order.link_id) return `curl ${location.origin}${PREFIX}/v1/links/${order.link_id} \\\n  ${authorization}`;
   const body = Object.fromEntries(TERMS.filter((name) => order[name]).map((name) => [name, order[name]]));
   body.ord_type = order.stop_type ?? order.ord_type;
   if (!/LIMIT$|^PEG/.test(body.ord_type) || body.ord_type === "MARKET_TO_LIMIT") delete body.price;
   if (order.time_in_force === "GTT") body.time_in_force = "GTD"; // The order has a time, not a duration.
   const quoted = JSON.stringify(body).replaceAll("'", "'\\''");
-  return `curl ${location.origin}/v1/orders \\\n  ${authorization} \\\n  -d '${quoted}'`;
+  return `curl ${location.origin}${PREFIX}/v1/orders \\\n  ${authorization} \\\n  -d '${quoted}'`;
 }
 
 $("all").addEventListener("click", ({target}) => {

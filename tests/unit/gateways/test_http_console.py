@@ -190,8 +190,8 @@ def test_the_page_runs_nothing_but_its_own_files() -> None:
             "default-src": "'self'", "base-uri": "'none'", "form-action": "'none'",
             "frame-ancestors": "'none'",
         }  # fmt: skip
-        files = re.findall(r'(?:src|href)="(/[^"]+)"', page.body["text"])
-        for path in {*files, "/web/api.js"}:
+        files = re.findall(r'(?:src|href)="([^#"][^"]*)"', page.body["text"])
+        for path in [f"/{file}" for file in (*files, "web/api.js")]:
             said = await api.call("GET", path)
             assert (said.status, said.headers["x-content-type-options"]) == (200, "nosniff"), path
         foreign = {"origin": "https://evil.example"}

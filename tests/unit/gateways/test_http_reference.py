@@ -60,7 +60,11 @@ def test_the_gateway_serves_the_complete_reference_without_a_login() -> None:
         assert not re.search(r"<script|<style| style=| src=", page)
         ids = re.findall(r' id="([^"]*)"', page)
         assert len(ids) == len(set(ids))
-        targets = {*PAGES, "/openapi.json", *(f"#{one}" for one in ids)}
+        targets = {
+            *(path[1:] or "./" for path in PAGES),
+            "openapi.json",
+            *(f"#{one}" for one in ids),
+        }
         assert set(re.findall(r'href="([^"]*)"', page)) <= targets
 
     play(scenario)
