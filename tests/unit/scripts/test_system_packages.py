@@ -13,7 +13,7 @@ INSTALL = "apt-get -q -o DPkg::Lock::Timeout=120 install -y --no-install-recomme
 REAL_PROGRAMS = ("bash", "dirname", "env", "sed", "sleep", "tail", "true")
 PRESENT = (
     "curl", "openssl", "ip", "chromedriver", "promtool", "systemd-nspawn", "tshark", "node", "npm",
-    "initdb", "docker-compose", "ssh", "dropbear",
+    "initdb", "docker-compose", "ssh", "dropbear", "nginx", "haproxy",
 )  # fmt: skip
 
 
