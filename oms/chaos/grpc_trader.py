@@ -8,7 +8,7 @@ import asyncio
 import json
 from collections.abc import Iterator
 from typing import Final
-from urllib.parse import parse_qs
+from urllib.parse import parse_qsl
 
 import grpc
 import grpc.aio
@@ -85,12 +85,12 @@ class _Calls(http_trader.Line):
             call = getattr(self._stub, name)
             said = await call(request, timeout=http_trader.ANSWER_S, metadata=tuple(headers))
         except grpc.aio.AioRpcError as error:
-            code = _reason_of(error)
-            if not code:
+            problem = _problem_of(error)
+            if not problem:
                 self.leave(str(error.details()))
                 raise ConnectionResetError(error.details()) from error
             status = _UNDECIDED.get(error.code().name, _REFUSED)
-            answer = Answer(status, json.dumps({"code": code}).encode())
+            answer = Answer(status, json.dumps(problem).encode())
         else:
             answer = Answer(_OK, json.dumps(_plain(said)).encode())
         self._record.answered(answer.status, answer.body)
@@ -147,29 +147,33 @@ class GrpcTrader(http_trader.HttpTrader):
 
 def _call_of(method: str, target: str, body: bytes) -> tuple[str, Message]:
     said = json.loads(body or b"{}")
+    path, _, query = target.partition("?")
+    parameters = dict(parse_qsl(query))
     if target == http_trader.TOKENS:
         return "CreateToken", ParseDict(said, pb.TokenRequest())
-    if target == http_trader.ORDERS:
-        return "EnterOrder", ParseDict(said, pb.OrderEntry())
+    if path == http_trader.ORDERS:
+        return "EnterOrder", ParseDict(said | parameters, pb.OrderEntry())
     if target == http_trader.LINKS:
         return "EnterLink", ParseDict(said, pb.LinkEntry())
     assert target.startswith(http_trader.NAMED), target
-    (name,) = parse_qs(target.partition("?")[2])["client_order_id"]
-    order = pb.OrderWanted(client_order_id=name)
+    order = pb.OrderWanted(**parameters)
+    if method == "GET":
+        return "GetOrder", order
     if method == "DELETE":
         return "CancelOrder", order
     change = ParseDict(said, pb.OrderChange())
     return "ChangeOrder", pb.ChangeOrderRequest(order=order, change=change)
 
 
-def _reason_of(error: grpc.aio.AioRpcError) -> str:
-    """The gateway's code of an error; empty: it sent none."""
+def _problem_of(error: grpc.aio.AioRpcError) -> dict[str, object]:
+    """The gateway's error as REST has it. It is empty if the gateway sent none."""
     for key, value in error.trailing_metadata() or ():
         if key == "grpc-status-details-bin":
             info = ErrorInfo()
             Status.FromString(value).details[0].Unpack(info)
-            return str(info.reason)
-    return ""
+            is_final = json.loads(info.metadata.get("is_final", "null"))
+            return {"code": info.reason, "is_final": is_final}
+    return {}
 
 
 def _plain(message: Message) -> dict[str, object]:

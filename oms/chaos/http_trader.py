@@ -2,7 +2,8 @@
 
 Called by `clients.py`. Requests under way have a connection each. A request without a certain
 answer is sent again, unchanged, to the next gateway, where the stream continues after the last
-number received. Promises: a request counts as answered only with the venue's outcome.
+number received. Some orders have a deadline instead, and are sent once and then looked up.
+Promises: a request counts as answered only with the venue's outcome.
 """
 
 import asyncio
@@ -11,6 +12,7 @@ import json
 import random
 import time
 from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Final
 
@@ -31,6 +33,8 @@ CONNECTIONS: Final = 4
 AGAIN_S: Final = 0.1  # between two attempts
 ANSWER_S: Final = 8.0  # the gateway gives up after six
 SILENT_S: Final = 3.0  # without a message, which a stream sends every second
+DEADLINE_SHARE: Final = 0.5  # of the new orders without legs
+DEADLINE_S: Final = 5.0
 TOKENS: Final = "/v1/tokens"
 ORDERS: Final = "/v1/orders"
 LINKS: Final = "/v1/links"
@@ -58,6 +62,7 @@ class _Link(msgspec.Struct):
 
 class _Problem(msgspec.Struct):
     code: str
+    is_final: bool | None = None
 
 
 class _Token(msgspec.Struct):
@@ -127,11 +132,12 @@ class Line:
 class HttpTrader(Trader):
     """A client with one user, which signs if it has a key, or else uses its password."""
 
-    figures = "acknowledged", "streams", "repeated"
+    figures = "acknowledged", "streams", "repeated", "ruled_out"
 
     def __init__(self, user: UserConfig, market: Market, draw: random.Random, tally: Tally) -> None:
         super().__init__(user, market, draw, tally)
         self.streams = 0  # subscriptions that succeeded
+        self.ruled_out = 0  # The unanswered orders that the log has proved to be absent.
         self._password = user.password
         self._account = user.accounts[0]
         self._queue: asyncio.Queue[OrderRequest] = asyncio.Queue()
@@ -188,15 +194,22 @@ class HttpTrader(Trader):
         self._queue.put_nowait(wanted)
 
     async def _decide(self, line: Line, wanted: OrderRequest) -> None:
-        """Send a request again and again, until its outcome is known."""
+        """Send a request, and repeat it or look it up until its outcome is known."""
+        request = following = _request_of(wanted)
+        if request[1] == ORDERS and self._draw.random() < DEADLINE_SHARE:
+            deadline = datetime.now(UTC) + timedelta(seconds=DEADLINE_S)
+            query = f"deadline={deadline:%Y-%m-%dT%H:%M:%S.%fZ}"
+            request = "POST", f"{ORDERS}?{query}", request[2]
+            following = "GET", f"{NAMED}{wanted.name}&{query}", b""
         is_repeat = False
         while True:
             with contextlib.suppress(OSError):
                 await self._sign_in(line)
                 await line.connect()
                 self.repeated += is_repeat
+                sent = following if is_repeat else request
                 is_repeat = True
-                answer = await line.ask(*_request_of(wanted), [bearer(self._token)])
+                answer = await line.ask(*sent, [bearer(self._token)])
                 if self._is_decided(wanted, answer):
                     return
                 line.leave("undecided")
@@ -211,11 +224,12 @@ class HttpTrader(Trader):
         elif is_accepted:
             self._note_order(msgspec.json.decode(answer.body, type=_Order))
         else:
-            code = msgspec.json.decode(answer.body, type=_Problem).code
-            if code == "UNKNOWN_CREDENTIALS":
+            problem = msgspec.json.decode(answer.body, type=_Problem)
+            if problem.code == "UNKNOWN_CREDENTIALS":
                 self._token = ""
-            if code in _UNDECIDED:
+            if problem.code in _UNDECIDED or problem.is_final is False:
                 return False
+            self.ruled_out += bool(problem.is_final)
         self._answered(wanted.name, is_accepted=is_accepted)
         return True
 

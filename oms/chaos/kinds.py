@@ -86,6 +86,7 @@ KINDS: Final[dict[str, Kind]] = {
     "clock-behind": Kind(Family.CLOCK, "the leader's clock jumps back"),
     "set-clocks": Kind(Family.CLOCK, "all nodes' clocks jump back, then forward"),
     "flap-clients": Kind(Family.CLIENT, "every client's connection is reset"),
+    "stall-clients": Kind(Family.CLIENT, "connections stall, and deliver their data late"),
     "login-twice": Kind(Family.CLIENT, "a user logs in twice: the later login wins"),
     "kill-minority": Kind(_PROCESS, "5 nodes: SIGKILL of two; the others must trade"),
     "kill-majority": Kind(_PROCESS, "5 nodes: SIGKILL of the leader and two followers"),

@@ -16,6 +16,8 @@ import msgspec
 
 from oms.chaos.arena import GATEWAYS
 from oms.chaos.fault_control import LOOK_S, PATIENCE_S, DueFault, FaultControl, not_whole
+from oms.chaos.http_trader import ANSWER_S
+from oms.chaos.relay import Way
 from oms.client.aio import AsyncClient
 from oms.client.errors import ClientError
 from oms.config import NodeSettings, load
@@ -29,6 +31,12 @@ SKEW_MS: Final = (60, 200, 2_000, 60_000)  # the smallest is more than a leader 
 STATUS_LINKS_HEAL_S: Final = 6.0  # ZeroMQ replaces a stalled connection after five seconds.
 MISTAKEN_S: Final = 1.0
 SECOND_LOGIN_S: Final = 10.0
+STALL_S: Final = ANSWER_S + 1.5  # Every client gives up its connection within this time.
+_STALLED: Final = (
+    ("requests", (Way.UP,)),
+    ("responses", (Way.DOWN,)),
+    ("both directions", (Way.UP, Way.DOWN)),
+)
 _CANNOT_START: Final = (os.EX_CONFIG, os.EX_TEMPFAIL)  # exit codes of a node
 _PRODUCT_NODE: Final = "oms.node.main"
 
@@ -52,6 +60,24 @@ async def flap(due: DueFault) -> str:
     control.crowd.note_kill()
     control.arena.links.flap()
     return f"every client's connection, {in_flight} in flight"
+
+
+async def stall(due: DueFault) -> str:
+    """Stall connections until their clients have turned to other gateways, and then deliver."""
+    control, fault = due.control, due.fault
+    what, ways = _STALLED[fault.seed % len(_STALLED)]
+    relays = control.arena.links.one_of_each(fault.choice)
+    in_flight = await control.aim()
+    control.crowd.note_kill()
+    try:
+        for relay in relays:
+            for way in ways:
+                relay.stall(way)
+        await asyncio.sleep(STALL_S)
+    finally:
+        for relay in relays:
+            relay.mend()
+    return f"{what} at one gateway of each protocol, {in_flight} in flight, for {STALL_S:.1f} s"
 
 
 async def login_twice(due: DueFault) -> str:

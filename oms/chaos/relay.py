@@ -39,6 +39,30 @@ async def dial(
     return await asyncio.open_connection(*address, ssl=tls)
 
 
+class _Connection:
+    """Both ends of a relayed connection, and the data that a stall has kept back."""
+
+    def __init__(self, near: asyncio.StreamWriter) -> None:
+        self.ends = [near]
+        self.kept: dict[Way, bytearray] = {}  # The keys are the stalled directions.
+        self.is_delivered = asyncio.Event()
+
+    def sink(self, way: Way) -> asyncio.StreamWriter:
+        near, far = self.ends
+        return far if way is Way.UP else near
+
+    def stall(self, way: Way) -> None:
+        self.kept.setdefault(way, bytearray())
+        self.is_delivered.clear()
+
+    def deliver(self) -> None:
+        for way, data in self.kept.items():
+            if data and not self.sink(way).is_closing():
+                self.sink(way).write(data)
+        self.kept.clear()
+        self.is_delivered.set()
+
+
 class Relay:
     """The relay of one link. `address` is for the connecting side."""
 
@@ -46,12 +70,19 @@ class Relay:
         self._hub = hub
         self._target = target.rpartition(":")
         self._is_open = asyncio.Event(), asyncio.Event()  # by way
-        self._connections: list[list[asyncio.StreamWriter]] = []  # both ends of each
+        self._connections: list[_Connection] = []
         self.address = ""
         self._open()
 
     def hold(self, way: Way) -> None:
         self._hub.do(self._is_open[way].clear)
+
+    def stall(self, way: Way) -> None:
+        """Delay the data of the open connections until `mend`, even if their sender leaves.
+
+        New connections work.
+        """
+        self._hub.do(lambda: self._stall_all(way))
 
     def mend(self) -> None:
         self._hub.do(self._open)
@@ -65,10 +96,16 @@ class Relay:
     def _open(self) -> None:
         for one in self._is_open:
             one.set()
+        for connection in self._connections:
+            connection.deliver()
+
+    def _stall_all(self, way: Way) -> None:
+        for connection in self._connections:
+            connection.stall(way)
 
     def _reset_all(self) -> None:
-        for ends in self._connections:
-            _reset(ends)
+        for connection in self._connections:
+            _reset(connection.ends)
 
     async def listen(self) -> asyncio.Server:
         server = await asyncio.start_server(self._relay, "127.0.0.1", 0)
@@ -78,27 +115,40 @@ class Relay:
 
     async def _relay(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         """Relay one connection. When one end is reset or unreachable, so is the other."""
-        ends = [writer]
-        self._connections.append(ends)
+        connection = _Connection(writer)
+        ends = connection.ends
+        self._connections.append(connection)
         try:
             far_reader, far_writer = await asyncio.open_connection(self._target[0], self._target[2])
             ends.append(far_writer)
             await asyncio.gather(
-                self._pass(Way.UP, reader, far_writer), self._pass(Way.DOWN, far_reader, writer)
+                self._pass(connection, Way.UP, reader), self._pass(connection, Way.DOWN, far_reader)
             )
-        except (OSError, asyncio.CancelledError):  # CancelledError: the thread ends
+        except OSError:
+            if not connection.kept:
+                _reset(ends)
+                return
+            with contextlib.suppress(asyncio.CancelledError):
+                await connection.is_delivered.wait()
+        except asyncio.CancelledError:  # The thread ends.
             _reset(ends)
         finally:
-            self._connections.remove(ends)
+            self._connections.remove(connection)
             for one in ends:
                 one.close()
 
-    async def _pass(self, way: Way, source: asyncio.StreamReader, to: asyncio.StreamWriter) -> None:
+    async def _pass(self, connection: _Connection, way: Way, source: asyncio.StreamReader) -> None:
         """Copy data until the source ends, then end the sink. Raises: OSError."""
+        to = connection.sink(way)
         while data := await source.read(READ_BYTES_MAX):
             await self._is_open[way].wait()
+            if way in connection.kept:
+                connection.kept[way] += data
+                continue
             to.write(data)
             await to.drain()
+        if way in connection.kept:
+            await connection.is_delivered.wait()
         await self._is_open[way].wait()
         if to.can_write_eof():
             to.write_eof()
@@ -164,6 +214,13 @@ class Doors:
     def doors(self, protocol: str = "binary") -> list[tuple[str, int]]:
         split = [relay.address.rpartition(":") for of, relay in self._doors if of == protocol]
         return [(host, int(port)) for host, _, port in split]
+
+    def one_of_each(self, choice: int) -> list[Relay]:
+        """The relay of one gateway for each protocol."""
+        by_protocol: dict[str, list[Relay]] = {}
+        for protocol, relay in self._doors:
+            by_protocol.setdefault(protocol, []).append(relay)
+        return [relays[choice % len(relays)] for relays in by_protocol.values()]
 
     def flap(self) -> None:
         for _, relay in self._doors:

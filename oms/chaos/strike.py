@@ -70,6 +70,7 @@ STRIKES: Final[dict[str, Callable[[DueFault], Awaitable[str]]]] = {
     "clock-behind": lambda s: other.skew(s, -1),
     "set-clocks": other.set_clocks,
     "flap-clients": other.flap,
+    "stall-clients": other.stall,
     "login-twice": other.login_twice,
     "kill-minority": minority.kill,
     "kill-majority": lambda s: kill(s, s.leader, s.follower, s.follows),

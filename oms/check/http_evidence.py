@@ -7,6 +7,7 @@ missing or repeated, also after a new connection; a number has the same content 
 import contextlib
 from collections.abc import Iterable
 from typing import Final, Generic, NamedTuple, TypeVar
+from urllib.parse import parse_qsl
 
 import msgspec
 
@@ -18,6 +19,7 @@ _ORDERS: Final = "orders:"  # such a channel's name continues with the account
 _ENTERING: Final = b"POST /v1/orders"
 _ENTERING_LINK: Final = b"POST /v1/links"
 _CANCELING_LINK: Final = b"DELETE /v1/links"
+_LOOKING_UP: Final = b"GET /v1/orders/by-client-order-id"
 _ABOUT_ONE: Final = (b"PATCH ", b"DELETE ")
 _REFUSED: Final = 400
 _FAILED: Final = 500
@@ -68,6 +70,7 @@ class _Named(msgspec.Struct, frozen=True, gc=False):
 
     client_order_id: str | None = None
     code: str = ""
+    is_final: bool | None = None
     take_profit: object = None  # This or `stop_loss` makes an order the entry of a link.
     stop_loss: object = None
 
@@ -88,6 +91,7 @@ class _Request(NamedTuple):
 
     names: list[str]
     is_link: bool = False  # The response is a link.
+    is_lookup: bool = False  # It asks for the outcome of a request with a deadline.
 
 
 class HttpEvidence(Owned):
@@ -153,6 +157,13 @@ class _Reader:
 
     def _note_request(self, frame: Frame) -> None:
         line, _, body = frame.body.partition(b"\n")
+        line, _, query = line.partition(b"?")
+        if line == _LOOKING_UP:
+            parameters = dict(parse_qsl(query.decode("latin-1")))
+            name = parameters.get("client_order_id", "")
+            if "deadline" in parameters and name in self._evidence.sent:
+                self._asked[frame.connection] = _Request([name], is_lookup=True)
+                return
         if not line.startswith(_ABOUT_ONE) and line not in {_ENTERING, _ENTERING_LINK}:
             self._asked[frame.connection] = None
             return
@@ -184,7 +195,11 @@ class _Reader:
         if frame.out_seq < _REFUSED:
             self._note_acceptance(request, frame.body, told_ns)
         elif frame.out_seq < _FAILED and (names := list(filter(None, request.names))):
-            self._note_rejection(names, msgspec.json.decode(frame.body, type=_Named).code)
+            problem = msgspec.json.decode(frame.body, type=_Named)
+            if problem.is_final:
+                self._evidence.refused.update(names)
+            elif not request.is_lookup:
+                self._note_rejection(names, problem.code)
 
     def _note_acceptance(self, request: _Request, body: bytes, told_ns: int) -> None:
         evidence = self._evidence

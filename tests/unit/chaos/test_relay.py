@@ -1,5 +1,6 @@
 """The relay of `oms chaos` passes bytes on until it is set to hold them or to reset connections."""
 
+import select
 import socket
 from collections.abc import Iterator
 from contextlib import closing
@@ -46,6 +47,21 @@ def ends() -> Iterator[Ends]:
         made = Ends(relays)
         yield made
         made.close()
+
+
+def test_a_stall_spares_new_connections_and_delivers_after_the_sender_has_left(ends: Ends) -> None:
+    ends.relay.stall(Way.UP)
+    ends.client.sendall(b"late")
+    ends.server.sendall(b"unread")
+    assert ends.client.recv(1) == b"u"
+    client, server = ends.connect()
+    with client, server:
+        client.sendall(b"new")
+        assert server.recv(100) == b"new"
+    ends.client.close()  # With unread data, this resets the connection.
+    assert not select.select([ends.server], [], [], NOTHING_S)[0]
+    ends.relay.mend()
+    assert ends.server.recv(100) == b"late"
 
 
 def test_it_relays_both_ways_and_passes_the_end_on(ends: Ends) -> None:

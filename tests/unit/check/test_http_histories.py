@@ -127,6 +127,24 @@ def test_what_is_only_copied_is_clean(recorded: Path, tmp_path: Path) -> None:
     assert verdict.is_clean, verdict
 
 
+@pytest.mark.parametrize("is_final", [False, True])
+def test_an_order_in_the_log_contradicts_only_a_final_absence(tmp_path, is_final):
+    query, body = "deadline=2099-01-01T00:00:00Z", json.dumps(order("a")).encode()
+
+    async def scenario(served):
+        await served.log_in()
+        with HttpRecorder(tmp_path / HISTORY, "U1") as recorder:
+            recorder.connected("h1").asked("POST", f"/v1/orders?{query}", body)
+            line = recorder.connected("h2")
+            line.asked("GET", f"{NAMED}a&{query}", b"")
+            line.answered(404, json.dumps({"code": "NOT_FOUND", "is_final": is_final}).encode())
+            assert (await served.call("POST", "/v1/orders", body)).status == 201
+
+    with kept_log(tmp_path / LOG):
+        play(scenario)
+    assert check([tmp_path], tmp_path / LOG).violations == is_final
+
+
 def event(name: str, **changes: str) -> Change:
     """Change these fields of a stream's event, or of the order in it."""
 

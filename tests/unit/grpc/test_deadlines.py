@@ -28,7 +28,7 @@ def test_calls_and_the_trade_stream_change_nothing_after_the_deadline():
         placed = await served.call("EnterOrder", order("a", deadline=future))
         bracket = await served.call("EnterOrder", order("b", take_profit="101"))
         before = await served.call("ListOrders", pb.OrdersWanted(open=True, account="A1"))
-        terms = {"symbol": "OAK", "order_qty": "1"}
+        terms = {"account": "A1", "symbol": "OAK", "order_qty": "1"}
         entry = pb.LinkedOrder(client_order_id="e", side="BUY", price="99", **terms)
         legs = [pb.LinkedOrder(side="SELL", price="101", **terms)]
         change = {"order": pb.OrderWanted(client_order_id="a"), "change": {"price": "98"}}
