@@ -45,11 +45,19 @@ from oms.messages.refusals import trip_text
 from oms.messages.sent_quantity import sent_quantity
 from oms.messages.terms import Unit, named_terms
 from oms.messages.trips import is_canceled_by_limit
-from oms.messages.views import AccountView, BookView, DayLimitsView, InstrumentView, LevelView
+from oms.messages.views import (
+    AccountView,
+    BookView,
+    DayLimitsView,
+    InstrumentView,
+    LevelView,
+    PositionView,
+)
 from oms.messages.words import MONEY_DIGITS
 
 _AVERAGE_DIGITS: Final = 6
 _UNBOUND: Final = 1 << 40  # a limit from here on means that nobody has set one
+_AMOUNTS: Final = ("cost", "realised", "unrealised")
 _SHARES: Final = ("qty", "open_buy_qty", "open_sell_qty")  # of a position
 _K = EventKind
 # The contract's types list the same words. A refused order may have a code without a word.
@@ -273,16 +281,23 @@ def book(found: BookView, names: Names, event_seq: int) -> c.Book:
     return c.Book(symbol, [*map(level, found.bids)], [*map(level, found.asks)], str(event_seq))
 
 
-def account(found: AccountView, names: Names, event_seq: int) -> c.Account:
+def position(one: PositionView, names: Names) -> c.Position:
+    symbol, _, scale = names.label(one.instrument_id)
+    shares = {name: write_decimal(getattr(one, name), scale) for name in _SHARES}
+    amounts = {name: write_decimal(getattr(one, name), MONEY_DIGITS) for name in _AMOUNTS}
+    return c.Position(symbol=symbol, **shares, **amounts)
+
+
+def account(
+    found: AccountView, names: Names, event_seq: int, positions: list[c.Position] | None = None
+) -> c.Account:
+    """`positions` are the account's positions, if the caller has described them already."""
+
     def money(units: int) -> str:
         return write_decimal(units, MONEY_DIGITS)
 
-    positions = []
-    for one in found.positions:
-        symbol, _, scale = names.label(one.instrument_id)
-        shares = {name: write_decimal(getattr(one, name), scale) for name in _SHARES}
-        amounts = {name: money(getattr(one, name)) for name in ("cost", "realised", "unrealised")}
-        positions.append(c.Position(symbol=symbol, **shares, **amounts))
+    if positions is None:
+        positions = [position(one, names) for one in found.positions]
     return c.Account(
         account=names.accounts.get(found.account_id, ""),
         balances=[
@@ -329,7 +344,8 @@ def _limits_used(found: AccountView, names: Names) -> list[c.Limit]:
             ("OPEN_ORDERS", found.live_orders, found.limits.max_open_orders, 0, None),
             ("EXPOSURE", found.exposure, found.limits.max_exposure, MONEY_DIGITS, None),
         ]
-    for one in found.positions:
+    has_position_limit = 0 < found.long_limit < _UNBOUND or 0 < found.short_limit < _UNBOUND
+    for one in found.positions if has_position_limit else ():
         symbol, _, scale = names.label(one.instrument_id)
         view = names.instruments[one.instrument_id]
         long, short = (

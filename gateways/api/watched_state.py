@@ -7,19 +7,26 @@ subscriber gets a state that was read after it had subscribed.
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from operator import attrgetter
 from typing import Final
 
 import msgspec
-from msgspec.structs import replace
+from msgspec.structs import astuple, replace
 
 from oms.gateways.api import describe
+from oms.gateways.api.contract import Position
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream_messages import AccountNow
 from oms.gateways.api.turns import Pacing, Turns
 from oms.gateways.api.venue import Venue
-from oms.messages.views import AccountView
+from oms.messages.views import AccountView, PositionView
 
 ACCOUNT_PERIOD_S: Final = 0.25
+POSITIONS_PER_TURN: Final = 50  # A valuation uses a further turn for each such number of positions.
+SUBSCRIBERS_PER_READ: Final = 8  # Sending a large account this often costs as much as reading it.
+_WITHOUT_PROFIT: Final = attrgetter(
+    *(name for name in PositionView.__struct_fields__ if name != "unrealised")
+)
 _encode = msgspec.json.Encoder().encode
 
 Say = Callable[[bytes], object]
@@ -123,6 +130,8 @@ class WatchedAccount(WatchedState):
         self._channel = channel
         self._account_id = account_id
         self._holdings: object = None
+        self._positions: dict[tuple[object, ...], Position] = {}  # The keys are their values.
+        self._described_with = venue.names
         self._needs_valuation = False
         self._receives_fees = False
         self._fees_known_at_seq = -1  # The last administrative command before they were read.
@@ -136,6 +145,8 @@ class WatchedAccount(WatchedState):
 
     def _poll(self) -> None:
         self._needs_valuation = True
+        size = len(self._positions) * (1 + len(self._sent) // SUBSCRIBERS_PER_READ)
+        self._pacing.valuations.charge(size // POSITIONS_PER_TURN)
         super()._poll()
 
     async def _check_for_fees(self) -> None:
@@ -161,7 +172,7 @@ class WatchedAccount(WatchedState):
             await venue.wait_for_seq(seq)  # The events that changed the account are sent first.
         elif not (self._needs_valuation or is_for_newcomers):
             return None
-        found = describe.account(view, venue.names, seq)
+        found = describe.account(view, venue.names, seq, self._describe_positions(view))
         value = replace(found, seq="")
         if value != self._value:
             await venue.wait_for_seq(seq)
@@ -169,12 +180,24 @@ class WatchedAccount(WatchedState):
         self._holdings, self._needs_valuation = holdings, is_for_newcomers
         return value, AccountNow(self._channel, found)
 
+    def _describe_positions(self, view: AccountView) -> list[Position]:
+        """Most positions of a large account are the same as in its previous message."""
+        names = self._venue.names
+        known = self._positions if names is self._described_with else {}
+        self._described_with = names
+        self._positions = {
+            values: known.get(values) or describe.position(one, names)
+            for values, one in zip(map(astuple, view.positions), view.positions, strict=True)
+        }
+        return list(self._positions.values())
 
-def _without_valuation(view: AccountView) -> AccountView:
-    return replace(
+
+def _without_valuation(view: AccountView) -> object:
+    rest = replace(
         view,
         applied_index=0,
         event_seq=0,
-        positions=[replace(one, unrealised=0) for one in view.positions],
+        positions=[],
         day_limits=replace(view.day_limits, day_loss=0),
     )
+    return rest, tuple(map(_WITHOUT_PROFIT, view.positions))

@@ -1,6 +1,7 @@
 """Streams in a crowd, in virtual time: what waits for a turn, and which orders of messages hold."""
 
 import asyncio
+import json
 import random
 from contextlib import closing
 from functools import partial
@@ -9,11 +10,14 @@ from types import SimpleNamespace
 
 import numpy as np
 import pytest
+from msgspec.structs import replace
 from websockets.frames import Frame, Opcode
 
 from oms.bounds import SEND_BUFFER_BYTES_MAX
+from oms.config import AccountConfig, InstrumentConfig, VenueConfig
 from oms.gateways.api import watched_state
 from oms.gateways.api.channels import Channel
+from oms.gateways.api.names import Names
 from oms.gateways.api.outbox import Broadcast, End, Outbox
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream_messages import Subscribed, Unsubscribed
@@ -21,6 +25,7 @@ from oms.gateways.api.subscriptions import MarketSubscription
 from oms.gateways.api.turns import Pacing, Turns
 from oms.gateways.api.watched_state import WatchedState
 from oms.gateways.http.websocket import frames
+from oms.lab.venue import open_venue
 from oms.messages.event_dtype import EVENT_DTYPE
 from oms.messages.event_records import unpack_event
 from tests.readers.bot_gateway import SkippingLoop
@@ -255,6 +260,7 @@ def test_joining_subscribers_and_outages_cause_no_repeated_or_lost_state(run):
 def test_a_deposit_is_sent_although_it_was_read_for_a_subscriber_that_has_left(run, monkeypatch):
     monkeypatch.setattr(watched_state, "_without_valuation", lambda cash: cash)
     monkeypatch.setattr(watched_state.describe, "account", lambda cash, *_: Subscribed(cash, ""))
+    monkeypatch.setattr(watched_state.WatchedAccount, "_describe_positions", lambda *_: [])
 
     async def scenario():
         cash, staying, leaving, pacing = "before", [], [], Pacing()
@@ -288,3 +294,41 @@ def test_a_batch_has_the_frames_of_the_library(opcode):
     payloads = [b"x" * size for size in (0, 125, 126, 65_535, 65_536)]
     expected = b"".join(Frame(opcode, one).serialize(mask=False) for one in payloads)
     assert frames(tuple(payloads), is_binary=opcode is Opcode.BINARY) == expected
+
+
+def test_large_accounts_share_a_budget_of_valued_positions(run, monkeypatch):
+    instruments = [InstrumentConfig(f"S{number}", "10.00") for number in range(150)]
+    config = VenueConfig(instruments, ["P"], [AccountConfig("A", "P", all_shares=10)], [])
+    engine = open_venue(config).engine
+    view, reads, described, sent = engine.account(1), [], [], []
+    describe = watched_state.describe.position
+    monkeypatch.setattr(
+        watched_state.describe, "position", lambda *one: described.append(one) or describe(*one)
+    )
+
+    async def read(_account_id):
+        """The first instrument's price changes all the time."""
+        reads.append(replace(view.positions[0], unrealised=10_000 * (len(reads) + 1)))
+        return replace(view, positions=[reads[-1], *view.positions[1:]]), 0
+
+    async def scenario():
+        venue = SimpleNamespace(
+            recent_directory=SimpleNamespace(commands=[(-1, 0)]),
+            questions=SimpleNamespace(account=read),
+            wait_for_seq=asyncio.sleep,
+            names=Names(engine.directory(), "H1"),
+        )
+        pacing = Pacing()
+        accounts = [watched_state.WatchedAccount(venue, pacing, "account:A", 1) for _ in range(40)]
+        for account in accounts:
+            account.join(sent.append)
+        await asyncio.sleep(10)
+        for account in accounts:
+            account.leave(sent.append)
+        await asyncio.sleep(0)
+
+    run(scenario())
+    assert 3 * 40 < len(reads) < 40 + 10 * 5_000 / 150
+    assert len(described) == 40 * 149 + len(reads)
+    positions = json.loads(sent[-1])["account"]["positions"]
+    assert (len(positions), float(positions[0]["unrealised"])) == (150, len(sent))
