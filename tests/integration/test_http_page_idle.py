@@ -33,7 +33,10 @@ PASS_TIME = """
     return (async () => {
         for (let second = 0; second < 12; second++) {
             skippedMs += 1000;
-            for (const [run, ms] of periodic) if (ms <= 1000) await run();
+            // No heartbeat arrives in skipped time, so the check for silence is left out.
+            for (const [run, ms] of periodic) {
+                if (ms <= 1000 && run.name !== "checkSilence") await run();
+            }
         }
         await fetch("/readyz");
     })();
@@ -47,7 +50,7 @@ class Traffic:
         self.heads, self.messages, self.connections = [], [], set()
 
     def targets(self):
-        found = (re.sub(r"\?min_seq=\d+", "", head.split()[1].decode()) for head in self.heads)
+        found = (re.sub(r"[?&]min_seq=\d+", "", head.split()[1].decode()) for head in self.heads)
         return [one for one in found if one.startswith("/v1/") and one != "/v1/stream"]
 
     def shown(self):
