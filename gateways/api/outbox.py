@@ -254,7 +254,7 @@ class Outbox(abc.ABC):
         try:
             if len(texts) > BATCH_MAX or self.over.is_set() or not self.write_now(texts):
                 return False
-        except Exception:  # noqa: BLE001 - The task tries again, where an error ends only its stream.
+        except Exception:  # noqa: BLE001 - The task retries, and then only its stream ends.
             return False
         self._public.clear()
         self._has_turn = False
