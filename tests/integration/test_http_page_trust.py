@@ -210,6 +210,10 @@ def a_wide_spread_is_folded(console):
 def an_unknown_outcome_is_reported_and_settled(console):
     def settles_as(text):
         console.page.wait(lambda: console.pass_seconds(1) or text in console.text("#said"))
+        # The next request's deadline must follow the time that has been skipped.
+        now = console.get("/v1/clock")["time"]
+        script = "return import('/web/state.js').then(({state}) => state.cluster.time)"
+        console.page.wait(lambda: console.page.run(script) >= now)
 
     for price in ("98.00", "98.10", "98.20"):
         console.order("BUY", 10, price)
