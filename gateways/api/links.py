@@ -7,14 +7,17 @@ account for which it has no permission.
 
 from functools import partial
 
+from msgspec.structs import replace
+
+from oms.gateways.api import access, describe, translate
 from oms.gateways.api import contract as c
-from oms.gateways.api import describe, translate
+from oms.gateways.api.access import has_right
 from oms.gateways.api.link_members import LinkRequest
 from oms.gateways.api.names import Asker
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.requests import Outcome
-from oms.gateways.api.venue import Venue, has_right
+from oms.gateways.api.venue import Venue
 from oms.messages.commands import NewOrder
 from oms.messages.enums import OrdStatus
 from oms.messages.links import link_bits
@@ -46,6 +49,14 @@ async def find(venue: Venue, asker: Asker, link_id: int) -> c.Link:
     return await _describe(venue, await _states_with(venue, asker, link_id, reads=True), link_id)
 
 
+async def find_own(venue: Venue, asker: Asker, link_id: int) -> c.Link:
+    """A link that the user has entered, even without the permission to read. Raises: Refusal."""
+    async for states in venue.search(asker, link_id, reads=False):
+        if _may_see(venue, asker, states, link_id):
+            return await _describe(venue, states, link_id)
+    raise _not_found(link_id)
+
+
 async def cancel(
     venue: Venue, asker: Asker, link_id: int, within_ms: int, cancel_id: str
 ) -> c.Link:
@@ -62,18 +73,32 @@ async def cancel(
             within_ms=within_ms,
         )
         if not outcome.reason:
-            return await _describe(venue, states, link_id)
+            return await _describe_canceled(venue, asker, states, link_id)
         cancel_id = ""  # The log takes an ID only once.
         if not order.is_over:  # Otherwise it has just ended, and the other leg may still be open.
             raise await venue.refused(asker, outcome, order=order)
-    link = await _describe(venue, states, link_id)
+    link = await _describe_canceled(venue, asker, states, link_id)
     causes = [one for one in states.of_link(link_id) if one.reason != CancelReason.LINKED.name]
     last = max(causes, key=lambda one: one.event_seq, default=None)
     if last is not None and last.status != OrdStatus.CANCELED:
         shown = describe.order(last, venue.names)
         text = f"the link has already ended, because order {shown.order_id} is {shown.ord_status}"
-        raise Refusal("ORDER_NOT_CANCELABLE", text, order=shown)
+        raise Refusal("ORDER_NOT_CANCELABLE", text, order=venue.visible(asker, last))
     return link
+
+
+async def _describe_canceled(
+    venue: Venue, asker: Asker, states: OrderStates, link_id: int
+) -> c.Link:
+    link = await _describe(venue, states, link_id)
+    if _may_see(venue, asker, states, link_id):
+        return link
+    entry = None if link.entry is None else access.receipt(link.entry)
+    return replace(link, entry=entry, legs=[access.receipt(leg) for leg in link.legs])
+
+
+def _may_see(venue: Venue, asker: Asker, states: OrderStates, link_id: int) -> bool:
+    return any(access.may_see(venue.names, asker, one) for one in states.of_link(link_id))
 
 
 def _entered_the_day_before(
@@ -130,8 +155,8 @@ async def _find_states(
     venue: Venue, asker: Asker, link_id: int, *, reads: bool
 ) -> OrderStates | None:
     async for states in venue.search(asker, link_id, reads=reads):
-        if states.of_link(link_id):
-            venue.check_target(asker, states, reads=reads)
+        orders = states.of_link(link_id)
+        if orders and access.may_find(venue.names, asker, orders, reads=reads):
             return states
     for row in await venue.past_days.recall([link_id]) if reads else ():
         if row.order.link_id == link_id and has_right(asker, row.order.account_id, reads=True):

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.links import find_own
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects.table import DialectRequest
 
@@ -57,8 +58,13 @@ def blaming(refusal: Refusal, parameter: str, detail: str) -> Refusal:
 
 
 async def find(request: DialectRequest, link_id: str) -> c.Link:
-    """Look up a link by its ID. Raises: Refusal."""
-    return await request.perform(c.Link, "GET /v1/links/{link_id}", {"link_id": link_id})
+    """A link of a readable account, or one of the login's own links. Raises: Refusal."""
+    try:
+        return await request.perform(c.Link, "GET /v1/links/{link_id}", {"link_id": link_id})
+    except Refusal as refusal:
+        if refusal.code != "NOT_FOUND":
+            raise
+    return await find_own(request.call.venue, request.call.asker, int(link_id))
 
 
 async def links_of(request: DialectRequest, orders: Iterable[c.Order]) -> Links:

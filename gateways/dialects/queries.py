@@ -10,6 +10,7 @@ from uuid import uuid4
 
 import msgspec
 
+from oms.gateways.api import access, describe
 from oms.gateways.api import contract as c
 from oms.gateways.api.channels import AccountContent
 from oms.gateways.api.field_errors import wrong
@@ -52,6 +53,43 @@ def own_account(request: DialectRequest) -> str:
     return names.accounts[names.own_account(request.call.asker)]
 
 
+def may_read(request: DialectRequest) -> bool:
+    """Whether the login may read its account. Raises: Refusal."""
+    asker = request.call.asker
+    return access.has_right(asker, request.call.venue.names.own_account(asker), reads=True)
+
+
+async def find_order(request: DialectRequest, order_id: int) -> c.Order:
+    """An order of a readable account, or one of the login's own orders. Raises: Refusal."""
+    venue, asker = request.call.venue, request.call.asker
+    try:
+        return await request.perform(c.Order, "GET /v1/orders/{order_id}", {"order_id": order_id})
+    except Refusal as refusal:
+        if refusal.code == "NOT_FOUND":
+            async for states in venue.search(asker, order_id, reads=False):
+                state = states.by_id.get(order_id)
+                if state is not None and access.may_see(venue.names, asker, state):
+                    return (await venue.describe_orders(states, [state]))[0]
+        raise
+
+
+async def visible_orders(request: DialectRequest, *, is_open: bool) -> list[c.Order]:
+    """The open or ended orders that the login may see, the newest first. Raises: Refusal.
+
+    Unlike `pages`, this does not require the permission to read the account.
+    """
+    venue, asker = request.call.venue, request.call.asker
+    states = await venue.orders_of(asker, venue.names.own_account(asker))
+    after_ns = -1 if is_open else venue.reset_ns()
+    return [
+        describe.order(one, venue.names)
+        for one in states.table.behind(0, is_newest_first=True, only_open=is_open)
+        if one.is_over != is_open
+        and one.created_ns > after_ns
+        and access.may_see(venue.names, asker, one)
+    ]
+
+
 async def held(request: DialectRequest) -> c.Account:
     """Cash and positions of the login's account. Raises: Refusal."""
     return await request.perform(
@@ -62,6 +100,13 @@ async def held(request: DialectRequest) -> c.Account:
 async def account_content(request: DialectRequest, account: str) -> AccountContent:
     """What the gateway keeps of an account's events. Raises: Refusal."""
     channel = await request.call.venue.account_channel(request.call.asker, account)
+    assert isinstance(channel.content, AccountContent)
+    return channel.content
+
+
+async def content_for(request: DialectRequest, order: c.Order) -> AccountContent:
+    """The kept events of an order's account, for describing only that order. Raises: Refusal."""
+    channel = await request.call.venue.channel_of(request.call.asker, order)
     assert isinstance(channel.content, AccountContent)
     return channel.content
 

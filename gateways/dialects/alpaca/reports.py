@@ -50,7 +50,7 @@ class Revision(NamedTuple):
 
 async def replacements_of(request: DialectRequest, order: c.Order) -> list[Replacement]:
     """The replaces that gave an order another note, the oldest first. Raises: Refusal."""
-    content = await queries.account_content(request, order.account)
+    content = await queries.content_for(request, order)
     return content.history.replacements(int(order.order_id))
 
 
@@ -68,7 +68,7 @@ async def current_revision(request: DialectRequest, order: c.Order) -> Revision:
 
 async def _last_replace_ns(request: DialectRequest, order: c.Order) -> int:
     """The time of a replace whose event is too old to be kept, or 0 if it is unknown."""
-    content, order_id = await queries.account_content(request, order.account), int(order.order_id)
+    content, order_id = await queries.content_for(request, order), int(order.order_id)
     if state := content.states.by_id.get(order_id):
         return state.entered_ns
     stored = await request.call.venue.past_days.recall([order_id])

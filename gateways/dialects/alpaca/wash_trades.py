@@ -21,9 +21,8 @@ _WITH_LIMIT: Final = ("LIMIT", "STOP_LIMIT")
 async def check(request: DialectRequest, body: JsonObject) -> None:
     """Check a simple order that is in the words of the REST API. Raises: Refusal."""
     new = convert(body, c.OrderEntry)
-    of_symbol = request._replace(parameters={"symbol": new.symbol})
-    for order in await queries.open_orders(of_symbol):
-        if _could_trade(new, order):
+    for order in reversed(await queries.visible_orders(request, is_open=True)):
+        if order.symbol == new.symbol and _could_trade(new, order):
             detail = f"order {order.order_id} is open on the other side"
             raise ServiceRefusal(
                 "OPERATION_REJECTED", detail, number=_FORBIDDEN, text=_MESSAGE, status=403

@@ -10,6 +10,7 @@ from typing import Final, TypeVar
 
 import msgspec
 
+from oms.gateways.api import access
 from oms.gateways.api import contract as c
 from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects import linked, queries
@@ -38,7 +39,7 @@ async def find(request: DialectRequest, name: str) -> c.Order:
     order_ids += [one.order_id for one in known if names.shown(one.client_order_id) == name]
     if not order_ids:
         raise Refusal("NOT_FOUND", f"no accepted order has the client order ID {name}")
-    return await request.perform(c.Order, "GET /v1/orders/{order_id}", {"order_id": max(order_ids)})
+    return await queries.find_order(request, max(order_ids))
 
 
 async def submit(
@@ -97,7 +98,8 @@ async def _last_users(request: DialectRequest, name: str) -> list[OrderState]:
     """The last order that got this ID without a suffix, and the last one with a suffix."""
     venue, asker = request.call.venue, request.call.asker
     states = await venue.orders_of(asker, venue.names.own_account(asker))
-    found = states.named(venue.names.sharing(asker), name), next(states.with_suffix(name), None)
+    tagged = (one for one in states.with_suffix(name) if access.may_see(venue.names, asker, one))
+    found = states.named(venue.names.sharing(asker), name), next(tagged, None)
     return [one for one in found if one is not None]
 
 

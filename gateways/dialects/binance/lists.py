@@ -8,6 +8,7 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
+from oms.gateways.api.links import find_own
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.binance import client_ids, names, paging, reports, self_trade
@@ -158,7 +159,7 @@ async def _enter(
 async def _check_list_name(request: DialectRequest, list_name: str) -> None:
     """Reject an invalid ID, or one that another open list has. Raises: Refusal."""
     names.check(_LIST_NAME, list_name)
-    async for link in _lists(request, open=True):
+    async for link in _visible_lists(request, is_open=True):
         if names.list_name(linked.orders_of(link)) == list_name:
             text = f"the open order list {link.link_id} has the same {_LIST_NAME}"
             raise Refusal("CLIENT_ORDER_ID_USED", text)
@@ -179,6 +180,17 @@ async def _lists(request: DialectRequest, **query: object) -> AsyncIterator[c.Li
                 yield await linked.find(request, one.link_id)
 
 
+async def _visible_lists(request: DialectRequest, *, is_open: bool) -> AsyncIterator[c.Link]:
+    """The account's lists, or the login's own if it may not read the account. Raises: Refusal."""
+    if queries.may_read(request):
+        async for link in _lists(request, open=is_open):
+            yield link
+        return
+    orders = await queries.visible_orders(request, is_open=is_open)
+    for link_id in dict.fromkeys(one.link_id for one in orders if one.link_id):
+        yield await find_own(request.call.venue, request.call.asker, int(link_id))
+
+
 async def _list_asked_for(request: DialectRequest, parameter: str) -> c.Link:
     """The list with the request's `orderListId`, or the ID in `parameter`. Raises: Refusal."""
     name = request.parameters.get(parameter)
@@ -197,7 +209,7 @@ async def _named_list(request: DialectRequest, name: str) -> c.Link:
     """The open list with that ID, or else the newest one. Raises: Refusal."""
     await queries.catch_up(request)
     for is_open in (True, False):
-        async for link in _lists(request, open=is_open):
+        async for link in _visible_lists(request, is_open=is_open):
             if names.list_name(linked.orders_of(link)) == name:
                 return link
     raise Refusal("NOT_FOUND", f"no accepted order list has the ID {name}")

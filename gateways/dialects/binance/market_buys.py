@@ -13,8 +13,9 @@ from typing import Final, NamedTuple
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import markets, ticks, translate
+from oms.gateways.api.access import has_right
 from oms.gateways.api.calls import JsonObject, convert
-from oms.gateways.api.venue import Venue, has_right
+from oms.gateways.api.venue import Venue
 from oms.gateways.dialects import fees, queries
 from oms.gateways.dialects.binance import filters, notes
 from oms.gateways.dialects.binance.order_terms import BOOK_LEVELS

@@ -95,8 +95,7 @@ async def _find(request: DialectRequest, id_parameter: str, name_parameter: str)
     """The order with the order ID, the client order ID, or both. Raises: Refusal."""
     parameters, name = request.parameters, request.parameters.get(name_parameter)
     if parameters.get(id_parameter):
-        path = {"order_id": number(parameters, id_parameter)}
-        order = await request.perform(c.Order, f"GET {BY_ID}", path)
+        order = await queries.find_order(request, number(parameters, id_parameter))
     elif name:
         order = await client_ids.find(request, name)
     else:

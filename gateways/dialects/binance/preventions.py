@@ -2,6 +2,7 @@
 
 from decimal import Decimal
 
+from oms.gateways.api import access
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.prevented_matches import maker_of
@@ -12,7 +13,7 @@ from oms.gateways.dialects.table import DialectRequest
 
 async def response_fields(request: DialectRequest, order: c.Order) -> JsonObject:
     """The field `preventedMatches` of a new order, if it had any. Raises: Refusal."""
-    content = await queries.account_content(request, order.account)
+    content = await queries.content_for(request, order)
     state = content.states.by_id.get(int(order.order_id))
     if state is None:
         return {}
@@ -25,10 +26,16 @@ async def response_fields(request: DialectRequest, order: c.Order) -> JsonObject
             "preventedMatchId": match.seq,
             "price": write_units(match.price, price_scale),
         }
-        if maker_id := maker_of(match, content.states):
+        maker_id = maker_of(match, content.states)
+        maker = content.states.by_id.get(maker_id) if maker_id else None
+        shows_maker = queries.may_read(request) or (
+            maker is not None
+            and access.may_see(request.call.venue.names, request.call.asker, maker)
+        )
+        if maker_id and shows_maker:
             row["makerOrderId"] = maker_id
         for role, qty in (("taker", match.taker_qty), ("maker", match.maker_qty)):
-            if qty:
+            if qty and (shows_maker or role == "taker"):
                 row[f"{role}PreventedQuantity"] = write_units(qty, quantity_scale)
         rows.append(row)
     return {"preventedMatches": rows} if rows else {}

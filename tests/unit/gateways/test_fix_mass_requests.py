@@ -4,7 +4,10 @@ import msgspec
 import pytest
 
 from oms.gateways.fix.pieces import Piece
+from oms.messages.admin_commands import Grant
+from oms.messages.enums import Entitlement
 from tests.unit.gateways.fix_line import FIX, FixLine
+from tests.unit.gateways.readers import A2, as_owner
 from tests.unit.gateways.served_venue import ServedVenue, play
 from tests.unit.gateways.test_fix_orders import answer, check, logged_on
 
@@ -119,6 +122,21 @@ def test_what_follows_a_mass_cancel_waits_for_its_answer_and_is_there_again() ->
 def ask(line: FixLine, name: bytes, *fields: tuple[bytes, bytes]) -> None:
     """About all live orders, unless `fields` have another value."""
     line.send(b"AF", *{b"584": name, b"585": b"7", **dict(fields)}.items())
+
+
+@pytest.mark.parametrize("right", [Entitlement.ENTER, Entitlement.CANCEL])
+def test_mass_status_requires_the_permission_to_read(right: Entitlement) -> None:
+    async def scenario(served: ServedVenue) -> None:
+        other, line = await logged_on(served), await logged_on(served, "u2")
+        await enter(served, other, {"_1": "A2"})
+        as_owner(served.venue, (Grant, 3, A2, right))
+        for account in ([(b"1", b"A2")], []):
+            ask(line, b"all", *account)
+            response = await answer(served, line)
+            assert b"NOT_ENTITLED" in response[b"58"]
+        assert "order-1" not in str(line.messages)
+
+    play(scenario, FIX)
 
 
 def test_how_all_orders_of_an_account_stand() -> None:
