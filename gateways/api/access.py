@@ -52,7 +52,7 @@ def may_see(names: Names, asker: Asker, order: OrderState) -> bool:
 def may_find(names: Names, asker: Asker, orders: Sequence[OrderState], *, reads: bool) -> bool:
     """Whether an order, or the orders of a link, exist for a query or (`reads` False) a change.
 
-    Raises: Refusal, if they exist for the user, who cannot change them.
+    Raises: Refusal, if the user may know of the orders but cannot change them.
     """
     account_id = orders[0].account_id
     if reads:
