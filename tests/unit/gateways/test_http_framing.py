@@ -56,6 +56,9 @@ class Line(asyncio.Transport):
     def write(self, data):
         self.written += data
 
+    def get_write_buffer_size(self):
+        return 0
+
     def is_closing(self):
         return self.is_closed
 
@@ -89,6 +92,19 @@ class Line(asyncio.Transport):
         """Return each final response, without the headers that change with time."""
         text = re.sub(rb"(date|ratelimit|quorate-seq): .*\n", b"", self.written)
         return re.split(rb"HTTP/1\.1 (?=\d{3} )", text.replace(CONTINUE, b""))[1:]
+
+
+class FullLine(Line):
+    """Its client is behind. As with a real transport, closing waits for the unsent output."""
+
+    unsent_bytes = 1_000
+
+    def get_write_buffer_size(self):
+        return self.unsent_bytes
+
+    def close(self):
+        if not self.unsent_bytes:
+            self.abort()
 
 
 class Case(NamedTuple):
@@ -266,6 +282,28 @@ def test_idle_time_counts_from_the_latest_response():
                 assert not line.is_closed
             line.wait(1)
             assert line.is_closed
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("state", ["idle", "closing", "blocked"])
+def test_a_client_may_read_slowly_but_is_disconnected_when_it_stops(state):
+    async def scenario(api):
+        await api.log_in()
+        for start in (b"GET /web/icon.svg", b"GET /nowhere"):
+            line = FullLine(api)
+            if state == "blocked":
+                line.served.pause_writing()
+            text = head(api, b"Connection: close\r\n" * (state == "closing"), start)
+            await line.send(text, settles=state != "blocked")
+            for _ in range(5):
+                await asyncio.sleep(0)
+                line.unsent_bytes -= 1
+                line.wait(IDLE_S)
+                assert not line.is_closed
+            line.wait(IDLE_S)
+            assert line.is_closed
+            await line.settle()
 
     play(scenario)
 
