@@ -174,6 +174,10 @@ async def _cancel_order(request: DialectRequest) -> object:
 
 async def _cancel_open_orders(request: DialectRequest) -> object:
     """Answer with each canceled order and list. Those that were filled meanwhile are left out."""
+    if not queries.may_read(request):
+        body = {"account": queries.own_account(request), "symbol": request.parameters["symbol"]}
+        await request.perform(c.Canceled, "POST /v1/orders/cancel", body=body)
+        return []
     before = await queries.open_orders(request)
     if not before:
         raise Refusal("ORDER_NOT_CANCELABLE", "there are no open orders")

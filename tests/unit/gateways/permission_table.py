@@ -41,10 +41,6 @@ def enters_and_reads(rights):
     return enters(rights) and reads(rights)
 
 
-def cancels_and_reads(rights):
-    return cancels(rights) and reads(rights)
-
-
 def cancels_other(rights):
     return cancels(rights) or enters_and_reads(rights)
 
@@ -159,7 +155,7 @@ BINANCE = {
     "POST /api/v3/order/test": (enters, LIMIT),
     "GET /api/v3/order": (reads, _fields("orderId=$order")),
     "DELETE /api/v3/order": (bot_cancels_other, _fields("orderId=$order")),
-    "DELETE /api/v3/openOrders": (cancels_and_reads, OAK),
+    "DELETE /api/v3/openOrders": (cancels, OAK),
     "POST /api/v3/order/cancelReplace": (
         enters_and_reads,
         LIMIT | _fields("cancelReplaceMode=STOP_ON_FAILURE cancelOrderId=$order"),
@@ -201,7 +197,7 @@ ALPACA_PATH_VALUES = _fields("asset=OAK position=OAK order_id=$uuid activity_typ
 _LATEST = "trades bars/latest trades/latest quotes/latest"
 ALPACA = {
     "POST /v2/orders": (enters, ALPACA_ORDER),
-    "DELETE /v2/orders": (cancels_and_reads, {}),
+    "DELETE /v2/orders": (cancels, {}),
     "GET /v2/orders:by_client_order_id": (sees_own, _OWN),
     "PATCH /v2/orders/{order_id}": (enters_and_reads, {"qty": "1"}),
     "DELETE /v2/orders/{order_id}": (bot_cancels_other, {}),

@@ -352,3 +352,19 @@ def test_changes_and_cancels_do_not_serve_as_queries(right, statuses):
         assert not any(one.body.get("order") for one in answers)
 
     play(scenario)
+
+
+def test_a_key_that_may_only_cancel_cancels_all_orders_without_seeing_them():
+    async def scenario(api):
+        shared = SharedAccount(api)
+        await api.log_in()
+        await shared.grant({"CANCEL"})
+        for send, target, fields in (
+            (send_binance, "DELETE /api/v3/openOrders", table.OAK),
+            (send_alpaca, "DELETE /v2/orders", {}),
+        ):
+            path = f"/v1/orders/{await shared.other_order()}"
+            assert await send(api, target, fields) == (True, [])
+            assert (await api.call("GET", path)).body["ord_status"] == "CANCELED"
+
+    play(scenario)
