@@ -66,6 +66,7 @@ def see_it_die(folder, link):
             "return performance.getEntriesByType('resource').map((one) => new URL(one.name).host)"
         )
         assert {*asked} <= {link.split("/")[2]}, "a page of ours asks nobody else"
-        refused = "/v1/orders - Failed to load resource: the server responded with a status of 503"
-        assert [one for one in page.messages() if refused not in one] == []  # see `is_entered`
+        # An order that finds no leader is rejected, and the page then looks it up.
+        expected = r"/v1/orders(\?.* status of 503|/by-client-order-id.* status of (404|503))"
+        assert [one for one in page.messages() if not re.search(expected, one)] == []
     return sentence

@@ -3,7 +3,7 @@
 import {call, isUnknown} from "./api.js";
 import {isConfirmed} from "./confirmation.js";
 import {consequenceOf} from "./consequences.js";
-import {callWithDeadline, hasPassed} from "./deadlines.js";
+import {callWithDeadline, hasPassed, isTurnedAway} from "./deadlines.js";
 import {checkScope, withKnownNames, withUsers} from "./form_names.js";
 import {InvalidField, readForm} from "./form_values.js";
 import {$, make, put} from "./rows.js";
@@ -143,7 +143,7 @@ async function send(name, values) {
     report("buy", result.message, ...result.notes.map(withFormNames), ...own.map(([field, value]) => `${labelOf(field)}: ${value}`));
     if ($("operation").value === name) showForm(name);
   } catch (error) {
-    if (isUnknown(error)) {
+    if (isUnknown(error) || isTurnedAway(error)) {
       const deadlines = isOnlyCopy ? [error.deadline] : [error.deadline, earlier.deadline];
       unsettled.set(request, {key, deadline: deadlines.sort().at(-1)}); // A missing deadline sorts last.
     } else if (isOnlyCopy && (error.applied !== undefined || error.status === 400)) unsettled.delete(request);

@@ -1,7 +1,7 @@
 // Sends the user's orders, changes and cancels, each exactly once, and reports their outcomes.
 // An outcome that is not known is shown as unknown until the venue has settled it.
 import {call, isUnknown, persist, readAll} from "./api.js";
-import {awaitDeadline, callWithDeadline, findOrder} from "./deadlines.js";
+import {awaitDeadline, callWithDeadline, findOrder, isTurnedAway} from "./deadlines.js";
 import {counted, grouped} from "./numbers.js";
 import {averagePrice, price} from "./prices.js";
 import {clock, make} from "./rows.js";
@@ -64,10 +64,11 @@ async function submit(what, request, {accept, resolve}) {
     result = accept(response, latency);
   } catch (error) {
     // A late request can be a browser's or a proxy's repeat of a request that was in time.
-    if (isUnknown(error) || (error.code === "TOO_LATE" && error.deadline)) {
+    if (isUnknown(error) || isTurnedAway(error) || (error.code === "TOO_LATE" && error.deadline)) {
       reportUnknown(outcome, what);
       const stillUnknown = ({message}) => ({message: [`The outcome is unknown: ${what}`, message, "warn"]});
       result = await resolve(error.deadline).catch(stillUnknown);
+      if (result.hadNoEffect && isTurnedAway(error)) result = rejection(error);
     } else result = rejection(error);
   }
   settle(outcome, result);
@@ -77,7 +78,7 @@ async function submit(what, request, {accept, resolve}) {
 const acceptOrder = (order, latency) =>
   ({order: storeOrder(order), note: `acknowledged in ${latency.toFixed(1)} ms`});
 
-const noEffect = (what) => ({message: ["The request had no effect", what, "warn"]});
+const noEffect = (what) => ({message: ["The request had no effect", what, "warn"], hadNoEffect: true});
 
 async function fetchOrder(orderId) {
   return storeOrder(await persist(() => call("GET", `/v1/orders/${orderId}`)));
