@@ -5,6 +5,7 @@ it is sent. A refusal names the order that caused it. A user learns nothing abou
 account for which it has no permission.
 """
 
+from collections.abc import Awaitable
 from functools import partial
 
 from msgspec.structs import replace
@@ -33,7 +34,7 @@ async def enter(venue: Venue, asker: Asker, request: LinkRequest) -> tuple[c.Lin
     if _entered_the_day_before(venue, asker, states, request, orders):
         await venue.is_known(asker, first_name)  # Afterwards, all earlier events are known here.
         if link_id := _entered_the_day_before(venue, asker, states, request, orders):
-            return await _describe(venue, states, link_id), True
+            return await _after_change(_describe(venue, states, link_id)), True
     problem = await _check_steps(venue, request, orders)
     if problem is not None and not await venue.is_known(asker, first_name):
         raise problem
@@ -41,7 +42,7 @@ async def enter(venue: Venue, asker: Asker, request: LinkRequest) -> tuple[c.Lin
     outcome = await venue.requests.submit_link(asker, command, request.within_ms)
     if outcome.reason:
         raise await _refused(venue, asker, request, outcome)
-    return await _describe(venue, states, outcome.order_id), outcome.is_repeat
+    return await _after_change(_describe(venue, states, outcome.order_id)), outcome.is_repeat
 
 
 async def find(venue: Venue, asker: Asker, link_id: int) -> c.Link:
@@ -90,11 +91,22 @@ async def cancel(
 async def _describe_canceled(
     venue: Venue, asker: Asker, states: OrderStates, link_id: int
 ) -> c.Link:
-    link = await _describe(venue, states, link_id)
+    link = await _after_change(_describe(venue, states, link_id))
     if _may_see(venue, asker, states, link_id):
         return link
     entry = None if link.entry is None else access.receipt(link.entry)
     return replace(link, entry=entry, legs=[access.receipt(leg) for leg in link.legs])
+
+
+async def _after_change(description: Awaitable[c.Link]) -> c.Link:
+    """A failed query must not tell the client that its request had no effect. Raises: Refusal."""
+    try:
+        return await description
+    except Refusal as refusal:
+        if refusal.code == "NOT_FOUND":
+            raise
+        text = f"the link's state could not be read ({refusal.detail}); repeat the request"
+        raise Refusal("OUTCOME_UNKNOWN", text) from None
 
 
 def _may_see(venue: Venue, asker: Asker, states: OrderStates, link_id: int) -> bool:

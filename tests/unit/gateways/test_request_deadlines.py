@@ -9,6 +9,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from oms.admin.instruments import UNSIGNED
 from oms.gateways.api.identity import signed_text
+from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_time
 from oms.gateways.http import server
 from oms.gateways.http.websocket import BatchingWebSocket
@@ -138,6 +139,25 @@ def test_an_absence_is_final_only_while_the_log_proves_it():
         api.pass_time(700 * S)
         forgotten = await look_up("a")
         assert (forgotten["is_final"], "certain_at" in forgotten) == (False, False)
+
+    play(scenario)
+
+
+def test_a_placed_link_that_cannot_be_described_is_not_reported_as_rejected(monkeypatch):
+    async def fail(*_):
+        raise Refusal("UNAVAILABLE", "no node responded in time")
+
+    async def scenario(api):
+        await api.log_in()
+        await api.call("POST", "/v1/orders", order("a"))
+        stop = {"symbol": "OAK", "side": "BUY", "order_qty": order("b")["order_qty"], "trail": "2"}
+        stop |= {"ord_type": "TRAILING_STOP", "client_order_id": "c", "account": "A1"}
+        link = {"legs": [order("b"), stop]}
+        with monkeypatch.context() as patch:  # Only a node knows the price of a trailing stop.
+            patch.setattr(gateway(api).questions, "ask", fail)
+            first = await api.call("POST", "/v1/links", link)
+        assert first.body.get("code") == "OUTCOME_UNKNOWN", first
+        assert (await api.call("POST", "/v1/links", link)).status == 200
 
     play(scenario)
 
