@@ -45,6 +45,13 @@ def test_who_reads_too_slowly_is_closed_and_goes_on_where_it_was():
         assert tick(session, times * TAKEN_WITHIN_NS) == []
 
 
+def test_a_silent_reader_is_disconnected_after_fifteen_seconds():
+    session, _ = reader({DATE: SimpleNamespace(next_place=1, is_over=False)}, 1)
+    for now_ms, is_closed in ((14_900, False), (15_100, True)):
+        actions = session.tick(now_ms * 1_000_000)
+        assert any(isinstance(one, Close) for one in actions) == is_closed
+
+
 def test_a_day_that_is_gone_is_not_said_to_be_over():
     days = {DATE: SimpleNamespace(next_place=11, is_over=False)}
     session, _ = reader(days, 1)
