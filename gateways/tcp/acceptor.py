@@ -75,6 +75,12 @@ class Acceptor:
             raise OSError(f"this host does not support the address family of {host}")
         return int(self._sockets[0].getsockname()[1])
 
+    def limit_unacknowledged(self, within_ms: int) -> None:
+        """Have Linux end each later connection whose output stays unacknowledged for this long."""
+        if hasattr(socket, "TCP_USER_TIMEOUT"):
+            for listening in self._sockets if self._plain is None else self._plain.sockets:
+                listening.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, within_ms)
+
     def close(self) -> None:
         """Stop listening and abort all handshakes. Established connections stay open."""
         if self._plain is not None:

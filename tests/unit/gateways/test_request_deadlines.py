@@ -3,6 +3,7 @@
 import asyncio
 import base64
 import json
+import sys
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -236,5 +237,26 @@ def test_a_silent_websocket_is_ended_although_data_is_pending(monkeypatch):
         client.transport.pause_reading()
         await asyncio.wait_for(is_lost.wait(), 20)
         client.transport.abort()
+
+    play(scenario)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux has TCP_USER_TIMEOUT")
+def test_a_connection_without_pings_is_ended_when_its_output_is_not_acknowledged(monkeypatch):
+    monkeypatch.setattr(server, "UNACKNOWLEDGED_MS", 500)
+
+    async def scenario(api):
+        connections = api.server._state.connections
+        earlier = set(connections)
+        reader, writer = await asyncio.open_connection("127.0.0.1", api.server.port)
+        writer.write(b"GET /readyz HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")
+        await reader.readline()
+        writer.transport.pause_reading()
+        (connection,) = connections - earlier
+        lost, lose = asyncio.get_running_loop().create_future(), connection.connection_lost
+        connection.connection_lost = lambda error: (lose(error), lost.set_result(error))
+        connection.transport.write(bytes(8_000_000))
+        assert isinstance(await asyncio.wait_for(lost, 30), TimeoutError)
+        writer.transport.abort()
 
     play(scenario)
