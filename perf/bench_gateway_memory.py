@@ -222,10 +222,7 @@ def measure(build: Path, data: Path, *, accounts: int, orders: int, reconnection
         for half in (1, 2):
             with meter.stage(f"{reconnections // 2 * half} reconnections", reconnections // 2):
                 run_all(traders, Trader.reconnect, reconnections // 2)
-        for day in (
-            1,
-            2,
-        ):  # The first change expires orders, and the second one drops them.
+        for day in (1, 2):  # The first change expires orders, and the second one drops them.
             date = datetime.now(UTC) + timedelta(days=1 + day)
             with meter.stage(f"change of day {day}"):
                 run_oms(build, data, "admin", "day", "end")

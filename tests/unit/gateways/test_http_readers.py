@@ -121,9 +121,7 @@ def test_an_auditor_sees_an_old_order_which_its_owner_can_still_change() -> None
     play(scenario)
 
 
-def test_a_role_can_list_more_accounts_than_a_search_loads(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_a_role_can_list_more_accounts_than_a_search_loads(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(venue, "SEARCHED_ACCOUNTS_MAX", 2)
 
     async def scenario(api: ServedApi) -> None:
