@@ -1,6 +1,6 @@
 // The dialog in which users change their own password. This tab stays logged in with a new token.
 import {isUnknown} from "./api.js";
-import {callWithDeadline} from "./deadlines.js";
+import {callWithDeadline, isTurnedAway} from "./deadlines.js";
 import {$, put} from "./rows.js";
 import {replaceToken} from "./session.js";
 import {state} from "./state.js";
@@ -35,7 +35,8 @@ async function changePassword() {
     $("closePassword").focus();
   } catch (error) {
     const input = {WRONG_PASSWORD: $("currentPassword"), MALFORMED: $("newPassword")}[error.code];
-    if (isUnknown(error)) put($("passwordOutcome"), UNKNOWN, "warn");
+    // A change revokes the token, so the browser's repeat of a successful change gets status 401.
+    if (isUnknown(error) || (isTurnedAway(error) && error.status !== 429)) put($("passwordOutcome"), UNKNOWN, "warn");
     else reject(asSentence(error.message), input);
   }
   if (!dialog.open) dialog.showModal(); // Closing the dialog does not stop the request, so show its outcome.
