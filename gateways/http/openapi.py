@@ -15,6 +15,7 @@ from oms.gateways.api.calls import Route
 from oms.gateways.api.contract import Link, LinkedOrder, Order, Problem
 from oms.gateways.api.problems import CODES, REFUSED
 from oms.gateways.http.openapi_types import Json, add_formats, query_schema
+from oms.messages.enums import Entitlement
 from oms.runtime.release import installed_version
 
 _REF: Final = "#/components/schemas/{name}"
@@ -138,6 +139,8 @@ def _operation(route: Route, schemas: dict[str, Json], texts: Descriptions) -> J
 def _access(route: Route) -> str:
     if route.roles:
         return f"Requires the role {' or '.join(f'`{role}`' for role in route.roles)}."
+    if route.needs is Entitlement.CANCEL and route.method == "DELETE":
+        return "Requires the `CANCEL` permission on the account, or `ENTER` for an own order."
     if route.needs is not None:
         return f"Requires the `{route.needs.name}` permission on the account."
     return "Requires no token." if route.is_open else "Requires authentication."
