@@ -115,7 +115,9 @@ class RestTrader:
 
     def finish(self):
         response = json.load(self._connection.getresponse())
-        assert response.get("code") in {None, "TOO_LATE", "UNAVAILABLE"}, response
+        assert response.get("code") in {None, "TOO_LATE", "UNAVAILABLE", "OUTCOME_UNKNOWN"}, (
+            response
+        )
 
     def close(self):
         self._connection.close()
