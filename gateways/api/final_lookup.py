@@ -19,13 +19,19 @@ SENT_WITHIN_S: Final = 300  # Across a change of day, a proof covers this time b
 
 async def find_or_rule_out(venue: Venue, asker: Asker, name: str, deadline_ns: int) -> c.Order:
     """Return the order with this client order ID. Raises: Refusal, with `is_final` if none has."""
-    has_passed = await venue.requests.has_log_passed(asker, deadline_ns)
+    deadline, has_passed = write_time(deadline_ns), False
     try:
+        has_passed = await venue.requests.has_log_passed(asker, deadline_ns)
         return await venue.order_by_name(asker, name)
     except Refusal as refusal:
+        if refusal.code == "OUTCOME_UNKNOWN":  # Its `certain_at` would be that of the query.
+            text = "the log did not answer the query in time"
+            raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
+        if refusal.is_stored and not has_passed:
+            text = f"{refusal.detail}; another copy can still be accepted until {deadline}"
+            raise Refusal("NOT_FOUND", text, certain_at=deadline, is_final=False) from None
         if refusal.code != "NOT_FOUND" or refusal.certain_at is None:
             raise
-    deadline = write_time(deadline_ns)
     if not has_passed:
         text = f"no accepted order has this client_order_id yet; query again after {deadline}"
         raise Refusal("NOT_FOUND", text, certain_at=deadline, is_final=False)

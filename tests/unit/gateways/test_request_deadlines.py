@@ -260,3 +260,31 @@ def test_a_connection_without_pings_is_ended_when_its_output_is_not_acknowledged
         writer.transport.abort()
 
     play(scenario)
+
+
+def test_the_rejection_of_one_copy_is_no_verdict_before_the_deadline():
+    async def scenario(api):
+        await api.log_in()
+        deadline = in_seconds(api, 12)
+        path, query = until("/v1/orders", deadline), until(NAMED + "a", deadline)
+        assert (await api.call("POST", path, order("a", symbol="NONE"))).status == 422
+        early = await api.call("GET", query)
+        assert (early.status, early.body["is_final"]) == (404, False)
+        assert "was rejected" in early.body["detail"]
+        api.pass_time(8 * S)
+        assert (await api.call("POST", path, order("a"))).status == 201
+        assert (await api.call("GET", query)).status == 200
+
+    play(scenario)
+
+
+def test_a_query_that_the_log_does_not_answer_names_no_time_of_certainty(monkeypatch):
+    monkeypatch.setattr("oms.gateways.api.requests.SURVEY_WITHIN_MS", 1)
+
+    async def scenario(api):
+        await api.log_in()
+        monkeypatch.setattr(api.venue, "step", lambda: None)
+        response = await api.call("GET", until(NAMED + "a", in_seconds(api, -1)))
+        assert (response.status, response.body.get("certain_at")) == (503, None)
+
+    play(scenario)
