@@ -136,7 +136,8 @@ export function latestTrades() {
 
 /** What the pager says about a list of this many closed orders or fills. */
 export function historyNote(count) {
-  if (state.account && !state.hasOrders) return "Loading…";
+  const mayRead = may("READ") || may("DROP_COPY") || (may("ENTER") && may("CANCEL"));
+  if (state.account && !state.hasOrders) return mayRead ? "Loading…" : "You may not list the orders of this account";
   return count >= HISTORY_MAX ? "Older rows are in the reports" : "";
 }
 
