@@ -34,7 +34,9 @@ class BatchingWebSocket(WebSocketsSansIOProtocol):
     def keepalive_timeout(self) -> None:
         """End a silent connection. uvicorn would wait for the client to read all pending data."""
         super().keepalive_timeout()
-        self.transport.abort()
+        # An injected stall holds back the ping, and defers the closing until the stall has ended.
+        if self.transport.is_closing() or self.transport.get_write_buffer_size():
+            self.transport.abort()
 
     def write_now(self, payloads: list[bytes], *, is_binary: bool = False) -> bool:
         """Write a batch. Return False if the client is behind or has disconnected."""

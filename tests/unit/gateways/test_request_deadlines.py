@@ -16,9 +16,11 @@ from oms.gateways.http import server
 from oms.gateways.http.websocket import BatchingWebSocket
 from oms.messages.admin_commands import SetCredential
 from oms.messages.enums import CredentialKind
+from oms.testvenue.faults.kinds import FaultRequest
 from tests.unit.gateways import binance_client
 from tests.unit.gateways.administered_api import PASSWORD, play_administered
 from tests.unit.gateways.served_api import order, play
+from tests.unit.gateways.test_binance_trading_methods import hooks_in
 
 S = 1_000_000_000
 NAMED = "/v1/orders/by-client-order-id?client_order_id="
@@ -239,6 +241,28 @@ def test_a_silent_websocket_is_ended_although_data_is_pending(monkeypatch):
         client.transport.abort()
 
     play(scenario)
+
+
+def test_an_injected_stall_outlasts_the_ping_that_it_holds_back(tmp_path):
+    async def scenario(api):
+        await api.log_in("U2", "P2")
+        client = await api.stream()
+        await client.send(json.dumps({"op": "subscribe", "channel": "cluster"}))
+        await client.recv()
+        hooks.use_directory(api.venue.engine.directory())
+        stall = FaultRequest("U2", "stall", of="stream", ms=600_000)
+        assert not hooks._injector.accept(stall, list(hooks._injector.connections)).why_not
+        connections = api.server._state.connections
+        (socket,) = (one for one in connections if isinstance(one, BatchingWebSocket))
+        socket.send_keepalive_ping()
+        socket.keepalive_timeout()
+        await api.call("GET", "/v1/clock")
+        is_connected = socket in connections
+        client.transport.abort()
+        assert is_connected
+
+    hooks = hooks_in(tmp_path)
+    play(scenario, hooks=hooks)
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux has TCP_USER_TIMEOUT")
