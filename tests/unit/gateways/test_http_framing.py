@@ -247,7 +247,7 @@ def test_a_request_has_ten_seconds_wherever_it_stops(before):
     async def scenario(api):
         await api.log_in()
         for text in (
-            b"\r\n" + head(api, b"Content-Length: 2\r\n") + b"{}",
+            b"\r\n" * (before == "nothing") + head(api, b"Content-Length: 2\r\n") + b"{}",
             head(api, EXPECT + b"Content-Length: 2\r\n", b"POST /nowhere") + b"{}",
             head(api, H2C + CHUNKED) + chunks(b"{", b"}", extension=b";a", trailers=b"X: 1\r\n"),
         ):
@@ -282,6 +282,23 @@ def test_idle_time_counts_from_the_latest_response():
                 assert not line.is_closed
             line.wait(1)
             assert line.is_closed
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("with_request", [b"", b"\r", b"\r\n"])
+def test_empty_lines_neither_shorten_nor_extend_the_idle_time(with_request):
+    async def scenario(api):
+        line = Line(api)
+        for count in (1, 2):
+            await line.send(INNER + with_request)
+            assert len(line.responses()) == count
+            for _ in range(IDLE_S - 1):
+                line.wait(1)
+                await line.send(b"\r\n")
+            assert not line.is_closed
+        line.wait(1)
+        assert line.is_closed
 
     play(scenario)
 
