@@ -4,6 +4,7 @@ The dialects read fee rates and kill switches through `Venue.recent_directory`. 
 used until the next administrative command, and for FRESH_MS at most.
 """
 
+import asyncio
 from collections import deque
 from collections.abc import Callable
 from typing import Final
@@ -33,6 +34,8 @@ class RecentDirectory:
         self._log_ns = log_ns
         self._parts: dict[int, tuple[Directory, int]] = {}  # by session ID, with their last events
         self._fresh_until_ns = 0
+        # By session ID and `min_seq`, these are set when the queries for `_parts` have ended.
+        self._queries: dict[tuple[int, int], asyncio.Event] = {}
         # The event numbers and times of the latest administrative commands.
         self.commands: deque[tuple[int, int]] = deque([(0, 0)], maxlen=_COMMANDS_MAX)
         reader.handlers[int(EventKind.ADMIN_APPLIED)] = self._note_change
@@ -48,13 +51,23 @@ class RecentDirectory:
         now_ns, min_seq = self._log_ns(), max(min_seq, self.commands[-1][0])
         if now_ns >= self._fresh_until_ns:
             self._parts, self._fresh_until_ns = {}, now_ns + FRESH_MS * NS_PER_MS
+            self._queries = {}
         parts = self._parts  # A response that arrives after they have expired is not kept.
+        if query := self._queries.get((session_id, min_seq)):
+            await query.wait()  # If that query fails or is canceled, this caller sends its own.
         if session_id not in parts or parts[session_id][1] < min_seq:
-            request = GetDirectory(wanted=RowSelection(session_ids=(session_id,)))
-            found, read_seq = await self._questions.ask(request, Directory, min_seq)
-            own = [one] if (one := session_in(found, session_id)) else []
-            part = replace(
-                found, instruments=[], participants=[], accounts=[], users=[], sessions=own
-            )
-            parts[session_id] = part, read_seq
+            queries, query = self._queries, asyncio.Event()
+            queries[session_id, min_seq] = query
+            try:
+                parts[session_id] = await self._ask(session_id, min_seq)
+            finally:
+                queries.pop((session_id, min_seq), None)
+                query.set()
         return parts[session_id][0]
+
+    async def _ask(self, session_id: int, min_seq: int) -> tuple[Directory, int]:
+        request = GetDirectory(wanted=RowSelection(session_ids=(session_id,)))
+        found, read_seq = await self._questions.ask(request, Directory, min_seq)
+        own = [one] if (one := session_in(found, session_id)) else []
+        part = replace(found, instruments=[], participants=[], accounts=[], users=[], sessions=own)
+        return part, read_seq
