@@ -27,6 +27,8 @@ class OrdersById(MutableMapping[int, OrderState]):
     def __init__(self) -> None:
         self.closed = KeyedLog(OrderState)
         self._open: PagedMap[OrderState] = PagedMap()
+        self._newest_seq = 0  # This is the latest event of any closed order.
+        self._sorted_from_seq = 0  # Orders that were closed after this event are last in `closed`.
 
     @overload
     def get(self, order_id: int, /) -> OrderState | None: ...
@@ -54,6 +56,7 @@ class OrdersById(MutableMapping[int, OrderState]):
         for position in self.closed.positions(order_id):
             if order.is_over:
                 self.closed[position] = order
+                self._note_seq(order)
                 return
             self.closed.remove(order_id, position)
         self._open.put(order_id, order)
@@ -75,6 +78,14 @@ class OrdersById(MutableMapping[int, OrderState]):
         """Move an order that has just ended out of memory."""
         self._open.pop(order.order_id)
         self.closed.append(order.order_id, order)
+        self._note_seq(order)
+
+    def _note_seq(self, order: OrderState) -> None:
+        """A row of the reporting database can give a closed order an earlier event."""
+        if order.event_seq < self._newest_seq:
+            self._sorted_from_seq = self._newest_seq
+        else:
+            self._newest_seq = order.event_seq
 
     def store(self, order: OrderState) -> None:
         """Keep the changes to an order, if it is one of the closed ones."""
@@ -94,8 +105,15 @@ class OrdersById(MutableMapping[int, OrderState]):
         return iter(heapq.merge(in_memory, closed, key=_ORDER_ID, reverse=is_newest_first))
 
     def open_after(self, event_seq: int) -> Iterator[OrderState]:
-        """The orders that are open, or were closed after that event, in ascending order."""
-        closed = takewhile(lambda order: order.event_seq > event_seq, self.closed.newest_first())
+        """The orders that are open, or were closed after that event, in ascending order.
+
+        The result can include an order that was closed earlier, and had a bust after that event.
+        """
+        closed = self.closed.newest_first()
+        if event_seq < self._sorted_from_seq:
+            closed = (order for order in closed if order.event_seq > event_seq)
+        else:
+            closed = takewhile(lambda order: order.event_seq > event_seq, closed)
         parts = self.behind(0, only_open=True), sorted(closed, key=_ORDER_ID)
         return iter(heapq.merge(*parts, key=_ORDER_ID))
 

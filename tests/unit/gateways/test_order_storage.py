@@ -244,6 +244,23 @@ def test_the_search_for_a_link_does_not_read_all_later_orders():
     assert record_log._decoded.cache_info().misses == 1
 
 
+@pytest.mark.usefixtures("tiny_blocks")
+@pytest.mark.parametrize("is_recalled", [False, True])
+def test_a_closed_order_with_an_earlier_event_hides_no_other_order(is_recalled):
+    def closed(order_id, event_seq):
+        status = int(OrdStatus.CANCELED)
+        return OrderState(order_id, 1, order_id, 1, 1, 1, status=status, event_seq=event_seq)
+
+    states, event_seqs = OrderStates(1), {1: 10, 2: 20, 3: 5, 4: 40}
+    for order_id, event_seq in event_seqs.items():
+        states._note_closed(closed(order_id, 10 * order_id if is_recalled else event_seq))
+    if is_recalled:
+        states.recall(closed(3, 5), complete_seq=40)
+    for after in range(45):
+        expected = [order_id for order_id, event_seq in event_seqs.items() if event_seq > after]
+        assert [one.order_id for one in states.table.open_after(after)] == expected
+
+
 def test_closed_orders_leave_few_bytes_and_nothing_for_the_garbage_collector(tmp_path):
     entries, states, count = [], OrderStates(0), 1_000
     stage = opened_stage(tmp_path, lambda data, _: entries.append(data))
