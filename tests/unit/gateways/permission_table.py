@@ -90,7 +90,7 @@ WITHOUT_DEFAULT = {
     "orders",
     "account",
 }
-PATH_VALUES = ACCOUNT | OAK | _ORDER | {"link_id": "$link"}
+PATH_VALUES = ACCOUNT | OAK | _ORDER | {"link_id": "$link", "path_id": "1"}
 REST_FIELDS = {
     "POST /v1/orders": ENTRY,
     "POST /v1/links": LINK,
@@ -99,7 +99,15 @@ REST_FIELDS = {
     "PATCH /v1/orders/by-client-order-id": _CHANGE,
     "GET /v1/reports/order": {"order": "1"},
     "GET /v1/admin/payout": OAK,
+    "POST /v1/test/provoke": {"user": "U1", "fault": "late"},
+    "POST /v1/test/kill": {"process": "n1"},
+    "POST /v1/test/restart": {"process": "n1"},
+    "POST /v1/test/counterparty/quote": OAK
+    | {"side": "BUY", "levels": [{"qty": "1", "price": "9"}]},
+    "POST /v1/test/paths": OAK | {"path": "x"},
 }
+# These routes are not part of the REST reference.
+DEMO = dict.fromkeys(("GET /v1/demo", "GET /v1/demo/kill", "POST /v1/demo/kill"), anybody)
 CHANNELS = {
     "orders": (reads, ACCOUNT),
     "account": (reads, ACCOUNT),
@@ -192,6 +200,14 @@ BINANCE_SESSION = {
     **dict.fromkeys(("ping", "time", "userDataStream.unsubscribe"), anybody),
     **{f"session.{name}": anybody for name in ("logon", "status", "logout", "subscriptions")},
 }
+_BINANCE_STREAMS = (
+    "trade aggTrade bookTicker depth depth5 depth10 depth20 kline_INTERVAL avgPrice ticker"
+    " ticker_WINDOW miniTicker !miniTicker@arr !ticker_WINDOW@arr"
+)
+BINANCE_STREAMS = dict.fromkeys(_BINANCE_STREAMS.split(), anybody)
+ALPACA_CHANNELS = dict.fromkeys(
+    ("trades", "quotes", "bars", "updatedBars", "dailyBars", "statuses"), anybody
+)
 ALPACA_ORDER = _fields("side=buy type=limit time_in_force=day qty=2 limit_price=98")
 ALPACA_PATH_VALUES = _fields("asset=OAK position=OAK order_id=$uuid activity_type=FILL")
 _LATEST = "trades bars/latest trades/latest quotes/latest"

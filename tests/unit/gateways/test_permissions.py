@@ -22,8 +22,10 @@ from google.protobuf.json_format import ParseDict
 from oms.gateways.api import contract as c
 from oms.gateways.api import link_members, links, past_days
 from oms.gateways.api.stream_messages import Subscribe
+from oms.gateways.dialects.alpaca import market_feed
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.alpaca.words import order_uuid
+from oms.gateways.dialects.binance import feeds
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.binance.session import METHODS
 from oms.gateways.dialects.binance.trading_methods import TRADING_METHODS, endpoint_of
@@ -31,6 +33,8 @@ from oms.gateways.http.endpoint import Endpoint
 from oms.grpc import quorate_pb2 as pb
 from oms.history.following import follow, open_projector
 from oms.history.store import FILE, Store
+from oms.local.testvenue.control_server import ControlServer
+from oms.local.testvenue.controls import Controls
 from oms.messages.admin_commands import Grant
 from oms.messages.enums import Entitlement
 from tests.support.link_venue import CLUSTER_ID
@@ -41,6 +45,7 @@ from tests.unit.gateways.readers import A2, as_owner
 from tests.unit.gateways.served_api import play, secret_of
 from tests.unit.gateways.test_binance import KEY_ID, USER_ID, give_key
 from tests.unit.gateways.test_binance_stream import connect, until
+from tests.unit.gateways.test_binance_trading_methods import hooks_in
 from tests.unit.grpc import served_grpc
 
 RIGHTS = ("ENTER", "CANCEL", "READ", "DROP_COPY")
@@ -160,15 +165,18 @@ async def send_on_stream(api, channel, fields):
 
 
 def routes_of(server):
+    """Yield the name of each route of the API, with its `Route` if it has one."""
     for path in server._router.routes:
-        for endpoint in getattr(path.endpoint, "does", {}).values():
+        for method, endpoint in getattr(path.endpoint, "does", {}).items():
             if isinstance(endpoint, Endpoint):
-                yield endpoint._route
+                yield f"{method} {path.path}", endpoint._route
+            elif path.path.startswith("/v1/"):
+                yield f"{method} {path.path}", None
 
 
 async def check_rest(shared):
     api = shared.served
-    routes = {f"{route.method} {route.path}": route for route in routes_of(api.server)}
+    routes = {name: route for name, route in routes_of(api.server) if name not in table.DEMO}
     assert routes.keys() == {name for name in table.REST_RULES if "/v1/test/" not in name}
     for name, route in routes.items():
         fields, target = table.REST_FIELDS.get(name, {}), name.format_map(table.PATH_VALUES)
@@ -180,6 +188,31 @@ async def check_rest(shared):
     for name in CHANNELS:
         await shared.check(name, partial(send_on_stream, api), *table.CHANNELS[name])
     await shared.check("console", partial(send_on_stream, api), table.anybody, {"show": ["OAK"]})
+
+
+async def check_controls(shared):
+    api, rules = shared.served, table.REST_RULES | table.DEMO
+    assert dict(routes_of(api.server)).keys() == rules.keys()
+    for name, rule in rules.items():
+        fields, target = table.REST_FIELDS.get(name, {}), name.format_map(table.PATH_VALUES)
+        if name in table.DEMO:
+            await shared.check(name, partial(send_rest, api), rule, fields)
+        elif "/v1/test/" in name:
+            _, response = await send_rest(api, target, fields)
+            assert response["code"] == "FORBIDDEN", (name, shared.rights, response)
+
+
+def test_every_control_of_a_test_venue_with_every_set_of_permissions(tmp_path):
+    async def scenario(api):
+        api.venue.allow_administration()
+        demo = dict.fromkeys(("demo-audit", "demo-last-kill", "demo-kill"), dict)
+        async with ControlServer(Controls(tmp_path, {}), demo=demo).listening(tmp_path / "run"):
+            for name in table.DEMO:
+                assert (await api.call(*name.split())).status == 401
+            await SharedAccount(api).with_every_set(check_controls)
+
+    (tmp_path / "reset.bin").touch()
+    play(scenario, rates=RATES, hooks=hooks_in(tmp_path))
 
 
 # ---- Binance and Alpaca
@@ -200,6 +233,14 @@ async def send_binance_method(shared, socket, method, fields):
     return response["status"] == 200, response
 
 
+async def subscribe_to_binance(socket, kind, _):
+    name = kind.replace("INTERVAL", "1m").replace("WINDOW", "1h")
+    params = [name if name.startswith("!") else f"oak@{name}"]
+    await socket.send(json.dumps({"id": 1, "method": "SUBSCRIBE", "params": params}))
+    response = await until(socket, id=1)
+    return "result" in response, response
+
+
 async def check_binance(shared):
     for name in {**BINANCE.public, **BINANCE.private}:
         await shared.check(name, partial(send_binance, shared.served), *table.BINANCE[name])
@@ -211,6 +252,11 @@ async def check_binance(shared):
             await send("userDataStream.unsubscribe", {})
             await send("session.logon", {})
             await shared.check(name, send, table.BINANCE_SESSION[name], {})
+    url = f"ws://127.0.0.1:{shared.served.server.port}/binance/stream/stream"
+    async with ws.connect(url, additional_headers={"X-MBX-APIKEY": KEY_ID}) as socket:
+        send = partial(subscribe_to_binance, socket)
+        for name in re.split(r", | and ", feeds._OFFERED):
+            await shared.check(name, send, table.BINANCE_STREAMS[name], {})
 
 
 async def send_alpaca(api, target, fields):
@@ -233,6 +279,15 @@ async def listen_to_alpaca(api, stream, _):
     return response["data"].get("streams") == [stream], response
 
 
+async def subscribe_to_alpaca(socket, channel, _):
+    await socket.send(json.dumps({"action": "subscribe", channel: ["OAK"]}))
+    async for text in socket:
+        for row in json.loads(text):
+            if row["T"] in {"subscription", "error"}:
+                return row.get(channel) == ["OAK"], row
+    raise AssertionError("the stream has ended")
+
+
 async def check_alpaca(shared):
     for name in {**ALPACA.public, **ALPACA.private}:
         target = name.format_map(table.ALPACA_PATH_VALUES)
@@ -240,6 +295,11 @@ async def check_alpaca(shared):
             await shared.cancel_all()
         await shared.check(name, partial(send_alpaca, shared.served), *table.ALPACA[name], target)
     await shared.check("trade_updates", partial(listen_to_alpaca, shared.served), table.reads, {})
+    async with ws.connect(f"ws://127.0.0.1:{shared.served.server.port}/alpaca/v2/iex") as socket:
+        await socket.send(json.dumps({"action": "auth", "key": KEY_ID, "secret": SECRET}))
+        send = partial(subscribe_to_alpaca, socket)
+        for name in market_feed.CHANNELS:
+            await shared.check(name, send, table.ALPACA_CHANNELS[name], {})
 
 
 @pytest.mark.parametrize("check_all", [check_rest, check_binance, check_alpaca])
@@ -304,6 +364,29 @@ async def check_grpc(shared):
 
 def test_every_grpc_request_with_every_set_of_permissions():
     served_grpc.play(lambda served: SharedAccount(served).with_every_set(check_grpc), rates=RATES)
+
+
+def test_a_mass_cancel_on_trade_does_not_reveal_whether_an_account_exists():
+    async def scenario(served):
+        shared = SharedAccount(served)
+        await served.log_in("U2", "P2")
+        await shared.grant(set())
+        responses = set()
+        for name in ("A2", "NONE"):
+            _, text = await send_trade(served, "cancel_all", {"account": name})
+            responses.add(text[text.index("refused") :].replace(name, ""))
+        (response,) = responses
+        assert "NOT_ENTITLED" in response
+
+        trading = served.trade()
+        await trading.send()
+        await trading.stream.read()
+        await shared.grant({"CANCEL"})  # A grant after the login counts.
+        await trading.stream.write(pb.TradeRequest(cancel_all=pb.MassCancel(account="A2")))
+        await trading.stream.done_writing()
+        assert "MASS_CANCEL_ACCEPTED" in str(await trading.stream.read())
+
+    served_grpc.play(scenario)
 
 
 # ---- users who may not read
