@@ -15,6 +15,7 @@ from pathlib import Path
 
 import pytest
 
+from oms.datadir.ports import RANGE_VARIABLE, port_range
 from tests.support.building import BUILD_IN_PLACE, unoptimized_compiler
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -57,6 +58,9 @@ def _build(tree: Path, commit: str) -> None:
 def oms(tree: Path, folder: Path, *words: str, code: int = 0) -> str:
     """Run a command of the release in `tree`; return stdout, or stderr if `code` is not 0."""
     environment = os.environ | {"PYTHONPATH": str(tree), "OMS_DATA": str(folder / "venue")}
+    # Older releases know no share of a worker, and would take ports of other workers' venues.
+    ports = port_range()
+    environment[RANGE_VARIABLE] = f"{ports[0]}-{ports[-1]}"
     done = subprocess.run(
         [sys.executable, "-c", _OMS, *words],
         cwd=folder, env=environment, capture_output=True, text=True, check=False,
