@@ -66,6 +66,10 @@ def drop_open_quantity(answer, to_bytes=messages.to_bytes):
     return to_bytes(msgspec.structs.replace(answer, leaves_qty="0") if has_quantity else answer)
 
 
+def drop_quotes(market, tick, take=market_feed.MarketFeed.take):
+    return take(market, tick) and tick.channel != "quotes"
+
+
 def count_fills_twice(result, *_arguments):
     event, row = result
     if event.kind == EventKind.ORDER_EXECUTED:
@@ -145,7 +149,9 @@ FAULTS = {
     ),
     "Binance market data: the public trades": with_rows("isBuyerMaker", True),
     "Alpaca market data: the streamed busts": (market_feed, "_canceled_trade", never),
-    "Alpaca market data: the best prices on the stream": (market_feed, "_quote", never),
+    "Alpaca market data: the best prices on the stream": (
+        market_feed.MarketFeed, "take", drop_quotes,
+    ),
     "FIX 4.4: an impossible average price": (executions, "_average", lambda *_: b"50"),
     "ITCH: the quantity": (feed, "Days", type("Spoiled", (Days,), {"take": skip_trades})),
     "oms report check: each order's fills add up to its filled quantity, value and fees": (
