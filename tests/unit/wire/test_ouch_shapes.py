@@ -58,7 +58,7 @@ def test_every_optional_field_has_the_same_effect_on_both_paths():
         fields = [fields_for(one) for one in (tag, *dice.sample(frequent, dice.randrange(2)))]
         for number in range(1, 40):
             if dice.random() < 0.05:
-                names, rule_version = dice.choice(NAMES), dice.randrange(7, 12)
+                names, rule_version = dice.choice(NAMES), dice.randrange(7, 13)
                 for one in (fast, general):
                     one.use_names(*names)
                     one.use_rules(rule_version)
