@@ -86,6 +86,9 @@ PLACES: Final[Places] = {
     "ref_msg_type": (60, "4s"), "text": (64, "64s"),
     # SESSION_LOGGED_IN of a session that numbers logins
     "login_out_seq": (96, "Q"), "began_ns": (104, "q"),
+    # SESSION_LOGGED_IN and CARRIED have the marks of delivery.py. In CARRIED, `qty` numbers end
+    # with `out_seq`.
+    "confirmed": (84, "I"), "sent": (88, "I"), "gap_after": (112, "I"), "gap_last": (116, "I"),
 }  # fmt: skip
 KEY_REPEATED: Final = 1  # The reason of an ADMIN_APPLIED whose key had been applied before.
 LAST_PRICE_RESTORED: Final = 1  # The reason of a TRADE_BUST that has changed the last price.

@@ -86,11 +86,15 @@ class ReplayEvents(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=3
 
 
 class ReplaySession(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=4):
-    """-> Records of a session's stream of the current day, from `from_out_seq` on.
+    """-> Records of a session's stream, from `from_out_seq` on.
 
     Refused where the current day is not `trading_date` (0: any): a node that is behind may still be
     in the previous day, whose stream has the same numbers. Also refused where the stream did not
     begin at `began_ns`: SESSION_LOGGED_IN has that time for sessions that number logins.
+
+    Without `began_ns`, the date can also be the previous trading day's. Only a node that has left
+    that day sets `day_seq`, so only then is `is_end` final. An empty response without `is_end`
+    means that the node is still indexing the previous day.
     """
 
     session_id: int
@@ -347,7 +351,8 @@ class Records(msgspec.Struct, frozen=True, array_like=True):
     event_seq: int  # the node's last event, which shows a reader how far behind it is
     is_end: bool
     day_seq: int = 0  # of a topic: event_seq of the day's DAY_STARTED; 0: not known
-    expired_seq: int = 0  # The last requested number of a topic that is no longer kept, or 0.
+    expired_seq: int = 0  # The last requested number that is no longer kept, or 0.
+    midnight_ns: int = 0  # It is set for a session's stream of the previous trading day.
 
 
 class LastEvent(msgspec.Struct, frozen=True, array_like=True, gc=False):

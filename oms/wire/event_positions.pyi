@@ -7,4 +7,5 @@ def add_positions(
     instruments: dict[int, array[int]],
     sessions: dict[int, array[int]],
     logins: dict[int, int],
+    ended: dict[int, list[array[int]]],
 ) -> list[int]: ...

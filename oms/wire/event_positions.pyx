@@ -5,7 +5,7 @@ from libc.stdint cimport int64_t
 
 from oms._core.layout.event_records cimport EventRecord
 from oms._core.layout.types cimport (
-    EVENT_BYTES, EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED, EVENT_SEQUENCE_RESET,
+    EVENT_BYTES, EVENT_COPIES, EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED, EVENT_SEQUENCE_RESET,
     EVENT_SESSION_LOGGED_IN, EVENT_TRADE,
 )
 
@@ -13,9 +13,13 @@ import array
 
 
 def add_positions(
-    bytes data not None, int64_t base, dict accounts, dict instruments, dict sessions, dict logins
+    bytes data not None, int64_t base, dict accounts, dict instruments, dict sessions, dict logins,
+    dict ended,
 ):
-    """`base` is the first record's position. Return the offsets of the changes of day or names."""
+    """`base` is the first record's position. Return the offsets of the changes of day or names.
+
+    `sessions` has each session's current stream, and `ended` a list of its earlier ones.
+    """
     cdef const EventRecord* event
     cdef Py_ssize_t place
     cdef bint ends_stream
@@ -32,8 +36,10 @@ def add_positions(
             ends_stream = event.order_id == 0  # Its stream is empty.
         elif event.kind in (EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED):
             changes.append(place * EVENT_BYTES)
-        if event.out_seq == 1 or (ends_stream and not event.out_seq):
-            sessions.pop(event.session_id, None)
+        if event.out_seq:
+            ends_stream = event.out_seq == (event.qty if event.kind == EVENT_COPIES else 1)
+        if ends_stream and event.session_id in sessions:
+            ended.setdefault(event.session_id, []).append(sessions.pop(event.session_id))
         if event.out_seq:
             append(sessions, event.session_id, base + place)
     return changes
