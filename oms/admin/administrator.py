@@ -366,6 +366,7 @@ class Administrator(Performer):
         reset_seq_on_logon: bool | None = None,
         drop_copy: bool | None = None,
         keep_user_tags: bool | None = None,
+        complete_reports: bool | None = None,
         time_digits: int | None = None,
         version: Literal["4.4", "4.2", "5.0SP2", "either"] | None = None,
         name: str,
@@ -389,6 +390,9 @@ class Administrator(Performer):
                 orders. A new session enters orders.
             keep_user_tags: Whether unknown user-defined FIX tags (5000 and above) are accepted. A
                 new session rejects them.
+            complete_reports: Whether FIX fills have their fees, every bust is an ExecutionReport,
+                and reports that may have been lost are repeated with PossResend (97). A new session
+                has basic reports.
             time_digits: The number of fractional digits in FIX timestamps: 3, 6 or 9.
             version: The FIX version: 4.4, 4.2, 5.0SP2 (over FIXT.1.1), or either, which accepts all
                 three. It applies from the next Logon.
@@ -406,6 +410,7 @@ class Administrator(Performer):
             "reset_seq_on_logon": reset_seq_on_logon,
             "drop_copy": drop_copy,
             "keep_user_tags": keep_user_tags,
+            "complete_reports": complete_reports,
             "time_digits": time_digits,
             "version": version,
             "name": name,
@@ -422,6 +427,7 @@ class Administrator(Performer):
         reset_seq_on_logon: bool | None = None,
         drop_copy: bool | None = None,
         keep_user_tags: bool | None = None,
+        complete_reports: bool | None = None,
         time_digits: int | None = None,
         version: Literal["4.4", "4.2", "5.0SP2", "either"] | None = None,
         name: str | None = None,
@@ -444,6 +450,9 @@ class Administrator(Performer):
                 orders. A new session enters orders.
             keep_user_tags: Whether unknown user-defined FIX tags (5000 and above) are accepted. A
                 new session rejects them.
+            complete_reports: Whether FIX fills have their fees, every bust is an ExecutionReport,
+                and reports that may have been lost are repeated with PossResend (97). A new session
+                has basic reports.
             time_digits: The number of fractional digits in FIX timestamps: 3, 6 or 9.
             version: The FIX version: 4.4, 4.2, 5.0SP2 (over FIXT.1.1), or either, which accepts all
                 three. It applies from the next Logon.
@@ -460,6 +469,7 @@ class Administrator(Performer):
             "reset_seq_on_logon": reset_seq_on_logon,
             "drop_copy": drop_copy,
             "keep_user_tags": keep_user_tags,
+            "complete_reports": complete_reports,
             "time_digits": time_digits,
             "version": version,
             "name": name,

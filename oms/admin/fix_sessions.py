@@ -89,4 +89,6 @@ def _settings(session: FixSessionConfig) -> int:
         settings |= SessionSetting.NUMBERS_BEGIN_AT_LOGON
     if session.keep_user_tags:
         settings |= SessionSetting.KEEPS_USER_TAGS
+    if session.complete_reports:
+        settings |= SessionSetting.COMPLETE_REPORTS
     return int(settings)

@@ -41,6 +41,8 @@ class FixSessionConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         time_digits: The number of fractional digits in timestamps: 3, 6 or 9.
         version: The only FIX version that the session accepts, which is "4.2", "4.4" or
             "5.0SP2". With "either", it accepts all of them.
+        complete_reports: Whether fills have their fees, every bust is an ExecutionReport, and
+            reports that may have been lost are repeated with PossResend (97).
     """
 
     name: str
@@ -53,6 +55,7 @@ class FixSessionConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     keep_user_tags: bool = False
     time_digits: Literal[3, 6, 9] = 3
     version: str = "either"
+    complete_reports: bool = False
 
     def __post_init__(self) -> None:
         _check_value("name", self.name)

@@ -60,6 +60,7 @@ class FixSettings(msgspec.Struct, frozen=True, kw_only=True):
     reset_seq_on_logon: bool
     drop_copy: bool
     keep_user_tags: bool
+    complete_reports: bool = False
 
 
 class DirectorySession(msgspec.Struct, frozen=True, kw_only=True):

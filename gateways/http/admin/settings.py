@@ -119,6 +119,7 @@ def _fix_settings(view: views.SessionView) -> a.FixSettings:
         reset_seq_on_logon=bool(view.settings & SessionSetting.NUMBERS_BEGIN_AT_LOGON),
         drop_copy=bool(view.options & SessionOption.READS_COPIES),
         keep_user_tags=bool(view.settings & SessionSetting.KEEPS_USER_TAGS),
+        complete_reports=bool(view.settings & SessionSetting.COMPLETE_REPORTS),
     )
 
 

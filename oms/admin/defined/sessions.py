@@ -17,10 +17,14 @@ from oms.messages import views
 from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.enums import Protocol, SessionOption, SessionSetting
 from oms.messages.fix_versions import VERSION_NAMES, parse_version
+from oms.messages.rule_versions import RULES_COMPLETE_REPORTS
 
 _NAME_BYTES_MAX: Final = {Protocol.FIX: 32, Protocol.OUCH: SOUP_USER_BYTES}
 _PROTOCOLS: Final = {one.name.lower(): one for one in _NAME_BYTES_MAX}
-_FIX_FIELDS: Final = ("reset_seq_on_logon", "drop_copy", "keep_user_tags", "time_digits", "version")
+_FIX_FIELDS: Final = (
+    "reset_seq_on_logon", "drop_copy", "keep_user_tags", "complete_reports", "time_digits",
+    "version",
+)  # fmt: skip
 VERSIONS: Final = VERSION_NAMES
 
 Name = Annotated[
@@ -64,6 +68,14 @@ KeepUserTags = Annotated[
         flags=("--keep-user-tags/--refuse-user-tags",),
     ),
 ]
+CompleteReports = Annotated[
+    bool,
+    described(
+        "Whether FIX fills have their fees, every bust is an ExecutionReport, and reports that may"
+        " have been lost are repeated with PossResend (97). A new session has basic reports.",
+        flags=("--complete-reports/--basic-reports",),
+    ),
+]
 TimeDigits = Annotated[
     int, described("The number of fractional digits in FIX timestamps: 3, 6 or 9.")
 ]
@@ -85,6 +97,7 @@ class _Settings(Definition, frozen=True, kw_only=True):
     reset_seq_on_logon: ResetSeqOnLogon | None = None
     drop_copy: DropCopy | None = None
     keep_user_tags: KeepUserTags | None = None
+    complete_reports: CompleteReports | None = None
     time_digits: TimeDigits | None = None
     version: Version | None = None
 
@@ -103,10 +116,12 @@ class _Settings(Definition, frozen=True, kw_only=True):
         if now.protocol != Protocol.FIX and self._fix_field():
             raise wrong(
                 "these options only apply to FIX sessions",
-                "an OUCH, HTTP or gRPC session has no version, drop copy, user tag, time digit or"
-                " sequence reset setting",
+                "an OUCH, HTTP or gRPC session has no version, drop copy, user tag, report, time"
+                " digit or sequence reset setting",
                 self._fix_field(),
             )
+        if self.complete_reports:
+            names.require_rules(RULES_COMPLETE_REPORTS)
         if self.time_digits not in {None, 3, 6, 9}:
             what = f"--time-digits {self.time_digits} is not valid"
             raise wrong(what, "the value must be 3, 6 or 9", "time_digits")
@@ -115,6 +130,9 @@ class _Settings(Definition, frozen=True, kw_only=True):
         )
         settings = _with_bit(
             now.settings, SessionSetting.NUMBERS_BEGIN_AT_LOGON, is_set=self.reset_seq_on_logon
+        )
+        settings = _with_bit(
+            settings, SessionSetting.COMPLETE_REPORTS, is_set=self.complete_reports
         )
         return ac.SetSession(
             *UNSIGNED,
