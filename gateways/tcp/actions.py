@@ -13,7 +13,7 @@ from oms.gateways.hooks import Hooks
 from oms.link.directory import Credentials, DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
-from oms.messages.link import Orders
+from oms.messages.link import Orders, Records
 from oms.messages.views import AccountView
 
 
@@ -43,6 +43,14 @@ class Replay(msgspec.Struct, frozen=True, gc=False):
     from_out_seq: int
     trading_date: int
     began_ns: int = 0
+
+
+class ReplayPreviousDay(msgspec.Struct, frozen=True, gc=False):
+    """Fetch a piece of a stream whose day has ended, then call `previous_day_replayed`."""
+
+    session_id: int
+    from_out_seq: int
+    trading_date: int
 
 
 class ListOrders(msgspec.Struct, frozen=True, gc=False):
@@ -83,6 +91,7 @@ Action = (
     | CheckPassword
     | StartLogin
     | Replay
+    | ReplayPreviousDay
     | ListOrders
     | ReadAccount
     | PauseReading
@@ -118,6 +127,11 @@ class Session(Protocol):
 
     def replayed(self, records: bytes) -> list[Action]:
         """The answer to Replay: at least one record, from the requested number on."""
+
+    def previous_day_replayed(self, piece: Records | None) -> list[Action]:
+        """The answer to ReplayPreviousDay. It is None if no reachable node serves that day."""
+        del piece
+        return []
 
     def orders_listed(self, found: Orders) -> list[Action]:
         """The answer to ListOrders, which most protocols never return."""

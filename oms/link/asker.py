@@ -6,7 +6,7 @@ while its response may be arriving. Asking twice is harmless, because requests o
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final, Protocol
 
 from oms.messages.link import ANSWER, Request
@@ -15,6 +15,7 @@ from oms.transport.requests import Requests, parse
 ATTEMPT_NS: Final = 500_000_000  # no answer for so long: ask the next node
 RETRY_NS: Final = 30_000_000  # refused, or not usable yet: ask again after so long
 LATE_MAX: Final = 120  # So many overdue attempts can still be answered, which covers a minute.
+UNAVAILABLE_NS: Final = 2_000_000_000  # After one node's rejection, the others have so long.
 
 
 class Wires(Protocol):
@@ -53,6 +54,8 @@ class Question:
     node_id: str = ""
     event_seq: int = 0
     is_retried: bool = True
+    on_unavailable: Callable[[], None] | None = None
+    rejected_ns: dict[str, int] = field(default_factory=dict)  # Each node's first rejection.
 
 
 class Asker:
@@ -91,12 +94,16 @@ class Asker:
         *,
         is_for_followers: bool = False,
         min_seq: int = 0,
+        on_unavailable: Callable[[], None] | None = None,
     ) -> Question:
         """Ask until answered or canceled. The leader is asked first, or last where the question is
         for followers: it has the most to do. Before them all comes who is known to have the event
         `min_seq`.
+
+        With `on_unavailable`, the question also ends when every node has rejected it, or when the
+        others have had UNAVAILABLE_NS to respond. Only nodes that have `min_seq` count.
         """
-        question = Question(request, use, is_for_followers, min_seq)
+        question = Question(request, use, is_for_followers, min_seq, on_unavailable=on_unavailable)
         self._send(question, now_ns)
         self.on_asked()
         return question
@@ -158,6 +165,8 @@ class Asker:
         self._answered_ns[question.node_id] = question.asked_ns
         if reply.code != ANSWER and question.node_id == self._first_choice():
             question.rejections += 1
+        if self._end_if_unavailable(question, now_ns, is_rejected=reply.code != ANSWER):
+            return
         is_used = False
         try:
             is_used = reply.code == ANSWER and question.use(reply.body, question.event_seq)
@@ -166,6 +175,21 @@ class Asker:
                 self._ask_later(question, now_ns)
         if is_used and question.attempts > 1:
             self.cancel(question)
+
+    def _end_if_unavailable(self, question: Question, now_ns: int, *, is_rejected: bool) -> bool:
+        """Count a reply, and return whether it has ended the question."""
+        if question.on_unavailable is None or question.event_seq < question.min_seq:
+            return False
+        rejected_ns = question.rejected_ns
+        if not is_rejected:  # This node has the data, although it may need more time.
+            rejected_ns.clear()
+            return False
+        waited_ns = now_ns - rejected_ns.setdefault(question.node_id, now_ns)
+        if len(rejected_ns) < len(self.node_ids) and waited_ns < UNAVAILABLE_NS:
+            return False
+        self.cancel(question)
+        question.on_unavailable()
+        return True
 
     def _may_be_arriving(self, question: Question) -> bool:
         """A node responds in order, so the response to a later request shows a loss."""
