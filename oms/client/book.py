@@ -19,6 +19,7 @@ from oms.client.orders import Order, OrderState, cancel_text
 from oms.client.prices import PriceUnits
 from oms.client.reject_codes import RejectCode, exact_reason
 from oms.client.rejections import cause_text, explain_rejected, replace_cause_text
+from oms.client.stale_orders import refresh
 from oms.client.term_fields import restated_terms, terms_of_message
 from oms.client.terms import SIDE_OF_CODE, TIME_OF_CROSS
 from oms.messages.enums import Side
@@ -81,6 +82,11 @@ class OrderTable:
             if not accepted.user_ref_num:  # Another order has taken its number.
                 continue
             order = first = self._find_or_make(accepted.user_ref_num)
+            if order.request_number:  # The client's new order is about to take this number.
+                continue
+            if order.is_stale:
+                refresh(order, ListedOrder(used_qty, public_id, accepted))
+                continue
             while first.original is not None:
                 first = first.original
             if not order.order_id:
@@ -232,7 +238,7 @@ class OrderTable:
         order.original, order.fallbacks = original, ()
         order.cum_qty, order.cum_value = original.cum_qty, original.cum_value
         order.kept_qty, order.kept_value = original.kept_qty, original.kept_value
-        order.unpriced_qty = original.unpriced_qty
+        order.unpriced_qty, order.is_stale = original.unpriced_qty, original.is_stale
         order.leaves_qty = message.qty
         if message.state == m.STATE_LIVE:
             # The total also includes what self-trade prevention has subtracted.
@@ -362,7 +368,8 @@ class OrderTable:
         order.leaves_qty -= qty
         if order.leaves_qty <= 0:
             order.leaves_qty = 0
-            order.state = state
+            if not order.is_stale:  # A missed split may have made the order larger.
+                order.state = state
 
 
 def _set_expiry(order: Order, clock: DayClock | None, start_ns: int) -> None:

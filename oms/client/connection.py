@@ -9,6 +9,7 @@ noticed, since the protocol wants a heartbeat every second.
 Time is an argument: `now_ns`, monotonic.
 """
 
+from datetime import date
 from enum import IntEnum, unique
 from typing import Final
 
@@ -17,7 +18,7 @@ from oms.client.accounts import AccountRequests
 from oms.client.errors import LoginRejected, VenueRestored
 from oms.client.listing import Listing
 from oms.messages.history import DATE_DIGITS
-from oms.wire import extensions, soupbin
+from oms.wire import extensions, open_orders, soupbin
 from oms.wire.errors import ProtocolError
 
 _SEQUENCED: Final = soupbin.SEQUENCED
@@ -42,6 +43,17 @@ def _encode_credential(text: str, bytes_max: int, what: str) -> bytes:
         )
         raise ValueError(msg)
     return text.encode("ascii")
+
+
+def _is_next_date(session: bytes, *, after: bytes) -> bool:
+    """Whether two session names begin with consecutive calendar dates."""
+    try:
+        later, earlier = (
+            date.fromisoformat(one[:DATE_DIGITS].decode()) for one in (session, after)
+        )
+    except ValueError:
+        return False
+    return (later - earlier).days == 1
 
 
 class Connection:
@@ -71,6 +83,7 @@ class Connection:
         self._is_scouting = False
         self._past_end = 0  # found by the scouting login, for the next one
         self._ended_session = b""  # the session before this one, whose trading day is over
+        self.may_have_skipped = False  # Another session may lie between that one and this one.
         self.link = Link.DOWN
         self.goes_on = goes_on
         self.listing = Listing()
@@ -99,6 +112,12 @@ class Connection:
                 sequence=0 if self._is_scouting else self.next_seq,
             )
         )
+
+    def ask_about_skipped(self) -> bytes:
+        """The packet that accompanies a login after a session has ended, or nothing."""
+        if not self._ended_session or self.next_seq > 1:
+            return b""
+        return open_orders.packet(extensions.AFTER_SESSION + self._ended_session)
 
     def make_sure(self) -> None:
         """Have the next login find the end of the past, by asking for nothing of it."""
@@ -158,6 +177,8 @@ class Connection:
         if packet_type == soupbin.DEBUG:
             self.listing.receive(frame)
             self.accounts.receive(frame)
+            if frame == extensions.NONE_SKIPPED:
+                self.may_have_skipped = False
             self.reasons.update(extensions.parse_reason(frame))
             past_end = soupbin.parse_live_from(frame)
             self.live_seq = max(self.live_seq, past_end)
@@ -170,7 +191,7 @@ class Connection:
             self.link = Link.DOWN
             raise LoginRejected(soupbin.parse_login_rejected(frame))
         elif packet_type == soupbin.END_OF_SESSION and self.link is Link.UP:
-            self.link = Link.ENDED
+            self.link = Link.DOWN if self.wants_past else Link.ENDED
         else:
             state = self.link.name
             raise ProtocolError(0, f"packet {chr(packet_type)!r} is not allowed in state {state}")
@@ -183,6 +204,8 @@ class Connection:
         if self._ended_session and self._ended_session[DATE_DIGITS:] != history:
             self.link = Link.DOWN
             raise VenueRestored
+        if self._ended_session and not self.session:
+            self.may_have_skipped = not _is_next_date(accepted.session, after=self._ended_session)
         self.session = accepted.session
         self.link = Link.UP
         if self._is_scouting:

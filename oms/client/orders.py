@@ -163,6 +163,7 @@ class Order:
     is_listed: bool = field(default=False, kw_only=True)
     # for the session's own use
     outlives_day: bool = field(default=False, kw_only=True)  # It is set only for a listed order.
+    is_stale: bool = field(default=False, kw_only=True)  # Messages about it may be missing.
     expiry: Expiry | None = field(default=None, kw_only=True)
     # Whether a stop order has a limit. OUCH does not show it, so it is None for replayed orders.
     has_stop_limit: bool | None = field(default=None, kw_only=True)
@@ -463,7 +464,7 @@ class Ignored(EventOfKnownOrder, frozen=True, kw_only=True):
 
 
 class Unresolved(EventOfKnownOrder, frozen=True, kw_only=True):
-    """The order stays UNKNOWN, because its trading day ended while the client was disconnected."""
+    """The order stays UNKNOWN, because the venue cannot replay the trading day of its outcome."""
 
 
 class CancelRejected(EventOfKnownOrder, frozen=True, kw_only=True):
@@ -528,13 +529,16 @@ class OtherMessage(Event, frozen=True, kw_only=True):
 
 
 class LoggedIn(Event, frozen=True, kw_only=True):
-    """The client has logged in and received all messages that it had missed.
+    """The client has logged in and received all missed messages that the venue can replay.
 
     Attributes:
         resent: The number of unacknowledged requests that the client sent again.
+        has_gap: Whether messages of an earlier trading day may be missing, because the venue could
+            not replay them. The open orders are then those that the venue has listed.
     """
 
     resent: int
+    has_gap: bool = False
 
 
 class Disconnected(Event, frozen=True, kw_only=True):

@@ -13,7 +13,9 @@ the number of the login; with others a second login finds it (`connection.py`).
 
 **End of a trading day.** The session ends with the day, and the next login is to the new one, from
 its first message. Requests of the old day never become orders of the new one. UserRefNums continue,
-so an order that lives for several days keeps its number.
+so an order that lives for several days keeps its number. A client that was away names its old
+session, and so reads the rest of it first. If that fails, or a whole day was skipped, the list of
+open orders decides what is still open (`midnight.py`).
 
 **Earlier orders.** The client receives no acceptance from an earlier day or from before `from_seq`.
 It therefore requests the gateway's list of open orders with its login's query (`listing.py`).
@@ -113,6 +115,7 @@ class Session(Generic[OrderT]):
         self.why_down = MAKING_SURE
         self._out.append(self.connection.login(now_ns))
         self._out.append(open_orders.packet(extensions.ENABLE))
+        self._out.append(self.connection.ask_about_skipped())
 
     def disconnected(self, reason: str) -> list[AnyEvent]:
         """The TCP connection is lost. Requests without an answer wait for the next one."""
@@ -157,6 +160,7 @@ class Session(Generic[OrderT]):
         self.abandoned.extend(
             self.unacknowledged.abandon(f"{why} before the response arrived; {advice}")
         )
+        self.abandoned.extend(self.midnight.give_up_stale([]))
 
     def enter(
         self, symbol: str, side: Side | str, qty: int, price: Price | None, *, tif: str = "DAY",
@@ -319,14 +323,16 @@ class Session(Generic[OrderT]):
             is_over = error.code == soupbin.REJECT_NO_SESSION and connection.session != b""
             if not is_over or not connection.goes_on:
                 raise
-            self._begin_next_day_or_close(events)  # the day ended while the client was disconnected
+            self._begin_next_day_or_close(events, is_complete=False)
             return events
         seq = connection.next_seq - len(frames)
         if connection.wants_past:
             self.state = SessionState.DOWN
         elif self.state is SessionState.LOGIN and connection.link is not Link.LOGIN_SENT:
             self._query_end_of_past(events)
-        self._apply_listing(seq - 1, now_ns)
+        if frames:  # The gateway responds to `after session` before the first message.
+            self._note_skipped_day()
+        self._apply_listing(seq - 1, now_ns, events)
         for frame in frames:
             try:
                 message = ouch.decode_outbound(frame, 1)
@@ -334,12 +340,12 @@ class Session(Generic[OrderT]):
                 connection.next_seq = seq  # this message and later ones were not processed
                 raise
             self._process(message, seq, events)
-            self._apply_listing(seq, now_ns)
+            self._apply_listing(seq, now_ns, events)
             seq += 1
             if seq == connection.next_seq:  # The last message has the latest timestamp.
                 self.orders.clock.note(timestamp_ns=message.timestamp_ns, now_ns=now_ns)
-        if connection.link is Link.ENDED:
-            self._begin_next_day_or_close(events)
+        if connection.link is Link.ENDED:  # An older gateway also ends a session during a replay.
+            self._begin_next_day_or_close(events, is_complete=seq >= connection.live_seq)
         if connection.accounts.waiting and self.state is SessionState.LIVE:
             self._request_next_account()
         return events
@@ -348,18 +354,29 @@ class Session(Generic[OrderT]):
         if packet := self.connection.accounts.take(self.unacknowledged.settled_number):
             self._out.append(packet)
 
-    def _apply_listing(self, last_seq: int, now_ns: int) -> None:
+    def _note_skipped_day(self) -> None:
+        if self.connection.may_have_skipped:
+            self.connection.may_have_skipped = False
+            self._note_gap(is_whole_day=True)
+
+    def _note_gap(self, *, is_whole_day: bool) -> None:
+        self._wants_listing = self._replays_day = True
+        self.midnight.note_gap(is_whole_day=is_whole_day)
+
+    def _apply_listing(self, last_seq: int, now_ns: int, events: list[AnyEvent]) -> None:
         """Apply the list of open orders, if it is valid after the message `last_seq`."""
         listing = self.connection.listing
         is_due = self._wants_listing and 0 < listing.as_of == last_seq
         if is_due and (self._replays_day or listing.includes_today):
             self._wants_listing = False
+            self.midnight.give_up_listed(listing.orders, events)
             self.orders.complete(listing.orders, now_ns, has_whole_day=self._replays_day)
+            self.midnight.give_up_stale(events)
 
     def _query_end_of_past(self, events: list[AnyEvent]) -> None:
         """The login was accepted: send the query whose answer proves that the past was read."""
         self.state = SessionState.CATCHING_UP
-        if self._wants_listing:
+        if self._wants_listing or self.connection.may_have_skipped:
             if not self._replays_day:  # A gateway answers the first request that it supports.
                 self._out.append(open_orders.packet(open_orders.REQUEST_ALL))
             self._out.append(open_orders.packet(open_orders.REQUEST))
@@ -450,6 +467,7 @@ class Session(Generic[OrderT]):
         """The past was read. Requests that it does not answer had no effect: send them again."""
         self.state = SessionState.LIVE
         self.queries.caught_up(is_back=self._next_urn > 0 and not self.midnight.is_now)
+        has_gap = self.midnight.has_gap
         self.midnight.begin_day(events)
         for request in self.unacknowledged:
             order = request.order
@@ -461,9 +479,14 @@ class Session(Generic[OrderT]):
         for request in self.unacknowledged:
             self._submit(request)
         resent = len(self.unacknowledged)
-        events.append(o.LoggedIn(seq=0, timestamp_ns=0, resent=resent))
+        if not self.connection.listing.as_of:  # No list follows. The cancels were still sent.
+            self.midnight.give_up_stale(events)
+        events.append(o.LoggedIn(seq=0, timestamp_ns=0, resent=resent, has_gap=has_gap))
 
-    def _begin_next_day_or_close(self, events: list[AnyEvent]) -> None:
+    def _begin_next_day_or_close(self, events: list[AnyEvent], *, is_complete: bool) -> None:
+        self._note_skipped_day()
+        if not is_complete:
+            self._note_gap(is_whole_day=False)
         self.why_down = DAY_OVER
         if not self.connection.goes_on:
             self.close(DAY_OVER)

@@ -134,6 +134,8 @@ class Unacknowledged:
         order.request_number = 0
         order.state = OrderState.UNKNOWN
         order.why = why
+        if order.original is not None and order in order.original.replacements:
+            order.original.replacements.remove(order)
         for replacement in order.replacements[:]:
             self.give_up(replacement, events, why)
         order.replacements.clear()

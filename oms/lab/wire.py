@@ -18,6 +18,7 @@ from oms.gateways.tcp.actions import (
     ListOrders,
     ReadAccount,
     Replay,
+    ReplayPreviousDay,
     StartLogin,
 )
 from oms.lab.venue import Member, Venue
@@ -27,6 +28,7 @@ from oms.messages.commands import OrderCommand
 from oms.messages.link import GetAccount, GetOpenOrders, Orders, Records, ReplaySession
 from oms.messages.signed import Signed
 from oms.messages.views import AccountView
+from oms.node.queries import CannotAnswer
 from oms.testvenue.faults.queue import FaultConnection, FaultQueue
 from oms.testvenue.faults.responses import Passed
 from oms.transport.keys import Role
@@ -154,6 +156,8 @@ class Wire(FaultConnection, Member):
                 self._venue.log_in(action.session_id, self)
             elif isinstance(action, Replay):
                 self._replay(action)
+            elif isinstance(action, ReplayPreviousDay):
+                self._replay_previous_day(action)
             elif isinstance(action, ListOrders):
                 self._list_orders(action)
             elif isinstance(action, ReadAccount):
@@ -174,6 +178,17 @@ class Wire(FaultConnection, Member):
         records = self._venue.queries.answer(request, Role.GATEWAY)
         assert isinstance(records, Records), "that is the answer to it"
         self._carry_out(self._session.replayed(self._as_sent(records.data)))
+
+    def _replay_previous_day(self, wanted: ReplayPreviousDay) -> None:
+        request = ReplaySession(wanted.session_id, wanted.from_out_seq, wanted.trading_date)
+        try:
+            records = self._venue.queries.answer(request, Role.GATEWAY)
+        except CannotAnswer:
+            piece = None
+        else:
+            assert isinstance(records, Records), "that is the answer to it"
+            piece = replace(records, data=self._as_sent(records.data))
+        self._carry_out(self._session.previous_day_replayed(piece))
 
     def _list_orders(self, wanted: ListOrders) -> None:
         request = GetOpenOrders(wanted.session_id, with_session=True)

@@ -353,6 +353,7 @@ class Records(msgspec.Struct, frozen=True, array_like=True):
     day_seq: int = 0  # of a topic: event_seq of the day's DAY_STARTED; 0: not known
     expired_seq: int = 0  # The last requested number that is no longer kept, or 0.
     midnight_ns: int = 0  # It is set for a session's stream of the previous trading day.
+    last_out_seq: int = 0  # It is the length of that stream.
 
 
 class LastEvent(msgspec.Struct, frozen=True, array_like=True, gc=False):

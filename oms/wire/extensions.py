@@ -1,4 +1,4 @@
-"""Exact reject reasons and account statements, two Quorate extensions in Debug packets.
+"""Reject reasons, account statements and skipped sessions: Quorate extensions in Debug packets.
 
 Called by the OUCH gateway, which writes them, and by the client, which reads them. Pure. Only a
 connection that requests them receives them. Debug packets take no sequence numbers, so the stream
@@ -22,6 +22,9 @@ CASH: Final = b"+cash "
 POSITION: Final = b"+position "
 ACCOUNT_END: Final = b"+end of account "
 ACCOUNT_DENIED: Final = b"+account denied"
+AFTER_SESSION: Final = b"+after session "
+NONE_SKIPPED: Final = b"+no session skipped"
+MAYBE_SKIPPED: Final = b"+sessions may be missing"
 NO_CODE: Final = "-"  # The venue's first currency has no code until an operator sets one.
 _REASON_FRAME: Final = re.compile(re.escape(REASON) + rb"(\d{1,20}) (\d{1,3})")
 _BLANKS: Final = " \0"
@@ -43,6 +46,11 @@ def parse_reason(frame: bytes) -> dict[int, int]:
     """The reason by its sequence number. The result is empty for any other Debug packet."""
     found = _REASON_FRAME.fullmatch(frame)
     return {int(found[1]): int(found[2])} if found else {}
+
+
+def write_skipped(*, is_continuous: bool) -> bytes:
+    """The response to AFTER_SESSION."""
+    return packet(NONE_SKIPPED if is_continuous else MAYBE_SKIPPED)
 
 
 def has_names(account: AccountView, directory: Directory) -> bool:

@@ -108,9 +108,9 @@ def test_who_was_away_at_the_days_end_is_told_that_the_rest_is_unknown(
         with pytest.raises(OrderStatusUnknown, match="day ended while the client was disconnected"):
             order.result()
     unresolved = [event.order for event in rig.events if isinstance(event, o.Unresolved)]
-    assert sorted(order.urn for order in unresolved) == [live.urn, waiting.urn, heir.urn]
-    assert kept.state is OrderState.LIVE, "it outlives its day"
-    assert rig.session.open_orders() == [kept]
+    assert sorted(order.urn for order in unresolved) == [live.urn, kept.urn, waiting.urn, heir.urn]
+    assert kept.state is OrderState.UNKNOWN, "this gateway lists no open orders"
+    assert rig.session.open_orders() == []
     assert m.CancelRequest(kept.urn) in rig.door.received, "and its cancel is still wanted"
 
 

@@ -34,6 +34,7 @@ INTERNAL = {
         "is_leaving",
         "has_stop_limit",
         "outlives_day",
+        "is_stale",
         "is_rejected_for_other",
         "unchanged",
         "fallbacks",

@@ -80,19 +80,19 @@ def test_wrong_password_is_not_authorized() -> None:
     assert session.state is State.CLOSED
 
 
-@pytest.mark.parametrize("session_name", [b"20261121", b"X"])
+@pytest.mark.parametrize("session_name", [b"2026112101", b"00000000", b"X"])
 def test_another_session_is_not_available(session_name: bytes) -> None:
-    """An expired session must not be answered with today's stream."""
+    """A session of another history must not be answered with today's stream."""
     _, actions = checked(login(session=session_name))
     assert actions[0] == soupbin.login_rejected(soupbin.REJECT_NO_SESSION)
     close_of(actions)
 
 
-def test_session_that_ended_while_logging_in_is_not_available() -> None:
+def test_session_that_ended_while_logging_in_is_left_to_the_next_attempt() -> None:
     """The day may change between password and log."""
     session, _ = checked(login(session=NAME))
     actions = session.logged_in(logged_in(0, date=DATE + 1), S, NOT_AFTER_NS)
-    assert actions[0] == soupbin.login_rejected(soupbin.REJECT_NO_SESSION)
+    assert actions == [close_of(actions)]
 
 
 def test_a_day_that_the_directory_does_not_know_yet_is_for_the_log_to_refuse() -> None:
