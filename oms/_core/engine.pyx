@@ -72,7 +72,12 @@ cdef inline bint is_work_pending(State* state) noexcept:
 cdef inline int64_t next_due_ns(State* state) noexcept:
     cdef int64_t order_ns = next_due(&state.timers)
     cdef int64_t call_ns = next_due(&state.calls.timers)
-    return order_ns if order_ns and (call_ns == 0 or order_ns < call_ns) else call_ns
+    return sooner(sooner(order_ns, call_ns), state.next_grace_ns)
+
+
+cdef inline int64_t sooner(int64_t one_ns, int64_t other_ns) noexcept:
+    """A time of 0 means never."""
+    return one_ns if one_ns and (other_ns == 0 or one_ns < other_ns) else other_ns
 
 
 def _unknown_rules(rule_version):

@@ -8,7 +8,7 @@ from oms.bounds import WORK_STEPS_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, EventFlag, EventKind, Phase, Protocol, TimeInForce
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
-from oms.reference import day_limits, matcher, numbering, phase_change
+from oms.reference import day_limits, matcher, numbering, phase_change, sessions
 from oms.reference.budget import Budget
 from oms.reference.draft import Draft
 from oms.reference.order import Order
@@ -26,6 +26,7 @@ def start(venue: Venue, events: Events, budget: Budget, record: bytes) -> Answer
     if phase_change.has_turns_left(venue):
         return RejectReason.CAPACITY, trading_date
     numbers.is_day_open = True
+    sessions.keep_undelivered(venue)
     if venue.live:
         numbers.restate_up_to = numbers.restate_last = numbers.next_order_id - 1
         numbers.next_order_id += len(venue.live)

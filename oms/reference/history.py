@@ -43,8 +43,9 @@ def restore(venue: Venue, events: Events, record: bytes) -> None:
     events.emit(Draft(kind=EventKind.RESTORED, order_id=history))
     for session in venue.sessions:
         if session.is_logged_in:
-            sessions.log_out(venue, events, session)
+            sessions.lose(venue, events, session)
         if session.protocol == Protocol.FIX:
+            sessions.drop_undelivered(venue, session)
             session.begin_anew(numbers.last_timestamp)
             events.emit(Draft(kind=EventKind.SEQUENCE_RESET, session_id=session.session_id))
     if halts:

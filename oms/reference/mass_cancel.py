@@ -132,7 +132,7 @@ def _add_task(venue: Venue, session: Session | None, task: CancelTask) -> Cancel
 def disconnected(venue: Venue, session: Session) -> None:
     """Queue the cancel of a logged out session's orders, if it has that option."""
     wants = session.options & SessionOption.CANCEL_ON_DISCONNECT
-    if not wants or session.live_orders == 0:
+    if not wants or session.live_orders == 0 or session.grace_until_ns:
         return
     search_all(venue, 0)
 
@@ -224,7 +224,7 @@ def _is_selected(venue: Venue, task: CancelTask, order: Order) -> bool:
         return breach.is_against_trip(venue, order)
     session = venue.sessions[order.session_id - 1]
     wants = session.options & SessionOption.CANCEL_ON_DISCONNECT
-    return bool(wants) and not session.is_logged_in
+    return bool(wants) and not session.is_logged_in and not session.grace_until_ns
 
 
 def _cancel_order(venue: Venue, events: Events, task: CancelTask, order: Order) -> None:

@@ -7,16 +7,22 @@ no answer; each client_seq is processed at most once.
 import msgspec
 
 from oms.messages import records
+from oms.messages.delivery import NEWS, Marks
 from oms.messages.enums import (
     CommandKind,
     EventKind,
+    HeartbeatReason,
     LoginFlag,
     LoginOption,
+    LogoutOption,
     Protocol,
     SessionOption,
+    SessionSetting,
 )
 from oms.messages.event_records import pick_within
-from oms.reference import mass_cancel
+from oms.messages.rule_versions import RULES_CARRIED_REPORTS, RULES_LOGOUT_GRACE
+from oms.reference import delivery, mass_cancel
+from oms.reference.delivery import Carry, Delivery
 from oms.reference.draft import Draft
 from oms.reference.order_events import Events
 from oms.reference.records import Head, read
@@ -28,9 +34,11 @@ _MESSAGE = records.pick(
 )  # fmt: skip
 _LOST = records.pick(CommandKind.GATEWAY_LOST, "gateway_id")
 _LOGIN = records.pick(CommandKind.LOGIN, "nonce", "gateway_id", "msg_seq", "options")
-_LOGOUT = records.pick(CommandKind.LOGOUT, "msg_seq")
+_LOGOUT = records.pick(CommandKind.LOGOUT, "msg_seq", "options", "grace_ms", *Marks._fields)
 _I64_LIMIT = 1 << 63
-_SINCE = pick_within("cl_ord_id", "login_out_seq", "began_ns")
+_SINCE = pick_within("cl_ord_id", "login_out_seq", "began_ns", "gap_after", "gap_last")
+_GAP = pick_within("cl_ord_id", "gap_after", "gap_last")
+_NS_PER_MS = 1_000_000
 
 
 def admit(venue: Venue, events: Events, head: Head, timestamp_ns: int) -> Session | None:
@@ -60,12 +68,15 @@ def login(venue: Venue, events: Events, record: bytes, timestamp_ns: int) -> Non
     session = venue.session(head.session_id)
     if session is None:
         return
-    out_seq = 0
+    out_seq, carry = 0, Carry()
     if nonce != session.login_nonce or session.conn_epoch == 0:
         if head.not_after_ns and head.not_after_ns < timestamp_ns:
             head = msgspec.structs.replace(head, conn_epoch=0, client_seq=nonce)
             events.answer(EventKind.COMMAND_EXPIRED, head)
             return
+        if _has_marks(venue, session):
+            carry = _decide_carry(session, resets=bool(options & LoginOption.BEGINS_ANEW))
+            options |= LoginOption.BEGINS_ANEW if carry.restarts else 0
         session.conn_epoch += 1
         session.client_seq = 0
         session.window.clear()
@@ -73,6 +84,7 @@ def login(venue: Venue, events: Events, record: bytes, timestamp_ns: int) -> Non
         session.gateway_id = gateway_id
         session.is_logged_in = True
         out_seq = _number_login(session, msg_seq, options, timestamp_ns)
+    marks = session.delivery.marks
     event = Draft(
         kind=EventKind.SESSION_LOGGED_IN,
         flags=options & LoginFlag.BEGAN_ANEW,
@@ -84,9 +96,51 @@ def login(venue: Venue, events: Events, record: bytes, timestamp_ns: int) -> Non
         price=_signed(session.gateway_id),
         user_ref_num=session.last_user_ref_num,
         qty=session.login_msg_seq,
-        cl_ord_id=_SINCE.pack(session.login_out_seq, session.began_ns),
+        leaves_qty=marks.confirmed,
+        orig_user_ref_num=marks.sent,
+        cl_ord_id=_SINCE.pack(
+            session.login_out_seq, session.began_ns, marks.gap_after, marks.gap_last
+        ),
     )
+    if _has_marks(venue, session):
+        event.flags |= LoginFlag.HAS_MARKS
     events.emit(event)
+    _write_carry(events, session, carry)
+
+
+def _has_marks(venue: Venue, session: Session) -> bool:
+    is_fix = session.protocol == Protocol.FIX and session.options & SessionOption.NUMBERS_LOGINS
+    return bool(is_fix) and venue.numbers.rule_version >= RULES_CARRIED_REPORTS
+
+
+def _repeats(session: Session) -> bool:
+    return bool(session.settings & SessionSetting.COMPLETE_REPORTS)
+
+
+def _decide_carry(session: Session, *, resets: bool) -> Carry:
+    if session.is_logged_in:
+        session.delivery.assume_sent(session.out_seq)
+    return delivery.log_in(
+        session.delivery, session.out_seq, resets=resets, repeats=_repeats(session)
+    )
+
+
+def _write_carry(events: Events, session: Session, carry: Carry) -> None:
+    if carry.count:
+        marks = session.delivery.marks
+        session.out_seq += carry.count
+        event = Draft(
+            kind=EventKind.CARRIED,
+            session_id=session.session_id,
+            out_seq=session.out_seq,
+            qty=carry.count,
+            leaves_qty=marks.confirmed if _repeats(session) else marks.sent,
+            orig_user_ref_num=marks.sent,
+            cl_ord_id=_GAP.pack(marks.gap_after, marks.gap_last),
+        )
+        events.emit(event)
+    if carry.is_incomplete:
+        events.session_message(session, NEWS, 0, 0, 0, b"", b"")
 
 
 def _number_login(session: Session, msg_seq: int, options: int, timestamp_ns: int) -> int:
@@ -105,9 +159,35 @@ def _number_login(session: Session, msg_seq: int, options: int, timestamp_ns: in
 
 def logout(venue: Venue, events: Events, head: Head, record: bytes) -> None:
     session = _in_force(venue, head)
-    if session is not None:
-        session.hear(_LOGOUT.unpack(record)[0])
-        log_out(venue, events, session)
+    if session is None:
+        return
+    msg_seq, options, grace_ms, *marks = _LOGOUT.unpack(record)
+    session.hear(msg_seq)
+    if not options & LogoutOption.UNUSED:
+        _set_grace(venue, session, grace_ms)
+        if _has_marks(venue, session) and options & LogoutOption.HAS_MARKS:
+            session.delivery.take_marks(Marks(*marks), session.out_seq)
+            session.delivery.is_incomplete |= bool(options & LogoutOption.INCOMPLETE)
+        elif _has_marks(venue, session):
+            session.delivery.assume_sent(session.out_seq)
+    _log_out(venue, events, session)
+
+
+def _set_grace(venue: Venue, session: Session, grace_ms: int) -> None:
+    numbers = venue.numbers
+    has_grace = grace_ms and numbers.rule_version >= RULES_LOGOUT_GRACE
+    session.grace_until_ns = 0
+    if has_grace and session.options & SessionOption.CANCEL_ON_DISCONNECT:
+        session.grace_until_ns = numbers.last_timestamp + grace_ms * _NS_PER_MS
+
+
+def end_due_graces(venue: Venue) -> None:
+    """Queue cancel on disconnect for the sessions that have not returned in time."""
+    for session in venue.sessions:
+        if 0 < session.grace_until_ns <= venue.numbers.last_timestamp:
+            session.grace_until_ns = 0
+            if not session.is_logged_in:
+                mass_cancel.disconnected(venue, session)
 
 
 def _in_force(venue: Venue, head: Head) -> Session | None:
@@ -118,10 +198,12 @@ def _in_force(venue: Venue, head: Head) -> Session | None:
     return session
 
 
-def session_message(events: Events, session: Session, record: bytes) -> None:
+def session_message(venue: Venue, events: Events, session: Session, record: bytes) -> None:
     """Write a gateway's message into its session's stream."""
     msg_type, reason, msg_seq, *fields = _MESSAGE.unpack(record)
     session.hear(msg_seq)
+    if msg_type in b"01" and reason == HeartbeatReason.CONFIRMED and _has_marks(venue, session):
+        session.delivery.take_marks(Marks(confirmed=fields[0], sent=fields[0]), session.out_seq)
     events.session_message(session, msg_type, reason, *fields)
 
 
@@ -130,18 +212,50 @@ def gateway_lost(venue: Venue, events: Events, record: bytes) -> None:
     (gateway_id,) = _LOST.unpack(record)
     for session in venue.sessions:
         if session.is_logged_in and session.gateway_id == gateway_id:
-            log_out(venue, events, session)
+            lose(venue, events, session)
 
 
 def restart_fix_numbers(venue: Venue, events: Events) -> None:
     """Restart the sequence numbers of each FIX session that has used them and is logged out."""
     for session in venue.sessions:
+        if not session.is_logged_in:
+            session.delivery = Delivery()
         if session.protocol == Protocol.FIX and session.out_seq and not session.is_logged_in:
             session.begin_anew(venue.numbers.last_timestamp)
             events.emit(Draft(kind=EventKind.SEQUENCE_RESET, session_id=session.session_id))
 
 
-def log_out(venue: Venue, events: Events, session: Session) -> None:
+def begin_marks(venue: Venue) -> None:
+    """Count every earlier message as delivered, because the log has no marks for it."""
+    for session in venue.sessions:
+        if _has_marks(venue, session):
+            session.delivery = Delivery(confirmed=session.out_seq, sent=session.out_seq)
+
+
+def keep_undelivered(venue: Venue) -> None:
+    """Note the lengths of the streams, before a new day restarts them."""
+    for session in venue.sessions:
+        if _has_marks(venue, session) and (venue.numbers.trading_date or session.out_seq):
+            session.delivery.start_day(session.out_seq)
+
+
+def drop_undelivered(venue: Venue, session: Session) -> None:
+    """A restored venue carries nothing over. It tells the client if that loses a message."""
+    if _has_marks(venue, session):
+        old = session.delivery
+        is_lost = old.delivered(repeats=_repeats(session)) < old.earlier + session.out_seq
+        session.delivery = Delivery(is_incomplete=is_lost or old.is_incomplete)
+
+
+def lose(venue: Venue, events: Events, session: Session) -> None:
+    """Log a session out without its gateway."""
+    session.grace_until_ns = 0
+    if _has_marks(venue, session):
+        session.delivery.assume_sent(session.out_seq)
+    _log_out(venue, events, session)
+
+
+def _log_out(venue: Venue, events: Events, session: Session) -> None:
     session.is_logged_in = False
     mass_cancel.disconnected(venue, session)
     event = Draft(

@@ -10,7 +10,7 @@ from oms._core.books.calls cimport Call, STAGE_NONE
 from oms._core.layout.types cimport *
 from oms._core.state.sessions cimport begin_stream
 from oms._core.state.state cimport State, add_event
-from oms._core.trading.logins cimport log_out
+from oms._core.trading.logins cimport drop_undelivered, lose_session
 from oms._core.trading.phase_change cimport move_phase, move_step
 
 
@@ -48,8 +48,9 @@ cdef inline void end_sessions(State* state) noexcept nogil:
     cdef uint32_t i
     for i in range(1, state.numbers.session_count + 1):
         if state.sessions[i].is_logged_in:
-            log_out(state, i)
+            lose_session(state, i)
         if state.sessions[i].protocol == PROTOCOL_FIX:
+            drop_undelivered(state, i)
             begin_stream(&state.sessions[i], state.numbers.last_timestamp)
             add_event(state, EVENT_SEQUENCE_RESET).session_id = i
 

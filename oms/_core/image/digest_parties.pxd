@@ -6,6 +6,7 @@ Called by the digest and by the scrub.
 from libc.stdlib cimport qsort
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
+from oms._core.image.absence_image cimport hash_absence
 from oms._core.image.officer_image cimport hash_officer
 from oms._core.layout.types cimport *
 from oms._core.state.day_basis_table cimport DayBasis
@@ -201,6 +202,7 @@ cdef inline void hash_session(Hash* hash_, const State* state, uint32_t i) noexc
         )
         for word in range(4):
             take(hash_, terms.name.words[word])
+    hash_absence(hash_, &state.identities.absences[i])
     for seq in range(session_oldest(session), session.client_seq + 1):
         take(hash_, session_outcome(session, seq))
 

@@ -12,6 +12,7 @@ from oms._core.admin.tick_admin cimport are_rows_good, settle_grid
 from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_TRIP
 from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport set_gates
+from oms._core.image.absence_image cimport read_absences
 from oms._core.image.day_basis_image cimport read_day_basis
 from oms._core.image.movements_image cimport read_movements
 from oms._core.image.officer_image cimport read_officers
@@ -161,6 +162,8 @@ cdef inline bint read_snapshot(
     if reader.is_sound and state.numbers.rule_version >= RULES_GROWTH:
         state.next_trades_max = <uint32_t>get_up_to(&reader, TRADES_MAX)
         expect(&reader, state.next_trades_max == 0 or state.next_trades_max > state.trades_max)
+    if reader.is_sound and state.numbers.rule_version >= RULES_CARRIED_REPORTS:
+        read_absences(state, &reader)
     if not reader.is_sound or reader.at != reader.count:
         return False
     set_gates(state)

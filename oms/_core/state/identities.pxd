@@ -5,6 +5,7 @@ while an order is handled.
 """
 
 from oms._core.layout.types cimport *
+from oms._core.state.delivery cimport Absence
 from oms._core.state.names cimport Names, names_close, names_open
 
 cdef enum:
@@ -19,7 +20,7 @@ cdef struct Credential:
     uint64_t salt[2]
     uint64_t verifier[4]  # a password's scrypt, or a public key
 
-# Settings of a session for its gateway; the engine reads only the name.
+# Settings of a session for its gateway; the engine reads the name and COMPLETE_REPORTS.
 cdef struct SessionTerms:
     uint8_t version
     uint8_t time_digits
@@ -31,6 +32,7 @@ cdef struct Identities:
     LongName* account_names  # by id
     Credential* credentials  # CREDENTIALS of each user
     SessionTerms* sessions  # by id
+    Absence* absences  # By session id.
     Names of_accounts  # accounts' long names that are in use
     Names of_sessions  # sessions' names that are in use, for each protocol
     uint32_t accounts_max
@@ -49,6 +51,7 @@ cdef inline void identities_open(
         (<size_t>users_max + 1) * CREDENTIALS * sizeof(Credential)
     )
     its.sessions = <SessionTerms*>take_pages((<size_t>sessions_max + 1) * sizeof(SessionTerms))
+    its.absences = <Absence*>take_pages((<size_t>sessions_max + 1) * sizeof(Absence))
     names_open(&its.of_accounts, accounts_max)
     names_open(&its.of_sessions, sessions_max)
 
@@ -57,6 +60,7 @@ cdef inline void identities_close(Identities* its) noexcept nogil:
     release_pages(its.account_names, (<size_t>its.accounts_max + 1) * sizeof(LongName))
     release_pages(its.credentials, (<size_t>its.users_max + 1) * CREDENTIALS * sizeof(Credential))
     release_pages(its.sessions, (<size_t>its.sessions_max + 1) * sizeof(SessionTerms))
+    release_pages(its.absences, (<size_t>its.sessions_max + 1) * sizeof(Absence))
     names_close(&its.of_accounts)
     names_close(&its.of_sessions)
 

@@ -110,6 +110,7 @@ cdef struct State:
     TimerHeap timers
     Restating restating
     Moving moving
+    int64_t next_grace_ns  # The earliest `grace_until_ns` of a session, or 0. It is not state.
     Triggers triggers
     Pegs pegs
     Tasks work

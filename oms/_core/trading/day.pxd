@@ -15,6 +15,7 @@ from oms._core.layout.types cimport *
 from oms._core.state.sessions cimport begin_stream
 from oms._core.state.state cimport State, add_event, trades_close, trades_open
 from oms._core.trading.day_limits cimport clear_day_usage
+from oms._core.trading.logins cimport keep_undelivered
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.phase_change cimport has_turns_left, move_all
 from oms._core.trading.restate cimport start_restating
@@ -43,6 +44,7 @@ cdef inline uint8_t apply_start_day(State* state, const DayRecord* record) noexc
     state.numbers.is_day_open = 1
     state.gate = venue_gate(state)
     start_restating(state)
+    keep_undelivered(state)
     state.numbers.trading_date = record.trading_date
     state.numbers.name_date = 0
     state.numbers.midnight_ns = record.midnight_ns

@@ -4,9 +4,13 @@ Called by the dispatcher. Promises: a repeated login changes nothing; a command 
 connection has no effect (oms/reference/sessions.py).
 """
 
-from libc.string cimport memcpy
+from libc.string cimport memcpy, memset
 
 from oms._core.layout.types cimport *
+from oms._core.state.delivery cimport (
+    Absence, Carry, Delivery, assume_sent, decide_carry, delivered, earlier_positions,
+    start_delivery_day, take_marks,
+)
 from oms._core.state.sessions cimport (
     BEGAN_NS, LOGIN_OUT_SEQ, MSG_SEQS, Session, begin_stream, hear, session_forget,
 )
@@ -19,23 +23,34 @@ cdef inline void apply_login(State* state, const CommandRecord* command) noexcep
     cdef Session* session = session_of(state, command.session_id)
     cdef EventRecord* event
     cdef uint64_t out_seq = 0
+    cdef Delivery* delivery
+    cdef Carry carry
     if session == NULL:
         return
+    delivery = delivery_of(state, command.session_id)
+    memset(&carry, 0, sizeof(Carry))
+    carry.restarts = record.options[0] & LOGIN_BEGINS_ANEW != 0
     if record.nonce != session.login_nonce or session.conn_epoch == 0:
         if command.not_after_ns and command.not_after_ns < state.numbers.last_timestamp:
             event = add_event(state, EVENT_COMMAND_EXPIRED)
             event.session_id = command.session_id
             event.client_seq = record.nonce
             return
+        if delivery != NULL:
+            if session.is_logged_in:
+                assume_sent(delivery, session.out_seq)
+            decide_carry(&carry, delivery, session.out_seq, repeats(state, command.session_id))
         session.conn_epoch += 1
         session.client_seq = 0
         session_forget(session)
         session.login_nonce = record.nonce
         session.gateway_id = record.gateway_id
         session.is_logged_in = 1
-        out_seq = number_login(session, record, state.numbers.last_timestamp)
+        if carry.restarts:
+            begin_stream(session, state.numbers.last_timestamp)
+        out_seq = number_login(session, record)
     event = add_event(state, EVENT_SESSION_LOGGED_IN)
-    event.flags = LOGGED_IN_BEGAN_ANEW if record.options[0] & LOGIN_BEGINS_ANEW else 0
+    event.flags = LOGGED_IN_BEGAN_ANEW if carry.restarts else 0
     event.session_id = command.session_id
     event.out_seq = out_seq
     event.conn_epoch = session.conn_epoch
@@ -46,15 +61,57 @@ cdef inline void apply_login(State* state, const CommandRecord* command) noexcep
     event.qty = <uint32_t>(session.window[MSG_SEQS] >> 32)
     event.cl_ord_id[0] = session.window[LOGIN_OUT_SEQ]
     event.cl_ord_id[1] = session.window[BEGAN_NS]
+    write_marks(event, &state.identities.absences[command.session_id].delivery)
+    if delivery != NULL:
+        event.flags |= LOGGED_IN_HAS_MARKS
+        write_carry(state, command.session_id, &carry)
 
 
-cdef inline uint64_t number_login(
-    Session* session, const LoginRecord* record, int64_t now_ns
-) noexcept nogil:
+cdef inline Delivery* delivery_of(State* state, uint32_t session_id) noexcept nogil:
+    """Return NULL if the session has no marks."""
+    cdef const Session* session = &state.sessions[session_id]
+    if (
+        session.protocol == PROTOCOL_FIX and session.options & OPTION_NUMBERS_LOGINS
+        and state.numbers.rule_version >= RULES_CARRIED_REPORTS
+    ):
+        return &state.identities.absences[session_id].delivery
+    return NULL
+
+
+cdef inline bint repeats(const State* state, uint32_t session_id) noexcept nogil:
+    return state.identities.sessions[session_id].settings & SETTING_COMPLETE_REPORTS != 0
+
+
+cdef inline void write_marks(EventRecord* event, const Delivery* delivery) noexcept nogil:
+    event.leaves_qty = <uint32_t>delivery.confirmed
+    event.orig_user_ref_num = <uint32_t>delivery.sent
+    event.cl_ord_id[2] = <uint32_t>delivery.gap_after | delivery.gap_last << 32
+
+
+cdef inline void write_carry(State* state, uint32_t session_id, const Carry* carry) noexcept nogil:
+    cdef Session* session = &state.sessions[session_id]
+    cdef EventRecord* event
+    if carry.count:
+        session.out_seq += carry.count
+        event = add_event(state, EVENT_CARRIED)
+        event.session_id = session_id
+        event.out_seq = session.out_seq
+        event.qty = <uint32_t>carry.count
+        write_marks(event, &state.identities.absences[session_id].delivery)
+        if not repeats(state, session_id):
+            event.leaves_qty = event.orig_user_ref_num
+    if carry.is_incomplete:
+        session.out_seq += 1
+        event = add_event(state, EVENT_SESSION_MESSAGE)
+        (<SessionMessageEvent*>event).msg_type = c"B"
+        event.session_id = session_id
+        event.out_seq = session.out_seq
+        event.conn_epoch = session.conn_epoch
+
+
+cdef inline uint64_t number_login(Session* session, const LoginRecord* record) noexcept nogil:
     """Count a login in the numbers of both directions. Returns its out_seq; 0: it has none."""
     cdef uint32_t before
-    if record.options[0] & LOGIN_BEGINS_ANEW:
-        begin_stream(session, now_ns)
     before = <uint32_t>session.window[MSG_SEQS]
     session.window[MSG_SEQS] = before | <uint64_t>before << 32
     if record.msg_seq == <uint64_t>before + 1:  # else earlier messages of the client are missing
@@ -78,9 +135,101 @@ cdef inline void log_out(State* state, uint32_t session_id) noexcept nogil:
 
 cdef inline void apply_logout(State* state, const CommandRecord* command) noexcept nogil:
     cdef Session* session = session_of(state, command.session_id)
-    if session != NULL and session.is_logged_in and session.conn_epoch == command.conn_epoch:
-        hear(session, (<const LoginRecord*>command).msg_seq)
-        log_out(state, command.session_id)
+    cdef const LogoutRecord* record = <const LogoutRecord*>command
+    cdef Delivery* delivery
+    if session == NULL or not session.is_logged_in or session.conn_epoch != command.conn_epoch:
+        return
+    hear(session, record.msg_seq)
+    delivery = delivery_of(state, command.session_id)
+    if not record.options[0] & LOGOUT_UNUSED:
+        set_grace(state, command.session_id, record.grace_ms)
+        if delivery != NULL and record.options[0] & LOGOUT_HAS_MARKS:
+            take_marks(
+                delivery, record.confirmed, record.sent, record.gap_after, record.gap_last,
+                session.out_seq,
+            )
+            delivery.is_incomplete |= record.options[0] & LOGOUT_INCOMPLETE != 0
+        elif delivery != NULL:
+            assume_sent(delivery, session.out_seq)
+    log_out(state, command.session_id)
+
+
+cdef inline void lose_session(State* state, uint32_t session_id) noexcept nogil:
+    """Log a session out without its gateway."""
+    cdef Delivery* delivery = delivery_of(state, session_id)
+    set_grace(state, session_id, 0)
+    if delivery != NULL:
+        assume_sent(delivery, state.sessions[session_id].out_seq)
+    log_out(state, session_id)
+
+
+cdef inline void set_grace(State* state, uint32_t session_id, uint32_t grace_ms) noexcept nogil:
+    cdef Absence* absence = &state.identities.absences[session_id]
+    cdef int64_t until_ns = 0
+    if (
+        grace_ms and state.numbers.rule_version >= RULES_LOGOUT_GRACE
+        and state.sessions[session_id].options & OPTION_CANCEL_ON_DISCONNECT
+    ):
+        until_ns = state.numbers.last_timestamp + <int64_t>grace_ms * 1_000_000
+    if until_ns != absence.grace_until_ns:
+        absence.grace_until_ns = until_ns
+        find_next_grace(state)
+
+
+cdef inline void find_next_grace(State* state) noexcept nogil:
+    cdef int64_t until_ns
+    cdef uint32_t i
+    state.next_grace_ns = 0
+    for i in range(1, state.numbers.session_count + 1):
+        until_ns = state.identities.absences[i].grace_until_ns
+        if until_ns and (state.next_grace_ns == 0 or until_ns < state.next_grace_ns):
+            state.next_grace_ns = until_ns
+
+
+cdef inline void end_due_graces(State* state) noexcept nogil:
+    """Queue cancel on disconnect for the sessions that have not returned in time."""
+    cdef uint32_t i
+    rare()
+    for i in range(1, state.numbers.session_count + 1):
+        if 0 < state.identities.absences[i].grace_until_ns <= state.numbers.last_timestamp:
+            state.identities.absences[i].grace_until_ns = 0
+            if not state.sessions[i].is_logged_in:
+                session_disconnected(state, i)
+    find_next_grace(state)
+
+
+cdef inline void begin_marks(State* state) noexcept nogil:
+    """Count every earlier message as delivered, because the log has no marks for it."""
+    cdef Delivery* delivery
+    cdef uint32_t i
+    for i in range(1, state.numbers.session_count + 1):
+        delivery = delivery_of(state, i)
+        if delivery != NULL:
+            delivery.confirmed = state.sessions[i].out_seq
+            delivery.sent = state.sessions[i].out_seq
+
+
+cdef inline void keep_undelivered(State* state) noexcept nogil:
+    """Note the lengths of the streams, before a new day restarts them."""
+    cdef Delivery* delivery
+    cdef uint32_t i
+    for i in range(1, state.numbers.session_count + 1):
+        delivery = delivery_of(state, i)
+        if delivery != NULL and (state.numbers.trading_date or state.sessions[i].out_seq):
+            start_delivery_day(delivery, state.sessions[i].out_seq)
+
+
+cdef inline void drop_undelivered(State* state, uint32_t session_id) noexcept nogil:
+    """A restored venue carries nothing over. It tells the client if that loses a message."""
+    cdef Delivery* delivery = delivery_of(state, session_id)
+    cdef uint64_t end
+    cdef bint is_lost
+    if delivery == NULL:
+        return
+    end = earlier_positions(delivery) + state.sessions[session_id].out_seq
+    is_lost = delivered(delivery, repeats(state, session_id)) < end or delivery.is_incomplete != 0
+    memset(delivery, 0, sizeof(Delivery))
+    delivery.is_incomplete = is_lost
 
 
 cdef inline void apply_gateway_lost(State* state, const CommandRecord* command) noexcept nogil:
@@ -88,7 +237,7 @@ cdef inline void apply_gateway_lost(State* state, const CommandRecord* command) 
     cdef uint32_t i
     for i in range(1, state.numbers.session_count + 1):
         if state.sessions[i].is_logged_in and state.sessions[i].gateway_id == gateway_id:
-            log_out(state, i)
+            lose_session(state, i)
 
 
 cdef inline void restart_fix_numbers(State* state) noexcept nogil:
@@ -97,6 +246,8 @@ cdef inline void restart_fix_numbers(State* state) noexcept nogil:
     cdef uint32_t i
     for i in range(1, state.numbers.session_count + 1):
         session = &state.sessions[i]
+        if not session.is_logged_in:
+            memset(&state.identities.absences[i].delivery, 0, sizeof(Delivery))
         if session.protocol == PROTOCOL_FIX and session.out_seq and not session.is_logged_in:
             begin_stream(session, state.numbers.last_timestamp)
             add_event(state, EVENT_SEQUENCE_RESET).session_id = i
@@ -107,6 +258,9 @@ cdef inline void write_session_message(
 ) noexcept nogil:
     """Write SESSION_MESSAGE with the next number of the session's stream."""
     cdef SessionMessageEvent* event = <SessionMessageEvent*>add_event(state, EVENT_SESSION_MESSAGE)
+    cdef Delivery* delivery = delivery_of(state, (<const CommandRecord*>record).session_id)
+    if delivery != NULL and record.msg_type in b"01" and record.reason == HEARTBEAT_CONFIRMED:
+        take_marks(delivery, record.ref_msg_seq, record.ref_msg_seq, 0, 0, session.out_seq)
     hear(session, record.msg_seq)
     session.out_seq += 1
     event.msg_type = record.msg_type

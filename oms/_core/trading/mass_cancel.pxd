@@ -191,6 +191,8 @@ cdef inline uint8_t apply_admin_mass_cancel(
 cdef inline void session_disconnected(State* state, uint32_t session_id) noexcept nogil:
     """Queue the cancel of a logged out session's orders, if it has that option."""
     cdef const Session* session = &state.sessions[session_id]
+    if state.identities.absences[session_id].grace_until_ns:
+        return
     if session.options & OPTION_CANCEL_ON_DISCONNECT and session.live_orders:
         search_all(state, 0)
 
@@ -265,7 +267,10 @@ cdef inline bint must_go(
     if task.breach:
         return is_against_trip(state, order)
     session = &state.sessions[order.session_id]
-    return session.options & OPTION_CANCEL_ON_DISCONNECT and not session.is_logged_in
+    return (
+        session.options & OPTION_CANCEL_ON_DISCONNECT and not session.is_logged_in
+        and state.identities.absences[session - state.sessions].grace_until_ns == 0
+    )
 
 
 cdef inline void take_away(

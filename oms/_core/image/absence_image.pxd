@@ -1,0 +1,33 @@
+"""Hashes, writes and reads what the venue keeps for absent clients (state/delivery.pxd)."""
+
+from oms._core.image.reader cimport Reader, expect, get_up_to
+from oms._core.image.writer cimport Writer, put_block
+from oms._core.layout.types cimport *
+from oms._core.state.delivery cimport Absence, DELIVERY_POSITIONS, DELIVERY_WORDS
+from oms._core.state.hash cimport Hash, take
+from oms._core.state.state cimport State
+from oms._core.trading.logins cimport find_next_grace
+
+
+cdef inline void hash_absence(Hash* hash_, const Absence* absence) noexcept nogil:
+    cdef const uint64_t* words = <const uint64_t*>absence
+    cdef uint32_t i
+    for i in range(<uint32_t>DELIVERY_WORDS + 1):
+        if words[i]:
+            each(take, hash_, i, words[i])
+
+
+cdef inline void write_absences(Writer* writer, const State* state) noexcept nogil:
+    put_block(writer, &state.identities.absences[1], state.numbers.session_count * sizeof(Absence))
+
+
+cdef inline void read_absences(State* state, Reader* reader) noexcept nogil:
+    cdef Absence* absence
+    cdef uint32_t id, i
+    for id in range(1, state.numbers.session_count + 1):
+        absence = &state.identities.absences[id]
+        for i in range(<uint32_t>DELIVERY_WORDS):
+            (<uint64_t*>absence)[i] = get_up_to(reader, INT64_MAX if i < DELIVERY_POSITIONS else 1)
+        absence.grace_until_ns = <int64_t>get_up_to(reader, INT64_MAX)
+        expect(reader, absence.delivery.gap_after <= absence.delivery.gap_last)
+    find_next_grace(state)

@@ -1,0 +1,100 @@
+"""Keeps a FIX session's undelivered reports when its sequence numbers restart.
+
+The sessions call it under rule version 12. A *position* is a number in the stream of the session's
+last login, and continues through the streams of later days. The start of a day therefore moves no
+mark, and a logout that follows it still counts. The next login converts positions into numbers.
+"""
+
+from dataclasses import dataclass
+
+from oms.messages.delivery import Marks
+
+
+@dataclass(slots=True)
+class Delivery:
+    """The digest has the fields in this order."""
+
+    confirmed: int = 0  # This and the next three are the positions of `Marks`.
+    sent: int = 0
+    gap_after: int = 0
+    gap_last: int = 0
+    expired: int = 0  # The last position before the previous trading day.
+    day_start: int = 0  # The last position before today.
+    owed: int = 0  # The last position that the day's first login has found or used.
+    is_new_day: bool = False  # The session has not logged in since a day started.
+    is_incomplete: bool = False  # Messages that were never sent cannot be carried.
+    is_uncertain: bool = False  # The last login has ended without marks.
+
+    @property
+    def earlier(self) -> int:
+        """The position before number 1 of the current stream."""
+        return self.day_start if self.is_new_day else 0
+
+    @property
+    def marks(self) -> Marks:
+        numbers = self.confirmed, self.sent, self.gap_after, self.gap_last
+        return Marks._make(number & 0xFFFF_FFFF for number in numbers)
+
+    def start_day(self, out_seq: int) -> None:
+        self.expired, self.day_start = self.day_start, self.earlier + out_seq
+        self.is_new_day = True
+
+    def take_marks(self, marks: Marks, out_seq: int) -> None:
+        """Store a gateway's marks. A login receives nothing from a later day."""
+        self.sent = min(marks.sent, self.day_start if self.is_new_day else out_seq)
+        self.confirmed = min(marks.confirmed, self.sent)
+        self.gap_last = min(marks.gap_last, self.sent)
+        self.gap_after = min(marks.gap_after, self.gap_last)
+        self.is_uncertain = False
+
+    def assume_sent(self, out_seq: int) -> None:
+        """The login has ended without marks, so each of its messages may have arrived."""
+        if self.gap_after < self.gap_last:
+            self.confirmed = min(self.confirmed, self.gap_after)
+        self.sent = self.day_start if self.is_new_day else out_seq
+        self.gap_after = self.gap_last = 0
+        self.is_uncertain = True
+
+    def delivered(self, *, repeats: bool) -> int:
+        """The position after which messages must be carried."""
+        if self.gap_after < self.gap_last:
+            return min(self.gap_after, self.confirmed) if repeats else self.gap_after
+        return self.confirmed if repeats else self.sent
+
+    def renumber(self, *, position: int, number: int) -> None:
+        """Give `position` and all earlier positions that number in the stream of a new login."""
+        for name in "confirmed", "sent", "gap_after", "gap_last", "expired", "day_start", "owed":
+            setattr(self, name, max(getattr(self, name) - position, 0) + number)
+        self.is_new_day = False
+
+
+@dataclass(frozen=True, slots=True)
+class Carry:
+    """What a login does to its session's stream."""
+
+    restarts: bool = False
+    count: int = 0  # So many messages follow the Logon under new numbers.
+    is_incomplete: bool = False  # The client is told that reports are missing.
+
+
+def log_in(delivery: Delivery, out_seq: int, *, resets: bool, repeats: bool) -> Carry:
+    """Decide what a login carries over. `repeats` is the setting COMPLETE_REPORTS."""
+    is_first, earlier = delivery.is_new_day, delivery.earlier
+    end, after = earlier + out_seq, delivery.delivered(repeats=repeats)
+    if not (is_first or resets or out_seq == 0):
+        return Carry()  # The client can request everything that it has missed.
+    is_incomplete = delivery.is_incomplete or (delivery.is_uncertain and not repeats)
+    delivery.is_incomplete = delivery.is_uncertain = False
+    if out_seq and not (is_first or repeats or after < delivery.owed):
+        after, is_incomplete = end, False  # A reset within the day skips the missed messages.
+    is_incomplete |= after < delivery.expired
+    after = min(max(after, delivery.expired), end)
+    restarts = resets or after < earlier
+    if restarts:
+        delivery.renumber(position=after, number=1)
+    else:
+        delivery.renumber(position=earlier, number=0)
+    count = end - after if restarts else 0
+    if is_first or is_incomplete:
+        delivery.owed = (count if restarts else out_seq) + 1 + is_incomplete
+    return Carry(restarts, count, is_incomplete)
