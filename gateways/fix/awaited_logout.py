@@ -31,6 +31,7 @@ class AwaitedLogout:
             self.last_counted = inbound.expected
             inbound.expected += 1
         if msg_type == b"5":
+            conversation.has_client_left = True
             conversation.awaits_logout = False
         elif msg_type == b"2":  # A client fills its gaps before it confirms.
             first, last = (read_number(message.get(tag)) for tag in (b"7", b"16"))

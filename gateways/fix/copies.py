@@ -51,11 +51,11 @@ class Originals:
         if events is not self._events or start != self._start:
             self._sort_by_account(events, start)
         out = bytearray()
-        number = copies.last_out_seq - copies.many
+        number = copies.last_out_seq - copies.many  # It is negative if only the end was carried.
         for offset in self._places[copies.account_id]:
             number += 1
             out += events[offset - lead_of(events, offset) * EVENT_BYTES : offset + EVENT_BYTES]
-            _OUT_SEQ.pack_into(out, len(out) - EVENT_BYTES + _OUT_SEQ_AT, number)
+            _OUT_SEQ.pack_into(out, len(out) - EVENT_BYTES + _OUT_SEQ_AT, max(number, 0))
         return bytes(out)
 
     def _sort_by_account(self, events: bytes, start: int) -> None:

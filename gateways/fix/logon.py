@@ -20,6 +20,7 @@ from oms.plane.link import PathCounts
 
 # As numbers: arithmetic on flag enums is slow, and these are asked about for each message.
 _READS_COPIES: Final = int(SessionOption.READS_COPIES)
+_COMPLETE_REPORTS: Final = int(SessionSetting.COMPLETE_REPORTS)
 UNNAMED_MAX: Final = 1 << 16
 _KEEPS_USER_TAGS: Final = int(SessionSetting.KEEPS_USER_TAGS)
 
@@ -48,6 +49,11 @@ class Terms(NamedTuple):
     def keeps_user_tags(self) -> bool:
         """Whether unknown fields of clients are ignored, not refused."""
         return bool(self.settings & _KEEPS_USER_TAGS)
+
+    @property
+    def repeats_reports(self) -> bool:
+        """Whether reports that may have arrived are sent again after the numbers restart."""
+        return bool(self.settings & _COMPLETE_REPORTS)
 
     @property
     def begins_anew(self) -> bool:

@@ -10,12 +10,14 @@ from collections import deque
 from typing import Final
 
 from oms.bounds import EVENT_BYTES, SENT_AHEAD_MAX_NS
+from oms.gateways.fix.carried import is_carried, message_of
 from oms.gateways.fix.copies import Originals, read_copies
 from oms.gateways.fix.executions import NO_SECURITY_IDS, SecurityIds
 from oms.gateways.fix.logon import UnnamedOrders
 from oms.gateways.fix.open_lists import OpenLists
 from oms.gateways.fix.pending import PendingReports
 from oms.gateways.fix.plain import Head, ReportWriters
+from oms.gateways.fix.receipts import Receipts
 from oms.gateways.fix.refused_changes import is_about_refused_change
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.totals import needs_total
@@ -23,6 +25,8 @@ from oms.gateways.fix.versions import VERSIONS
 from oms.gateways.session_stream import SessionStream
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
+from oms.messages.delivery import Marks
+from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
 from oms.wire.fix import Field, encode
 
@@ -51,7 +55,10 @@ class Outbound:
         self.logon_number = login.out_seq  # of the answer to the Logon
         self.trading_date = login.trading_date
         self.began_ns = login.began_ns
-        self.has_logged_out = False  # our Logout was sent
+        self.logout_number = 0  # It is set when our Logout is sent.
+        self.ends_with_logout = False  # The client will read nothing after that Logout.
+        self.is_day_over = False  # Further events belong to the next day's stream.
+        self.receipts = Receipts(login.marks or Marks(login.out_seq, login.out_seq), login.out_seq)
         self.lists = OpenLists(session_id=session_id, conn_epoch=login.conn_epoch)
         self._begin_string, self._comp_id, self._client_id = head
         self._reporter = Reporter(
@@ -70,7 +77,7 @@ class Outbound:
         )
         self._stream = SessionStream(login, 0)
         self._last_ns = login.timestamp_ns  # of the last event given out
-        self._sent_up_to = login.out_seq
+        self.sent_up_to = login.out_seq
         self._wanted: deque[tuple[int, int]] = deque()
         self._again = (0, 0)  # first and last number that are being sent again
         self._gap_from = 0  # the first of these without a message that is not filled yet
@@ -78,6 +85,11 @@ class Outbound:
         self._originals = Originals()
         self._lacking = (0, 0)  # number and time of the last new event that has to be fetched
         self.must_fetch = False  # there is one: call `next_piece`
+
+    @property
+    def is_resending(self) -> bool:
+        """Whether the client still waits for messages that it has requested."""
+        return bool(self._wanted) or self._stream.next_out_seq <= self._again[1]
 
     def use_names(self, names: DirectoryIndex) -> None:
         self._reporter.use_names(names)
@@ -90,28 +102,33 @@ class Outbound:
 
     def end_day(self, now_ns: int) -> bytes:
         """The Logout at the end of a trading day, which clients cannot request again."""
+        self.is_day_over = True
         text = b"the trading day is over: log on again, with MsgSeqNum 1"
-        return self._encode((b"5", [(b"58", text)]), self._sent_up_to + 1, now_ns)
+        return self._encode((b"5", [(b"58", text)]), self.sent_up_to + 1, now_ns)
 
     def deliver_run(self, data: bytes, at: int, end: int, now_ns: int) -> tuple[list[bytes], int]:
         """Messages for many new events, up to one that is not next, or has no plain report."""
         messages: list[bytes] = []
         stream = self._stream
         writer = self._plain.after(self._last_ns)
-        if writer is None or not stream.is_live or self.pending.is_active:
+        if writer is None or not stream.is_live or self.pending.is_active or self.is_day_over:
             return messages, at
         stream.next_out_seq, at = writer.write_run(
             data, at, end, stream.next_out_seq, messages, now_ns
         )
         if messages:
-            self._sent_up_to, self._last_ns = stream.next_out_seq - 1, writer.last_ns
+            self.sent_up_to, self._last_ns = stream.next_out_seq - 1, writer.last_ns
+            self.receipts.last_report = self.sent_up_to
         return messages, at
 
     def deliver(self, data: bytes, offset: int, out_seq: int, now_ns: int) -> list[bytes]:
         copies = read_copies(data, offset)
+        self.is_day_over |= out_seq - (copies.many if copies else 1) < self.logon_number
+        if self.is_day_over:
+            return []
         if copies is not None:
             events = self._originals.of(copies, data)
-        elif needs_total(data, offset) or is_about_refused_change(data, offset):
+        elif _needs_replay(data, offset):
             events = b""
         else:
             is_next = self._stream.deliver(data, offset, out_seq)
@@ -128,15 +145,18 @@ class Outbound:
 
     def _new_message(self, data: bytes, offset: int, now_ns: int) -> bytes:
         number, time_ns = _NUMBER_TIME.unpack_from(data, offset)
-        self._sent_up_to, self._last_ns = number, time_ns
+        self.sent_up_to, self._last_ns = number, time_ns
         writer = self._plain.at(time_ns)
         plain = None if writer is None else writer.write(data, offset, now_ns)
         if plain is not None and not self.pending.is_active:
+            self.receipts.last_report = number
             return plain
         self.lists.apply(data, offset)  # No event of a linked order is plain.
         message = self._reporter.report(data, offset) or _gap_fill(number + 1)
         if message[0] == b"5":
-            self.has_logged_out = True
+            self.logout_number = number
+        elif message[0] not in _NEVER_AGAIN:
+            self.receipts.last_report = number
         sent_ns = max(now_ns, first_sent_ns(time_ns, now_ns))
         if self.pending.is_active:
             ready = self.pending.apply(message, data, offset)
@@ -145,9 +165,10 @@ class Outbound:
 
     def send_again(self, first: int, last: int) -> bool:
         """Repeat these numbers; `last` 0: up to the newest. False: too many requests wait."""
-        last = min(last or self._sent_up_to, self._sent_up_to)
+        last = min(last or self.sent_up_to, self.sent_up_to)
         if 0 < first <= last:
             self._wanted.append((first, last))
+            self.receipts.note_resend_request(first)
         return len(self._wanted) <= WISHES_MAX
 
     def next_piece(self) -> int:
@@ -181,31 +202,53 @@ class Outbound:
         self._is_fetching = False
         out: list[bytes] = []
         first, last = self._again
+        skipped_from = 0  # Carried numbers without a message share one gap fill.
         for data, offset in self._stream.replayed(records):
             number = _NUMBER_TIME.unpack_from(data, offset)[0]
             if number > last:
                 self._fill_gap(last + 1, now_ns, out)
-            if number > self._sent_up_to:
-                out.append(self._new_message(data, offset, now_ns))
+            if number > self.sent_up_to:
+                if self.logout_number and self.ends_with_logout:
+                    break
+                write = self._carried_message if is_carried(data, offset) else self._new_message
+                if (new := write(data, offset, now_ns)) is None:
+                    skipped_from = skipped_from or number
+                else:
+                    out += [*self._skip(skipped_from, number, now_ns), new]
+                    skipped_from = 0
             elif first <= number <= last:
+                self.receipts.note_sent(number)
                 message = self._repeat(data, offset, now_ns)
                 if message is None:
                     self._gap_from = self._gap_from or number
                 else:
                     self._fill_gap(number, now_ns, out)
+                    self.receipts.note_report(number)
                     out.append(message)
         if self._stream.is_live:
             self._fill_gap(last + 1, now_ns, out)
-        return out
+        return out + self._skip(skipped_from, self.sent_up_to + 1, now_ns)
+
+    def _carried_message(self, data: bytes, offset: int, now_ns: int) -> bytes | None:
+        number = self.sent_up_to = _NUMBER_TIME.unpack_from(data, offset)[0]
+        self.receipts.note_sent(number)
+        message = message_of(self._reporter, data, offset)
+        if message is None:
+            return None
+        self.receipts.note_report(number)
+        return self._encode(message, number, now_ns)
+
+    def _skip(self, first: int, following: int, now_ns: int) -> list[bytes]:
+        return [self._encode(_gap_fill(following), first, now_ns)] if first else []
 
     def _repeat(self, data: bytes, offset: int, now_ns: int) -> bytes | None:
         """The message for an event that is sent again; None: it has none, or is not sent again."""
         number, time_ns = _NUMBER_TIME.unpack_from(data, offset)
-        writer = self._plain.at(time_ns)
+        writer = None if is_carried(data, offset) else self._plain.at(time_ns)
         plain = None if writer is None else writer.write(data, offset, now_ns, is_again=True)
         if plain is not None:
             return plain
-        message = self._reporter.report(data, offset)
+        message = message_of(self._reporter, data, offset)
         if message is None or message[0] in _NEVER_AGAIN:
             return None
         first_ns = first_sent_ns(time_ns, now_ns)
@@ -226,6 +269,12 @@ class Outbound:
         if first_ns:
             head += [(b"43", b"Y"), (b"122", self._reporter.time(first_ns))]
         return encode(self._begin_string, head + body)
+
+
+def _needs_replay(data: bytes, offset: int) -> bool:
+    """Whether the message needs more than this event, or the event stands for earlier ones."""
+    is_carry = data[offset] == EventKind.CARRIED
+    return is_carry or needs_total(data, offset) or is_about_refused_change(data, offset)
 
 
 def first_sent_ns(event_ns: int, now_ns: int) -> int:

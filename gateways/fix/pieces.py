@@ -7,9 +7,11 @@ records stay in order, each after those that lead it; the piece ends before one 
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.carried import with_treatments, without_stale_messages
 from oms.gateways.fix.copies import Entry, Originals, read_copies
 from oms.gateways.fix.refused_changes import LastEventSearch, is_about_refused_change
 from oms.gateways.fix.totals import Command, Total, TotalSearch, command_of, needs_total, with_total
+from oms.messages.delivery import Marks, marks_at
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
 
@@ -25,6 +27,10 @@ class Piece:
     """Records with a numbered event; it adds to `totals`, and can fetch from `first_seq` on."""
 
     def __init__(self, records: bytes, totals: Totals, first_seq: int) -> None:
+        self._marks: Marks | None = None
+        if records[0] == EventKind.CARRIED:
+            self._marks = marks_at(records, 0)
+            records = without_stale_messages(records[EVENT_BYTES:])
         self._records = records
         self._totals = totals
         self._events = b""
@@ -65,6 +71,10 @@ class Piece:
         self.lack = None
 
     def whole(self) -> bytes:
+        records = self._completed()
+        return records if self._marks is None else with_treatments(records, self._marks)
+
+    def _completed(self) -> bytes:
         if _MAY_LACK.isdisjoint(self._records[::EVENT_BYTES]):
             return self._records  # as most are
         out: list[bytes] = []

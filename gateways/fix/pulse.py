@@ -10,6 +10,7 @@ from typing import Final
 _NS: Final = 1_000_000_000
 _TEST_AFTER: Final = 12  # tenths of an interval without a message of the client
 _OVER_AFTER: Final = 24
+_USUAL_INTERVAL_S: Final = 30  # It applies to confirmations and returns without heartbeats.
 
 
 @unique
@@ -28,6 +29,8 @@ class Pulse:
     def __init__(self, interval_s: int, now_ns: int) -> None:
         self._interval_ns = interval_s * _NS
         self._heard_ns = self._spoke_ns = now_ns
+        self._period_ns = (interval_s or _USUAL_INTERVAL_S) * _NS
+        self._confirmation_ns = now_ns
         self._is_tested = False
         self._is_paused = False
 
@@ -64,6 +67,18 @@ class Pulse:
             self._spoke_ns = now_ns
             return Due.HEARTBEAT
         return Due.NOTHING
+
+    @property
+    def patience_ns(self) -> int:
+        """How long a client may stay away after the venue's daily logout."""
+        return self._period_ns * _OVER_AFTER // 10
+
+    def take_confirmation_turn(self, now_ns: int) -> bool:
+        """Return whether the client may be asked for a confirmation, which is once per interval."""
+        if now_ns - self._confirmation_ns < self._period_ns:
+            return False
+        self._confirmation_ns = now_ns
+        return True
 
     def _silence(self, now_ns: int) -> int:
         """The client's silence in tenths of a nanosecond: limits are tenths of an interval."""

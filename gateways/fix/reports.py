@@ -27,6 +27,7 @@ from oms.gateways.fix.totals import read_total
 from oms.gateways.fix.translate import UNNAMED
 from oms.gateways.fix.versions import has_value
 from oms.link.directory import DirectoryIndex
+from oms.messages.delivery import NEWS
 from oms.messages.directory_parts import session_in, user_in
 from oms.messages.enums import CommandKind, EventKind, FixVersion, OrdStatus, StatusFlag
 from oms.messages.event_records import (
@@ -47,6 +48,10 @@ from oms.wire.fix_values import write_decimal
 Message = tuple[bytes, list[Field]]  # 35, and the body
 
 _BUSINESS_REASON_MAX_42: Final = 5
+_REPORTS_MISSING: Final = (
+    b"reports from before this logon may be missing: list your open orders, and reconcile your"
+    b" fills with the venue's records"
+)
 _HEAD: Final = pick("side", "reason", "flags", "event_seq", "timestamp_ns")
 _SESSION: Final = pick("msg_type", "reason", "ref_msg_seq", "ref_tag", "ref_msg_type", "text")
 _SESSION_ID: Final = pick("session_id")
@@ -214,6 +219,8 @@ class Reporter:
 
     def _session_message(self, data: bytes, offset: int) -> Message:
         kind, reason, ref_seq, ref_tag, ref_type, text = _SESSION.unpack_from(data, offset)
+        if kind == NEWS:
+            return b"B", [(b"148", b"REPORTS_MISSING"), (b"33", b"1"), (b"58", _REPORTS_MISSING)]
         msg_type = bytes((kind,))
         ref_type, text = ref_type.rstrip(b"\0"), text.rstrip(b"\0")
         fields: list[Field] = []

@@ -35,7 +35,8 @@ from oms.gateways.tcp import actions as tcp
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, ResumeReading, StartLogin
 from oms.gateways.tcp.held import Held
 from oms.link.directory import NOBODY, DirectoryIndex
-from oms.link.window import LoggedIn
+from oms.link.window import UNUSED_LOGIN, Farewell, LoggedIn
+from oms.messages.enums import LogoutOption
 from oms.messages.link import Orders
 from oms.wire.errors import ProtocolError
 from oms.wire.fix import Field, Framer, parse
@@ -44,6 +45,7 @@ MESSAGE_BYTES_MAX: Final = 8192
 LOGON_BEFORE_NS: Final = 10_000_000_000  # from connecting to a complete Logon
 DECIDE_BEFORE_NS: Final = 15_000_000_000  # from the Logon to its answer
 LEAVE_WITHIN_NS: Final = 2_000_000_000  # from our Logout to the end
+NEW_DAY: Final = "a new trading day has started"
 
 
 @unique
@@ -79,6 +81,7 @@ class Session(tcp.Session):
         self._terms = Terms()
         self._hooks = NO_HOOKS
         self._awaited: AwaitedLogout | None = None
+        self._return_by_ns = 0  # After the daily logout, cancel on disconnect waits until then.
         self.conversation: Conversation | None = None  # from the login on
 
     @property
@@ -116,6 +119,9 @@ class Session(tcp.Session):
 
     def _take_message(self, message: bytes, actions: list[Action]) -> None:
         conversation = self.conversation
+        if conversation is not None and self._return_by_ns:
+            self._take_after_day(conversation.outbound, message, actions)
+            return
         if self.state is State.CHECKING or (conversation is not None and conversation.is_waiting):
             self._held.add(message, actions)
             return
@@ -139,7 +145,8 @@ class Session(tcp.Session):
 
     def _leave(self, actions: list[Action], reason: str) -> None:
         """The client has sent something unreadable: log out, or close."""
-        if self.state in {State.LIVE, State.LEAVING} and self.conversation is not None:
+        is_open = self.state in {State.LIVE, State.LEAVING} and not self._return_by_ns
+        if is_open and self.conversation is not None:
             self.conversation.leave(actions, reason)
             self._follow(self.conversation, actions)
         else:
@@ -238,6 +245,7 @@ class Session(tcp.Session):
         )
         actions.append(outbound.answer(msg_type, body, self._now.log_ns))
         if msg_type == b"5":
+            self.conversation = None  # It belongs to the login before a reset.
             self._close(actions, f"Logon rejected: {dict(body)[b'58'].decode()}")
             return actions
         self._pulse = Pulse(proposal.heartbeat_s, now_ns)
@@ -297,13 +305,13 @@ class Session(tcp.Session):
     # ---- from the venue
 
     def deliver_run(self, data: bytes, start: int, end: int) -> tuple[list[bytes], int]:
-        if self.conversation is None:
+        if self.conversation is None or self.state is State.CLOSED:
             return [], start
         return self.conversation.outbound.deliver_run(data, start, end, self._now.log_ns)
 
     def deliver(self, data: bytes, offset: int, out_seq: int) -> list[Action]:
         conversation = self.conversation
-        if conversation is None:
+        if conversation is None or self.is_closed:
             return []
         actions: list[Action] = []
         try:
@@ -319,7 +327,7 @@ class Session(tcp.Session):
 
     def replayed(self, records: bytes) -> list[Action]:
         conversation = self.conversation
-        if conversation is None:
+        if conversation is None or self.is_closed or self._return_by_ns:
             return []
         actions: list[Action] = []
         try:
@@ -378,6 +386,7 @@ class Session(tcp.Session):
         elif self.state is State.CHECKING and waited_ns >= DECIDE_BEFORE_NS:
             self._close(actions, "timed out waiting for the venue to commit the login")
         elif self.state is State.LEAVING and waited_ns >= LEAVE_WITHIN_NS:
+            self._set_time(now_ns, self._now.not_after_ns + now_ns - self._now.now_ns)
             self._close(actions, "logged out")
         elif self.state is State.LIVE and self.conversation is not None:
             self._tick_live(self.conversation, now_ns, actions)
@@ -386,8 +395,7 @@ class Session(tcp.Session):
     def _tick_live(self, conversation: Conversation, now_ns: int, actions: list[Action]) -> None:
         self._set_time(now_ns, self._now.not_after_ns + now_ns - self._now.now_ns)
         if conversation.outbound.trading_date != self._directory.trading_date:  # it begins at 1
-            actions.append(conversation.outbound.end_day(self._now.log_ns))
-            self._close(actions, "a new trading day has started")
+            self._end_day(conversation.outbound, now_ns, actions)
             return
         if conversation.is_waiting and now_ns - conversation.waiting_since_ns >= DECIDE_BEFORE_NS:
             self._close(actions, "timed out waiting for the venue to list the session's orders")
@@ -396,14 +404,58 @@ class Session(tcp.Session):
         if due is Due.END:
             self._close(actions, "heartbeat timeout: no data received from the client")
         elif due is Due.TEST_REQUEST:
-            conversation.say(actions, b"1", text=b"TEST")
+            conversation.beat(actions, b"TEST")
         elif due is Due.HEARTBEAT:
-            conversation.say(actions, b"0")
+            conversation.beat(actions)
+        elif self._terms.repeats_reports:
+            self._ask_for_confirmation(conversation, now_ns, actions)
         conversation.tick(actions)
+
+    def _ask_for_confirmation(
+        self, conversation: Conversation, now_ns: int, actions: list[Action]
+    ) -> None:
+        outbound = conversation.outbound
+        is_wanted = outbound.receipts.has_unconfirmed_reports and not outbound.is_resending
+        if is_wanted and self._pulse.take_confirmation_turn(now_ns):
+            conversation.beat(actions, outbound.receipts.begin_test(outbound.sent_up_to))
+
+    def _end_day(self, outbound: Outbound, now_ns: int, actions: list[Action]) -> None:
+        """Send the daily Logout. Its confirmation matters only if reports would be repeated."""
+        actions.append(outbound.end_day(self._now.log_ns))
+        self._return_by_ns = now_ns + self._pulse.patience_ns
+        is_awaited = self._terms.repeats_reports and outbound.receipts.has_unconfirmed_reports
+        if is_awaited and not outbound.is_resending:
+            self.state, self._since_ns = State.LEAVING, now_ns
+            self._shared.forget(self.session_id, self)
+        else:
+            self._close(actions, NEW_DAY)
+
+    def _take_after_day(self, outbound: Outbound, message: bytes, actions: list[Action]) -> None:
+        """A Logout confirms the day's messages, unless a ResendRequest has come first."""
+        msg_type = dict(parse(message) or ()).get(b"35")
+        if msg_type == b"5":
+            outbound.receipts.confirm(outbound.sent_up_to)
+        if msg_type in {b"2", b"5"}:
+            self._close(actions, NEW_DAY)
 
     def _close(self, actions: list[Action], reason: str, *, is_fault: bool = False) -> None:
         if self.state is not State.CLOSED:
             self.state = State.CLOSED
             self._shared.forget(self.session_id, self)
-            counted = 0 if self._awaited is None else self._awaited.last_counted
-            actions.append(Close(reason, is_fault, counted))
+            actions.append(Close(reason, is_fault, self._farewell()))
+
+    def _farewell(self) -> Farewell:
+        if self.conversation is None:
+            return UNUSED_LOGIN
+        outbound = self.conversation.outbound
+        if self.conversation.has_client_left and not outbound.is_resending:
+            outbound.receipts.confirm(outbound.logout_number)
+        marks, is_incomplete = outbound.receipts.final(
+            outbound.sent_up_to, repeats=self._terms.repeats_reports
+        )
+        return Farewell(
+            msg_seq=0 if self._awaited is None else self._awaited.last_counted,
+            options=int(LogoutOption.HAS_MARKS | (LogoutOption.INCOMPLETE if is_incomplete else 0)),
+            grace_ms=max(self._return_by_ns - self._now.now_ns, 0) // 1_000_000,
+            marks=marks,
+        )

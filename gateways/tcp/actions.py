@@ -11,7 +11,7 @@ import msgspec
 
 from oms.gateways.hooks import Hooks
 from oms.link.directory import Credentials, DirectoryIndex
-from oms.link.window import LoggedIn
+from oms.link.window import Farewell, LoggedIn
 from oms.messages.commands import OrderCommand
 from oms.messages.link import Orders, Records
 from oms.messages.views import AccountView
@@ -82,7 +82,7 @@ class Close(msgspec.Struct, frozen=True, gc=False):
 
     reason: str
     is_fault: bool = False
-    msg_seq: int = 0  # The log counts the client's messages up to this number.
+    farewell: Farewell | None = None
 
 
 Action = (

@@ -15,6 +15,7 @@ from oms.check.fix_evidence import Fields, FixEvidence, FixStories, Line, Receiv
 from oms.check.link_rules import contradiction
 from oms.check.real_time import RealTime
 from oms.check.verdict import Kind, Verdict
+from oms.messages.delivery import FIRST_CARRIED, Marks, marks_at
 from oms.messages.enums import EventKind, OrdStatus, Protocol
 from oms.messages.event_records import OrderName, echo_of, names_at, pick, place_of
 from oms.messages.first_orders import FirstOrder, first_order_at
@@ -58,8 +59,17 @@ class _Session:
     def __init__(self, evidence: FixEvidence) -> None:
         self.evidence = evidence
         self.streams = [_Stream()]
+        self.originals: list[Facts] = []  # Each message that a later stream can carry over.
         self.line: Line | None = None  # the connection of the last login
         self.by_logon = {(line.number, line.time): line for line in evidence.lines}
+
+    def carry(self, count: int, marks: Marks) -> None:
+        """Expect the last messages from before the login again, unless they have arrived."""
+        del self.originals[-1:]  # This is the login itself.
+        carried = [_ANY] * (count - len(self.originals)) + self.originals[-count:]
+        for number, facts in enumerate(carried, FIRST_CARRIED):
+            has_arrived = marks.was_sent(number) and number <= marks.confirmed
+            self.streams[-1].facts.append(_ANY if has_arrived else facts)
 
 
 class FixWitness:
@@ -91,8 +101,12 @@ class FixWitness:
         stream, evidence = session.streams[-1], session.evidence
         side, timestamp_ns = _HEAD.unpack_from(events, offset)
         kind = events[offset]
+        if kind == _K.CARRIED:
+            session.carry(out_seq - 1, marks_at(events, offset))
+            return
         own, before = names_at(events, offset)
         stream.facts.append(self._facts(events, offset, own, before, side))
+        session.originals.append(_ANY if kind == _K.ORDER_STATUS else stream.facts[-1])
         if kind == _K.SESSION_LOGGED_IN:
             time = write_time(timestamp_ns)
             stream.logins[out_seq] = time

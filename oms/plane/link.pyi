@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final, Generic, ParamSpec, TypeAlias, TypeVar, final
 
 from oms.gateways.tcp.actions import Action
-from oms.link.window import Listener
+from oms.link.window import Farewell, Listener
 from oms.messages.commands import Act, Command, OrderCommand
 from oms.plane.clocks import Clocks
 
@@ -87,7 +87,7 @@ class Window:
     is_full: bool
     logout_ns: int  # When the Logout was last pushed.
     logout_count: int
-    logout_msg_seq: int  # The client's last message number for the Logout, or 0.
+    farewell: Farewell | None  # The further fields of the Logout.
     episode: int  # The client_seq from which the engine last requested a resend.
     def __init__(
         self,

@@ -11,7 +11,8 @@ from collections import deque
 @cython.final
 cdef class Window:
     cdef public object session_id, conn_epoch, nonce, listener, in_flight, waiting, episode
-    cdef public int64_t progress_ns, acknowledged, logout_ns, logout_count, logout_msg_seq
+    cdef public int64_t progress_ns, acknowledged, logout_ns, logout_count
+    cdef public object farewell
     cdef public bint is_full
 
     def __init__(self, session_id, conn_epoch, nonce, listener, progress_ns):

@@ -1,0 +1,67 @@
+"""Prepares the records that a session's stream has carried over from before its numbers restarted.
+
+`pieces.py` passes in a replay that begins with the CARRIED event, and `outbound.py` reads the
+result. The module is pure. Each record gets its treatment in place of `topic_seq`, which no FIX
+message uses. That treatment depends only on the log, so a resend equals the first transmission.
+"""
+
+from enum import IntEnum, unique
+from typing import Final
+
+from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.reports import Message, Reporter
+from oms.messages.delivery import NEWS, Marks
+from oms.messages.enums import EventKind
+from oms.messages.event_records import pick, pick_within, place_of
+
+_NUMBERS: Final = pick("out_seq", "topic_seq")
+_TREATMENT: Final = pick_within("topic_seq", "topic_seq")
+_TREATMENT_AT: Final = place_of("topic_seq")
+_MSG_TYPE_AT: Final = place_of("msg_type")
+
+
+@unique
+class Treatment(IntEnum):
+    """The values are above every real `topic_seq`."""
+
+    NEW = 1 << 63  # The message was never sent.
+    REPEATED = (1 << 63) + 1  # The message may have arrived, so it has PossResend (97).
+    SKIPPED = (1 << 63) + 2  # A gap fill replaces the message.
+
+
+_FIRST_TREATMENT: Final = int(Treatment.NEW)
+
+
+def without_stale_messages(records: bytes) -> bytes:
+    """Remove the content of session messages and status responses, which only mattered then."""
+    out = bytearray(records)
+    for at in range(0, len(out), EVENT_BYTES):
+        is_session_message = out[at] == EventKind.SESSION_MESSAGE and out[at + _MSG_TYPE_AT] != NEWS
+        if is_session_message or out[at] in {EventKind.ORDER_STATUS, EventKind.SESSION_LOGGED_IN}:
+            out[at] = EventKind.CARRIED
+    return bytes(out)
+
+
+def with_treatments(records: bytes, marks: Marks) -> bytes:
+    out = bytearray(records)
+    for at in range(0, len(out), EVENT_BYTES):
+        if number := _NUMBERS.unpack_from(out, at)[0]:
+            treatment = Treatment.NEW
+            if marks.was_sent(number):
+                treatment = Treatment.REPEATED if number > marks.confirmed else Treatment.SKIPPED
+            _TREATMENT.pack_into(out, at + _TREATMENT_AT, treatment)
+    return bytes(out)
+
+
+def is_carried(data: bytes, offset: int) -> bool:
+    return bool(_NUMBERS.unpack_from(data, offset)[1] >= _FIRST_TREATMENT)
+
+
+def message_of(reporter: Reporter, data: bytes, offset: int) -> Message | None:
+    """Return the message for any numbered event, or None if a gap fill replaces it."""
+    treatment = _NUMBERS.unpack_from(data, offset)[1]
+    message = None if treatment == Treatment.SKIPPED else reporter.report(data, offset)
+    if message is None or treatment != Treatment.REPEATED:
+        return message
+    msg_type, fields = message
+    return msg_type, [(b"97", b"Y"), *fields]
