@@ -1,7 +1,7 @@
 """The tables in which `order_states.py` finds the orders of one account.
 
 An open order is one object, which its events change, so a request can hold it while it waits.
-A closed order is a record in a file (`storage/`). Whoever changes one must store it again.
+A closed order is a record in a file (`storage/`). It must be stored again after a change.
 """
 
 import heapq
