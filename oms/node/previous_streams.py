@@ -59,7 +59,7 @@ class PreviousStreams:
         self._log = log
         self._known = known
         self._indexing: _Indexing | None = None
-        self._tried_mtime_ns = 0  # A damaged file is read again only after it has been replaced.
+        self._tried = (0, 0)  # A damaged file is read again only after it has been replaced.
 
     def get(self) -> FileStreams | None:
         """Return None if this node lacks the file. Raises: StillIndexingError."""
@@ -76,10 +76,13 @@ class PreviousStreams:
 
     def _begin(self) -> None:
         path = next(archived(self._log.folder), None)
-        if path is None or (mtime_ns := path.stat().st_mtime_ns) == self._tried_mtime_ns:
+        if path is None:
+            return
+        status = path.stat()
+        if (version := (status.st_ino, status.st_mtime_ns)) == self._tried:
             return
         file = EventFile.open(path)
         if file.event_seq == self._log.base:
-            self._indexing, self._tried_mtime_ns = _Indexing(file), mtime_ns
+            self._indexing, self._tried = _Indexing(file), version
         else:
             file.close()

@@ -6,6 +6,7 @@ source changes, its text here changes with it: a test in CI plants all of them.
 
 from typing import Final
 
+from tests.mutants.engine_faults_absence import ABSENCE
 from tests.mutants.engine_faults_corporate_actions import CORPORATE_ACTIONS
 from tests.mutants.engine_faults_corrections import CORRECTIONS
 from tests.mutants.engine_faults_guarantees import GUARANTEES
@@ -205,4 +206,5 @@ CHANGES: Final = [
     *ROLES,
     *CORPORATE_ACTIONS,
     *PLAIN_IDS,
+    *ABSENCE,
 ]
