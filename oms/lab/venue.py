@@ -21,7 +21,7 @@ from oms.lab.directory_patch import EVENTS_PER_INSTRUMENT, patched_after
 from oms.lab.events import Events
 from oms.lab.moments import KeptMoments
 from oms.link.directory import DirectoryIndex
-from oms.link.window import LoggedIn
+from oms.link.window import Farewell, LoggedIn
 from oms.messages import link
 from oms.messages.admin_commands import AdminCommand
 from oms.messages.commands import Command, Login, Logout, NewOrder
@@ -434,12 +434,15 @@ class Venue(Clock):
             self.tape.take_over(session_id)
         self.submit([Login(session_id, number, GATEWAY_ID)])
 
-    def leave(self, session_id: int, member: Member) -> None:
+    def leave(self, session_id: int, member: Member, farewell: Farewell | None = None) -> None:
         """Log out, because the connection is closed."""
         found, conn_epoch = self._members.get(session_id, (None, 0))
         if found is member:
             del self._members[session_id]
-            self.submit([Logout(session_id, conn_epoch)])
+            last = farewell or Farewell()
+            self.submit(
+                [Logout(session_id, conn_epoch, options=last.options, grace_ms=last.grace_ms)]
+            )
 
     def _complete_login(self, session_id: int, events: bytes, offset: int) -> None:
         timestamp_ns, number, conn_epoch, out_seq, msg_seq, began_ns = _LOGIN.unpack_from(

@@ -165,7 +165,7 @@ class Wire(FaultConnection, Member):
             elif isinstance(action, Close):
                 self._venue.submit(commands)
                 commands = []
-                self._venue.leave(self._session.session_id, self)
+                self._venue.leave(self._session.session_id, self, action.farewell)
                 self._send_back(b"")
         if commands:
             self._faults.submit(self._session.session_id, commands)

@@ -163,3 +163,16 @@ def test_reading_the_previous_day_leaves_the_current_login_alone() -> None:
     desk.client.sleep(20)
     assert not any(isinstance(one, LoggedIn) for one in desk.come_back())
     assert order.state is OrderState.LIVE
+
+
+@pytest.mark.parametrize(("away_s", "state"), [(14, OrderState.LIVE), (16, OrderState.CANCELED)])
+def test_the_daily_logout_cancels_only_after_the_heartbeat_timeout(away_s, state) -> None:
+    desk = Desk(cancel_on_disconnect=True)
+    order = desk.bid("90")
+    desk.next_day()
+    assert desk.read(FIRST_DAY, 1)[-1] == b"Z"
+    assert desk.read(b"", 999) == [b"JS"]
+    desk.market._venue.wait(away_s * 1_000_000_000)
+    desk.come_back()
+    desk.client.sleep(20)
+    assert order.state is state
