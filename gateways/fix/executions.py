@@ -8,9 +8,17 @@ from types import MappingProxyType
 from typing import Final
 
 from oms.gateways.fix import reasons
+from oms.gateways.fix.order_sums import sums_at
 from oms.gateways.fix.order_terms import TermsWriter, terms_at, terms_of
 from oms.gateways.fix.parties import as_sent, list_id_in, read_security_id, reported_parties
-from oms.gateways.fix.subjects import EXPIRED, Subject, subject_of, without_sums, without_trade
+from oms.gateways.fix.subjects import (
+    EXPIRED,
+    Subject,
+    subject_of,
+    with_sums,
+    without_sums,
+    without_trade,
+)
 from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.wording import Wording
 from oms.link.directory import DirectoryIndex
@@ -20,6 +28,7 @@ from oms.messages.first_orders import FirstOrder
 from oms.messages.history import report_number
 from oms.messages.links import membership_at
 from oms.messages.reasons import CancelReason, NameReject, RestatedReason
+from oms.messages.words import MONEY_DIGITS
 from oms.wire.fix import Field
 from oms.wire.fix_values import write_decimal, write_time
 
@@ -34,6 +43,8 @@ ORDER: Final = pick(  # of an event
     "account_id", "instrument_id", "order_id", "price", "qty", "leaves_qty", "match_id"
 )
 _CANCELED: Final = pick("reason", "flags", "leaves_qty", "reject_reason")
+_FEE: Final = pick("fee", "is_complete")
+_ABSOLUTE: Final = b"3"  # This is a value of CommType (13).
 _FLAGS: Final = pick("flags")
 _DORMANT: Final = int(EventFlag.DORMANT)
 _DISCONNECTED: Final = int(EventFlag.DISCONNECTED)  # arithmetic on flag enums is slow
@@ -100,7 +111,9 @@ class ExecutionWriter:
             data, offset
         )
         wording = wording_at(timestamp_ns, self.names.views)
-        if data[offset] == _K.ORDER_CANCELED and wording is CURRENT:  # Older reports are frozen.
+        if sums := sums_at(data, offset):
+            subject, order_id = with_sums(subject, sums), sums.order_id
+        elif data[offset] == _K.ORDER_CANCELED and wording is CURRENT:  # Older reports are frozen.
             subject = without_sums(subject)
         kind, own = subject.kind, subject.order
         exec_type = self._exec_type(kind, reason, own, leaves)
@@ -133,6 +146,7 @@ class ExecutionWriter:
         if is_trade:
             fields.append((b"32", write_decimal(qty, quantity_scale)))
             fields.append((b"31", write_decimal(price, price_scale)))
+            fields += _commission(data, offset)
         fields += _sums(own, leaves, (price_scale, quantity_scale))
         if kind == _K.ORDER_EXECUTED and not self._is_42 and reason in LIQUIDITY:
             fields.append((b"851", LIQUIDITY[reason]))
@@ -140,6 +154,8 @@ class ExecutionWriter:
         if is_refused:
             text = reasons.text_of_rejection(wording, data, offset, reason, scales)
             return [*as_sent(fields, data, offset), (b"58", text)]
+        if subject.text:
+            return [*fields, (b"58", subject.text)]
         return fields + self._explanation(wording, data, offset, own, scales)
 
     def write_duplicate(self, data: bytes, offset: int, first: FirstOrder) -> list[Field] | None:
@@ -237,6 +253,15 @@ class ExecutionWriter:
         if side >= ord("A"):  # the order was refused because of it
             code = _UNDISCLOSED if self._is_42 else bytes((side,))
         return [*fields, (b"54", code)]
+
+
+def _commission(data: bytes, offset: int) -> list[Field]:
+    """The fee of a fill. A bust repeats it, as it repeats the fill's quantity and price."""
+    fee, is_complete = _FEE.unpack_from(data, offset)
+    if not is_complete:
+        return []
+    paid = -fee if data[offset] == _K.TRADE_BUSTED else fee
+    return [(b"12", write_decimal(paid, MONEY_DIGITS)), (b"13", _ABSOLUTE)]
 
 
 def _why_canceled(

@@ -30,15 +30,7 @@ from oms.link.directory import DirectoryIndex
 from oms.messages.delivery import NEWS
 from oms.messages.directory_parts import session_in, user_in
 from oms.messages.enums import CommandKind, EventKind, FixVersion, OrdStatus, StatusFlag
-from oms.messages.event_records import (
-    OrderName,
-    called_as,
-    echo_of,
-    lead_of,
-    names_at,
-    pick,
-    place_of,
-)
+from oms.messages.event_records import OrderName, called_as, echo_of, names_at, pick, place_of
 from oms.messages.first_orders import first_order_at
 from oms.messages.history import report_number
 from oms.messages.reasons import RejectReason
@@ -57,6 +49,7 @@ _SESSION: Final = pick("msg_type", "reason", "ref_msg_seq", "ref_tag", "ref_msg_
 _SESSION_ID: Final = pick("session_id")
 _AS_SENT: Final = pick("firm")  # contains FIX 530 of a mass cancel
 _ORD_TYPE_AT: Final = place_of("ord_type")  # 0 in an ORDER_REJECTED that is about no order
+_IS_COMPLETE_AT: Final = place_of("is_complete")
 _REPEATED: Final = int(StatusFlag.REPEATED)
 _REFUSED_KIND_AT: Final = place_of("refused_kind")
 
@@ -102,7 +95,7 @@ class Reporter:
             return self._cancel_rejected(data, offset)
         if kind == EventKind.MASS_CANCEL_ACCEPTED or _is_of_mass_cancel(data, offset):
             return self._mass_cancel(data, offset)
-        if kind == EventKind.TRADE_BUSTED and not lead_of(data, offset):
+        if kind == EventKind.TRADE_BUSTED and _is_news(data, offset):
             return self._news_of_bust(data, offset)
         if kind not in _OF_ORDERS:
             return None
@@ -135,7 +128,7 @@ class Reporter:
         return self._comp_ids.get(session_id, b"")
 
     def _news_of_bust(self, data: bytes, offset: int) -> Message:
-        """A News (35=B) about a busted trade of an unnamed order: the log has no sums of it."""
+        """A News (35=B) about a busted trade of an unnamed order, without COMPLETE_REPORTS."""
         side, *_, timestamp_ns = _HEAD.unpack_from(data, offset)
         _, instrument_id, order_id, price, qty, _, match_id = ORDER.unpack_from(data, offset)
         price_scale, quantity_scale = self._names.scales_at(instrument_id, timestamp_ns) or (4, 0)
@@ -246,6 +239,10 @@ class Reporter:
             is_test = msg_type in {b"0", b"1"}
             fields.append((b"112" if is_test else b"58", text))
         return msg_type, fields
+
+
+def _is_news(data: bytes, offset: int) -> bool:
+    return is_unnamed(data, offset) and not data[offset + _IS_COMPLETE_AT]
 
 
 def _is_of_mass_cancel(data: bytes, offset: int) -> bool:

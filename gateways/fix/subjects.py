@@ -1,14 +1,22 @@
 """Finds the order that a report is about, and its state, in the names that lead an event.
 
 Called by `executions.py`. Pure. An order without a client order id is named by its number in its
-session, OUCH's UserRefNum. The log keeps no sums for it: reports have the event's quantity.
+session, OUCH's UserRefNum. Its reports have the event's quantity, unless ORDER_SUMS has more.
 """
 
 from typing import Final, NamedTuple
 
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.order_sums import Sums
 from oms.gateways.fix.totals import read_total
-from oms.gateways.fix.translate import ASKED_MARK, LOOKUP_NAME, QUESTION_MARK, UNNAMED
+from oms.gateways.fix.translate import (
+    ALL_ORDERS,
+    ASKED_MARK,
+    LIST_NAME,
+    LOOKUP_NAME,
+    QUESTION_MARK,
+    UNNAMED,
+)
 from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, OrdType, StatusFlag
 from oms.messages.event_records import OrderName, names_at, pick
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
@@ -40,6 +48,7 @@ class Subject(NamedTuple):
     order: OrderName
     before: bytes = b""
     more: tuple[Field, ...] = ()
+    text: bytes = b""  # This is Text (58), unless the report is a rejection.
 
 
 def subject_of(data: bytes, offset: int) -> Subject | None:
@@ -61,6 +70,16 @@ def subject_of(data: bytes, offset: int) -> Subject | None:
     if other is None or other.client_order_id == own.client_order_id:
         return Subject(kind, own)
     return Subject(kind, own, other.client_order_id)
+
+
+def with_sums(subject: Subject, sums: Sums) -> Subject:
+    """Describe an order without a client order ID by all of its fills."""
+    order = subject.order._replace(
+        ord_status=sums.ord_status, value=sums.value, traded=sums.traded, order_qty=sums.order_qty
+    )
+    if subject.kind == EventKind.TRADE_BUSTED:
+        order = without_trade(order)._replace(client_order_id=_number_as_name(sums.user_ref_num))
+    return subject._replace(order=order)
 
 
 def without_sums(subject: Subject) -> Subject:
@@ -125,13 +144,19 @@ def _answer(own: OrderName, other: OrderName | None, *, is_repeat: bool) -> Subj
 def _of_many(data: bytes, offset: int, own: OrderName, other: OrderName | None) -> Subject | None:
     """An answer to a question about all orders of an account: one of them, or that it has none."""
     _, user_ref_num, order_id, _, qty, *_ = _EVENT.unpack_from(data, offset)
+    is_by_status_request = own.client_order_id.startswith(LIST_NAME)
+    request_id = own.client_order_id.removeprefix(LIST_NAME)
+    repeated = ((b"790", request_id),) if request_id else ()
     question = (b"584", own.client_order_id.removeprefix(QUESTION_MARK))
     if order_id:
         total, is_last = read_total(data, offset)
         more = (question, (b"911", b"%d" % total), (b"912", b"Y" if is_last else b"N"))
         # Requests cannot use this name, because an order of the client's own may have that number.
         order = other or own._replace(client_order_id=UNNAMED + _number_as_name(user_ref_num))
-        return Subject(data[offset], order, more=more)
+        return Subject(data[offset], order, more=repeated if is_by_status_request else more)
+    if is_by_status_request:
+        end = own._replace(client_order_id=ALL_ORDERS, ord_status=int(OrdStatus.REJECTED))
+        return Subject(data[offset], end, more=repeated, text=b"END_OF_LIST: %d" % qty)
     if qty:
         return None  # it ends the answer; the last report was marked as such
     nothing = own._replace(client_order_id=b"", ord_status=int(OrdStatus.REJECTED))
@@ -159,6 +184,8 @@ def _unnamed_subject(data: bytes, offset: int) -> Subject:
         status = OrdStatus.PARTIALLY_FILLED if traded else OrdStatus.NEW
     elif kind == EventKind.ORDER_CANCELED:
         status = OrdStatus.EXPIRED if reason in EXPIRED else OrdStatus.CANCELED
+    elif kind == EventKind.TRADE_BUSTED:
+        status = OrdStatus.CANCELED
     else:
         status = OrdStatus.FILLED
     order = OrderName(

@@ -73,6 +73,10 @@ PLACES: Final[Places] = {
     "limit_type": (124, "B"), "limit_time": (125, "B"),
     # ANSWERED: price is event_seq of the command's first event, qty the session that asked.
     # COPIES: price is that of the entry's first event, qty how many numbers end with out_seq.
+    # ORDER_SUMS: the topic_seq of its event. The status and the sums are as in ORDER_NAME.
+    "of_topic_seq": (96, "Q"),
+    # COPIES, and a named order's ORDER_EXECUTED or TRADE_BUSTED: the session has COMPLETE_REPORTS.
+    "is_complete": (124, "B"),
     # ACCOUNT_TRIPPED: reason is the DayLimit that was reached.
     "day_limit": (64, "q"), "day_used": (72, "q"),
     # CORPORATE_ACTION, PAYMENT: reason is the command's kind (corporate_actions.py).
@@ -134,6 +138,10 @@ ASKED: Final = pick_within(
 )  # fmt: skip
 _STANDING: Final = ("value", "traded", "order_qty", "limit_price", "limit_type", "limit_time")
 ORDER_NAME_EVENT: Final = pick("kind", "role", "ord_status", *_HEAD, "client_order_id", *_STANDING)
+ORDER_SUMS_EVENT: Final = pick(
+    "kind", "ord_status", "event_seq", "timestamp_ns", "account_id", "user_ref_num", "order_id",
+    "of_topic_seq", "value", "traded", "order_qty",
+)  # fmt: skip
 _NAME: Final = pick("role", "ord_status", "client_order_id", *_STANDING)
 
 

@@ -9,6 +9,8 @@ from collections import Counter
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
+from oms.messages.rule_versions import RULES_ORDER_SUMS
+from oms.reference import order_sums
 from oms.reference.codes import GETS_COPIES, READS_COPIES
 from oms.reference.draft import Draft
 from oms.reference.event_writer import ACCOUNT_KINDS
@@ -21,6 +23,10 @@ _CONCERNS = pick("kind", "event_seq", "topic_seq", "account_id")
 def number(venue: Venue, events: Events) -> None:
     """Write a COPIES event for each reader and each account that has events."""
     readers = [s for s in venue.sessions if s.options & READS_COPIES]
+    if venue.keeps_sums:
+        events.write_sums()
+    elif readers and venue.numbers.rule_version >= RULES_ORDER_SUMS:
+        order_sums.start(venue)
     if not readers or not events.data:
         return
     _kind, first_event, _topic_seq, _account = _CONCERNS.unpack_from(events.data)
@@ -36,6 +42,7 @@ def number(venue: Venue, events: Events) -> None:
                     account_id=account_id,
                     price=first_event,
                     qty=count,
+                    iso=events.is_complete(session.session_id),
                 )
                 events.emit(event)
 

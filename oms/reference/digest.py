@@ -22,6 +22,7 @@ from oms.reference.instrument import Instrument, Pegs, Stops
 from oms.reference.limit_state import Limits
 from oms.reference.money import KeyedPosting, Movement, Position
 from oms.reference.order import Order
+from oms.reference.order_sums import at_fill
 from oms.reference.state import Account, Session, Venue
 from oms.reference.stop_terms import waits_for_rise
 from oms.reference.users import Participant, User
@@ -177,6 +178,8 @@ def trade_words(venue: Venue, match_ids: range) -> Iterator[int]:
                 yield from (s.day_qty_before, s.day_cost_before)
             if s.entry_of in venue.instruments[t.instrument_id - 1].dormant.links:
                 yield s.entry_of
+            if sums := at_fill(venue, match_id, s.side):
+                yield from msgspec.structs.astuple(sums)
             if s.name_root:
                 yield s.name_root
                 yield from _ended_words(venue.client_order_ids, s.name_root, match_id)
@@ -437,6 +440,8 @@ def order_words(venue: Venue, o: Order) -> Iterator[int]:
         yield from (o.link_id, venue.link_of(o).closes)
         if venue.has_rules_10:
             yield from (venue.link_of(o).opened, venue.link_of(o).entry_price, o.given_stop)
+    if o.sums is not None:
+        yield from msgspec.structs.astuple(o.sums)
     if o.must_close:
         yield 2
     if o.is_dormant:

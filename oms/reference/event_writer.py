@@ -8,20 +8,25 @@ and so does the answer to a request that has one.
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from oms.messages.enums import CommandKind, EventKind, NameRole
+from msgspec.structs import replace
+
+from oms.messages.enums import CommandKind, EventKind, NameRole, SessionSetting
 from oms.messages.event_records import (
     ORDER_NAME_EVENT,
+    ORDER_SUMS_EVENT,
     ORDER_TERMS_EVENT,
     SESSION_MESSAGE_EVENT,
     Figures,
 )
 from oms.messages.links import Membership
+from oms.messages.rule_versions import RULES_COMPLETE_REPORTS
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
+from oms.reference import order_sums
 from oms.reference.client_order_ids import Name
 from oms.reference.codes import HAS_NAME, HAS_TERMS, IS_DORMANT
 from oms.reference.draft import Draft, link_bits_of
 from oms.reference.first_orders import FirstOrderRecord
-from oms.reference.order import Order, OrderSummary
+from oms.reference.order import Order, OrderSummary, OrderSums
 from oms.reference.state import Session, Venue
 
 _STREAM_KINDS = frozenset(
@@ -67,6 +72,7 @@ class EventWriter:
         self.data = bytearray()
         self.touched: dict[int, None] = {}  # changed books of instruments in a call
         self._asked: Asked | None = None
+        self._sums: list[tuple[Draft, OrderSums]] = []
 
     def ask(
         self, ids: Iterable[bytes], summary: OrderSummary, *, echo: bytes, asked: bytes = b"",
@@ -147,6 +153,28 @@ class EventWriter:
         self.emit(
             event, led_by=led_by, terms=terms, figures=figures, asked=asked, link_id=order.link_id
         )
+        self.note_sums(event, order_sums.after_event(self._venue, order, event))
+
+    def note_sums(self, event: Draft, sums: OrderSums | None) -> None:
+        """Keep the sums after an event that has been written, for `write_sums`."""
+        if sums is not None:
+            self._sums.append((event, replace(sums)))
+
+    def write_sums(self) -> None:
+        """Write the entry's ORDER_SUMS records."""
+        for event, sums in self._sums:
+            self._venue.numbers.event_seq += 1
+            self.data += ORDER_SUMS_EVENT.pack(
+                EventKind.ORDER_SUMS, sums.status, self._venue.numbers.event_seq,
+                self._timestamp_ns, event.account_id, sums.user_ref_num, sums.order_id,
+                event.topic_seq, sums.value, sums.traded, sums.order_qty,
+            )  # fmt: skip
+
+    def is_complete(self, session_id: int) -> bool:
+        """Return the field `is_complete` for a session's events. A draft has it in `iso`."""
+        settings = self._venue.sessions[session_id - 1].settings
+        has_rules = self._venue.numbers.rule_version >= RULES_COMPLETE_REPORTS
+        return has_rules and bool(settings & SessionSetting.COMPLETE_REPORTS)
 
     def of_ended(self, event: Draft, name: Name) -> None:
         """Write an event of an order that has ended; `name`: the entry of its first id."""

@@ -8,6 +8,7 @@ from oms.messages.admin_commands import RULES_OF_BACKUP_KEYS
 from oms.messages.enums import CommandKind, CredentialKind, Entitlement, LaterKind, Protocol
 from oms.messages.reasons import RejectReason
 from oms.reference import risk_admin
+from oms.reference.codes import READS_COPIES
 from oms.reference.money import Balance
 from oms.reference.state import DISABLED, Account, Answer, Capacities, Session, Venue, check_id
 from oms.reference.users import Credential, Participant, User
@@ -180,6 +181,7 @@ def set_session(venue: Venue, record: bytes) -> Answer:
     if not reason:
         session.default_account_id = default_account_id
         _apply_settings(session, options, of_its_gateway, name)
+        venue.keeps_sums &= any(one.options & READS_COPIES for one in venue.sessions)
     return reason, its_id
 
 

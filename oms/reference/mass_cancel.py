@@ -27,7 +27,8 @@ from oms.messages.enums import (
     StatusFlag,
 )
 from oms.messages.reasons import CancelReason, RejectReason
-from oms.reference import breach, close_only, links, matcher, numbering, removal
+from oms.messages.rule_versions import RULES_COPY_LISTS
+from oms.reference import breach, close_only, links, matcher, numbering, order_sums, removal
 from oms.reference.budget import Budget
 from oms.reference.draft import Draft
 from oms.reference.order import Order, OrderSummary
@@ -66,7 +67,12 @@ def mass_cancel(venue: Venue, events: Events, session: Session, record: OrderRec
 def ask(venue: Venue, session: Session, record: OrderRecord, client_order_id: bytes) -> int:
     """Queue an ORDER_STATUS_QUERY of an account. Returns why it is refused, or NONE."""
     account_id = record.account_id
-    if not account_id or not venue.entitlements(session.user_id, account_id):
+    if account_id:
+        may_ask = bool(venue.entitlements(session.user_id, account_id))
+    else:  # A drop copy session asks for all accounts whose reports it receives.
+        has_rules = venue.numbers.rule_version >= RULES_COPY_LISTS
+        may_ask = has_rules and bool(session.options & SessionOption.READS_COPIES)
+    if not may_ask:
         return RejectReason.NOT_ENTITLED
     reason = _why_no_such_orders(venue, record)
     if not reason:
@@ -206,8 +212,8 @@ def run(venue: Venue, events: Events, budget: Budget) -> None:
                 budget.cancels -= 1
                 task.canceled += 1
                 if task.is_question:
-                    summary, ids = order.summary(), (task.client_order_id, order.client_order_id)
-                    asked = order.present_terms()
+                    ids = task.client_order_id, order.client_order_id
+                    summary, asked = order_sums.listed(order), order.present_terms()
                     events.ask(ids, summary, echo=order.echo, asked=asked, order=order)
                     _report_state(events, task, summary)
                 else:
@@ -218,6 +224,9 @@ def run(venue: Venue, events: Events, budget: Budget) -> None:
 
 
 def _is_selected(venue: Venue, task: CancelTask, order: Order) -> bool:
+    if task.is_question and not task.of_account_id:
+        rights = venue.entitlements(venue.sessions[task.asked_by - 1].user_id, order.account_id)
+        return task.covers(order) and bool(rights & Entitlement.DROP_COPY)
     if not task.is_disconnect:
         return task.covers(order) and breach.is_meant(venue, task, order)
     if task.breach:

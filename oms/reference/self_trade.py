@@ -7,7 +7,7 @@ order's event comes before the incoming one's.
 from oms.messages.enums import Liquidity, SelfTrade
 from oms.messages.event_records import pick_within
 from oms.messages.reasons import CancelReason
-from oms.reference import close_only, ledger
+from oms.reference import close_only, ledger, order_sums
 from oms.reference.order import Order, liquidity_of
 from oms.reference.order_events import Events
 from oms.reference.records import OrderRecord
@@ -62,6 +62,7 @@ def prevent(
         if is_resting:
             ledger.hold_fees(venue, order, order.leaves)
         if mode == SelfTrade.DECREMENT and not order.name_slot:
+            order_sums.begin(venue, order)
             order.cum += qty  # with a client order id the sums show only real trades
         events.canceled(
             order,

@@ -17,6 +17,7 @@ EXEMPT = {
     "EventKind.RESTORED": _RESTORE,
     "EventKind.SEQUENCE_RESET": "It only restarts the numbers of a session that has no reader.",
     "EventKind.CARRIED": "It only reserves sequence numbers of a FIX session.",
+    "EventKind.ORDER_SUMS": "It is written only in a venue with a drop copy session.",
     "EventKind.COPIES": "It only reserves sequence numbers of a drop copy session.",
 }
 

@@ -216,6 +216,9 @@ cdef inline void settle_session(State* state, const SessionRecord* record) noexc
     state.copies.readers += (record.options & OPTION_READS_COPIES != 0) - (
         session.options & OPTION_READS_COPIES != 0
     )
+    if state.copies.readers == 0:
+        state.copies.keeps_sums = False
+        state.copies.sums.count = 0
     session.options = record.options
     session.default_account_id = record.default_account_id
     terms.version = record.version

@@ -61,8 +61,9 @@ cdef enum:
     ORDER_LINKED = 4096  # is in a link (link_table.pxd)
     ORDER_DORMANT = 8192  # waits for its entry or its call, in no book or watch (dormant.pxd)
     ORDER_MUST_CLOSE = 16384  # It was admitted to a close-only position (close_only.pxd).
+    ORDER_HAS_SUMS = 32768  # It has no client order ID, and has traded (order_sums.pxd).
     ORDER_CALLED = ORDER_NAMED | ORDER_HAS_ECHO
-    ORDER_KEPT = ORDER_CALLED | ORDER_LINKED  # the bits that a replace keeps
+    ORDER_KEPT = ORDER_CALLED | ORDER_LINKED | ORDER_HAS_SUMS  # the bits that a replace keeps
     ORDER_COLD = (  # their data is in arrays by slot
         ORDER_HAS_FEES | ORDER_HAS_PUBLIC_ID | ORDER_KEPT | ORDER_HAS_TERMS | ORDER_MUST_CLOSE
     )
@@ -85,6 +86,18 @@ cdef struct FeeTerms:
     int64_t held  # the part of its hold that is for fees
     int64_t last  # the fee of its last fill; no part of the state
 
+# An order with the flag ORDER_HAS_SUMS after its last event. 48 bytes.
+cdef struct OrderSums:
+    uint64_t match_id  # This is its last fill.
+    uint64_t order_id
+    uint64_t value
+    uint32_t traded  # Unlike `cum`, it excludes busted and decremented shares.
+    uint32_t order_qty
+    uint32_t leaves
+    uint32_t user_ref_num
+    uint32_t status
+    uint32_t to_next  # In the copy at a fill, this is the distance to the next fill's match ID.
+
 cdef struct OrderPool:
     Order* orders  # orders_max + 1 of them
     Reserve* reserves  # by slot
@@ -96,6 +109,7 @@ cdef struct OrderPool:
     uint32_t highest  # slots 1 .. highest have been used
     uint32_t orders_max
     uint32_t live  # live orders; the one that a replace is entering again is still counted
+    OrderSums* sums  # They are indexed like `fees`.
 
 
 cdef inline void pool_open(OrderPool* pool, uint32_t orders_max) noexcept nogil:
@@ -105,6 +119,7 @@ cdef inline void pool_open(OrderPool* pool, uint32_t orders_max) noexcept nogil:
     pool.reserves = <Reserve*>take_pages((<size_t>orders_max + 1) * sizeof(Reserve))
     pool.public_ids = <uint64_t*>take_pages((<size_t>orders_max + 1) * sizeof(uint64_t))
     pool.fees = <FeeTerms*>take_pages((<size_t>orders_max + 1) * sizeof(FeeTerms))
+    pool.sums = <OrderSums*>take_pages((<size_t>orders_max + 1) * sizeof(OrderSums))
     pool.terms = <OrderTerms*>take_pages((<size_t>orders_max + 1) * sizeof(OrderTerms))
 
 
@@ -113,6 +128,7 @@ cdef inline void pool_close(OrderPool* pool) noexcept nogil:
     release_pages(pool.reserves, (<size_t>pool.orders_max + 1) * sizeof(Reserve))
     release_pages(pool.public_ids, (<size_t>pool.orders_max + 1) * sizeof(uint64_t))
     release_pages(pool.fees, (<size_t>pool.orders_max + 1) * sizeof(FeeTerms))
+    release_pages(pool.sums, (<size_t>pool.orders_max + 1) * sizeof(OrderSums))
     release_pages(pool.terms, (<size_t>pool.orders_max + 1) * sizeof(OrderTerms))
 
 

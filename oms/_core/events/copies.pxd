@@ -7,6 +7,7 @@ entry that concern an account.
 
 from libc.stdlib cimport qsort
 
+from oms._core.events.order_sums cimport start_sums
 from oms._core.layout.types cimport *
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, add_event, grant_of
@@ -42,6 +43,25 @@ cdef inline uint32_t count_news(State* state) noexcept nogil:
     return accounts
 
 
+cdef inline bint is_complete(const State* state, uint32_t session_id) noexcept nogil:
+    """Return the field `is_complete` for a session's events. It has the place of `iso`."""
+    return (
+        state.identities.sessions[session_id].settings & SETTING_COMPLETE_REPORTS != 0
+        and state.numbers.rule_version >= RULES_COMPLETE_REPORTS
+    )
+
+
+cdef inline void write_sums(State* state) noexcept nogil:
+    """Write the entry's ORDER_SUMS records."""
+    cdef EventRecord* event
+    cdef uint64_t i
+    for i in range(state.copies.sums.count):
+        event = add_event(state, EVENT_ORDER_SUMS)
+        state.copies.sums.events[i].event_seq = event.event_seq
+        event[0] = state.copies.sums.events[i]
+    state.copies.sums.count = 0
+
+
 cdef inline void number_copies(State* state) noexcept nogil:
     """Write a COPIES event for each reader and each account that has events."""
     cdef uint64_t first_event = state.numbers.event_seq + 1
@@ -49,6 +69,10 @@ cdef inline void number_copies(State* state) noexcept nogil:
     cdef EventRecord* event
     cdef Session* session
     cdef uint32_t account_id, id, i
+    if state.copies.keeps_sums:
+        write_sums(state)
+    elif state.numbers.rule_version >= RULES_ORDER_SUMS:
+        start_sums(state)
     if accounts == 0:
         return
     for id in range(1, state.numbers.session_count + 1):
@@ -64,6 +88,7 @@ cdef inline void number_copies(State* state) noexcept nogil:
                 event.out_seq = session.out_seq
                 event.account_id = account_id
                 event.price = <int64_t>first_event
+                event.iso = is_complete(state, id)
                 event.qty = state.copies.news[account_id]
     for i in range(accounts):
         state.copies.news[state.copies.accounts[i]] = 0

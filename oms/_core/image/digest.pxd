@@ -7,9 +7,9 @@ every replica for the same log; no address and no arrangement of a table enters 
 from oms._core.books.calls cimport Call, call_queue_at
 from oms._core.books.link_table cimport Link, given_stop_of, link_of
 from oms._core.books.order_pool cimport (
-    ORDER_DORMANT, ORDER_HAS_ECHO, ORDER_HAS_FEES, ORDER_HAS_RESERVE, ORDER_HAS_TERMS, ORDER_LINKED,
-    ORDER_MARKET, ORDER_MUST_CLOSE, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order, free_slots,
-    public_id_of,
+    ORDER_DORMANT, ORDER_HAS_ECHO, ORDER_HAS_FEES, ORDER_HAS_RESERVE, ORDER_HAS_SUMS,
+    ORDER_HAS_TERMS, ORDER_LINKED, ORDER_MARKET, ORDER_MUST_CLOSE, ORDER_NAMED, ORDER_PEG,
+    ORDER_STOP, Order, free_slots, public_id_of,
 )
 from oms._core.books.peg_list cimport Peg, PegList
 from oms._core.books.timers cimport timer_due
@@ -27,6 +27,7 @@ from oms._core.image.digest_parties cimport (
 )
 from oms._core.image.movements_image cimport hash_movements
 from oms._core.image.scales_image cimport hash_earlier_scales
+from oms._core.image.sums_image cimport hash_order_sums
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
@@ -216,6 +217,8 @@ cdef inline void hash_order(Hash* hash_, const State* state, uint32_t slot) noex
         each(take, hash_, link.link_id, link.closes)
         if state.numbers.rule_version >= RULES_GUARANTEES:
             each(take, hash_, link.opened, link.entry_price, given_stop_of(&state.links, slot)[0])
+    if order.flags & ORDER_HAS_SUMS:
+        hash_order_sums(hash_, &state.pool.sums[slot])
     if order.flags & ORDER_MUST_CLOSE:
         take(hash_, 2)
     if order.flags & ORDER_DORMANT:

@@ -4,8 +4,10 @@ Called by the digest and by the scrub.
 """
 
 from oms._core.books.order_pool cimport FeeTerms
+from oms._core.events.order_sums cimport sums_at_fill
 from oms._core.image.day_basis_image cimport day_before
 from oms._core.image.digest_names cimport hash_echo
+from oms._core.image.sums_image cimport hash_order_sums
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, take
 from oms._core.state.order_names cimport NAME_HAD_ECHO, OrderName
@@ -79,6 +81,7 @@ cdef inline void hash_trades(
                 each(take, hash_, before.qty, before.cost)
             if link_of_fill(state, match_id, i) != NULL:
                 take(hash_, link_of_fill(state, match_id, i).link_id)
+            hash_order_sums(hash_, sums_at_fill(state, match_id, i))
             if side.name:
                 take(hash_, side.name)
                 hash_last_name(hash_, state, match_id, i)

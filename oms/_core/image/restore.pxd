@@ -29,6 +29,7 @@ from oms._core.image.snapshot_busts cimport read_positions_before
 from oms._core.image.snapshot_identities cimport begin_identities, read_identities
 from oms._core.image.snapshot_links cimport read_day_limits, read_links
 from oms._core.image.snapshot_names cimport pass_last_names, read_names
+from oms._core.image.sums_image cimport read_order_sums
 from oms._core.image.walk cimport broken_promise
 from oms._core.image.scales_image cimport read_earlier_scales
 from oms._core.layout.types cimport *
@@ -157,6 +158,8 @@ cdef inline bint read_snapshot(
         state.rules_10_since_ns = <int64_t>get_up_to(&reader, state.numbers.last_timestamp)
     if reader.is_sound and state.numbers.rule_version >= RULES_BUST_REPLAY:
         read_movements(state, &reader)
+    if reader.is_sound and state.numbers.rule_version >= RULES_ORDER_SUMS:
+        read_order_sums(state, &reader)
     if reader.is_sound and state.numbers.rule_version >= RULES_LASTING_KEYS:
         read_payment_keys(state, &reader)
     if reader.is_sound and state.numbers.rule_version >= RULES_GROWTH:
@@ -443,6 +446,7 @@ cdef inline void read_tasks(State* state, Reader* reader) noexcept nogil:
         is_trip = task.is_disconnect and task.breach == BREACH_OF_TRIP
         expect(reader, is_trip or task.breach <= BREACH_OF_LIMIT * task.is_admin)
         expect(reader, task.is_question <= 1)
+        expect(reader, not task.is_question or task.asked_by <= state.numbers.session_count)
         expect(reader, i == 0 or not task.is_disconnect or task.next_slot == 1)
         for byte in range(sizeof(task.reserved)):
             expect(reader, task.reserved[byte] == 0)

@@ -27,6 +27,7 @@ from oms._core.image.snapshot_busts cimport write_positions_before
 from oms._core.image.snapshot_identities cimport write_identities
 from oms._core.image.snapshot_links cimport write_day_limits, write_links
 from oms._core.image.snapshot_names cimport pass_last_names, write_names
+from oms._core.image.sums_image cimport write_order_sums
 from oms._core.image.writer cimport Writer, put, put_block
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
@@ -121,6 +122,8 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
             put(writer, <uint64_t>state.rules_10_since_ns)
         if state.numbers.rule_version >= RULES_BUST_REPLAY:
             write_movements(writer, state)
+        if state.numbers.rule_version >= RULES_ORDER_SUMS:
+            write_order_sums(writer, state)
         if state.numbers.rule_version >= RULES_LASTING_KEYS:
             write_payment_keys(writer, &state.payment_keys)
         if state.numbers.rule_version >= RULES_GROWTH:

@@ -14,7 +14,7 @@ from oms._core.books.ladder cimport ladder_close
 from oms._core.books.levels cimport LevelPool, levels_close, levels_open
 from oms._core.books.link_table cimport EntryFill, Links, links_close, links_open
 from oms._core.books.order_book cimport Book
-from oms._core.books.order_pool cimport Order, OrderPool, pool_close, pool_open
+from oms._core.books.order_pool cimport Order, OrderPool, OrderSums, pool_close, pool_open
 from oms._core.books.peg_list cimport Pegs, pegs_close, pegs_open
 from oms._core.books.timers cimport TimerHeap, timers_close, timers_open
 from oms._core.books.triggers cimport Triggers, triggers_close, triggers_open
@@ -142,6 +142,7 @@ cdef struct State:
     Links links
     Dormant* dormant  # by instrument id
     EntryFill* entry_fills  # by side of a trade
+    OrderSums* fill_sums  # likewise
     PositionBefore* positions_before  # likewise
     CloseOnly close_only
     DayUsage day_usage
@@ -282,6 +283,7 @@ cdef inline void trades_open(State* state, uint32_t trades_max) noexcept nogil:
         state.trades = <TradeRecord*>take_pages(trades_max * sizeof(TradeRecord))
         state.traded_instruments = <uint32_t*>take_pages(trades_max * sizeof(uint32_t))
         state.ended_names = <EndedName*>take_pages(2 * <size_t>trades_max * sizeof(EndedName))
+        state.fill_sums = <OrderSums*>take_pages(2 * <size_t>trades_max * sizeof(OrderSums))
         state.entry_fills = <EntryFill*>take_pages(2 * <size_t>trades_max * sizeof(EntryFill))
         state.days_before = <PositionBefore*>take_pages(
             2 * <size_t>trades_max * sizeof(PositionBefore)
@@ -296,12 +298,13 @@ cdef inline void trades_close(State* state) noexcept nogil:
     movements_close(&state.movements)
     release_pages(state.traded_instruments, state.trades_max * sizeof(uint32_t))
     release_pages(state.ended_names, 2 * <size_t>state.trades_max * sizeof(EndedName))
+    release_pages(state.fill_sums, 2 * <size_t>state.trades_max * sizeof(OrderSums))
     release_pages(state.entry_fills, 2 * <size_t>state.trades_max * sizeof(EntryFill))
     release_pages(state.days_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
     release_pages(state.positions_before, 2 * <size_t>state.trades_max * sizeof(PositionBefore))
     # If the next `trades_open` fails halfway, the rest must not be released twice.
     state.trades, state.movements.ring, state.traded_instruments = NULL, NULL, NULL
-    state.ended_names, state.entry_fills = NULL, NULL
+    state.ended_names, state.entry_fills, state.fill_sums = NULL, NULL, NULL
     state.days_before, state.positions_before = NULL, NULL
 
 
@@ -314,6 +317,7 @@ cdef inline void state_close(State* state) noexcept nogil:
     cdef uint32_t instrument_count = state.numbers.instrument_count if has_books else 0
     cdef uint32_t i
     buffer_close(&state.buffer)
+    buffer_close(&state.copies.sums)
     for i in range(1, instrument_count + 1):
         ladder_close(&state.instruments[i].book.ladders[0])
         ladder_close(&state.instruments[i].book.ladders[1])

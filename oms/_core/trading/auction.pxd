@@ -20,6 +20,7 @@ from oms._core.checks.hidden cimport first_level, is_crossed
 from oms._core.checks.phases cimport is_call, is_call_unprepared
 from oms._core.checks.prints cimport note_print
 from oms._core.events.order_events cimport order_executed
+from oms._core.events.order_sums cimport begin_sums
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport ledger_hold, ledger_settle
@@ -191,6 +192,7 @@ cdef inline void fill_one(
     sum_changes(state, order, -<int64_t>qty)
     if order.flags & ORDER_MARKET:
         state.levels.market[order.level] -= qty
+    begin_sums(state, order)
     order.leaves -= qty
     order.cum += qty
     if UNLIKELY(order.flags & ORDER_HAS_FEES):

@@ -7,9 +7,11 @@ open again; a trade is busted once.
 
 from oms._core.books.link_table cimport Link, change_of
 from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, ORDER_NAMED, Order, fees_of
+from oms._core.events.copies cimport is_complete
 from oms._core.events.known_names cimport standing_of
 from oms._core.events.name_events cimport in_force_of, lead, name_event
 from oms._core.events.order_events cimport number_in_account, number_in_session
+from oms._core.events.order_sums cimport sum_bust
 from oms._core.events.order_terms cimport lead_by_terms, lead_by_terms_of
 from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport skip_realised
@@ -111,6 +113,7 @@ cdef inline void return_side(
     event.qty = trade.qty
     event.cl_ord_id[0] = trade.match_id
     event.cl_ord_id[1] = <uint64_t>-side.fee
+    event.iso = side.name != 0 and is_complete(state, side.session_id)
     order = &state.pool.orders[state.order_names.names[side.name].slot]
     if order != state.pool.orders:  # live, with a client order id: subtract from its sums
         order.cum -= trade.qty
@@ -119,6 +122,8 @@ cdef inline void return_side(
         name_event(state, event, order, order.leaves)
     elif side.name:
         lead_by_last_name(state, trade, which)
+    else:
+        sum_bust(state, event)
 
 
 cdef inline void lead_by_last_name(

@@ -21,6 +21,7 @@ from oms._core.events.name_events cimport root_of
 from oms._core.events.order_events cimport (
     Top, command_ignored, number_in_session, order_canceled, order_rejected, top_changed, top_of,
 )
+from oms._core.events.order_sums cimport list_sums
 from oms._core.events.standing_events cimport ask_with, write_standing
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
@@ -146,7 +147,12 @@ cdef inline uint8_t ask_for_orders(
     """Queue a query for all live orders of an account. Returns why not, or NONE."""
     cdef CancelTask* task
     cdef uint8_t reason = check_scope(state, record)
-    if not has_account(state, record.account_id) or (
+    if record.account_id == 0:  # A drop copy asks for all accounts whose reports it receives.
+        if state.numbers.rule_version < RULES_COPY_LISTS or not (
+            session.options & OPTION_READS_COPIES
+        ):
+            return REJECT_NOT_ENTITLED
+    elif not has_account(state, record.account_id) or (
         grant_of(state, session.user_id, record.account_id)[0] == 0
     ):
         return REJECT_NOT_ENTITLED
@@ -262,6 +268,11 @@ cdef inline bint must_go(
     const State* state, const CancelTask* task, const Order* order
 ) noexcept nogil:
     cdef const Session* session
+    if task.is_question and task.of_account_id == 0:
+        session = &state.sessions[task.asked_by]
+        return covers(task, order) and (
+            grant_of(state, session.user_id, order.account_id)[0] & ENTITLED_DROP_COPY
+        )
     if not task.is_disconnect:
         return covers(task, order) and is_breach_meant(state, task, order)
     if task.breach:
@@ -345,6 +356,7 @@ cdef inline void answer_for(State* state, const CancelTask* task, uint32_t slot)
     """Report the state of a live order for a query."""
     cdef Standing standing
     standing_at(state, slot, &standing)
+    list_sums(state, slot, &standing)
     if state.pool.orders[slot].flags & ORDER_NAMED:
         ask_with(state, task.client_order_id, state.order_names.in_force[slot].text)
     else:

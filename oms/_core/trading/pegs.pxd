@@ -10,7 +10,7 @@ from libc.string cimport memset
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_index cimport index_add, index_remove
 from oms._core.books.order_pool cimport (
-    ORDER_CALLED, ORDER_HAS_FEES, ORDER_PEG, Order, has_time, public_id_of,
+    ORDER_CALLED, ORDER_HAS_FEES, ORDER_HAS_SUMS, ORDER_PEG, Order, has_time, public_id_of,
 )
 from oms._core.books.peg_list cimport Peg, PegList, Pegs, clear_due, due_words, peg_list_add
 from oms._core.books.timers cimport timer_drop
@@ -124,7 +124,7 @@ cdef inline void replace_peg(State* state, uint32_t slot, const OrderRecord* rec
     else:
         release_and_unlink(state, slot)
         had_fees = order.flags & ORDER_HAS_FEES
-        order.flags = order.flags & ORDER_CALLED | ORDER_PEG
+        order.flags = order.flags & (ORDER_CALLED | ORDER_HAS_SUMS) | ORDER_PEG
         if state.accounts[order.account_id].fee_schedule:
             settle_terms(state, order, not had_fees)
         state.numbers.order_id += 1

@@ -12,6 +12,7 @@ from oms._core.books.order_pool cimport ORDER_HIDDEN, ORDER_NAMED, Order
 from oms._core.checks.close_only cimport tradable_of
 from oms._core.checks.hidden cimport better_level
 from oms._core.events.order_events cimport order_canceled
+from oms._core.events.order_sums cimport begin_sums
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.state cimport State
@@ -131,6 +132,9 @@ cdef inline void prevent_self_trade(
     cdef uint32_t from_resting = both if is_decrement else resting.leaves
     cdef uint32_t from_incoming = both if is_decrement else incoming.leaves
     cdef int64_t price = state.levels.levels[resting.level].price
+    if is_decrement:
+        begin_sums(state, resting)
+        begin_sums(state, incoming)
     if mode != SELF_TRADE_CANCEL_NEWEST:
         resting.cum += counted(resting, from_resting, mode)
         if from_resting == resting.leaves:

@@ -20,7 +20,7 @@ from oms.gateways.fix.proposal import Proposal
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.request_terms import ON_CLOSE_42, ORD_TYPE_OF, TIME_OF
 from oms.gateways.fix.texts import wording_at
-from oms.gateways.fix.translate import LOOKUP_NAME, QUESTION_MARK
+from oms.gateways.fix.translate import ALL_ORDERS, LIST_NAME, LOOKUP_NAME, QUESTION_MARK
 from oms.gateways.fix.versions import BEGIN_STRINGS, VERSIONS
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventKind, FixVersion
@@ -230,6 +230,8 @@ class Listener:
         return self._message(time_ns, _whole_number(fields, "ref_msg_seq"), about, body)
 
     def _order_ids(self, kind: str, own: bytes, meant: bytes) -> list[Field]:
+        if own.startswith(LIST_NAME):
+            return [(b"11", ALL_ORDERS)]
         if own.startswith(QUESTION_MARK):
             return [(b"584", own.removeprefix(QUESTION_MARK))]
         if kind == "ORDER_STATUS_QUERY":

@@ -73,8 +73,6 @@ def test_a_reader_gets_the_reports_of_their_owner() -> None:
 
 
 def test_an_order_without_a_client_order_id_is_reported_by_its_number() -> None:
-    """The log has no sums of it: 38 and 14 are the quantities of the event."""
-
     async def scenario(served: ServedVenue) -> None:
         reader, line = await reader_and_trader(served)
         by_ouch(served, {"cl_ord_id": b"TOKEN-1"}, {"order_qty": 0, "cl_ord_id": b"a\x0111=x"})

@@ -1,0 +1,43 @@
+"""Reads the ORDER_SUMS record of an order without a client order ID.
+
+The engine writes these records at the end of an entry. `copies.py` puts each one before the copy of
+its event, where `executions.py` finds it. An event has none if its order had not traded before.
+"""
+
+from typing import Final, NamedTuple
+
+from oms.bounds import EVENT_BYTES
+from oms.messages.enums import EventFlag, EventKind
+from oms.messages.event_records import lead_of, pick, place_of
+
+
+class Sums(NamedTuple):
+    """An order after an event. For a bust, the IDs are those of the order's last replacement."""
+
+    ord_status: int
+    user_ref_num: int
+    order_id: int
+    value: int
+    traded: int
+    order_qty: int
+
+
+_SUMS: Final = pick(*Sums._fields)
+_ORDER_SUMS: Final = int(EventKind.ORDER_SUMS)
+_HAS_NAME: Final = int(EventFlag.HAS_NAME)
+_FLAGS_AT: Final = place_of("flags")
+_LEAD_COUNT_AT: Final = place_of("lead_count")
+
+
+def led_by_sums(records: bytes, sums: bytes) -> bytes:
+    """Make `sums` the first leading record of the event with which `records` end."""
+    out, offset = bytearray(sums + records), len(records)
+    out[offset + _FLAGS_AT] |= _HAS_NAME
+    out[offset + _LEAD_COUNT_AT] = offset // EVENT_BYTES
+    return bytes(out)
+
+
+def sums_at(data: bytes, offset: int) -> Sums | None:
+    """Return the sums that lead the event at `offset`, if there are any."""
+    first = offset - lead_of(data, offset) * EVENT_BYTES
+    return Sums._make(_SUMS.unpack_from(data, first)) if data[first] == _ORDER_SUMS else None
