@@ -189,7 +189,7 @@ def test_every_session_can_list_the_open_orders(version, is_copy):
         await me.expect("39=8 58=NOT_ENTITLED", "39=8 58=UNKNOWN_INSTRUMENT")
         if version != b"FIX.4.2":
             me.send("35=AF|584=all|585=7")
-            assert (await me.expect(*orders))[-1][b"912"] == b"Y"
+            assert (await me.expect(*orders, "35=4"))[-2][b"912"] == b"Y"
         first = [told(one) for one in me.line.of_type(b"8")]
         assert await resent_at_another_gateway(served, me) == first
 
