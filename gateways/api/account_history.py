@@ -79,6 +79,8 @@ class AccountHistory:
         self.prevented = PreventedMatches()
         self._counted_since = 0
         self._turnovers: dict[int, Turnover] = {}  # The keys are instrument IDs.
+        self.first_fill_ns = 0  # This is the time of the first fill in the sums.
+        self._earlier_turnovers: dict[tuple[int, int], Turnover | None] = {}
         self._recent_fills = RecordLog(Event, _RECENT_FILLS_MAX)
         self._replacements = KeyedLog(Replacement, REPLACEMENTS_MAX)  # The keys are order IDs.
 
@@ -120,6 +122,22 @@ class AccountHistory:
             found[event.instrument_id] = turnover.plus(event, self._quantity_scale(event), -1)
         return found
 
+    def turnover_until(self, instrument_id: int, time_ns: int) -> Turnover | None:
+        """Return today's sums up to a past time, or None if too many fills have followed."""
+        key = instrument_id, time_ns
+        if key not in self._earlier_turnovers:
+            self._earlier_turnovers[key] = self._without_later_fills(instrument_id, time_ns)
+        return self._earlier_turnovers[key]
+
+    def _without_later_fills(self, instrument_id: int, time_ns: int) -> Turnover | None:
+        turnover = self._turnovers.get(instrument_id, Turnover())
+        for event in reversed(self._recent_fills):
+            if event.timestamp_ns <= time_ns:
+                return turnover
+            if event.instrument_id == instrument_id:
+                turnover = turnover.plus(event, self._quantity_scale(event), -1)
+        return None
+
     def replacements(self, order_id: int) -> list[Replacement]:
         """An order's replacements on this and the previous trading day, the oldest first."""
         self.follow_day()
@@ -128,6 +146,9 @@ class AccountHistory:
     def _count(self, event: Event) -> None:
         self.follow_day()
         if event.event_seq >= self._counted_since:
+            if not self._turnovers:
+                self.first_fill_ns = event.timestamp_ns
+                self._earlier_turnovers.clear()
             turnover = self._turnovers.get(event.instrument_id) or Turnover()
             self._turnovers[event.instrument_id] = turnover.plus(event, self._quantity_scale(event))
             self._recent_fills.append(event)

@@ -27,13 +27,37 @@ async def adjusted_day(
 
     A minute can have several bars in the result, which the caller joins. Raises: Refusal.
     """
+    splits = [one for one in await history.splits(symbol) if one.time_ns <= day.until_ns]
+    return await _with_splits(history, symbol, bars, day, splits)
 
+
+async def in_present_shares(history: TradeHistory, symbol: str, bars: Sequence[Bar]) -> list[Bar]:
+    """Like `adjusted_day`, for consecutive bars and all known splits since the first one."""
+    splits = await history.known_splits(symbol, bars[0].start_ns) if bars else []
+    if not splits:
+        return list(bars)
+    period = TradeRange(from_id=bars[0].first_id, to_id=bars[-1].last_id)
+    return await _with_splits(history, symbol, bars, period, splits)
+
+
+async def known_adjustments(history: TradeHistory, symbol: str, since_ns: int) -> list[Adjustment]:
+    """Return the known splits and dividends from a time on, oldest first."""
+    found: list[Adjustment] = [
+        *await history.known_splits(symbol, since_ns),
+        *await history.dividends(symbol, since_ns, is_required=False),
+    ]
+    return sorted(found, key=attrgetter("time_ns"))
+
+
+async def _with_splits(
+    history: TradeHistory, symbol: str, bars: Sequence[Bar], period: TradeRange, splits: list[Split]
+) -> list[Bar]:
     async def each_bar() -> AsyncIterator[Bar]:
         for bar in bars:
             yield bar
 
-    splits = [one for one in await history.splits(symbol) if one.time_ns <= day.until_ns]
-    return [bar async for bar in adjusted_bars(history, symbol, each_bar(), BarQuery(day), splits)]
+    query = BarQuery(period)
+    return [bar async for bar in adjusted_bars(history, symbol, each_bar(), query, splits)]
 
 
 async def adjusted_bars(

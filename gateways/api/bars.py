@@ -9,12 +9,20 @@ from itertools import takewhile
 from typing import Annotated, Final
 
 from msgspec import Meta
+from msgspec.structs import replace
 
+from oms.bounds import PER_SHARE_SCALE
 from oms.gateways.api import contract as c
-from oms.gateways.api.adjusted_bars import adjusted_day
+from oms.gateways.api.adjusted_bars import (
+    Adjustment,
+    adjusted_day,
+    in_present_shares,
+    known_adjustments,
+)
 from oms.gateways.api.calls import Answer, Call, NoParameters, since_ns
 from oms.gateways.api.fields import Time, TradingDate
 from oms.gateways.api.minutes import MINUTE_NS, Bar, TradeRange, join
+from oms.gateways.api.stored_trades import Split
 from oms.gateways.api.text import write_decimal, write_time
 
 _DAY: Final = 1_440  # minutes: one bar for the whole trading day, even if that passes midnight
@@ -50,6 +58,9 @@ async def bars(call: Call) -> Answer:
         if wanted.adjusted and rows:
             day = TradeRange(from_id=rows[0].first_id, to_id=rows[-1].last_id)
             rows = await adjusted_day(history, symbol, rows, day)
+            found = await known_adjustments(history, symbol, rows[0].start_ns)
+            actions = [_describe_action(one) for one in found]
+            return Answer(replace(_write(rows, from_ns, length, seq), actions=actions))
         return Answer(_write(rows, from_ns, length, seq))
     rows = await venue.past_days.minutes(int(date), instrument_id)
     if wanted.adjusted and rows:
@@ -65,7 +76,8 @@ async def statistics(call: Call) -> Answer:
     until_ns = venue.requests.log_ns()
     since_ns = until_ns - _DAY * MINUTE_NS
     first_ns = since_ns - since_ns % MINUTE_NS + MINUTE_NS
-    whole = functools.reduce(join, await venue.history.available_minutes(symbol, first_ns), None)
+    minutes = await venue.history.available_minutes(symbol, first_ns)
+    whole = functools.reduce(join, await in_present_shares(venue.history, symbol, minutes), None)
     if whole is not None:  # A corporate action or an operator sets the last price without a trade.
         whole = whole._replace(close=venue.last_price(symbol) * price_factor or whole.close)
     prices = [None] * 4 if whole is None else [write_decimal(one, _E4) for one in whole[1:5]]
@@ -80,6 +92,13 @@ async def statistics(call: Call) -> Answer:
             **dict(zip(names, prices, strict=True)),
         )
     )
+
+
+def _describe_action(action: Adjustment) -> c.BarAction:
+    time = write_time(action.time_ns)
+    if isinstance(action, Split):
+        return c.BarAction(time, action.ratio.numerator, action.ratio.denominator, "0")
+    return c.BarAction(time, 1, 1, write_decimal(action.per_share, PER_SHARE_SCALE))
 
 
 def _write(rows: Iterable[Bar], from_ns: int, minutes: int, seq: int) -> c.Bars:

@@ -375,11 +375,21 @@ class Bar(msgspec.Struct, frozen=True):
     qty: str
 
 
-class Bars(msgspec.Struct, frozen=True):
+class BarAction(msgspec.Struct, frozen=True):
+    """A stock split or a cash dividend."""
+
+    time: str
+    new_shares: int
+    old_shares: int
+    dividend: str
+
+
+class Bars(msgspec.Struct, frozen=True, omit_defaults=True):
     """An instrument's bars for one trading day."""
 
     bars: list[Bar]
     seq: str  # the last event of channel `market` that is included; 0 for past days
+    actions: list[BarAction] = []
 
 
 class Statistics(msgspec.Struct, frozen=True, kw_only=True):

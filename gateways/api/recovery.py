@@ -9,6 +9,7 @@ import asyncio
 from typing import Final
 from weakref import WeakKeyDictionary
 
+from oms.gateways.api.delistings import Delistings
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.reader import EventReader
@@ -39,6 +40,7 @@ class Recovery:
         self.paid_before_start = {
             one.instrument_id for one in directory.instruments if one.dividend_count
         }
+        self.delistings = Delistings(reader, database, directory)
         self._reader = reader
         self._database = database
         self._start_seq: int | None = None  # The gateway's last event at its first query.

@@ -11,7 +11,12 @@ from decimal import Decimal
 from typing import Final, NamedTuple
 
 from oms.gateways.api import minutes
-from oms.gateways.api.adjusted_bars import Adjustment, adjusted_bars, adjusted_price
+from oms.gateways.api.adjusted_bars import (
+    Adjustment,
+    adjusted_bars,
+    adjusted_price,
+    in_present_shares,
+)
 from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, TradeRange, join
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.trade_history import DIGITS, BarQuery
@@ -157,6 +162,14 @@ async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None
     return _amount(adjusted_price(trade.price, adjustments, venue.instrument(symbol).price_scale))
 
 
+async def price_in_present_shares(
+    request: DialectRequest, symbol: str, trade: PublicTrade
+) -> Decimal:
+    """The price of a trade, adjusted for the known splits that have followed it."""
+    splits = await request.call.venue.history.known_splits(symbol, trade.time_ns)
+    return _amount(adjusted_price(int(trade.price.scaleb(DIGITS)), splits, DIGITS))
+
+
 async def candles(
     request: DialectRequest,
     symbol: str,
@@ -213,6 +226,7 @@ async def summary(
     """
     wanted = TradeRange(max(0, since_ns), until_ns)
     bars = [bar async for bar in request.call.venue.history.bars(symbol, BarQuery(wanted))]
+    bars = await in_present_shares(request.call.venue.history, symbol, bars)
     return _candle(minutes.join_all(bars, bars[0].start_ns)) if bars else None
 
 

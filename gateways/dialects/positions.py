@@ -1,9 +1,11 @@
 """Finds the position that an account had directly after one of its fills.
 
 The dialects' streams call this module. A node knows only the present position, so the later fills
-are subtracted from it. One question to a node serves all the fills that precede its answer.
+are subtracted from it. One question to a node serves all the fills that precede its answer. The
+position before a split or delisting comes from the reporting database.
 """
 
+import sqlite3
 from decimal import Decimal
 from itertools import takewhile
 
@@ -11,6 +13,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.enums import Side
+from oms.messages.words import MONEY_DIGITS
 
 
 class PositionTracker:
@@ -22,6 +25,9 @@ class PositionTracker:
     async def after(self, request: DialectRequest, event: c.OrderEvent) -> Decimal:
         """The position in the order's instrument after an `EXECUTED` event. Raises: Refusal."""
         seq = int(event.order.seq)
+        stored = await _before_action(request, event.order.symbol, seq)
+        if stored is not None:
+            return stored
         if seq in self._by_seq:
             return self._by_seq.pop(seq)
         venue = request.call.venue
@@ -39,3 +45,18 @@ class PositionTracker:
                 quantity = later.qty if later.side == Side.BUY else -later.qty
                 positions[symbol] = position - Decimal(quantity).scaleb(-scale)
         return positions.get(event.order.symbol, Decimal())
+
+
+async def _before_action(request: DialectRequest, symbol: str, seq: int) -> Decimal | None:
+    """Return the stored position after a fill that a split or delisting may have followed."""
+    venue = request.call.venue
+    view, recovery = venue.instrument(symbol), venue.recovery
+    unobserved_seq = recovery.observes_after_seq if view.new_shares != view.old_shares else 0
+    if seq > recovery.split_seqs.get(view.instrument_id, unobserved_seq) and not view.is_delisted:
+        return None
+
+    def read(db: sqlite3.Connection) -> Decimal | None:
+        row = db.execute("SELECT shares_e4 FROM fill_rows WHERE event_seq = ?", (seq,)).fetchone()
+        return None if row is None else Decimal(row[0]).scaleb(-MONEY_DIGITS)
+
+    return await venue.past_days.try_to_read(read) if venue.past_days.exists else None

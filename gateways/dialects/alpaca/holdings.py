@@ -11,6 +11,7 @@ from typing import NamedTuple
 from oms.gateways.api.account_history import Turnover
 from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects import history, queries
+from oms.gateways.dialects.alpaca.turnovers import adjusted_turnovers
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.views import AccountView, InstrumentView, PositionView
 from oms.messages.words import MONEY_DIGITS
@@ -88,7 +89,9 @@ async def read_holdings(request: DialectRequest) -> tuple[AccountView, int, list
     except Refusal:
         text = "the gateway has not yet received the account's latest events"
         raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
-    turnovers = content.history.turnovers(seq, venue.reset_ns())
+    turnovers = await adjusted_turnovers(
+        request, content.history, account_id=account.account_id, seq=seq
+    )
     positions = {one.instrument_id: one for one in account.positions if one.qty}
     return (
         account,

@@ -86,8 +86,11 @@ async def day_statistics(request: DialectRequest, symbol: str) -> JsonMessage:
     opened_ns = figures["openTime"] * NS_PER_MS
     before = await history.latest_trade(request, symbol, until_ns=opened_ns - 1)
     latest = await history.latest_trade(request, symbol)
+    previous_close = Decimal(0)
+    if before is not None:
+        previous_close = await history.price_in_present_shares(request, symbol, before)
     neighbors = {
-        "prevClosePrice": write_amount("0" if before is None else before.price),
+        "prevClosePrice": write_amount(previous_close),
         "lastQty": write_amount("0" if latest is None else latest.qty),
     }
     return figures | neighbors | await best_prices(request, symbol)

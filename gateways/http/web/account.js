@@ -1,8 +1,9 @@
 // The Account page: cash, today's profit and fees, positions, and the usage of each limit.
 import {drawCurve} from "./draw.js";
 import {fetchBars} from "./loading.js";
-import {cents, decimal, grouped, money, profit, total, units} from "./numbers.js";
+import {cents, grouped, money, profit, total} from "./numbers.js";
 import {availableCash} from "./preview.js";
+import {profitByMinute} from "./profit_curve.js";
 import {$, fillTable, make, put, show} from "./rows.js";
 import {balance, fillsToday, HISTORY_MAX, instrument, lastEvent, position, quote, state} from "./state.js";
 import {activePositions, detailedPositionColumns, handleButtons, marketValue} from "./tables.js";
@@ -69,23 +70,6 @@ function paintAccount() {
   drawCurve($("curve"), curve.points);
 }
 
-/** The profit in one instrument at the end of each of today's candles, before fees. */
-function profitByMinute(bars, fills, heldNow) {
-  const signedQty = (fill) => units(fill.last_qty) * (fill.side === "BUY" ? 1n : -1n);
-  const pending = fills.toSorted((one, other) => other.seq - one.seq);
-  let held = fills.reduce((rest, fill) => rest - signedQty(fill), units(heldNow));
-  let cost = held * units(bars[0]?.open);
-  return bars.map(({time, close}) => {
-    const end = Date.parse(time) + 60000;
-    while (pending.length && Date.parse(pending.at(-1).time) < end) {
-      const fill = pending.pop();
-      held += signedQty(fill);
-      cost += signedQty(fill) * units(fill.last_price);
-    }
-    return [end, Number(decimal((held * units(close) - cost) / units("1")))];
-  });
-}
-
 async function loadCurve(target) {
   target.loadedAt = Date.now();
   const inputs = curveInputs();
@@ -94,9 +78,13 @@ async function loadCurve(target) {
   const isRelevant = (row) => (row.qty !== "0" || fills.has(row.symbol)) && mayHaveTraded(quote(row.symbol));
   const changes = [];
   for (const {symbol, qty} of inCurrency(state.holdings.positions).filter(isRelevant)) {
-    const {bars} = await fetchBars(symbol, 1);
+    if (instrument(symbol).is_delisted) continue; // Its position before the delisting is unknown.
+    const day = await fetchBars(symbol, 1, "", {adjusted: true}).catch((error) => {
+      if (error.code !== "NOT_OFFERED") throw error;
+      return {bars: []};
+    });
     let before = 0;
-    for (const [time, value] of profitByMinute(bars, fills.get(symbol) ?? [], qty)) {
+    for (const [time, value] of profitByMinute(day, fills.get(symbol) ?? [], qty)) {
       changes.push([time, value - before]);
       before = value;
     }

@@ -1,0 +1,92 @@
+"""Finds the positions that today's delistings have closed, and what was paid for them.
+
+A gateway observes the payments from its start on. It reads those from earlier on the same trading
+day from the reporting database, for which only the first request waits.
+"""
+
+import sqlite3
+from contextlib import suppress
+from typing import Final, NamedTuple
+
+from oms.gateways.api.names import Names
+from oms.gateways.api.past_days import PastDays
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.reader import EventReader
+from oms.gateways.api.stored_trades import last_event_seq
+from oms.history import payments
+from oms.messages.corporate_actions import Payment, payment_at
+from oms.messages.enums import EventKind, LaterKind
+from oms.messages.views import Directory
+from oms.messages.words import MONEY_DIGITS
+
+_STORED: Final = f"""
+SELECT m.account_id, m.time_ns, s.instrument_id, {payments.PAID_POSITION_E4}, m.amount_e4
+FROM move_rows AS m {payments.JOIN_SHARES}
+WHERE m.what = 'DELISTING' AND m.currency_id > 0
+  AND m.day = (SELECT min(day) FROM days WHERE last_seq >= ?)
+"""  # noqa: S608 - The query contains no value.
+
+
+class ClosedPosition(NamedTuple):
+    """The amounts have four decimal places, and are negative for a short position."""
+
+    time_ns: int
+    instrument_id: int
+    qty: int
+    payment: int
+
+
+_ByAccount = dict[int, list[ClosedPosition]]
+
+
+class Delistings:
+    """The delistings of the current trading day, as one gateway knows them."""
+
+    def __init__(self, reader: EventReader, database: PastDays, directory: Directory) -> None:
+        self._reader = reader
+        self._database = database
+        self._start_seq = reader.event_seq
+        self._may_lack_some = any(one.is_delisted for one in directory.instruments)
+        self._has_waited = False
+        self._stored: _ByAccount | None = None
+        self._observed: dict[int, list[tuple[int, Payment]]] = {}  # Each has its event_seq.
+        reader.handlers[int(EventKind.PAYMENT)] = self._note_payment
+
+    async def closed_today(
+        self, account_id: int, until_seq: int, names: Names
+    ) -> set[ClosedPosition]:
+        """Return an account's closed positions up to an event that the gateway has read."""
+        found = set((await self._before_start()).get(account_id, ()))
+        for seq, paid in self._observed.get(account_id, ()):
+            scale = names.instruments[paid.instrument_id].quantity_scale
+            qty = paid.position * 10 ** (MONEY_DIGITS - scale)
+            closed = ClosedPosition(paid.timestamp_ns, paid.instrument_id, qty, paid.payment)
+            if self._reader.day_seq <= seq <= until_seq:
+                found.add(closed)
+        return found
+
+    def _note_payment(self, data: bytes, offset: int) -> None:
+        paid, reader = payment_at(data, offset), self._reader
+        if paid.command == LaterKind.DELIST:
+            earlier = self._observed.get(paid.account_id, ())
+            todays = [(seq, one) for seq, one in earlier if seq >= reader.day_seq]
+            self._observed[paid.account_id] = [*todays, (reader.event_seq, paid)]
+
+    async def _before_start(self) -> _ByAccount:
+        if not self._may_lack_some or self._reader.day_seq > self._start_seq:
+            return {}
+        if self._stored is None and self._database.is_offered:
+            if not self._has_waited:
+                with suppress(Refusal):
+                    await self._database.catch_up(self._start_seq, is_fresh=False)
+                self._has_waited = True
+            self._stored = await self._database.try_to_read(self._read)
+        return self._stored or {}
+
+    def _read(self, db: sqlite3.Connection) -> _ByAccount | None:
+        if last_event_seq(db) < self._start_seq:
+            return None
+        found: _ByAccount = {}
+        for account_id, *row in db.execute(_STORED, (self._reader.day_seq,)):
+            found.setdefault(account_id, []).append(ClosedPosition(*row))
+        return found
