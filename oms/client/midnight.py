@@ -9,12 +9,21 @@ from typing import Final
 from oms.client.book import OrderTable
 from oms.client.orders import AnyEvent, Order, OrderState
 from oms.client.unacknowledged import Unacknowledged
+from oms.wire import ouch_messages as m
 from oms.wire.open_orders import ListedOrder
 
 NOT_TAKEN: Final = "the trading day ended before the venue accepted the order; enter it again"
 AWAY: Final = (
     "the trading day ended while the client was disconnected, and the venue cannot replay that "
     "day; the operator can list the order's fills with `oms log events`"
+)
+_ABOUT_AN_OPEN_ORDER: Final = (
+    m.Executed,
+    m.Canceled,
+    m.AiqCanceled,
+    m.Modified,
+    m.Restated,
+    m.PriorityUpdate,
 )
 
 
@@ -50,6 +59,20 @@ class Midnight:
         self._lacks_answers = self._lacks_answers or is_whole_day
         for order in self._orders.open_orders():
             order.is_stale = order.state is OrderState.LIVE
+
+    def give_up_if_accepted(self, message: m.Outbound, events: list[AnyEvent]) -> None:
+        """A message about an unanswered order of an earlier day shows that its acceptance is lost.
+
+        The request must not be sent again, because its number is free in the new day.
+        """
+        if isinstance(message, m.Replaced):
+            order = self._orders.get(message.orig_user_ref_num)
+        elif isinstance(message, _ABOUT_AN_OPEN_ORDER):
+            order = self._orders.get(message.user_ref_num)
+        else:
+            return
+        if order is not None and 0 < order.request_number <= self._last_request:
+            self._unacknowledged.give_up(order, events, AWAY)
 
     def give_up_listed(self, listed: list[ListedOrder], events: list[AnyEvent]) -> None:
         """Release each listed number from an order that the list cannot be proved to describe."""

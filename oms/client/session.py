@@ -392,6 +392,8 @@ class Session(Generic[OrderT]):
             return
         if isinstance(message, m.Accepted | m.Replaced | m.Rejected):
             self._notice_other_client(message, events)
+        if self.midnight.has_gap:
+            self.midnight.give_up_if_accepted(message, events)
         event = self.orders.apply(message, seq, self.connection.reasons.pop(seq, 0))
         match event:
             case o.SystemEvent(code="E"):

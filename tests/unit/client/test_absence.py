@@ -134,6 +134,21 @@ def test_an_order_whose_acceptance_was_lost_is_not_entered_again(nights, state) 
     assert [one.order_id for one in desk.client.open_orders()] == [int(at_venue.order_id)]
 
 
+@pytest.mark.parametrize("filled", [40, 100])
+def test_a_fill_of_such_an_order_does_not_make_the_client_send_it_again(filled: int) -> None:
+    desk = Desk()
+    desk.client.enter("NEW", "BUY", 100, "99", terms=Terms(lives_s=MONTH_S, is_hidden=True))
+    desk.client._line.wait(1, wants_room=False)
+    desk.disconnect()
+    desk.next_day()
+    desk.next_day()
+    desk.sell(filled)
+    desk.come_back()
+    expected = [60] if filled == 40 else []
+    assert [int(one.leaves_qty) for one in desk.admin.orders("AWAY").orders] == expected
+    assert [one.leaves_qty for one in desk.client.open_orders()] == expected
+
+
 def test_a_login_by_name_repeats_the_stream_exactly_and_enters_nothing() -> None:
     desk = Desk()
     for _ in range(700):
