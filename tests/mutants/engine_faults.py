@@ -7,6 +7,7 @@ source changes, its text here changes with it: a test in CI plants all of them.
 from typing import Final
 
 from tests.mutants.engine_faults_absence import ABSENCE
+from tests.mutants.engine_faults_copies import COPIES
 from tests.mutants.engine_faults_corporate_actions import CORPORATE_ACTIONS
 from tests.mutants.engine_faults_corrections import CORRECTIONS
 from tests.mutants.engine_faults_guarantees import GUARANTEES
@@ -201,6 +202,7 @@ QUEUES: Final = [
 
 CHANGES: Final = [
     *MATCHING, *PLAIN, *QUEUES, *CHANGES_REST, *MONEY, *NAMES, *RISK, *PEGS, *STOPS, *CORRECTIONS,
+    *COPIES,
     *LINKS,
     *GUARANTEES,
     *ROLES,

@@ -15,13 +15,19 @@ from typing import Final
 from tests.mutants import progress
 from tests.properties.compare import compare_one_venue, engine_factory
 from tests.properties.comparison import EngineDisagreement
+from tests.properties.copying import CopyGenerator
 from tests.properties.generator import Generator, LinkGenerator
 from tests.properties.plain_ids import PlainIdGenerator
 from tests.scenarios.core_lacks import CORE_LACKS
 from tests.scenarios.play import SCENARIOS, difference
 
 ROOT: Final = Path(__file__).parents[2]
-GENERATORS: Final = (*[Generator] * 16, *[LinkGenerator] * 8, *[PlainIdGenerator] * 12)
+GENERATORS: Final = (
+    *[Generator] * 16,
+    *[LinkGenerator] * 8,
+    *[PlainIdGenerator] * 12,
+    *[CopyGenerator] * 8,
+)
 COMMANDS: Final = 1_000
 Step = tuple[str, Callable[[], bool]]  # what it is, and whether it passes
 

@@ -210,6 +210,23 @@ def test_a_session_is_bound_to_fix_50_sp2(venue: FakeVenue, name: str) -> None:
     assert "version 5.0SP2" in admin("show", "directory")
 
 
+def test_only_a_fix_session_has_complete_reports(venue: FakeVenue) -> None:
+    admin("session", "add", "GUEST", "--name", "full", "--complete-reports")
+    admin("session", "set", "full", "--keep-user-tags")
+    assert "complete-reports" in admin("show", "directory")
+    admin("session", "set", "full", "--basic-reports")
+    assert venue.engine.directory().sessions[-1].settings == SessionSetting.KEEPS_USER_TAGS
+    words = ("--name", "other", "--protocol", "ouch", "--complete-reports")
+    assert "only apply to FIX" in str(refused("session", "add", "GUEST", *words))
+
+
+def test_complete_reports_require_their_rule_version(monkeypatch, request) -> None:
+    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", 11)
+    request.getfixturevalue("venue")
+    error = refused("session", "add", "GUEST", "--name", "full", "--complete-reports")
+    assert "version 12" in str(error)
+
+
 def test_a_session_reads_copies_as_it_was_agreed(venue: FakeVenue) -> None:
     open_sessions(session(venue), FIX)
     words = ("--reads-copies", "--keep-user-tags", "--time-digits", "6", "--version", "FIX.4.2")

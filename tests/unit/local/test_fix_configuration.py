@@ -61,6 +61,7 @@ def test_every_key_of_a_session_reaches_the_log():
     changed = {
         "name": "DC", "user": "GW", "account": "SECOND", "cancel_on_disconnect": True,
         "reset_seq_on_logon": True, "drop_copy": True, "keep_user_tags": True, "time_digits": 9,
+        "complete_reports": True,
         "version": "5.0SP2",
     }  # fmt: skip
     *_, plain, other = fix_sessions(configured(sessions=[OE1, changed]))
@@ -69,6 +70,7 @@ def test_every_key_of_a_session_reaches_the_log():
     )  # fmt: skip
     options = SessionOption.CANCEL_ON_DISCONNECT | SessionOption.READS_COPIES
     settings = SessionSetting.NUMBERS_BEGIN_AT_LOGON | SessionSetting.KEEPS_USER_TAGS
+    settings |= SessionSetting.COMPLETE_REPORTS
     assert msgspec.structs.astuple(other)[5:] == (
         2, 2, Protocol.FIX, plain.options | options, FixVersion.FIX50SP2, 9, settings, b"DC",
     )  # fmt: skip
