@@ -31,6 +31,11 @@ class WireSocket:
     def __init__(self, end: End) -> None:
         self._end = end
 
+    def getsockname(self) -> tuple[str, int]:
+        return "127.0.0.1", 0
+
+    getpeername = getsockname
+
     def setsockopt(self, _level: int, name: int, value: int) -> None:
         """Only TCP_USER_TIMEOUT has an effect: how long unconfirmed bytes are sent again."""
         if name == socket.TCP_USER_TIMEOUT:
@@ -66,6 +71,9 @@ class Wire(asyncio.Transport):
         if self.get_write_buffer_size() > self._high_bytes and not self._is_paused:
             self._is_paused = True
             cast("asyncio.Protocol", self._protocol).pause_writing()
+
+    def set_protocol(self, protocol: asyncio.BaseProtocol) -> None:
+        self._protocol = protocol
 
     def get_write_buffer_size(self) -> int:
         """Bytes that the kernel did not take."""
@@ -150,6 +158,9 @@ class Door:
         self._network = network
         self.port = port
         self.sockets = [self]
+
+    def setsockopt(self, _level: int, _name: int, _value: int) -> None:
+        """The options of a listening socket have no effect."""
 
     def getsockname(self) -> tuple[str, int]:
         """Where it listens."""

@@ -1,0 +1,78 @@
+"""The naive ledger that every client keeps, and its comparison with the venue's record.
+
+A ledger is written only from what its client has received. A client that is told of missing
+reports reloads its open orders through its protocol. The fills that it then lacks are excused,
+but only if the venue had a documented reason to tell it so.
+"""
+
+from abc import ABC, abstractmethod
+from collections import Counter
+from decimal import Decimal
+
+from tests.ledgers.venue import Amount, Line, Venue
+
+
+def amount(qty: str, price: str) -> Amount:
+    return int(Decimal(qty)), int(Decimal(price) * 10_000)
+
+
+def decimal(price: int) -> str:
+    return f"{Decimal(price) / 10_000:.2f}"
+
+
+class Ledger(ABC):
+    """A client of the account `user`."""
+
+    survives_lost_bytes = True
+    may_skip_a_day = True
+    may_return = True
+
+    def __init__(self, venue: Venue, user: str) -> None:
+        self.venue, self.user = venue, user
+        self.name = f"{type(self).__name__} {user}"
+        self.orders: dict[object, Amount] = {}
+        self.fills: dict[object, Amount] = {}
+        self.line: Line | None = None
+        self.is_told_of_gap = False
+        self.has_excuse = False  # Something other than a long absence permits a gap.
+        self.compared_day = venue.day
+        self._missed_fills: Counter[Amount] = Counter()
+        self._missed_busts: Counter[Amount] = Counter()
+
+    @abstractmethod
+    def catch_up(self) -> None:
+        """Connect if necessary, and receive everything that the protocol offers."""
+
+    def leave(self) -> None:
+        """Log out in the orderly way."""
+        self.cut()
+
+    def cut(self) -> None:
+        if self.line is not None:
+            self.line.close()
+
+    @property
+    def is_connected(self) -> bool:
+        return self.line is not None and self.line.is_open
+
+    def book_fill(self, key: object, fill: Amount) -> None:
+        assert key not in self.fills, f"{self.name} has received the fill {key} twice"
+        self.fills[key] = fill
+
+    def compare(self) -> None:
+        venue = self.venue
+        orders, fills = venue.record_of(self.user)
+        booked, true = Counter(self.fills.values()), Counter(fills)
+        nights = venue.day - self.compared_day
+        if self.is_told_of_gap:
+            assert nights > 1 or self.has_excuse, f"{self.name} is told of a gap without a reason"
+            self._missed_fills, self._missed_busts = true - booked, booked - true
+            venue.done["told of a gap"] += 1
+        lacking, extra = true - booked - self._missed_fills, booked - true - self._missed_busts
+        assert not lacking, f"{self.name} lacks the fills {list(lacking)}"
+        assert not extra, f"{self.name} has the extra fills {list(extra)}"
+        own = sorted(one for one in self.orders.values() if one[0])
+        assert own == sorted(orders), f"{self.name} has the orders {own}, not {sorted(orders)}"
+        venue.done[f"comparisons after {min(nights, 2)} nights"] += 1
+        self.is_told_of_gap = self.has_excuse = False
+        self.compared_day = venue.day

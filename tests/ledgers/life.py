@@ -1,0 +1,233 @@
+"""One seeded life: clients leave, lose bytes and return over several trading days.
+
+In between, orders are filled, busted, split and lowered by dividends, and nodes and gateways are
+killed. Each client's ledger is compared with the venue's record after each return.
+"""
+
+import contextlib
+import datetime as dt
+import gc
+import multiprocessing
+import sys
+import tempfile
+import time
+import traceback
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from functools import partial
+from pathlib import Path
+from typing import NamedTuple, TextIO
+from unittest import mock
+
+from oms.gateways.api.storage.block_file import BLOCKS
+from oms.link.standby import BUSY_EVENTS
+from oms.messages.rule_versions import RULES_KNOWN
+from tests.ledgers import api_ledgers as api
+from tests.ledgers.fix_ledger import BEGIN_STRINGS, FixLedger, Settings
+from tests.ledgers.ledger import Ledger
+from tests.ledgers.ouch_ledgers import OuchLedger, PythonLedger
+from tests.ledgers.venue import PASSWORD, SYMBOL, Venue
+from tests.simulation.member import WatchedLog
+from tests.simulation.world import MS, SECOND, WALL_NS
+
+DAYS = 4
+STEPS_PER_DAY = 24
+PRICE_STEP = 1_600  # Prices stay on the tick after a split on each night.
+
+
+class Result(NamedTuple):
+    seed: int
+    fault: str
+    done: Counter[str]
+    cpu_s: float
+
+
+class Life:
+    def __init__(self, venue: Venue, *, has_setting: bool) -> None:
+        self.venue, self.draw = venue, venue.draw
+        self._middle = 1_280_000
+        self._date = dt.datetime.fromtimestamp(WALL_NS // SECOND, dt.UTC).date()
+        self._is_open = True
+        for user in "TAKE", "OUCH", "PY", "API", "F0", "F1", "F2", "F3":
+            venue.admin.add_trader(
+                user, cash="90000000", shares={SYMBOL: 90_000}, password=PASSWORD
+            )
+        venue.admin.set_phase("all", "CONTINUOUS")
+        self._taker = OuchLedger(venue, "TAKE")
+        http = api.Api(venue, "API")
+        self._traders = [OuchLedger(venue, "OUCH"), PythonLedger(venue, "PY"), api.RestLedger(http)]
+        self._traders += [
+            self._fix(f"F{at}", complete_reports=has_setting and at < 2, resets=at % 2 == 1)
+            for at in range(4)
+        ]
+        readers = api.AlpacaLedger, api.BinanceLedger, api.WebSocketLedger, api.GrpcLedger
+        self._clients: list[Ledger] = [*self._traders, *(kind(http) for kind in readers)]
+        # Only a drop copy with the setting can book the bust of an OUCH order.
+        for user, is_complete in [("F0", False)] + [("OUCH", True)] * has_setting:
+            resets = self.draw.random() < 0.5
+            copy = self._fix(user, complete_reports=is_complete, resets=resets, drop_copy=True)
+            self._clients.append(copy)
+
+    def _fix(self, user: str, **options: bool) -> FixLedger:
+        version = self.draw.choice(list(BEGIN_STRINGS))
+        return FixLedger(self.venue, user, Settings(version, **options))
+
+    def run(self) -> None:
+        always = [self.visit] * 5 + [self.depart] * 5 + [self.bust] * 2
+        for client in reversed(self._clients):  # The drop copies log on before the first order.
+            self.visit(client)
+        for _ in range(DAYS - 1):
+            self._take_steps([*always, *[self.trade] * 6], STEPS_PER_DAY)
+            self._do("end of day")
+            self.venue.admin.end_day()
+            self._is_open = False
+            self._take_steps(always, 4)
+            self._corporate_action()
+            self._start_day()
+        self._take_steps([self.trade, self.bust], 4)
+        for client in self._clients:
+            self.visit(client)
+
+    def _take_steps(self, choices: list, count: int) -> None:
+        steps = self.draw.choices(choices, k=count)
+        if self.draw.random() < 0.5:
+            failures = [self.fail_over, self.restart_nodes, self.restart_gateway]
+            steps.insert(
+                self.draw.choice((0, self.draw.randrange(count))), self.draw.choice(failures)
+            )
+        for step in steps:
+            step()
+
+    def _do(self, what: str, *details: str) -> None:
+        self.venue.done[what] += 1
+        self.venue.world.note("step", what, *details)
+
+    # ---- clients
+
+    def visit(self, client: Ledger | None = None) -> None:
+        """A client returns or catches up, compares its ledger, and enters orders."""
+        client = client or self.draw.choice(self._clients)
+        if client.is_connected and client.line.is_deaf:
+            client.cut()
+        self.venue.settle()
+        if not (client.is_connected or client.may_return):
+            return
+        self._do("visit", client.name)
+        client.catch_up()
+        client.compare()
+        if self._is_open and client in self._traders:
+            if client.line and client.survives_lost_bytes:
+                client.line.is_deaf = self.draw.random() < 0.15
+            for side, sign in ("BUY", -1), ("SELL", 1):
+                price = self._middle + sign * self.draw.randint(1, 3) * PRICE_STEP
+                tif = self.draw.choice(("DAY", "GTC", "GTC"))
+                client.enter(side, self.draw.randint(10, 200), price, tif)
+
+    def depart(self) -> None:
+        connected = [one for one in self._clients if one.is_connected]
+        if not connected:
+            return
+        client = self.draw.choice(connected)
+        how = "cut" if client.line.is_deaf else self.draw.choice(("logout", "cut", "deaf"))
+        self._do(how, client.name)
+        if how == "logout":
+            client.leave()
+        elif how == "deaf" and client.survives_lost_bytes:
+            client.line.is_deaf = True
+        else:  # Every report has arrived, but the venue cannot know that.
+            self.venue.settle()
+            client.cut()
+            self.venue.settle()
+
+    # ---- the market
+
+    def trade(self) -> None:
+        self._do("trade")
+        side, sign = self.draw.choice((("BUY", 1), ("SELL", -1)))
+        if not self._taker.is_connected or self._taker.compared_day < self.venue.day:
+            self.visit(self._taker)
+        limit = self._middle + sign * 8 * PRICE_STEP
+        self._taker.enter(side, self.draw.randint(1, 200), limit, "IOC")
+        self._taker.catch_up()
+
+    def bust(self) -> None:
+        if self.venue.bustable:
+            self._do("bust")
+            self.venue.admin.bust(self.draw.choice(sorted(self.venue.bustable)))
+
+    def _corporate_action(self) -> None:
+        if self.draw.random() < 0.5:
+            self._do("split")
+            self.venue.admin.split(SYMBOL, "2:1", key=self.venue.day)
+            self._middle //= 2
+        if self.draw.random() < 0.5:
+            self._do("dividend")
+            self.venue.admin.dividend(SYMBOL, "0.16", key=100 + self.venue.day)
+
+    def _start_day(self) -> None:
+        for client in self._clients:
+            if client.compared_day < self.venue.day and not client.may_skip_a_day:
+                self.visit(client)
+        self._do("start of day")
+        self._date += dt.timedelta(days=self.draw.choice((1, 1, 3)))
+        self.venue.admin.start_day(date=self._date.isoformat())
+        self.venue.admin.set_phase("all", "CONTINUOUS")
+        self._is_open = True
+
+    # ---- failures
+
+    def fail_over(self) -> None:
+        self._do("failover")
+        leader = self.venue.leader()
+        leader.kill()
+        self.venue.await_health()
+        leader.start()
+
+    def restart_nodes(self) -> None:
+        self._do("restart of all nodes")
+        for node in self.venue.nodes.values():
+            node.kill()
+            node.start()
+        self.venue.await_health()
+
+    def restart_gateway(self) -> None:
+        gateway = self.draw.choice(list(self.venue.gateways.values()))
+        self._do("restart of a gateway", gateway.name)
+        self.venue.settle()
+        for client in self._clients:
+            if client.is_connected and client.line.gateway is gateway:
+                client.has_excuse = not client.survives_lost_bytes
+        gateway.kill()
+        gateway.start()
+        self.venue.wait(20 * MS)
+        self.venue.await_health()
+
+
+def play(seed: int, rule_version: int = RULES_KNOWN, trace: TextIO | None = None) -> Result:
+    began_s, fault = time.process_time(), ""
+    place = "/dev/shm" if Path("/dev/shm").is_dir() else None
+    with contextlib.ExitStack() as stack:
+        root = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="ledgers-", dir=place)))
+        # The tasks of killed processes never finish, and their destructors must not run meanwhile.
+        sys.unraisablehook = lambda _error: None
+        gc.collect()
+        gc.disable()
+        venue = Venue(seed, root, trace)
+        BLOCKS.open_in(root, mock.Mock())  # All gateways share this file, so no kill may close it.
+        stack.enter_context(venue.seams.in_place())
+        stack.enter_context(mock.patch("oms.gateways.process.gc"))
+        stack.enter_context(mock.patch("oms.node.main.RaftLog", WatchedLog))
+        stack.enter_context(mock.patch("oms.admin.genesis.RULE_VERSION", rule_version))
+        stack.enter_context(mock.patch("oms.link.standby.BUSY_EVENTS", BUSY_EVENTS))
+        try:
+            venue.start(root)
+            Life(venue, has_setting=rule_version >= 12).run()
+        except Exception:  # noqa: BLE001 - The result carries it to the parent process.
+            fault = traceback.format_exc()
+    return Result(seed, fault, venue.done, time.process_time() - began_s)
+
+
+def play_each(seeds: Iterable[int], rule_version: int = RULES_KNOWN) -> Iterator[Result]:
+    """Play in child processes, because killed processes leave their files open."""
+    with multiprocessing.get_context("spawn").Pool(1, maxtasksperchild=20) as pool:
+        yield from pool.imap(partial(play, rule_version=rule_version), seeds)
