@@ -69,6 +69,7 @@ class RequestTerms:
         if not self.time_in_force:
             self.time_in_force = int(TimeInForce.DAY)
             self.refuse_value(b"59")
+        self.expire_date = 0  # This is the last trading date as yyyymmdd, if the order states one.
         self.expire_ns = self._expiry(time_zone)
         self.post_only = self.trail = self.peg_offset = 0
         self._followed = b""  # the instruction (18) with the price that the order's follows
@@ -185,6 +186,9 @@ class RequestTerms:
             return 0
         midnight = datetime.fromtimestamp(in_utc_ns // NS, UTC).replace(tzinfo=time_zone)
         begin_ns, end_ns = (int((midnight + timedelta(days)).timestamp()) * NS for days in (0, 1))
+        # A later ExpireTime shows that the date is UTC's, which is a day behind the venue's.
+        is_behind = time_ns is not None and time_ns > end_ns
+        self.expire_date = int(f"{midnight + timedelta(is_behind):%Y%m%d}")
         if time_ns is None:
             return end_ns
         if not min(begin_ns, in_utc_ns) <= time_ns <= max(end_ns, in_utc_ns + _DAY_NS):

@@ -176,7 +176,7 @@ def _unnamed_subject(data: bytes, offset: int) -> Subject:
     if kind not in _WITH_TOKEN and _FLAGS.unpack_from(data, offset)[0] & _HAS_TERMS:
         ord_type, time_in_force = _TYPE.unpack_from(data, offset - EVENT_BYTES)
     elif kind == EventKind.ORDER_RESTATED and reason == RestatedReason.DIVIDEND:
-        ord_type = OrdType.LIMIT  # Any other type that a dividend lowers has a record of terms.
+        ord_type = ord_type or OrdType.LIMIT  # Any other type is in the event or in its terms.
     traded = qty if kind == EventKind.ORDER_EXECUTED else 0
     if kind == EventKind.ORDER_REJECTED:
         status = OrdStatus.REJECTED

@@ -63,7 +63,7 @@ cdef inline int apply_embedded(
     cdef uint32_t commands = <uint16_t>(size // COMMAND_BYTES)  # A longer entry has no effect.
     if UNLIKELY(
         orders_needed(state.pool.highest, commands) > state.pool.orders_max
-        or names_needed(state.order_names.highest, commands) > state.order_names.names_max
+        or names_needed(state.order_names.highest, commands) > state.order_names.counted_max
     ):
         make_room(state, commands)
     if UNLIKELY(not guarded(run_entry, &job)):
@@ -83,7 +83,7 @@ cdef int make_room(State* state, uint32_t commands) except -1:
     require_state(state)
     if not state.numbers.has_genesis:
         state.room = wanted_room(state, commands)
-    elif orders > state.pool.orders_max or names > state.order_names.names_max:
+    elif orders > state.pool.orders_max or names > state.order_names.counted_max:
         if not rebuild(state, NULL, commands):
             _gc.collect()  # Markets that are no longer used may still hold their engines.
             if not rebuild(state, NULL, commands):

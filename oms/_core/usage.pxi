@@ -3,7 +3,7 @@
 from oms._core.checks.stop_terms cimport stops_in, trailing_in
 from oms._core.state.key_table cimport recent_keys
 from oms._core.state.limits cimport Limits
-from oms._core.state.order_names cimport is_name_over
+from oms._core.state.order_names cimport is_name_counted, is_name_over
 from oms._core.state.state cimport date_of_names, ring_of, size_of_table
 from oms._core.state.trades cimport first_trade
 
@@ -103,11 +103,13 @@ cdef int64_t _used_ids(State* state) except? -1:
     cdef uint64_t most = 0
     cdef uint32_t place = 1
     cdef uint32_t owner
+    cdef bint is_counted
     if by_owner == NULL:
         raise MemoryError
     while place <= state.order_names.highest:
         owner = state.order_names.names[place].owner
-        if owner and not is_name_over(
+        is_counted = is_name_counted(&state.order_names, &state.order_names.names[place])
+        if owner and is_counted and not is_name_over(
             &state.order_names, place, date_of_names(state), state.numbers.last_timestamp
         ):
             total += 1

@@ -3,6 +3,7 @@
 from typing import Final
 
 from oms.messages import views
+from oms.messages.rule_versions import RULES_CARRIED_REPORTS
 
 CLOSED_DAY_WARNING: Final = (
     "warning: no trading day is open, and the next day restarts all sequence numbers, so FIX and"
@@ -12,4 +13,5 @@ CLOSED_DAY_WARNING: Final = (
 
 
 def closed_day_notes(directory: views.Directory) -> tuple[str, ...]:
-    return () if directory.is_day_open else (CLOSED_DAY_WARNING,)
+    are_delivered = directory.is_day_open or directory.rule_version >= RULES_CARRIED_REPORTS
+    return () if are_delivered else (CLOSED_DAY_WARNING,)

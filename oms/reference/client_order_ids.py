@@ -5,6 +5,9 @@ its hash; the text of its present id is in the order. The first id of an order i
 that its replaces and cancels had. Promises: an id is known as long as a request with it may still
 enter, so that it enters once; each new id removes up to two that have expired, so that no day
 begins with a sweep.
+
+From rule version 12 on, an ID that expires with its day is kept for one more trading day. It only
+answers FIX sessions, a new request can reuse it, and it does not count against the capacity.
 """
 
 from collections.abc import Iterable
@@ -35,6 +38,7 @@ class Name(msgspec.Struct):
     last_match_id: int = 0
     asked: bytes = b""  # terms of the ended or refused order
     repeats_echo: bool = False  # answers about the order have `echo`
+    expire_date: int = 0  # The root of a live order has its ExpireDate (expire_dates.py).
 
 
 class NewName(NamedTuple):
@@ -66,11 +70,13 @@ class ClientOrderIds(msgspec.Struct):
     highest: int = 0
     looked_at: int = 0  # the last slot that was checked for expiry
     slots: dict[tuple[int, Key], int] = msgspec.field(default_factory=dict)  # by owner and key
-    held: dict[int, int] = msgspec.field(default_factory=dict)  # number of ids by owner
+    held: dict[int, int] = msgspec.field(default_factory=dict)  # counted IDs by owner
     orders: dict[int, Order] = msgspec.field(default_factory=dict)  # live ones, by root
+    previous_date: int = 0  # It is 0 until the day changes under rule version 12.
+    counted_date: int = 0  # Only IDs of this date count against the capacity. If it is 0, all do.
 
     def index(self, live: Iterable[Order]) -> None:
-        """Rebuild the last three fields from all live orders."""
+        """Rebuild `slots`, `held` and `orders` from all live orders."""
         for slot in self.names:
             self._index_slot(slot)
         self.orders = {self.root_of(order): order for order in live if order.name_slot}
@@ -78,28 +84,53 @@ class ClientOrderIds(msgspec.Struct):
     def _index_slot(self, slot: int) -> None:
         name = self.names[slot]
         self.slots[name.owner, name.key] = slot
-        self.held[name.owner] = self.held.get(name.owner, 0) + 1
+        self.held[name.owner] = self.held.get(name.owner, 0) + self.is_counted(slot)
 
-    def find(self, owner: int, key: Key, now: Now) -> int:
+    def is_counted(self, slot: int) -> bool:
+        return self.counted_date in (0, self.names[slot].trading_date)
+
+    def count_anew(self, trading_date: int) -> None:
+        """Give the whole capacity to a date that no ID has yet."""
+        if self.previous_date:
+            self.counted_date, self.held = trading_date, dict.fromkeys(self.held, 0)
+
+    def find(self, owner: int, key: Key, now: Now, *, or_yesterdays: bool = False) -> int:
         """The slot of a known id; 0: it is not known."""
         slot = self.slots.get((owner, key), 0)
         if slot and not self.is_known(slot, now):
+            if self._is_yesterdays(slot, now):
+                return slot if or_yesterdays else 0
             self._forget(slot)
             return 0
         return slot
+
+    def _is_yesterdays(self, slot: int, now: Now) -> bool:
+        """Return whether an expired ID is kept. A rejection with a deadline never is."""
+        name = self.names[slot]
+        is_refusal = name.root == slot and name.summary.status == OrdStatus.REJECTED
+        if now.is_anew or (is_refusal and name.enter_before_ns):
+            return False
+        return 0 < self.previous_date == name.trading_date
+
+    def _free_for_reuse(self, owner: int, key: Key) -> None:
+        """Give yesterday's use of an ID another key. Its order's other IDs still need the entry."""
+        if slot := self.slots.pop((owner, key), 0):
+            self.names[slot].key = key[0], key[1] ^ slot
+            self.slots[owner, self.names[slot].key] = slot
 
     def make_room(self, owner: int, ids_max: int, now: Now, count: int = 1) -> bool:
         """Expire a few old ids. Returns whether the owner may add so many: at most half of all."""
         for _ in range(_LOOKS * count):
             if self.highest:
                 self.looked_at = self.looked_at % self.highest + 1
-                if self.looked_at in self.names and not self.is_known(self.looked_at, now):
-                    self._forget(self.looked_at)
-        more = count - 1
-        return len(self.names) + more < ids_max and 2 * (self.held.get(owner, 0) + more) < ids_max
+                if name := self.names.get(self.looked_at):
+                    self.find(name.owner, name.key, now)  # This removes an ID that is not kept.
+        more, counted = count - 1, sum(self.held.values())
+        return counted + more < ids_max and 2 * (self.held.get(owner, 0) + more) < ids_max
 
     def add(self, owner: int, key: Key, now: Now, *, fingerprint: int, enter_before_ns: int) -> int:
         """Add an id, for which there is room. Returns its slot."""
+        self._free_for_reuse(owner, key)
         if self.free:
             slot = self.free.pop()
         else:
@@ -129,9 +160,9 @@ class ClientOrderIds(msgspec.Struct):
         return name.trading_date == now.trading_date
 
     def _forget(self, slot: int) -> None:
-        name = self.names.pop(slot)
-        del self.slots[name.owner, name.key]
-        self.held[name.owner] -= 1
+        name = self.names[slot]
+        self.held[name.owner] -= self.is_counted(slot)
+        del self.names[slot], self.slots[name.owner, name.key]
         self.free.append(slot)
 
     def root_of(self, order: Order) -> int:
@@ -199,5 +230,6 @@ class ClientOrderIds(msgspec.Struct):
         return name
 
     def _note_use(self, order: Order, trading_date: int) -> None:
-        in_force = self.names[order.name_slot]
-        in_force.trading_date = self.names[in_force.root].trading_date = trading_date
+        for slot in (order.name_slot, self.root_of(order)):
+            self.held[self.names[slot].owner] += not self.is_counted(slot)
+            self.names[slot].trading_date = trading_date

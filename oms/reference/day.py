@@ -8,7 +8,8 @@ from oms.bounds import WORK_STEPS_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, EventFlag, EventKind, Phase, Protocol, TimeInForce
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
-from oms.reference import day_limits, matcher, numbering, phase_change, sessions
+from oms.messages.rule_versions import RULES_YESTERDAYS_IDS
+from oms.reference import day_limits, expire_dates, matcher, numbering, phase_change, sessions
 from oms.reference.budget import Budget
 from oms.reference.draft import Draft
 from oms.reference.order import Order
@@ -25,6 +26,11 @@ def start(venue: Venue, events: Events, budget: Budget, record: bytes) -> Answer
         return RejectReason.WRONG_DAY, trading_date
     if phase_change.has_turns_left(venue):
         return RejectReason.CAPACITY, trading_date
+    if not expire_dates.expire_before(venue, events, trading_date):
+        return RejectReason.CAPACITY, trading_date
+    if numbers.rule_version >= RULES_YESTERDAYS_IDS:
+        venue.client_order_ids.previous_date = venue.now().trading_date
+        venue.client_order_ids.count_anew(trading_date)
     numbers.is_day_open = True
     sessions.keep_undelivered(venue)
     if venue.live:
@@ -78,6 +84,8 @@ def sweep_step(venue: Venue, events: Events) -> None:
         order = venue.slots.get(slot)
         if order is not None and _ends_with_the_day(order):
             matcher.take_away(venue, events, order, CancelReason.CLOSED, EventFlag(0))
+        elif order is not None and expire_dates.ends_by(venue, order, numbers.trading_date):
+            matcher.take_away(venue, events, order, CancelReason.TIMEOUT, EventFlag(0))
     numbers.sweep_slot = end_slot
     if end_slot <= numbers.highest_slot:
         return

@@ -231,6 +231,8 @@ def limits_words(x: Limits) -> Iterator[int]:
 
 def id_counter_words(ids: ClientOrderIds) -> Iterator[int]:
     yield from (ids.highest, ids.looked_at, len(ids.free))
+    if ids.previous_date:
+        yield ids.previous_date
 
 
 def id_words(ids: ClientOrderIds, slots: range) -> Iterator[int]:
@@ -245,6 +247,8 @@ def id_words(ids: ClientOrderIds, slots: range) -> Iterator[int]:
             yield from (order.known_id, order.value)
             if name.enter_before_ns:
                 yield name.enter_before_ns
+            if name.expire_date:
+                yield name.expire_date
         elif name.root == slot:
             yield from (
                 s.order_id, s.value, s.account_id, s.instrument_id, s.side, s.ord_type,

@@ -10,6 +10,7 @@ from oms.bounds import DIVIDEND_FOR_ORDERS_MIN
 from oms.messages.enums import EventFlag, OrdType, Trigger
 from oms.messages.event_records import ASKED
 from oms.messages.reasons import CancelReason, RestatedReason
+from oms.messages.rule_versions import RULES_DERIVED_PRICES
 from oms.reference import ledger, link_holds, matcher, stop_terms, ticks
 from oms.reference.codes import BUY
 from oms.reference.instrument import Instrument
@@ -72,6 +73,11 @@ def _new_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices | No
     is_stop = order.ord_type in STOP_TYPES
     if is_stop and not stop_terms.waits_for_rise(order.side, order.trigger):
         return _new_stop_prices(venue, dividend, order)
+    if venue.numbers.rule_version >= RULES_DERIVED_PRICES:
+        if is_stop:
+            return _reached_stop_prices(venue, dividend, order)
+        if order.ord_type == OrdType.MARKET:
+            return _market_prices(dividend, order)
     if dividend.is_small or order.side != BUY or order.ord_type == OrdType.MARKET:
         return None
     if not is_stop:
@@ -79,6 +85,30 @@ def _new_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices | No
     if order.is_elected and order.ord_type in LIMITED_STOPS:  # It is a limit order from now on.
         return _Prices(dividend.lowered(_present_limit(dividend, order)), order.stop_price)
     return None
+
+
+def _market_prices(dividend: _Dividend, order: Order) -> _Prices | None:
+    """Lower a protection price. A dormant order gets a new one when its auction begins."""
+    limit = dividend.lowered(order.price) or ticks.price_ceil(dividend.instrument, 1)
+    return None if dividend.is_small or order.is_dormant or limit >= order.price else _Prices(limit)
+
+
+def _reached_stop_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices | None:
+    """Lower a stop order that waits for a rise if the rise has happened, so that it triggers."""
+    market = 0
+    has_entry = order.link.is_leg and venue.link_of(order).entry is not None
+    if not (order.is_elected or has_entry or order.trigger == Trigger.BEST_PRICE):
+        market = stop_terms.market_price(
+            venue, dividend.instrument, side=order.side, trigger=order.trigger
+        )
+    is_reached = market >= order.stop_price
+    is_withdrawn = is_reached and market - dividend.fall < order.stop_price
+    if not is_withdrawn and (dividend.is_small or not (is_reached or order.is_elected)):
+        return None
+    stop = dividend.lowered(order.stop_price)
+    if order.side != BUY and order.ord_type in LIMITED_STOPS:  # Its limit waits for a rise, too.
+        return _Prices(order.price, stop)
+    return _Prices(stop and _new_limit(dividend, order, stop), stop)
 
 
 def _new_stop_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices | None:

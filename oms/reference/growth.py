@@ -110,6 +110,7 @@ def _used_ids(venue: Venue) -> int:
     ids, now = venue.client_order_ids, venue.now()
     stride = ids.highest // USAGE_SAMPLE + 1
     sample = [slot for slot in range(1, ids.highest + 1, stride) if slot in ids.names]
-    by_owner = Counter(ids.names[slot].owner for slot in sample if ids.is_known(slot, now))
+    counted = filter(ids.is_counted, sample)
+    by_owner = Counter(ids.names[slot].owner for slot in counted if ids.is_known(slot, now))
     used = stride * max(by_owner.total(), 2 * max(by_owner.values(), default=0))
     return min(used, capacities(venue).client_order_ids_max)

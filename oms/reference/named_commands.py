@@ -9,7 +9,8 @@ without such an id.
 The first that applies decides: the asker's rights; queries and mass cancels, whose own id is only
 echoed; a malformed id; a known id (a repeated request may be answered by its order's state, any
 other is refused); a late request, checked only here, because a repeat of one that was in time is
-answered; room for another id. Then the request is applied as without an id.
+answered; room for another id, without which a cancel is applied but its id is not stored. Then the
+request is applied as without an id.
 
 Each event of an order with an id comes after ORDER_NAME: the present id, and the order's sums after
 the event. An answer has the request's own id first, then the order's. Text to echo follows; a
@@ -36,8 +37,9 @@ from oms.messages.enums import (
 )
 from oms.messages.event_records import Figures
 from oms.messages.reasons import NameReject, RejectReason
+from oms.messages.rule_versions import RULES_ALWAYS_CANCEL
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
-from oms.reference import changes, hashing, mass_cancel, matcher, numbering
+from oms.reference import changes, expire_dates, hashing, mass_cancel, matcher, numbering
 from oms.reference.client_order_ids import NO_NAME, Key, Name, NewName
 from oms.reference.codes import ASKS_FOR_OTHERS
 from oms.reference.draft import asked_by
@@ -149,8 +151,10 @@ class Request:
         self._owner = venue.users[asker.user_id - 1].names_of or asker.user_id
         self._own, self._echo, self._kind = names.own, names.echo, record.kind
         is_replace = record.kind == CommandKind.NAMED_REPLACE_ORDER
+        self._expire_date = expire_dates.stated(venue, session, record)
+        data = expire_dates.without_date(data, self._expire_date)
         self._record = replace(
-            record,
+            expire_dates.refused_if_past(venue, record, self._expire_date),
             policy=record.policy & (_REPLACE_POLICIES if is_replace else _POLICIES),
             session_id=asker.session_id,
             conn_epoch=0 if self._is_for_another else record.conn_epoch,
@@ -172,7 +176,7 @@ class Request:
     def _find(self, meant: OrderName) -> None:
         """Find the order meant, if the asker has any right for its account."""
         order, known = None, _NEVER_WAS
-        slot = self._slot_of(meant.client_order_id)
+        slot = self._slot_of(meant.client_order_id, or_yesterdays=True)
         if slot:
             order, known = self._ids.order_of(slot), self._ids.summary(slot)
             is_any_good = meant.options & NameOption.ANY_NAME
@@ -191,11 +195,23 @@ class Request:
         if order is not None:
             self._other_id = order.client_order_id
 
-    def _slot_of(self, client_order_id: bytes) -> int:
+    def _slot_of(self, client_order_id: bytes, *, or_yesterdays: bool = False) -> int:
         """The slot of a known id of the asker's; 0: it is not known."""
         if not client_order_id:
             return 0
-        return self._ids.find(self._owner, key_of(client_order_id), self._venue.now())
+        key, now = key_of(client_order_id), self._venue.now()
+        or_yesterdays &= self._asker.protocol == Protocol.FIX
+        return self._ids.find(self._owner, key, now, or_yesterdays=or_yesterdays)
+
+    def _repeated_from_yesterday(self) -> int:
+        """Return the slot of yesterday's request that this one repeats, or 0."""
+        if not self._own.options & NameOption.ANSWERS_REPEAT:
+            return 0
+        slot = self._slot_of(self._own.client_order_id, or_yesterdays=True)
+        if not slot or self._ids.names[slot].fingerprint != self._fingerprint:
+            return 0
+        # An equal cancel or replace is a new request if its order's ID has been reused.
+        return slot if self._known.order_id in (0, self._ids.summary(slot).order_id) else 0
 
     def _may(self, account_id: int, rights: int) -> bool:
         """Whether the asker's user has one of these rights for an account."""
@@ -263,16 +279,23 @@ class Request:
         is_new = self._kind == CommandKind.NAMED_NEW_ORDER
         if not is_visible(own.client_order_id) or (is_new and not own.client_order_id):
             return self.refuse(NameReject.BAD_CLIENT_ORDER_ID)
-        slot = self._slot_of(own.client_order_id)
+        slot = self._slot_of(own.client_order_id) or self._repeated_from_yesterday()
         if slot:
             return self._repeated(slot)
         if is_late:  # after the search: a repeat of a request that was in time is not late
             return self.refuse(NameReject.TOO_LATE)
         if not own.client_order_id:
             return self._change(NO_NAME._replace(echo=self._echo))
+        return self._apply_with_new_id(is_new=is_new)
+
+    def _apply_with_new_id(self, *, is_new: bool) -> Outcome:
+        own = self._own
         assert self._venue.capacities is not None, "no session exists before genesis"
         ids_max, now = self._venue.capacities.client_order_ids_max, self._venue.now()
         if not self._ids.make_room(self._owner, ids_max, now):
+            is_cancel = self._kind == CommandKind.NAMED_CANCEL_ORDER
+            if is_cancel and self._venue.numbers.rule_version >= RULES_ALWAYS_CANCEL:
+                return self._change(NO_NAME._replace(echo=self._echo))
             return self.refuse(RejectReason.CAPACITY, figures=full_table_of_ids(self._venue))
         slot = self._ids.add(
             self._owner, key_of(own.client_order_id), now, fingerprint=self._fingerprint,
@@ -328,6 +351,7 @@ class Request:
         if record.user_ref_num == 0:
             return self.refuse(RejectReason.CAPACITY)
         self._ask()
+        self._ids.names[name.slot].expire_date = self._expire_date
         reason = matcher.new_order(self._venue, self._events, self._asker, record, name=name)
         return Outcome(reason, 0 if reason else self._ids.summary(name.slot).order_id)
 
@@ -347,7 +371,10 @@ class Request:
                 self._record, user_ref_num=following, orig_user_ref_num=order.user_ref_num
             )
             self._ask()
+            expires_ns = order.expires_ns
             reason = changes.replace_found(venue, events, self._asker, order, record, name=name)
+            if not reason and (self._expire_date or order.expires_ns != expires_ns):
+                self._ids.names[root].expire_date = self._expire_date
         else:
             record = replace(self._record, user_ref_num=order.user_ref_num)
             self._ask()

@@ -10,11 +10,11 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from oms.bounds import LINK_ORDERS_MAX
-from oms.messages.enums import CommandKind, NameOption, NameRole, OrdStatus, StatusFlag
+from oms.messages.enums import CommandKind, NameOption, NameRole, OrdStatus, Protocol, StatusFlag
 from oms.messages.event_records import Figures
 from oms.messages.links import HAS_ENTRY, PROTECTS, REDUCES
 from oms.messages.reasons import NameReject, RejectReason
-from oms.reference import first_orders, link_entry, named_commands, numbering
+from oms.reference import expire_dates, first_orders, link_entry, named_commands, numbering
 from oms.reference.client_order_ids import NewName
 from oms.reference.draft import asked_by, with_link_bits
 from oms.reference.link_checks import LinkRefusal
@@ -94,18 +94,21 @@ class _Request:
         self._texts = [name.own.client_order_id for name in names]
         self._owner = venue.users[asker.user_id - 1].names_of or asker.user_id
         last, is_own = members[-1].record, asker is session
+        self._dates = [expire_dates.stated(venue, session, member.record) for member in members]
         self._records = [
             replace(
-                member.record, policy=last.policy & _POLICIES, session_id=asker.session_id,
+                expire_dates.refused_if_past(venue, member.record, date),
+                policy=last.policy & _POLICIES, session_id=asker.session_id,
                 conn_epoch=last.conn_epoch * is_own, client_seq=last.client_seq * is_own,
                 user_ref_num=0, orig_user_ref_num=0,
             )
-            for member in members
+            for member, date in zip(members, self._dates, strict=True)
         ]  # fmt: skip
         self._used = [0] * len(members)  # The slots of a rejected link's IDs that were known.
         words: list[int] = []
-        for member, text in zip(members, self._texts, strict=True):
-            words += (named_commands.fingerprint_of(member.data, b""), *key_of(text))
+        for member, text, date in zip(members, self._texts, self._dates, strict=True):
+            data = expire_dates.without_date(member.data, date)
+            words += (named_commands.fingerprint_of(data, b""), *key_of(text))
         self._fingerprint = named_commands.hash_of((1, 2, 3, 4), tuple(words))
 
     def decide(self) -> Outcome:
@@ -116,7 +119,7 @@ class _Request:
             if text in self._texts[:place]:
                 return self.refuse(place, NameReject.CLIENT_ORDER_ID_USED)
         now, count = self._venue.now(), len(self._texts)
-        slots = self._find_slots()
+        slots = self._repeated_from_yesterday() or self._find_slots()
         if any(slots):
             return self._repeated(slots)
         if 0 < self._own.enter_before_ns < now.timestamp_ns:
@@ -136,6 +139,17 @@ class _Request:
         now = self._venue.now()
         return [self._ids.find(self._owner, key_of(text), now) for text in self._texts]
 
+    def _repeated_from_yesterday(self) -> list[int]:
+        """Return the slots of the link that this one repeats, including yesterday's, or nothing."""
+        if (
+            self._asker.protocol != Protocol.FIX
+            or not self._own.options & NameOption.ANSWERS_REPEAT
+        ):
+            return []
+        now, keys = self._venue.now(), map(key_of, self._texts)
+        slots = [self._ids.find(self._owner, key, now, or_yesterdays=True) for key in keys]
+        return slots if all(map(self._is_same, slots)) else []
+
     def refuse(self, place: int, reason: int, figures: Figures | None = None) -> Outcome:
         """Reject the link before any of its IDs is stored."""
         if first_orders.are_reported(self._venue):
@@ -152,11 +166,12 @@ class _Request:
 
     def _enter(self, first_number: int) -> Outcome:
         venue, names = self._venue, []
-        for text, said in zip(self._texts, self._names, strict=True):
+        for text, said, date in zip(self._texts, self._names, self._dates, strict=True):
             slot = self._ids.add(
                 self._owner, key_of(text), venue.now(), fingerprint=self._fingerprint,
                 enter_before_ns=self._own.enter_before_ns,
             )  # fmt: skip
+            self._ids.names[slot].expire_date = date
             names.append(NewName(slot, text, said.echo))
         records = [
             replace(record, user_ref_num=number)

@@ -58,6 +58,7 @@ _RESTATED: Final = pick("reason", "timestamp_ns", "user_ref_num", "price", "qty"
 _OPEN: Final = pick("flags", "order_id", "leaves_qty", "done")
 # The terms that a split converts.
 _CONVERTED: Final = tuple(term for term in TERMS if term.unit in {Unit.PRICE, Unit.QUANTITY})
+_ORDER_TYPE: Final = pick("ord_type")
 _TYPE_IN_TERMS: Final = pick("asked_type")
 _REJECTED: Final = pick("reason", "timestamp_ns", "user_ref_num", "ouch_cl_ord_id")
 _MASS_CANCEL: Final = pick("side", "timestamp_ns", "instrument_id", "user_ref_num", "firm")
@@ -298,6 +299,8 @@ def _restated(data: bytes, offset: int, _: Symbols, midnight_ns: int) -> bytes:
     elif reason == RestatedReason.DIVIDEND:
         qty, public_id = leaves_qty, public_id or order_id
         reason, more = _dividend_fields(data, offset, flags)
+        if _ORDER_TYPE.unpack_from(data, offset)[0] == OrdType.MARKET:
+            price = m.PRICE_MARKET  # A client takes any other price as the order's limit.
     elif reason == RestatedReason.PROTECTED:  # For OUCH 5.0, the displayed price has changed.
         more = [Option(Tag.VENUE_REASON, reason)]
         reason, public_id = RestatedReason.PRICE, public_id or order_id

@@ -47,5 +47,15 @@ CORPORATE_ACTIONS: Final = [
         "delisted instrument opens", "a delisting only closes the instrument",
         "corporate_actions.pxd", "instrument.is_delisted = 1", "pass",
     ),
+    Change(
+        "dividend withdraws a trigger", "a buy stop at the closing price is not lowered",
+        "dividend_orders.pxd",
+        "is_reached = market >= stop.price", "is_reached = market > stop.price",
+    ),
+    Change(
+        "collar ignores a dividend", "a market order keeps its protection price",
+        "dividend_orders.pxd",
+        "plan.is_changed = plan.limit < order.price", "pass",
+    ),
 ]
 # fmt: on

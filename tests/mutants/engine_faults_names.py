@@ -36,8 +36,8 @@ NAMES: Final = [
     ),
     Change(
         "all the room", "one owner may have every place", "known_names.pxd",
-        "2 * <uint64_t>(names.held[owner] + count - 1) < names.names_max", "1",
-        "2 * <uint64_t>(names.held[owner] + count - 1) < names.names_max",
+        "2 * <uint64_t>(names.held[owner] + count - 1) < names.counted_max", "1",
+        "2 * <uint64_t>(names.held[owner] + count - 1) < names.counted_max",
     ),
     Change(
         "old ids stay", "nobody looks for ids that are over", "known_names.pxd",
@@ -97,5 +97,23 @@ NAMES: Final = [
     Change(
         "client's numbers go on", "a day or a login that begins anew does so on one side alone",
         "sessions.pxd", "session.window[MSG_SEQS] = 0", "pass",
+    ),
+    Change(
+        "yesterday for everyone", "REST and gRPC see yesterday's IDs", "yesterdays_ids.pxd",
+        "asker.protocol == PROTOCOL_FIX", "1", "if asker.protocol == PROTOCOL_FIX else 0",
+    ),
+    Change(
+        "any resend matches yesterday", "a resend with other terms is not entered", "naming.pxd",
+        "names[place].fingerprint != request.fingerprint", "0",
+        "place == 0 or names[place].fingerprint != request.fingerprint",
+    ),
+    Change(
+        "cancel needs room", "a full table of IDs blocks a cancel", "naming.pxd",
+        "kind == COMMAND_NAMED_CANCEL_ORDER", "0", "if kind == COMMAND_NAMED_CANCEL_ORDER and",
+    ),
+    Change(
+        "outlives its date", "an order stays open after the day of its ExpireDate",
+        "expire_dates.pxd", "return 0 < root_of(state, order).number <= trading_date",
+        "return 0 < root_of(state, order).number < trading_date",
     ),
 ]

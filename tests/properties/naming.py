@@ -11,7 +11,7 @@ import msgspec
 
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.enums import NameOption, Policy, Protocol, SessionOption
+from oms.messages.enums import NameOption, Policy, Protocol, SessionOption, TimeInForce
 from oms.reference.order import Order
 from oms.reference.state import Venue
 from tests.properties.steps import Planned, Step
@@ -100,6 +100,7 @@ class Naming:
                 return command
         if "named_refusals" not in self._parts and hasattr(request, "refuse_reason"):
             request = msgspec.structs.replace(request, refuse_reason=0)
+        request = self._dated(venue, request)
         named = c.Named(
             command.session_id, 0, 0, command.not_after_ns, request, self._id(),
             rng.choice((0, NameOption.ANSWERS_REPEAT)), rng.randint(0, 50),
@@ -109,10 +110,19 @@ class Naming:
         self._said = [*self._said[-20:], named]
         return named
 
+    def _dated(self, venue: Venue, request: c.Command) -> c.Command:
+        """Give most GTD orders an ExpireDate. This draws no random number."""
+        if getattr(request, "time_in_force", 0) != TimeInForce.GTD:
+            return request
+        today = venue.numbers.trading_date
+        dates = (0, max(today - 1, 0), today, today, today + 1)
+        return msgspec.structs.replace(request, user_ref_num=dates[self._count % len(dates)])
+
     def _named_link(self, venue: Venue, link: c.NewLink) -> c.NewLink:
         rng = self._rng
         named = msgspec.structs.replace(
             link,
+            orders=tuple(self._dated(venue, order) for order in link.orders),
             names=tuple(c.LinkName(self._id(), rng.choice(ECHOES)) for _ in link.orders),
             options=rng.choice((0, NameOption.ANSWERS_REPEAT, NameOption.ANSWERS_REPEAT)),
             msg_seq=rng.randint(0, 50),

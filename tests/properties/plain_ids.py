@@ -52,11 +52,13 @@ class PlainIdGenerator:
         self._opening = _opening(rng)
         self._ids = [b"first"]
         self._sent = []
+        self._date = 0
         self._gtc_share = rng.choice((0, 0.02, 0.5))
 
     def next_step(self, venue):
         rng = self._rng
         self._time_ns += 1_000
+        self._date = venue.numbers.trading_date
         if self._opening:
             commands = self._opening.pop(0)
         else:
@@ -74,7 +76,7 @@ class PlainIdGenerator:
             if not one.is_logged_in
         ]
         if not now.is_day_open:
-            start = ac.StartDay(*sign, now.trading_date + 1, START_NS)
+            start = ac.StartDay(*sign, now.trading_date + rng.choice((1, 3)), START_NS)
             return [*logins, start, ac.SetPhase(*sign, 0, Phase.CONTINUOUS)]
         draw = rng.random()
         if draw < 0.015:
@@ -141,6 +143,13 @@ class PlainIdGenerator:
         draw = rng.random()
         if draw < 0.1:
             return replace(rng.choice(self._sent), options=NameOption.ANSWERS_REPEAT)
+        if draw < 0.2 and hasattr(named.request, "expire_ns"):
+            date = rng.choice((0, *range(self._date - 1, self._date + 4)))
+            request = replace(
+                named.request, time_in_force=TimeInForce.GTD, expire_ns=NEVER - rng.randint(0, 1),
+                user_ref_num=date,
+            )  # fmt: skip
+            return replace(named, request=request)
         if draw < 0.4:
             return replace(named, request=self._with_one_of(named.request, _REQUEST_VALUES))
         if draw < 0.7 and named.meant:

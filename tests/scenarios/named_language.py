@@ -5,6 +5,8 @@ Called by the language of scenarios, which parses the request itself (README.md 
 
 from collections.abc import Callable
 
+from msgspec.structs import replace
+
 from oms.messages import commands as c
 from oms.messages.enums import NameOption, Policy
 from tests.scenarios import world
@@ -32,6 +34,7 @@ def parse_named(
         "enter_before_ns": _time(options.pop("before", "0")),
         "echo": _id(options.pop("echo", "-")),
     }
+    expire_date = int(options.pop("date", "0"))
     options.setdefault("policy", "fix")
     match request:
         case ["cancel", target]:
@@ -61,6 +64,8 @@ def parse_named(
         case _:
             message = "no request that can have a name"
             raise ValueError(message)
+    if expire_date:
+        command = replace(command, user_ref_num=expire_date)
     return c.Named(*sign, command, meant=meant, **name)
 
 

@@ -20,7 +20,7 @@ from oms._core.state.directory cimport Instrument
 from oms._core.state.key_table cimport key_table_clear
 from oms._core.state.ledger cimport Account, positions_begin
 from oms._core.state.names cimport is_taken, name_take
-from oms._core.state.order_names cimport ABOVE_DATES
+from oms._core.state.order_names cimport ABOVE_DATES, names_count_anew
 from oms._core.state.state cimport (
     Capacities, State, bad, has_account, has_currency, has_instrument, is_no_name, state_open,
     trades_open,
@@ -155,6 +155,7 @@ cdef inline uint8_t apply_forget_names(State* state, const ForgetRecord* record)
     """Expire all client order ids; earlier trades can no longer be busted."""
     state.numbers.names_forgotten += 1
     state.numbers.name_date = ABOVE_DATES + state.numbers.names_forgotten
+    names_count_anew(&state.order_names, state.numbers.name_date)
     state.day_match_id = state.numbers.match_id
     state.movements.count = 0
     clear_day_usage(state)

@@ -4,7 +4,7 @@ image/rebuild.pxd applies them at the end of the entry. oms/reference/growth.py 
 """
 
 from oms._core.layout.types cimport *
-from oms._core.state.order_names cimport order_names_stretch
+from oms._core.state.order_names cimport names_raise
 from oms._core.state.state cimport Capacities, State, bad, size_of_table
 
 
@@ -73,7 +73,7 @@ cdef inline uint8_t apply_set_capacity(State* state, const CapacityRecord* recor
     if any_size == 0:
         return bad(state, asked)
     if asked[0]:
-        order_names_stretch(&state.order_names, asked[0])
+        names_raise(&state.order_names, asked[0])
         state.capacities.client_order_ids_max = asked[0]
     for field in range(1, fields):
         table = table_at(field)

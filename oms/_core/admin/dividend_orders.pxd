@@ -5,9 +5,9 @@ rule.
 """
 
 from oms._core.admin.order_list cimport Listed, put_back, restate, take_out
-from oms._core.books.link_table cimport Link, given_stop_of, leg_slots, link_of
+from oms._core.books.link_table cimport Link, entry_slot, given_stop_of, leg_slots, link_of
 from oms._core.books.order_pool cimport (
-    ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_LINKED, ORDER_MARKET, ORDER_STOP, Order,
+    ORDER_DORMANT, ORDER_HAS_TERMS, ORDER_HIDDEN, ORDER_LINKED, ORDER_MARKET, ORDER_STOP, Order,
 )
 from oms._core.books.triggers cimport Stop, waits_for_rise
 from oms._core.checks.link_holds cimport correct_holds
@@ -95,9 +95,14 @@ cdef inline void plan_order(
     cdef const Stop* stop = &state.triggers.stops[plan.slot]
     cdef uint8_t ord_type = type_of(state, plan.slot)
     cdef bint is_buy = order.side == SIDE_BUY
+    cdef bint lowers_derived = state.numbers.rule_version >= RULES_DERIVED_PRICES
     plan.has_stop = is_stop(ord_type)
     if plan.has_stop and not waits_for_rise(is_buy, stop.trigger):
         plan_stop_order(state, dividend, plan)
+    elif lowers_derived and plan.has_stop:
+        plan_reached_stop(state, dividend, plan)
+    elif lowers_derived and ord_type == TYPE_MARKET:
+        plan_market_order(state, dividend, plan)
     elif dividend.is_small or not is_buy or ord_type == TYPE_MARKET:
         pass
     elif not plan.has_stop:
@@ -107,6 +112,53 @@ cdef inline void plan_order(
         plan.is_changed = 1
         plan.limit = lowered(state, dividend, present_limit(state, dividend, plan.slot))
         plan.stop = stop.price
+
+
+cdef inline void plan_market_order(
+    const State* state, const Dividend* dividend, Lowered* plan
+) noexcept nogil:
+    """Lower a protection price. A dormant order gets a new one when its auction begins."""
+    cdef const Order* order = &state.pool.orders[plan.slot]
+    if dividend.is_small or order.flags & ORDER_DORMANT:
+        return
+    plan.limit = lowered(state, dividend, order.price)
+    if plan.limit == 0:
+        plan.limit = <uint32_t>price_ceil(state, dividend.instrument, 1)
+    plan.is_changed = plan.limit < order.price
+
+
+cdef inline void plan_reached_stop(
+    const State* state, const Dividend* dividend, Lowered* plan
+) noexcept nogil:
+    """Lower a stop order that waits for a rise if the rise has happened, so that it triggers."""
+    cdef const Order* order = &state.pool.orders[plan.slot]
+    cdef const Stop* stop = &state.triggers.stops[plan.slot]
+    cdef bint is_buy = order.side == SIDE_BUY
+    cdef int64_t market = 0
+    cdef bint is_reached, is_withdrawn
+    if not (
+        stop.is_elected or waits_for_entry(state, plan.slot) or stop.trigger == TRIGGER_BEST_PRICE
+    ):
+        market = market_at(state, dividend.instrument, dividend.instrument_id, is_buy, stop.trigger)
+    is_reached = market >= stop.price
+    is_withdrawn = is_reached and market - dividend.fall < stop.price
+    if not is_withdrawn and (dividend.is_small or not (is_reached or stop.is_elected)):
+        return
+    plan.is_changed = 1
+    plan.stop = lowered(state, dividend, stop.price)
+    if not is_buy and has_limit(stop.ord_type):  # Its limit waits for a rise, too.
+        plan.limit = order.price
+    elif plan.stop:
+        plan.limit = new_limit(state, dividend, plan.slot, plan.stop)
+
+
+cdef inline bint waits_for_entry(const State* state, uint32_t slot) noexcept nogil:
+    cdef const Order* order = &state.pool.orders[slot]
+    cdef uint32_t entry
+    if not order.flags & ORDER_LINKED:
+        return False
+    entry = entry_slot(&state.links, &state.pool, link_of(&state.links, &state.pool, order))
+    return entry != 0 and entry != slot
 
 
 cdef inline void plan_stop_order(
@@ -169,9 +221,13 @@ cdef inline void lift_order(State* state, Lowered* plan) noexcept nogil:
     take_out(state, plan.slot)
 
 
+cdef inline bint is_market_in_book(const Order* order) noexcept nogil:
+    return order.flags & (ORDER_MARKET | ORDER_STOP | ORDER_DORMANT) == ORDER_MARKET
+
+
 cdef inline void count_market(State* state, const Order* order, int64_t qty) noexcept nogil:
-    """Change the quantity of market orders in the level of a hidden order."""
-    if order.flags & ORDER_MARKET and order.flags & ORDER_HIDDEN:
+    """Change the quantity of market orders in an order's level."""
+    if is_market_in_book(order):
         state.levels.market[order.level] += qty
 
 
@@ -179,6 +235,7 @@ cdef inline void place_order(
     State* state, const Dividend* dividend, const Lowered* plan
 ) noexcept nogil:
     cdef Order* order = &state.pool.orders[plan.slot]
+    cdef EventRecord* event
     if plan.is_changed:
         order.price = plan.limit
         if plan.has_stop:
@@ -188,7 +245,11 @@ cdef inline void place_order(
     if plan.peak:
         state.pool.reserves[plan.slot].peak = plan.peak
     if plan.is_changed:
-        restate(state, plan.slot, RESTATED_DIVIDEND).time_in_force = order.time_in_force
+        event = restate(state, plan.slot, RESTATED_DIVIDEND)
+        event.time_in_force = order.time_in_force
+        if is_market_in_book(order):  # It is never published, and its price is not a limit.
+            event.qty = 0
+            event.ord_type = TYPE_MARKET
 
 
 cdef inline void set_stop_price(

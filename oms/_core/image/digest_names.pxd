@@ -15,6 +15,8 @@ cdef inline void hash_name_counters(Hash* hash_, const State* state) noexcept no
     take(hash_, state.order_names.highest)
     take(hash_, state.order_names.looked_at)
     take(hash_, free_places(&state.order_names))
+    if state.order_names.previous_date:
+        take(hash_, state.order_names.previous_date)
 
 
 cdef inline void hash_all_names(Hash* hash_, const State* state) noexcept nogil:
@@ -50,6 +52,8 @@ cdef inline void hash_name_at(Hash* hash_, const State* state, uint32_t place) n
     if name.slot:
         if name.enter_before_ns:
             take(hash_, <uint64_t>name.enter_before_ns)
+        if name.number:
+            take(hash_, name.number)
         return
     each(
         take, hash_, name.account_id, name.instrument_id, name.side, name.ord_type,

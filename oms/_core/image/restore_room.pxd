@@ -6,6 +6,7 @@ room has the sizes with which the caller should read it again.
 
 from oms._core.image.reader cimport Reader
 from oms._core.layout.types cimport *
+from oms._core.state.order_names cimport order_names_stretch
 from oms._core.state.room cimport names_needed, orders_needed, room_for
 from oms._core.state.state cimport State
 
@@ -28,5 +29,12 @@ cdef inline uint32_t reserved_place(State* state, Reader* reader, uint64_t place
     if reader.is_sound and place <= state.capacities.client_order_ids_max:
         state.room.names = room_for(names_needed(<uint32_t>place, 0))
         state.room.is_exceeded = True
+    elif (
+        reader.is_sound and state.numbers.rule_version >= RULES_YESTERDAYS_IDS
+        and place <= reader.count  # Each place has at least a word in the snapshot.
+    ):
+        # Earlier days' IDs can exceed the capacity. The margin spares later places another step.
+        order_names_stretch(&state.order_names, <uint32_t>(place + place // 8))
+        return <uint32_t>place
     reader.is_sound = False
     return 0

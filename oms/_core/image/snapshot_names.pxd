@@ -14,9 +14,9 @@ from oms._core.image.writer cimport Writer, put, put_block
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport (
     NAME_HAD_ECHO, NAME_SAYS_ECHO, NAME_SAYS_TERMS, Echo, NameInForce, OrderName, OrderNames,
-    name_enter, name_link,
+    is_name_counted, name_enter, name_link, order_names_stretch,
 )
-from oms._core.state.state cimport State
+from oms._core.state.state cimport State, date_of_names
 from oms._core.state.state_parts cimport EndedName
 from oms._core.state.trades cimport ended_by, first_trade, side_place
 
@@ -26,6 +26,8 @@ cdef inline void write_names(Writer* writer, const State* state) noexcept nogil:
     cdef uint32_t place = names.free_head
     cdef OrderName image
     each(put, writer, names.highest, names.looked_at)
+    if state.numbers.rule_version >= RULES_YESTERDAYS_IDS:
+        put(writer, names.previous_date)
     while place:
         put(writer, place)
         place = names.names[place].chain
@@ -91,6 +93,9 @@ cdef inline void read_names(State* state, Reader* reader) noexcept nogil:
     cdef uint32_t place
     names.highest = reserved_place(state, reader, get(reader))
     names.looked_at = <uint32_t>get_up_to(reader, names.highest)
+    if state.numbers.rule_version >= RULES_YESTERDAYS_IDS:
+        names.previous_date = <uint32_t>get_up_to(reader, 0xFFFFFFFFU)
+        names.counted_date = date_of_names(state) if names.previous_date else 0
     place = <uint32_t>get_up_to(reader, names.highest)
     while place and free_count < names.highest:
         link[0] = place
@@ -109,6 +114,7 @@ cdef inline void read_names(State* state, Reader* reader) noexcept nogil:
             names.names[place].root = 0  # free
             continue
         read_name(state, reader, place)
+    order_names_stretch(names, names.stored_max)
 
 
 cdef inline void read_name(State* state, Reader* reader, uint32_t place) noexcept nogil:
@@ -124,6 +130,9 @@ cdef inline void read_name(State* state, Reader* reader, uint32_t place) noexcep
         name.owner = 0
         return
     name_enter(names, place)
+    if not is_name_counted(names, name):
+        names.held[name.owner] -= 1
+        names.stored_max += 1
     if name.slot == 0:
         pass_said(state, NULL, reader, place)
         return

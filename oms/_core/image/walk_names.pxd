@@ -7,7 +7,7 @@ broken promise.
 from oms._core.books.order_pool cimport ORDER_HAS_ECHO, ORDER_NAMED
 from oms._core.events.known_names cimport has_id
 from oms._core.layout.types cimport *
-from oms._core.state.order_names cimport Echo, OrderName, OrderNames, name_link
+from oms._core.state.order_names cimport Echo, OrderName, OrderNames, is_name_counted, name_link
 from oms._core.state.state cimport State
 
 
@@ -27,7 +27,7 @@ cdef inline int broken_names(const State* state) noexcept nogil:
         broken = 80
     for i in range(1, names.highest + 1):
         if names.names[i].owner:
-            held[names.names[i].owner] += 1
+            held[names.names[i].owner] += is_name_counted(names, &names.names[i])
             living += names.names[i].slot != 0
             if is_name_broken(names, i):
                 broken = 81

@@ -11,10 +11,12 @@ from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport venue_gate
 from oms._core.checks.numbering cimport start_numbers
 from oms._core.events.order_events cimport number_in_session
+from oms._core.events.yesterdays_ids cimport keep_ids_for
 from oms._core.layout.types cimport *
 from oms._core.state.sessions cimport begin_stream
 from oms._core.state.state cimport State, add_event, trades_close, trades_open
 from oms._core.trading.day_limits cimport clear_day_usage
+from oms._core.trading.expire_dates cimport ends_by, expire_before
 from oms._core.trading.logins cimport keep_undelivered
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.phase_change cimport has_turns_left, move_all
@@ -41,6 +43,9 @@ cdef inline uint8_t apply_start_day(State* state, const DayRecord* record) noexc
         return REJECT_WRONG_DAY
     if has_turns_left(state, 0):
         return REJECT_CAPACITY
+    if not expire_before(state, record.trading_date):
+        return REJECT_CAPACITY
+    keep_ids_for(state, record.trading_date)
     state.numbers.is_day_open = 1
     state.gate = venue_gate(state)
     start_restating(state)
@@ -116,6 +121,8 @@ cdef inline void sweep_step(State* state) noexcept nogil:
         order = &state.pool.orders[slot]
         if order.leaves and ends_with_the_day(order):
             take_away(state, slot, CANCELED_CLOSED, 0)
+        elif order.leaves and ends_by(state, order, state.numbers.trading_date):
+            take_away(state, slot, CANCELED_TIMEOUT, 0)
         slot += 1
         steps += 1
     if slot <= state.pool.highest:

@@ -4,7 +4,7 @@ With ids, the steps are those of naming.pxd, for all ids together. A request is 
 is known from the same link. oms/reference/named_links.py has the rule.
 """
 
-from libc.string cimport memset
+from libc.string cimport memcpy, memset
 
 from oms._core.books.link_table cimport Link, link_bits_at
 from oms._core.checks.link_checks cimport NewLink, is_link_refused
@@ -12,17 +12,18 @@ from oms._core.checks.numbering cimport next_number, use_number
 from oms._core.checks.refusals cimport Refusal
 from oms._core.events.first_orders cimport lead_by_first_order
 from oms._core.events.known_names cimport (
-    are_same_ids, find_name, fingerprint_of, has_id, is_id_visible, key_of, make_room_for, new_name,
-    standing_of,
+    are_same_ids, find_name, has_id, is_id_visible, key_of, make_room_for, new_name, standing_of,
 )
 from oms._core.events.name_events cimport asked_echo, lead_answer, name_next
 from oms._core.events.order_events cimport command_ignored
 from oms._core.events.standing_events cimport ask_with, write_standing
+from oms._core.events.yesterdays_ids cimport find_yesterdays, free_for_reuse
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
 from oms._core.state.order_names cimport NAME_SAYS_TERMS, OrderName, Standing
 from oms._core.state.sessions cimport Session, hear
 from oms._core.state.state cimport State
+from oms._core.trading.expire_dates cimport fingerprint_without_date, refuse_if_past, stated_date
 from oms._core.trading.link_entry cimport accept_member, add_link, reason_at, reject_member
 from oms._core.trading.named_request cimport (
     Request, find_asker, find_echo, may, name_before, no_room_for_ids, owner_of, write_answered,
@@ -37,6 +38,7 @@ cdef struct LinkRequest:
     const OrderNameRecord* names[LINK_ORDERS_MAX]  # All or none are NULL.
     uint32_t places[LINK_ORDERS_MAX]  # The places of the client order ids.
     uint32_t used[LINK_ORDERS_MAX]  # The places of a rejected link's IDs that were already known.
+    uint32_t dates[LINK_ORDERS_MAX]  # Each ExpireDate is yyyymmdd, or 0.
 
 
 cdef inline void perform_link(
@@ -190,14 +192,16 @@ cdef inline void perform_named_link(
     cdef uint32_t place
     hear(session, own.msg_seq)
     asked.request.own = own
-    asked.request.fingerprint = link_fingerprint(asked)
     for place in range(asked.link.count):
         record = &asked.link.records[place]
+        asked.dates[place] = stated_date(state, session, record)
+        refuse_if_past(state, record, asked.dates[place])
         record.session_id = own.asker_session_id if is_for_another else last.session_id
         record.conn_epoch = 0 if is_for_another else last.conn_epoch
         record.client_seq = 0 if is_for_another else last.client_seq
         record.user_ref_num = 0
         record.orig_user_ref_num = 0
+    asked.request.fingerprint = link_fingerprint(asked)
     if asker == NULL:
         refuse_at(state, asked, 0, REJECT_NOT_ENTITLED)
     else:
@@ -215,7 +219,8 @@ cdef inline uint64_t link_fingerprint(const LinkRequest* asked) noexcept nogil:
     hash_start(&hash_)
     for place in range(asked.link.count):
         key_of(key, asked.names[place].client_order_id)
-        each(take, &hash_, fingerprint_of(asked.sent[place], NULL), key[0], key[1])
+        take(&hash_, fingerprint_without_date(asked.sent[place], NULL, asked.dates[place]))
+        each(take, &hash_, key[0], key[1])
     return hash_end(&hash_)
 
 
@@ -245,7 +250,7 @@ cdef inline void decide_link(State* state, LinkRequest* asked) noexcept nogil:
     for place in range(count):
         asked.places[place] = find_name(state, owner, asked.names[place].client_order_id)
         known |= asked.places[place]
-    if known:
+    if repeats_yesterdays_link(state, asked, owner) or known:
         answer_link_again(state, asked)
     elif 0 < asked.request.own.enter_before_ns < state.numbers.last_timestamp:
         refuse_at(state, asked, 0, NAME_REJECT_TOO_LATE)
@@ -266,10 +271,12 @@ cdef inline void enter_named_link(
     cdef uint32_t place
     for place in range(asked.link.count):
         key_of(key, asked.names[place].client_order_id)
+        free_for_reuse(&state.order_names, owner, key)
         asked.places[place] = new_name(
             state, owner, asked.names[place], key, asked.request.fingerprint
         )
         name = &state.order_names.names[asked.places[place]]
+        name.number = asked.dates[place]
         name.enter_before_ns = asked.request.own.enter_before_ns
         asked.link.records[place].user_ref_num = first_number + place
     if enter_link(state, asked):
@@ -288,12 +295,33 @@ cdef inline void enter_named_link(
         )
 
 
-cdef inline bint is_same_link(const State* state, const LinkRequest* asked) noexcept nogil:
+cdef inline bint repeats_yesterdays_link(
+    const State* state, LinkRequest* asked, uint32_t owner
+) noexcept nogil:
+    """Add the places of yesterday's IDs, if the request is a repeat with them."""
+    cdef uint32_t places[LINK_ORDERS_MAX]
+    cdef uint64_t key[2]
+    cdef uint32_t place
+    if not asked.request.own.options & NAME_OPTION_ANSWERS_REPEAT:
+        return False
+    memset(places, 0, sizeof(places))
+    for place in range(asked.link.count):
+        key_of(key, asked.names[place].client_order_id)
+        places[place] = find_yesterdays(state, asked.request.asker, owner, key)
+    if not is_same_link(state, asked, places):
+        return False
+    memcpy(asked.places, places, sizeof(places))
+    return True
+
+
+cdef inline bint is_same_link(
+    const State* state, const LinkRequest* asked, const uint32_t* places
+) noexcept nogil:
     """Whether every id is known from this very request, and the asker may know its order."""
     cdef Standing standing
     cdef uint32_t place, known
     for place in range(asked.link.count):
-        known = asked.places[place]
+        known = places[place]
         if known == 0 or state.order_names.names[known].fingerprint != asked.request.fingerprint:
             return False
         standing_of(state, known, &standing)
@@ -311,7 +339,10 @@ cdef inline void answer_link_again(State* state, LinkRequest* asked) noexcept no
     cdef Standing standing
     cdef uint32_t place = 0
     cdef uint32_t slot
-    if not request.own.options & NAME_OPTION_ANSWERS_REPEAT or not is_same_link(state, asked):
+    if not (
+        request.own.options & NAME_OPTION_ANSWERS_REPEAT
+        and is_same_link(state, asked, asked.places)
+    ):
         while asked.places[place] == 0:
             place += 1
         refuse_at(state, asked, place, NAME_REJECT_CLIENT_ORDER_ID_USED)

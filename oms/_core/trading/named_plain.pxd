@@ -3,7 +3,8 @@
 The dispatcher tries it first. A request takes it if its ID is new, and it concerns an order of its
 own session. It can have a text to echo, as FIX orders do if they are good till canceled or name
 Parties. The records that precede its event are reserved first, so that no event has to move.
-Each function does the same as naming.pxd, or changes nothing and returns False.
+Each function does the same as naming.pxd, or changes nothing and returns False. The one
+exception is that yesterday's use of the ID is freed first, which naming.pxd would also do.
 """
 
 from oms._core.books.order_index cimport index_find
@@ -12,19 +13,20 @@ from oms._core.books.order_pool cimport (
 )
 from oms._core.checks.numbering cimport next_number
 from oms._core.events.known_names cimport (
-    fingerprint_of, has_room_for, is_id_visible, make_room_for, new_name,
+    are_same_ids, fingerprint_of, has_room_for, is_id_visible, make_room_for, new_name,
 )
 from oms._core.events.name_events cimport (
     date_names, echo_of, keep_last_name, keep_standing, parts_of, stand, write_echo, write_id,
 )
+from oms._core.events.yesterdays_ids cimport free_for_reuse
 from oms._core.layout.event_buffer cimport buffer_grow
 from oms._core.layout.small_copies cimport copy_small
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport (
-    Echo, NameInForce, OrderName, OrderNames, Standing, name_link,
+    Echo, NameInForce, OrderName, OrderNames, Standing, is_name_over, is_yesterdays, name_link,
 )
 from oms._core.state.sessions cimport Session, hear
-from oms._core.state.state cimport State, grant_of
+from oms._core.state.state cimport State, date_of_names, grant_of
 from oms._core.trading.look_ahead_names cimport key_ahead
 from oms._core.trading.named_request cimport find_echo, name_before
 from oms._core.trading.plain cimport cancel_plainly, enter_plainly, replace_plainly
@@ -38,6 +40,10 @@ cdef struct PlainRequest:
     const OrderNameRecord* meant  # It is NULL for a new order.
     const Echo* echo  # It is NULL if the request has no text to echo.
     uint32_t owner  # The user whose IDs the session shares.
+
+ctypedef bint (*ReuseWay)(
+    State*, uint32_t, const OrderNameRecord*, const OrderNameRecord*
+) noexcept nogil
 
 
 cdef inline bint perform_plainly(
@@ -70,7 +76,7 @@ cdef inline bint perform_plainly(
 
 
 cdef inline bint needs_general_path(
-    const State* state, const Session* session, const PlainRequest* request
+    State* state, const Session* session, const PlainRequest* request
 ) noexcept nogil:
     """Whether the sender, the kind or the ID of a request rules out the fast path."""
     cdef const OrderNameRecord* own = request.own
@@ -84,8 +90,28 @@ cdef inline bint needs_general_path(
         or not is_id_visible(own.client_order_id)
         or next_number(session) == 0
         or not has_room_for(&state.order_names, request.owner, 1)
-        or name_link(&state.order_names, request.owner, key_ahead(state, own))[0] != 0
+        or (
+            UNLIKELY(name_link(&state.order_names, request.owner, key_ahead(state, own))[0] != 0)
+            and not (<ReuseWay>apart(<void*>reuse_id))(state, request.owner, own, request.meant)
+        )
     )
+
+
+cdef inline bint reuse_id(
+    State* state, uint32_t owner, const OrderNameRecord* own, const OrderNameRecord* meant
+) noexcept nogil:
+    """Free a stored ID if it is yesterday's, as all are for a client that numbers each day anew."""
+    cdef OrderNames* names = &state.order_names
+    cdef uint32_t place = name_link(names, owner, key_ahead(state, own))[0]
+    if (
+        own.options & NAME_OPTION_ANSWERS_REPEAT
+        or (meant != NULL and are_same_ids(own.client_order_id, meant.client_order_id))
+        or not is_yesterdays(names, &names.names[place])
+        or not is_name_over(names, place, date_of_names(state), state.numbers.last_timestamp)
+    ):
+        return False
+    free_for_reuse(names, owner, key_ahead(state, own))
+    return True
 
 
 cdef inline uint32_t add_id(State* state, const PlainRequest* request) noexcept nogil:

@@ -178,10 +178,10 @@ def _given(text: str | None, default: str) -> str:
 
 
 def _market_phase(directory: Directory) -> Phase:
-    """Return the phase of most instruments, or CLOSED while no day is open."""
+    """Return the phase of most listed instruments, or CLOSED while no day is open."""
     if not directory.is_day_open:
         return Phase.CLOSED
-    phases = Counter(one.phase for one in directory.instruments)
+    phases = Counter(one.phase for one in directory.instruments if not one.is_delisted)
     return Phase(max(phases, key=phases.__getitem__, default=Phase.CONTINUOUS))
 
 

@@ -160,7 +160,7 @@ class StartDay(Operation[DayStarted], frozen=True, kw_only=True):
         day, midnight_ns = next_trading_day(
             facts.now_ns, facts.time_zone, last=facts.directory.trading_date, wanted=wanted
         )
-        instruments = facts.directory.instruments
+        instruments = [one for one in facts.directory.instruments if not one.is_delisted]
         note = "no instrument is trading yet; open the market with `oms admin phase all CONTINUOUS`"
         if trading := sum(one.phase == Phase.CONTINUOUS for one in instruments):
             note = (

@@ -187,7 +187,8 @@ def _lower_prices(record, fall):
         order.last_at_release = 0
         order.prices_seen = [fallen(price, fall) for price in order.prices_seen]
         order.reached_by = [fallen(price, fall) for price in order.reached_by]
-        if not corporate_actions.waits_for_lower_price(order):  # Its stop price stays.
+        falls = corporate_actions.waits_for_lower_price(order) or order in record.action.risen
+        if not falls:  # Its stop price stays.
             order.reached_by = [price for price in order.reached_by if reaches(price, order)]
 
 

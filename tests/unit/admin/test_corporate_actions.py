@@ -10,6 +10,7 @@ from oms.admin.operation import Facts
 from oms.client import Terms
 from oms.errors import CommandRejected, InvalidArgument
 from oms.lab import Market
+from oms.messages.enums import Phase
 from oms.messages.reasons import RejectReason
 
 SYMBOL = "XYZ"
@@ -263,9 +264,13 @@ def test_the_result_counts_the_lowered_and_canceled_orders():
 
 
 @pytest.mark.parametrize(
-    ("has_order", "is_day_open"), [(True, False), (False, False), (True, True)]
+    ("has_order", "is_day_open", "rules"),
+    [(True, False, 11), (False, False, 11), (True, True, 11), (True, False, 12)],
 )
-def test_only_a_change_of_orders_between_two_days_prints_a_warning(has_order, is_day_open):
+def test_only_a_change_of_orders_between_two_days_prints_a_warning(
+    has_order, is_day_open, rules, monkeypatch
+):
+    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", rules)
     desk = Desk(shares=100)
     if has_order:
         desk.enter(desk.me, "BUY", 10, "49.00", lives_s=30 * 86_400)
@@ -276,7 +281,7 @@ def test_only_a_change_of_orders_between_two_days_prints_a_warning(has_order, is
     dividend = "dividend", SYMBOL, "1", "--key", 1
     for words in dividend, ("split", SYMBOL, "2:1"), ("delist", SYMBOL, "--price", 9, "--key", 2):
         has_warning = "warning: no trading day is open" in desk.market.admin(*words)
-        assert has_warning == (has_order and not is_day_open), words
+        assert has_warning == (has_order and not is_day_open and rules == 11), words
     assert "warning" not in desk.market.admin(*dividend)
 
 
@@ -303,3 +308,27 @@ def test_the_help_warns_of_mistakes(kind):
     text = " ".join(description(kind).split())
     for words in ("cannot be undone", "/v1/admin/payout", "withdrawals and deposits", "cannot buy"):
         assert words in text
+
+
+def test_delisted_instruments_do_not_decide_the_phase_of_a_new_one():
+    admin = Market().administrator
+    for key, symbol in enumerate(("ALDER", "BIRCH", "CEDAR", "ELM", "LARCH"), 1):
+        admin.set_phase(symbol, "HALTED")
+        admin.delist(symbol, price="1", key=key)
+    admin.add_instrument("NEW", reference_price="10")
+    assert admin.directory().instruments[-1].phase == Phase.CONTINUOUS
+
+
+def test_a_market_order_stays_one_when_a_dividend_lowers_its_collar():
+    desk = Desk(shares=100)
+    desk.admin.set_phase(SYMBOL, "PRE_OPEN")
+    order = desk.me.enter(SYMBOL, "SELL", 100, None, tif="AT_THE_OPEN")
+    desk.me.settle()
+    price = order.price
+    desk.halt()
+    desk.admin.dividend(SYMBOL, "10", key=1)
+    desk.admin.set_phase(SYMBOL, "PRE_OPEN")
+    desk.enter(desk.bank, "BUY", 100, "40.00")
+    desk.admin.set_phase(SYMBOL, "CONTINUOUS")
+    desk.me.settle()
+    assert (order.price, order.cum_qty) == (price, 100)

@@ -97,7 +97,7 @@ def test_an_id_has_only_visible_characters_at_every_position(byte: int) -> None:
 
 
 def test_ids_of_old_days_make_room_when_somebody_needs_it() -> None:
-    """Each new id checks two old ones; those of live orders stay, whatever their age."""
+    """A new day has the whole capacity. The IDs of live orders stay, whatever their age."""
     venue = NamingVenue()
     for n in range(3):  # immediate or cancel: over at once
         assert venue.named(BUYER, b"over-%d" % n, tif=TimeInForce.IOC).order_id == n + 1
@@ -105,8 +105,8 @@ def test_ids_of_old_days_make_room_when_somebody_needs_it() -> None:
         assert venue.named(BUYER, b"lives-on-%d" % n).order_id == n + 4
     assert venue.named(BUYER, b"no-room").reason == RejectReason.CAPACITY
     venue.new_day(20260106)
-    answers = [venue.named(BUYER, b"new-%d" % n) for n in range(4)]
-    assert [answer.reason for answer in answers] == [0, 0, 0, RejectReason.CAPACITY]
+    answers = [venue.named(BUYER, b"new-%d" % n) for n in range(7)]
+    assert [answer.reason for answer in answers] == [0] * 6 + [RejectReason.CAPACITY]
     again = venue.named(BUYER, b"lives-on-1")
     assert (again.kind, again.order_id, again.flags) == (EventKind.ORDER_STATUS, 5, HAS_NAME)
     venue.engine.verify()

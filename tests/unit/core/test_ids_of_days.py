@@ -1,0 +1,116 @@
+"""Yesterday's client order IDs take none of today's capacity, and the start of a day is bounded."""
+
+import pytest
+from msgspec.structs import replace
+
+from oms.bounds import MATCHES_MAX
+from oms.messages import admin_commands as ac
+from oms.messages import commands as c
+from oms.messages.enums import EventKind, OrdType, Phase, Side, TimeInForce
+from oms.messages.event_records import unpack_events
+from oms.messages.packing import pack_batch
+from oms.messages.reasons import RejectReason
+from tests.properties.compare import engine_factory
+from tests.scenarios import world
+
+ADMIN, ALICE = 1, 2
+BID = c.NewOrder(
+    0, 0, 0, 0, 0, 0, 1, 1, Side.BUY, OrdType.LIMIT, TimeInForce.IOC, 1, 90_000, b"", b"", 89, 65,
+    78, 78,
+)  # fmt: skip
+REFERENCE, CORE = "oms.reference.engine", "oms._core.engine"
+
+
+class Venue:
+    def __init__(self, make_engine, **capacities):
+        setup = world.Setup(venue=world.VenueSetup(**capacities))
+        setup.sessions["alice"] = world.SessionSetup(protocol="FIX")
+        self._make_engine, self.engine = make_engine, make_engine()
+        self._index, self._numbers = 0, {ADMIN: 0, ALICE: 0}
+        for entry in world.opening_entries(setup):
+            self._apply(entry)
+
+    def _apply(self, entry):
+        self._index += 1
+        self.engine.apply(self._index, entry)
+        return unpack_events(self.engine.events())
+
+    def do(self, session_id, command, *arguments, **fields):
+        self._numbers[session_id] += 1
+        sign = session_id, 1, self._numbers[session_id], world.NOT_AFTER_NS
+        return self._apply(pack_batch(world.START_NS, [command(*sign, *arguments, **fields)]))
+
+    def is_accepted(self, name, order=BID):
+        events = self.do(ALICE, c.Named, order, name)
+        return any(event.kind == EventKind.ORDER_ACCEPTED for event in events)
+
+    def is_known(self, name):
+        query = c.OrderStatusQuery(0, 0, 0, 0)
+        return self.do(ALICE, c.Named, query, b"q", meant=c.Meant(name))[-1].order_id != 0
+
+    def end_day(self):
+        self.do(ADMIN, ac.EndDay)
+        while self.engine.is_work_pending:
+            self._apply(pack_batch(world.START_NS, []))
+
+    def restart(self):
+        earlier, self.engine = self.engine, self._make_engine()
+        self.engine.restore(earlier.snapshot())
+        assert self.engine.state_digest() == earlier.state_digest()
+
+
+@pytest.mark.parametrize(
+    ("make_engine", "share"),
+    [
+        (engine_factory(REFERENCE), 10),
+        (engine_factory(CORE), 10),
+        (lambda: engine_factory(CORE)(is_embedded=True), 5_000),  # It exceeds the first room.
+    ],
+)
+def test_every_day_has_the_whole_capacity_and_all_of_yesterdays_ids(make_engine, share):
+    venue = Venue(make_engine, client_order_ids_max=2 * share)
+    yesterday, older = [], []
+    for day in range(1, 6):
+        if day == 4:
+            share += 3
+            venue.do(ADMIN, ac.SetCapacity, 2 * share)
+        today = [b"%d-%d" % (day, number) for number in range(share)]
+        assert all(map(venue.is_accepted, today))
+        if day % 2:
+            venue.restart()
+        assert not venue.is_accepted(b"one-more")
+        assert all(map(venue.is_known, yesterday))
+        assert not any(map(venue.is_known, older[:3]))
+        yesterday, older = today, yesterday
+        venue.end_day()
+        venue.do(ADMIN, ac.StartDay, world.TRADING_DATE + day, world.MIDNIGHT_NS)
+        venue.do(ADMIN, ac.SetPhase, 0, Phase.CONTINUOUS)
+
+
+@pytest.mark.parametrize("module", [pytest.param(REFERENCE, marks=pytest.mark.slow), CORE])
+@pytest.mark.parametrize(("count", "attempts"), [(MATCHES_MAX, 1), (MATCHES_MAX + 1, 2)])
+def test_a_day_starts_only_when_the_orders_of_a_skipped_date_have_expired(module, count, attempts):
+    venue = Venue(engine_factory(module), orders_max=2 * count)
+    order = replace(
+        BID, time_in_force=TimeInForce.GTD, expire_ns=2 * world.START_NS,
+        user_ref_num=world.TRADING_DATE + 1,
+    )  # fmt: skip
+    assert all(venue.is_accepted(b"%d" % number, order) for number in range(count))
+    venue.end_day()
+    reasons = []
+    for _ in range(attempts):
+        events = venue.do(ADMIN, ac.StartDay, world.TRADING_DATE + 2, world.MIDNIGHT_NS)
+        reasons += [event.reason for event in events if event.kind == EventKind.ADMIN_REJECTED]
+    assert reasons == [RejectReason.CAPACITY] * (attempts - 1)
+    assert venue.engine.directory().is_day_open
+    assert not venue.engine.session_orders(ALICE)
+
+
+def test_an_order_that_reuses_yesterdays_id_takes_the_fast_path():
+    venue = Venue(engine_factory(CORE))
+    for day in range(1, 4):
+        assert venue.is_accepted(b"1", replace(BID, time_in_force=TimeInForce.DAY))
+        assert venue.engine.fast_requests == day
+        venue.end_day()
+        venue.do(ADMIN, ac.StartDay, world.TRADING_DATE + day, world.MIDNIGHT_NS)
+        venue.do(ADMIN, ac.SetPhase, 0, Phase.CONTINUOUS)

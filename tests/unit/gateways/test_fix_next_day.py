@@ -1,0 +1,117 @@
+"""A FIX client's ClOrdIDs and ExpireDates on the next trading day."""
+
+from oms.admin import genesis
+from oms.messages import admin_commands as ac
+from tests.unit.gateways.fix_line import FIX
+from tests.unit.gateways.served_venue import play
+from tests.unit.gateways.test_fix_duplicates import new_order
+from tests.unit.gateways.test_fix_lists import (
+    BRACKET,
+    ENTRY,
+    PROFIT,
+    STOP,
+    TIME,
+    VERSIONS,
+    Trader,
+    administer,
+    order_list,
+)
+from tests.unit.gateways.test_fix_orders import logged_on
+
+LIMIT = "55=OAK|54=1|40=2|44=90"
+LAST_DATE = 20261005  # The venue's clock stays before this date.
+DATED = f"59=6|432={LAST_DATE}"
+EXPIRE_TIME = "126=20261006-00:00:00.000"
+
+
+def dated(order):
+    return f"{order.replace('|59=1', '')}|{DATED}"
+
+
+def end_day(served):
+    administer(served, 1, ac.EndDay)
+    served.venue.apply([])
+
+
+async def next_day(served, me, date, version=b"FIX.4.4"):
+    me.send("35=5")
+    await served.until(lambda: me.line.messages[-1][b"35"] == b"5")
+    administer(served, 2, ac.StartDay, date, 0)
+    served.venue.apply([])
+    return await Trader.log_on(served, version)
+
+
+@VERSIONS
+def test_yesterdays_order_and_list_are_not_entered_again(version):
+    async def scenario(served):
+        me, other = await Trader.log_on(served, version), await logged_on(served, "u2")
+        me.send(new_order("X", 100))
+        await me.expect("150=0")
+        other.enter(1, qty=100, _54="2")
+        await me.expect("39=2")
+        await me.enter_bracket()
+        end_day(served)
+        await me.expect("11=a1 151=0", "11=a2 151=0", "11=a3 151=0")
+        me = await next_day(served, me, LAST_DATE, version)
+        me.send("35=H|11=X|55=OAK|54=1", new_order("X", 100, header="97=Y|"))
+        await me.expect(*["11=X 39=2 14=100 6=99"] * 2)
+        me.send(BRACKET.replace("35=E|", "35=E|97=Y|"))
+        await me.expect("11=a1 39=C 66=L", "11=a2 151=0", "11=a3 151=0")
+        await me.enter_bracket()
+
+    play(scenario, FIX)
+
+
+def test_orders_replaces_and_lists_do_not_outlast_their_expire_date():
+    async def scenario(served):
+        me = await Trader.log_on(served)
+        for name in "XYZ":  # The compiled reader learns both shapes from the first messages.
+            me.send(new_order(name, 1, f"{LIMIT}|{DATED}"))
+            await me.expect(f"150=0 {EXPIRE_TIME}")
+            me.send(new_order(f"{name}1", 1, f"{LIMIT}|59=1"))
+            me.send(f"35=G|11={name}2|41={name}1|21=1|38=1|{LIMIT}|{DATED}|{TIME}")
+            await me.expect("150=0", f"150=5 {EXPIRE_TIME}")
+        me.send(new_order("both", 1, f"{LIMIT}|{DATED}|126=20261005-12:00:00"))
+        me.send(new_order("timed", 7, f"{LIMIT}|59=6|{EXPIRE_TIME}"))
+        me.send(new_order("later", 8, f"{LIMIT}|59=6|432={LAST_DATE + 1}"))
+        await me.expect(*["150=0"] * 3)
+        await me.enter_bracket(order_list(*map(dated, (ENTRY, PROFIT, STOP))))
+        end_day(served)
+        await me.expect()
+        administer(served, 2, ac.StartDay, LAST_DATE + 1, 0)
+        engine = served.venue.engine
+        sessions = engine.directory().sessions
+        left = [
+            one.leaves_qty for each in sessions for one in engine.session_orders(each.session_id)
+        ]
+        assert sorted(left) == [7, 8]
+
+    play(scenario, FIX)
+
+
+def test_an_expire_date_before_the_trading_date_is_rejected():
+    async def scenario(served):
+        me = await Trader.log_on(served)
+        end_day(served)
+        me = await next_day(served, me, LAST_DATE + 1)
+        me.send(new_order("X", 1, f"{LIMIT}|{DATED}"))
+        await me.expect("150=8 58=BAD_EXPIRE_TIME")
+        me.send(order_list(dated(ENTRY), PROFIT))
+        await me.expect("150=8 58=BAD_EXPIRE_TIME", "11=a2 150=8")
+
+    play(scenario, FIX)
+
+
+def test_a_resend_matches_an_order_with_expire_date_from_before_the_upgrade(monkeypatch):
+    monkeypatch.setattr(genesis, "RULE_VERSION", 11)
+
+    async def scenario(served):
+        me = await Trader.log_on(served)
+        me.send(new_order("X", 1, f"{LIMIT}|{DATED}"))
+        await me.expect("150=0")
+        administer(served, 1, ac.SetRules, 12)
+        await me.expect()
+        me.send(new_order("X", 1, f"{LIMIT}|{DATED}", header="97=Y|"))
+        await me.expect("150=I 39=0")
+
+    play(scenario, FIX)
