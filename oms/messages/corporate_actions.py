@@ -4,6 +4,7 @@ A command that takes effect writes CORPORATE_ACTION, then the events of the orde
 then one PAYMENT for each holder. Neither kind belongs to a session or a topic, so no client gets
 them. An amount per share is for a whole share, in 10^-6 of the instrument's currency.
 
+If a dividend lowers a market order in an auction, the event has that type and shows no quantity.
 The ORDER_RESTATED of a dividend has the order's time in force, which shows whether it is public.
 """
 
