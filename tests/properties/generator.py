@@ -129,6 +129,8 @@ class Generator:
             return Planned(c.GatewayLost(rng.choice((7, 8, 9))))
         if rng.random() < self._lost_share:
             return Planned(c.Logout(rng.randint(0, len(venue.sessions) + 1), 0))
+        if self._naming and (logout := self._naming.perhaps_logout(venue)):
+            return Planned(logout)
         if venue.live and rng.random() < CUT_SHARE:
             return Planned(_cut(rng, rng.choice([*venue.live.values()])), natural=False)
         if isinstance(command, Signed) and rng.random() < 0.06:

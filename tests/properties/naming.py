@@ -11,7 +11,12 @@ import msgspec
 
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
+<<<<<<< Updated upstream
 from oms.messages.enums import NameOption, Policy, Protocol, SessionOption, TimeInForce
+=======
+from oms.messages.enums import NameOption, Policy, Protocol, SessionOption
+from oms.messages.rule_versions import RULES_CARRIED_REPORTS
+>>>>>>> Stashed changes
 from oms.reference.order import Order
 from oms.reference.state import Venue
 from tests.properties.steps import Planned, Step
@@ -131,6 +136,18 @@ class Naming:
         )
         self._said = [*self._said[-20:], named]
         return named
+
+    def perhaps_logout(self, venue: Venue) -> c.Logout | None:
+        """A logout with delivery marks and a grace period, in the rule versions that have them."""
+        rng = self._rng
+        if venue.numbers.rule_version < RULES_CARRIED_REPORTS or "numbered" not in self._parts:
+            return None
+        if not venue.sessions or rng.random() > 0.01:
+            return None
+        session = rng.choice(venue.sessions)
+        marks = (rng.randint(0, session.out_seq + 1) for _ in range(4))
+        grace_ms = rng.choice((0, 1, 1_000, 0xFFFF_FFFF))
+        return c.Logout(session.session_id, 0, 0, rng.choice((0, 1, 1, 3, 4)), grace_ms, *marks)
 
     def _numbered(self, command: c.Command) -> c.Command:
         """Logins with message numbers; a refused request becomes another message of its session."""

@@ -12,6 +12,7 @@ from operator import attrgetter, ne
 from typing import Final, NamedTuple
 
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
+from oms.cli.fix.carried import CarriedMessages
 from oms.cli.fix.messages import FixMessage, Listener, Logons, Parties, Speaker
 from oms.cli.log.directory import RECORDS, Rescaled, open_log, rescalings
 from oms.errors import InvalidArgument
@@ -21,7 +22,7 @@ from oms.messages.enums import CommandKind, EventKind
 from oms.messages.event_records import lead_of, place_of, unpack_event
 from oms.messages.record_fields import command_fields
 from oms.messages.records import BATCH_HEADER, LAYOUTS
-from oms.node.event_file import EventFile
+from oms.node.event_file import EventFile, read_archived
 from oms.node.snapshot_shelf import NodeFolder
 
 _SEQ_AT: Final = place_of("event_seq") // 8  # in words
@@ -70,12 +71,17 @@ class Day:
         self._rescaled: list[Rescaled] = rescalings(folder, file.base + 1)
         first_seq = self._file.base + 1
         self._speaker = Speaker(session, self._names, parties, logons, self._read, first_seq)
+        # Carried events can be older than the file, so their scales come from the directory.
+        speaker = Speaker(session, DirectoryIndex(directory), parties, logons, self._read, 1)
+        self._carried = CarriedMessages(folder.path, file, speaker, self.faults)
         self._listener = Listener(self._names, logons)
         self._numbered: list[Numbered] = []
         self._begin_ns, self._end_ns = 0, _FOR_EVER_NS
         self._find_events(day)
 
     def _read(self, event_seq: int) -> bytes:
+        if event_seq <= self._file.base:
+            return read_archived(self._folder.path, event_seq, RECORDS)
         return self._file.read(event_seq, RECORDS)
 
     def _find_events(self, day: int) -> None:
@@ -153,6 +159,8 @@ class Day:
         begin = max(self._file.base + 1, own.event_seq - _LEADS_MAX)
         records = self._file.read(begin, own.event_seq - begin + 1)
         offset = len(records) - EVENT_BYTES
+        if records[offset] == EventKind.CARRIED:
+            return self._carried.of(own.event_seq, own.nonce)
         led = records[offset - lead_of(records, offset) * EVENT_BYTES :]
         return self._speaker.say(led, own.nonce)
 

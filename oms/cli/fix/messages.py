@@ -11,6 +11,7 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from oms.bounds import EVENT_BYTES
+from oms.gateways.fix.carried import message_of
 from oms.gateways.fix.dictionary import read_table
 from oms.gateways.fix.listing import NOTHING_LISTED, Listing
 from oms.gateways.fix.order_lists import POLICIES
@@ -150,7 +151,7 @@ class Speaker:
                 message = self._logon_answer(number, time_ns, *_LOGIN.unpack_from(whole, offset))
             else:
                 gap = b"4", [(b"36", b"%d" % (number + 1)), (b"123", b"Y")]
-                message = self._reporters[begin_string].report(whole, offset) or gap
+                message = message_of(self._reporters[begin_string], whole, offset) or gap
             yield FixMessage(begin_string, False, time_ns, number, *message)
 
     def _logon_answer(self, number: int, time_ns: int, nonce: int, heard: int) -> Message:

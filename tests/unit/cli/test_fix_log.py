@@ -12,8 +12,8 @@ from oms.gateways.fix.proposal import Proposal
 from oms.gateways.fix.translate import ListedOrder, Translator
 from oms.link.directory import DirectoryIndex
 from oms.messages import admin_commands as ac
-from oms.messages.commands import Login, Named, SessionMessage
-from oms.messages.enums import FixVersion, Phase, Protocol, SessionOption
+from oms.messages.commands import Login, Logout, Named, SessionMessage
+from oms.messages.enums import FixVersion, LogoutOption, Phase, Protocol, SessionOption
 from oms.messages.links import link_policy
 from oms.node.snapshot_shelf import NodeFolder
 from tests.support.node_parts import GATEWAY, NOW_NS, order
@@ -53,6 +53,11 @@ class Client:
         for _ in range(times):
             self._day.say(named)
 
+    def log_out(self, last_number: int) -> None:
+        """Log out after having received the messages up to this number."""
+        marks = last_number, last_number
+        self._day.say(Logout(SESSION, self._epoch, 0, int(LogoutOption.HAS_MARKS), 0, *marks))
+
     def beat(self) -> None:
         """A heartbeat that the venue sends."""
         self._seq += 1
@@ -72,6 +77,8 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> NodeFolder:
     client.log_on()
     client.enter(b"old", times=2)
     day.administer(ac.EndDay)
+    client.log_out(3)
+    day.say(Logout(READER, 1, 0, int(LogoutOption.HAS_MARKS), 0, 2, 2))
     day.administer(ac.SetScales, 1, 2, 2)
     day.roll(TODAY)
     day.administer(ac.StartDay, TOMORROW, NOW_NS)
@@ -81,6 +88,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> NodeFolder:
     client.beat()
     client.log_on(FixVersion.FIX42)
     client.enter(b"\x1b[2J")
+    day.say(Login(READER, 98, GATEWAY, msg_seq=1))
     day.end()
     read_from(day, monkeypatch)
     return day.folder
@@ -240,3 +248,11 @@ def test_a_torn_day_is_reported(folder: NodeFolder, capsys: pytest.CaptureFixtur
     wanted = fix_log.MessageFilter(day=str(TODAY))
     assert fix_log.log(folder.path, None, "COPIES", wanted, Form.TEXT) == 1
     assert "the archived events of 2026-09-21 are incomplete" in capsys.readouterr().err
+
+
+def test_a_carried_report_is_shown_after_the_logon(folder, capsys):
+    """The reader has missed yesterday's expiration, which keeps the decimals of that day."""
+    assert fix_log.log(folder.path, None, "COPIES", MessageFilter(), Form.RAW) == 0
+    after_logon = capsys.readouterr().out.replace("\x01", "|").partition("|35=A|")[2]
+    expired = after_logon.splitlines()[1].split("|")
+    assert {"34=2", "11=old", "150=C", "38=100"} <= set(expired)
