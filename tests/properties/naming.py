@@ -11,12 +11,8 @@ import msgspec
 
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-<<<<<<< Updated upstream
 from oms.messages.enums import NameOption, Policy, Protocol, SessionOption, TimeInForce
-=======
-from oms.messages.enums import NameOption, Policy, Protocol, SessionOption
 from oms.messages.rule_versions import RULES_CARRIED_REPORTS
->>>>>>> Stashed changes
 from oms.reference.order import Order
 from oms.reference.state import Venue
 from tests.properties.steps import Planned, Step
