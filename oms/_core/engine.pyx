@@ -309,6 +309,7 @@ cdef class Engine:
             fee_schedule=account.fee_schedule,
             is_overdrawn=any(balance.cash < balance.hold for balance in balances),
             balances=balances,
+            collateral=balances[0].collateral,
             day_limits=_day_limits_view(state, account_id),
         )
 

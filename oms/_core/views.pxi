@@ -18,6 +18,7 @@ from oms._core.books.order_pool cimport (
 from oms._core.books.peg_list cimport Peg
 from oms._core.books.timers cimport timer_due
 from oms._core.books.triggers cimport Stop
+from oms._core.checks.collateral cimport collateral_total, cut_to_word
 from oms._core.checks.hidden cimport hides
 from oms._core.checks.officer_limits cimport officer_mask
 from oms._core.events.known_names cimport type_of
@@ -61,6 +62,7 @@ cdef list _balance_views(const State* state, uint32_t account_id):
             currency_id=i,
             cash=state.balances[i][account_id].cash,
             hold=state.balances[i][account_id].hold,
+            collateral=cut_to_word(collateral_total(state, account_id, i)[0]),
         )
         for i in range(1, state.currency_count + 1)
     ]
@@ -251,6 +253,7 @@ cdef object _limits_view(const Limits* limits, uint64_t by_officer=0):
         cancel_reserve=limits.cancel_reserve,
         rate_window_ns=limits.rate_window_ns,
         by_officer=by_officer & LIMITS_OF_ACCOUNTS,
+        short_collateral=limits.short_collateral != 0,
     )
 
 
@@ -270,7 +273,7 @@ cdef object _day_limits_view(const State* state, uint32_t account_id):
         tripped_by=limits.tripped_by,
         tripped_used=limits.tripped_used,
         tripped_limit=limits.tripped_limit,
-        by_officer=officer_mask(state, account_id) >> DAY_SHIFT,
+        by_officer=officer_mask(state, account_id) >> DAY_SHIFT & DAY_LIMIT_ALL,
         day_loss_from_close=state.day_basis.accounts[account_id].is_from_close != 0,
     )
 

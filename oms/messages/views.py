@@ -31,6 +31,7 @@ class LimitsView(msgspec.Struct, frozen=True, array_like=True):
         rate_window_ns: The length of the rate window, in nanoseconds.
         by_officer: A bit mask of the limits that follow the defaults, but that a risk officer has
             tightened.
+        short_collateral: Whether the account's short sales require collateral.
     """
 
     own: int
@@ -42,6 +43,7 @@ class LimitsView(msgspec.Struct, frozen=True, array_like=True):
     cancel_reserve: int
     rate_window_ns: int
     by_officer: int = 0
+    short_collateral: bool = False
 
     def __repr__(self) -> str:
         codes = {
@@ -354,11 +356,19 @@ class BalanceView(msgspec.Struct, frozen=True, array_like=True):
         currency_id: The number of the currency. The venue's first currency is 1.
         cash: The balance, in units of 0.0001.
         hold: The part of the balance that is reserved for open orders, in units of 0.0001.
+        collateral: The further part that is reserved for short sales, in units of 0.0001. It is 0
+            unless the account has the setting `short_collateral`.
     """
 
     currency_id: int
     cash: int
     hold: int
+    collateral: int = 0
+
+    @property
+    def buying_power(self) -> int:
+        """The cash that is left for new positions and withdrawals. It can be negative."""
+        return self.cash - self.hold - self.collateral
 
     def __repr__(self) -> str:
         return struct_text(self)
@@ -389,6 +399,7 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
         balances: The cash in every currency, as a list of `BalanceView` ordered by currency number.
         day_limits: The daily limits and their usage, as a `DayLimitsView`.
         event_seq: The sequence number of the last event that this state includes.
+        collateral: The part of `cash` that is reserved for short sales, in addition to `hold`.
     """
 
     account_id: int
@@ -409,6 +420,12 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
     balances: list[BalanceView] = []
     day_limits: DayLimitsView = DayLimitsView()
     event_seq: int = 0
+    collateral: int = 0
+
+    @property
+    def buying_power(self) -> int:
+        """The cash that is left for new positions and withdrawals, in the first currency."""
+        return self.cash - self.hold - self.collateral
 
     def __repr__(self) -> str:
         return struct_text(self)

@@ -130,7 +130,7 @@ def view(venue: Venue, account_id: int) -> views.DayLimitsView:
         _in_first_currency(venue, [balance.day_loss for balance in balances]),
         _in_first_currency(venue, [balance.day_value for balance in balances]),
         day.fills, day.tripped_by, day.tripped_used, day.tripped_limit,
-        officer_limits.officer_mask(venue, account_id) >> officer_limits.DAY_SHIFT,
+        officer_limits.officer_mask(venue, account_id) >> officer_limits.DAY_SHIFT & sum(DayLimit),
         venue.account_limits[account_id].basis.is_from_close,
     )  # fmt: skip
 

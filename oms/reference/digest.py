@@ -217,6 +217,8 @@ def limits_words(x: Limits) -> Iterator[int]:
         x.order_rate, x.cancel_reserve, x.rate_window_ns, x.used_ns, x.used_orders,
         x.used_cancels, len(x.recent),
     )  # fmt: skip
+    if x.short_collateral:
+        yield x.short_collateral
     for r in x.recent:
         yield from (r.at_ns, r.instrument_id, r.side, r.price, r.qty)
         if r.ord_type:
@@ -353,6 +355,8 @@ def position_words(key: tuple[int, int], position: Position) -> Iterator[int]:
     )  # fmt: skip
     if position.day_cost:
         yield position.day_cost
+    if position.sale_price:
+        yield position.sale_price
 
 
 def user_words(u: User) -> Iterator[int]:

@@ -60,6 +60,7 @@ class Limits(msgspec.Struct):
 
     own: int = 0
     short_sale: int = 0
+    short_collateral: int = 0
     max_open_orders: int = 0
     max_exposure: int = 0
     duplicate_window_ns: int = 0

@@ -1,8 +1,8 @@
 """Checks the orders of a new link together, and the replace of a linked order.
 
 Called by link_entry.py and by replaces. Whatever the legs may need is reserved at acceptance, so no
-leg is rejected later for lack of money, shares or room. Nothing changes here but used order rates
-and recent orders.
+leg is rejected later for lack of money, shares or room. Nothing changes here but used order rates,
+recent orders and the price of an accepted sale.
 """
 
 from collections.abc import Sequence
@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from oms.bounds import LINK_ORDERS_MAX
 from oms.messages.enums import Phase, Table, TimeInForce, Trigger
 from oms.messages.reasons import LinkFault, RejectReason
-from oms.reference import fees, limits, link_holds, matcher, risk, stop_terms
+from oms.reference import collateral, fees, limits, link_holds, matcher, risk, stop_terms
 from oms.reference.codes import BUY, LIMIT, SELL
 from oms.reference.instrument import Instrument
 from oms.reference.link import Holds
@@ -59,7 +59,10 @@ def check_link(
     refusal = refusal or _check_room(venue, session, drafts)
     if refusal:
         return LinkRefusal(last, refusal)
-    return _check_funds(venue, valued, has_entry=has_entry) or drafts
+    if refused := _check_funds(venue, valued, has_entry=has_entry):
+        return refused
+    collateral.note_accepted(venue, legs[0].account_id, legs[0].instrument_id, _sale_price(valued))
+    return drafts
 
 
 def check_replace(
@@ -82,11 +85,17 @@ def check_replace(
     link = venue.link_of(order)
     new = replace(order, price=asked.valued_at(venue), leaves=asked.qty)
     fees.settle_terms(venue, new)
-    needed = link_holds.needs([new if leg is order else leg for leg in link.legs], to_come=0)
+    to_come = link.entry.leaves if link.entry and link.closes else 0
+    needed = link_holds.needs([new if leg is order else leg for leg in link.legs], to_come=to_come)
     held = link_holds.needs_of(link)
-    return _check_value(venue, order, needed.exposure - held.exposure) or _check_cash(
-        venue, order, needed.cash, freed=held.cash
+    refusal = (
+        _check_value(venue, order, needed.exposure - held.exposure)
+        or _check_collateral(venue, [new], needed.less(held), may_close=not to_come)
+        or _check_cash(venue, order, needed.cash, freed=held.cash)
     )
+    if not refusal:
+        asked.note_accepted(venue)
+    return refusal
 
 
 def instrument_for(venue: Venue, order: Order) -> Instrument:
@@ -212,6 +221,7 @@ def _check_funds(venue: Venue, orders: list[Order], *, has_entry: bool) -> LinkR
     total = Holds(*map(sum, zip(of_entry, of_legs, strict=True)))
     position = venue.position(orders[0].account_id, orders[0].instrument_id)
     free = position.qty - position.held_qty - of_entry.held_qty + to_come
+    is_one_sided = len({order.side == BUY for order in orders}) == 1
     for place, leg in enumerate(legs, has_entry):
         refusal = None
         if leg.side == SELL and leg.leaves > free:
@@ -220,11 +230,28 @@ def _check_funds(venue: Venue, orders: list[Order], *, has_entry: bool) -> LinkR
             refusal
             or _check_position(venue, leg, total)
             or _check_value(venue, leg, total.exposure)
+            or _check_collateral(venue, orders, total, may_close=is_one_sided)
             or _check_cash(venue, leg, total.cash, freed=0)
         )
         if refusal:
             return LinkRefusal(place, refusal)
     return None
+
+
+def _check_collateral(
+    venue: Venue, orders: list[Order], added: Holds, *, may_close: bool
+) -> Refusal | None:
+    """Check orders, at their valued prices, that add these holds."""
+    key, is_buy = (orders[0].account_id, orders[0].instrument_id), orders[0].side == BUY
+    added_qty = added.open_buy_qty if is_buy else added.open_sell_qty
+    if may_close and collateral.closes(venue.position(*key), is_buy=is_buy, added=added_qty):
+        return None
+    change = collateral.Change(added.cash, added.open_sell_qty, _sale_price(orders))
+    return collateral.check(venue, *key, change)
+
+
+def _sale_price(orders: list[Order]) -> int:
+    return max((order.price for order in orders if order.side != BUY), default=0)
 
 
 def _check_position(venue: Venue, leg: Order, added: Holds) -> Refusal | None:

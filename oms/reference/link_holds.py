@@ -60,6 +60,7 @@ def correct(venue: Venue, link: Link) -> None:
     position = venue.positions[link.account_id, link.instrument_id]
     balance.hold += added.cash
     balance.exposure += added.exposure
+    position.buy_hold += added.cash
     position.open_buy_qty += added.open_buy_qty
     position.open_sell_qty += added.open_sell_qty
     position.held_qty += added.held_qty

@@ -4,7 +4,7 @@ Where an account follows a default, the tighter of the default and the officer's
 officer's value is kept until an administrator sets that limit of that account, or returns it to the
 default. A limit of the account's own needs no second value, because no default changes it.
 
-A mask in this module has the RiskField bits, followed by the DayLimit bits.
+A mask in this module has the RiskField bits, and the DayLimit bits from DAY_SHIFT on.
 """
 
 from collections.abc import Callable
@@ -34,6 +34,7 @@ _VALUES: Final[dict[str, tuple[int, Callable[[int, int], int]]]] = {
     "max_loss": (DayLimit.LOSS << DAY_SHIFT, _lower_unless_0),
     "max_value": (DayLimit.VALUE << DAY_SHIFT, _lower_unless_0),
     "max_fills": (DayLimit.FILLS << DAY_SHIFT, _lower_unless_0),
+    "short_collateral": (int(RiskField.SHORT_COLLATERAL), max),
 }
 
 
@@ -99,6 +100,6 @@ def _present(venue: Venue, account_id: int) -> dict[str, int]:
     values = (
         *sizes, limits.order_rate, limits.order_rate - limits.cancel_reserve, limits.rate_window_ns,
         limits.duplicate_window_ns, limits.max_open_orders, limits.max_exposure, limits.short_sale,
-        limits.day.max_loss, limits.day.max_value, limits.day.max_fills,
+        limits.day.max_loss, limits.day.max_value, limits.day.max_fills, limits.short_collateral,
     )  # fmt: skip
     return dict(zip(_VALUES, values, strict=True))

@@ -10,7 +10,7 @@ from oms.bounds import MONEY_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind
 from oms.messages.reasons import RejectReason
-from oms.reference import day_basis, ledger, movements, payment_keys
+from oms.reference import collateral, day_basis, ledger, movements, payment_keys
 from oms.reference.money import Balance, KeyedPosting, Position
 from oms.reference.order_events import Events
 from oms.reference.state import Answer, Venue
@@ -51,7 +51,8 @@ def _deposit_cash(venue: Venue, posting: KeyedPosting) -> int:
     is_bad = amount == 0 or (amount > 0 and is_too_much)
     if venue.refuses(cost=posting.cost, to_account_id=posting.to_account_id, amount=is_bad):
         return RejectReason.BAD_VALUE
-    if amount < 0 and -amount > balance.cash - balance.hold:
+    available = collateral.buying_power(venue, posting.account_id, posting.currency_id)
+    if amount < 0 and -amount > available:
         return RejectReason.AMOUNT_UNAVAILABLE
     balance.cash += amount
     currency.issued += amount
@@ -74,7 +75,7 @@ def _deposit_shares(venue: Venue, posting: KeyedPosting) -> int:
         amount=is_bad,
     ):  # fmt: skip
         return RejectReason.BAD_VALUE
-    if amount < 0 and -amount > position.qty - position.held_qty:
+    if amount < 0 and not _may_take_shares(venue, posting, -amount):
         return RejectReason.AMOUNT_UNAVAILABLE
     if not _is_room_for(venue, posting.account_id, posting.instrument_id):
         return RejectReason.CAPACITY
@@ -108,13 +109,14 @@ def _transfer(venue: Venue, posting: KeyedPosting) -> int:
     if posting.instrument_id:
         return _transfer_shares(venue, posting)
     place = posting.currency_id - 1
-    return _transfer_cash(venue, source.balances[place], target.balances[place], posting.amount)
+    return _transfer_cash(venue, source.balances[place], target.balances[place], posting)
 
 
-def _transfer_cash(venue: Venue, source: Balance, target: Balance, amount: int) -> int:
+def _transfer_cash(venue: Venue, source: Balance, target: Balance, posting: KeyedPosting) -> int:
+    amount = posting.amount
     if venue.refuses(amount=target.cash + amount > MONEY_MAX):
         return RejectReason.BAD_VALUE
-    if amount > source.cash - source.hold:
+    if amount > collateral.buying_power(venue, posting.account_id, posting.currency_id):
         return RejectReason.AMOUNT_UNAVAILABLE
     source.cash -= amount
     target.cash += amount
@@ -129,7 +131,7 @@ def _transfer_shares(venue: Venue, posting: KeyedPosting) -> int:
     target_qty = venue.position(posting.to_account_id, instrument_id).qty
     if venue.refuses(currency_id=posting.currency_id, amount=target_qty + amount > MONEY_MAX):
         return RejectReason.BAD_VALUE
-    if amount > source.qty - source.held_qty:
+    if not _may_take_shares(venue, posting, amount):
         return RejectReason.AMOUNT_UNAVAILABLE
     if not _is_room_for(venue, posting.to_account_id, instrument_id):
         return RejectReason.CAPACITY
@@ -144,6 +146,13 @@ def _transfer_shares(venue: Venue, posting: KeyedPosting) -> int:
     )
     day_basis.follow_quantity(venue, posting.to_account_id, instrument_id, qty_before=target_qty)
     return RejectReason.NONE
+
+
+def _may_take_shares(venue: Venue, posting: KeyedPosting, shares: int) -> bool:
+    key = posting.account_id, posting.instrument_id
+    position = venue.position(*key)
+    is_free = shares <= position.qty - position.held_qty
+    return is_free and not collateral.needs_shares(venue, *key, shares)
 
 
 def _is_room_for(venue: Venue, account_id: int, instrument_id: int) -> bool:

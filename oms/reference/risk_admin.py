@@ -12,8 +12,8 @@ from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX, RESTRICTION_POSITION
 from oms.messages import records
 from oms.messages.enums import CommandKind, RiskField, RiskScope
 from oms.messages.reasons import RejectReason
-from oms.messages.rule_versions import RULES_GROWTH
-from oms.reference import breach, day_basis, limits, mass_cancel, officer_limits
+from oms.messages.rule_versions import RULES_GROWTH, RULES_SHORT_COLLATERAL
+from oms.reference import breach, collateral, day_basis, limits, mass_cancel, officer_limits
 from oms.reference.limit_state import Limits
 from oms.reference.money import Position
 from oms.reference.state import Answer, CancelTask, Session, Venue
@@ -23,7 +23,8 @@ _RESTRICTION = records.pick(
 )
 _RESTRICTIONS_MAX = 15  # every bit of Restriction
 _OPTIONS_MAX = 1  # every bit of LimitOption
-_FIELDS_MAX = 511  # every bit of RiskField
+_FIELDS_MAX = sum(RiskField)
+_COLLATERAL = int(RiskField.SHORT_COLLATERAL)
 _SESSION_FIELDS = RiskField.ORDER_RATE | RiskField.OPEN_ORDERS
 BASIC = 15  # the RiskField bits of SET_LIMITS
 BASICS = officer_limits.SIZES
@@ -64,6 +65,7 @@ class Risk(NamedTuple):
     fields: int
     defaults: int
     short_sale: int
+    short_collateral: int
     max_open_orders: int
     order_rate: int
     cancel_reserve: int
@@ -92,10 +94,15 @@ def set_risk(venue: Venue, session: Session | None, record: bytes) -> Answer:
     tables = venue.account_limits if is_account else venue.session_limits
     if scope_id >= len(tables):
         return RejectReason.UNKNOWN_ID, scope_id
-    if venue.refuses(**_bad_fields(risk, is_account=is_account)):
+    if venue.refuses(**_bad_fields(venue, risk, is_account=is_account)):
+        return RejectReason.BAD_VALUE, scope_id
+    switched = _switched_accounts(venue, risk)
+    if venue.refuses(short_collateral=any(venue.accounts[n - 1].live_orders for n in switched)):
         return RejectReason.BAD_VALUE, scope_id
     if risk.options and mass_cancel.is_full(venue):
         return RejectReason.CAPACITY, scope_id
+    for account_id in switched:
+        collateral.forget_prices(venue, account_id)
     _copy_limits(venue, tables[scope_id], risk.fields, risk)
     basics = [getattr(risk, name) for name in BASICS]
     if is_account:
@@ -115,6 +122,22 @@ def set_risk(venue: Venue, session: Session | None, record: bytes) -> Answer:
     return RejectReason.NONE, scope_id
 
 
+def _switched_accounts(venue: Venue, risk: Risk) -> list[int]:
+    """The accounts whose setting `short_collateral` a valid command changes."""
+    if not (risk.fields | risk.defaults) & _COLLATERAL:
+        return []
+    tables = venue.account_limits
+    value = risk.short_collateral if risk.fields & _COLLATERAL else tables[0].short_collateral
+    if risk.scope_id:
+        return [risk.scope_id] if tables[risk.scope_id].short_collateral != value else []
+    return [
+        number
+        for number, its in enumerate(tables)
+        if number and not its.own & _COLLATERAL
+        if its.short_collateral != max(value, its.officer.get("short_collateral", 0))
+    ]
+
+
 def open_account(venue: Venue) -> None:
     """Add the limits of a new account: defaults, except those that it was added with."""
     venue.account_limits.append(Limits(own=BASIC))
@@ -132,8 +155,10 @@ def open_session(venue: Venue) -> None:
     _follow_defaults(venue, number, int(_SESSION_FIELDS), is_account=False)
 
 
-def _bad_fields(risk: Risk, *, is_account: bool) -> dict[str, object]:
+def _bad_fields(venue: Venue, risk: Risk, *, is_account: bool) -> dict[str, object]:
     allowed = _FIELDS_MAX if is_account else int(_SESSION_FIELDS)
+    if venue.numbers.rule_version < RULES_SHORT_COLLATERAL:
+        allowed &= ~_COLLATERAL
     has_rate = risk.order_rate > 0
     windows = range(1, LIMIT_WINDOW_MAX_NS + 1) if has_rate else (0,)
     return {
@@ -148,6 +173,7 @@ def _bad_fields(risk: Risk, *, is_account: bool) -> dict[str, object]:
         "duplicate_window_ns": not 0 <= risk.duplicate_window_ns <= LIMIT_WINDOW_MAX_NS,
         "max_exposure": risk.max_exposure < 0,
         "short_sale": risk.short_sale > 1,
+        "short_collateral": risk.fields & _COLLATERAL and risk.short_collateral > 1,
     }
 
 
@@ -171,6 +197,8 @@ def _copy_limits(venue: Venue, target: Limits, fields: int, source: Limits | Ris
         target.max_exposure = source.max_exposure
     if fields & RiskField.SHORT_SALE:
         target.short_sale = source.short_sale
+    if fields & _COLLATERAL:
+        target.short_collateral = source.short_collateral
 
 
 def _convert_used_rate(target: Limits, new: Limits | Risk, now_ns: int) -> None:
@@ -199,6 +227,7 @@ def _follow_defaults(venue: Venue, number: int, fields: int, *, is_account: bool
     values = officer_limits.defaults_for(venue, number)
     defaults = Limits(
         short_sale=values["short_sale"],
+        short_collateral=values["short_collateral"],
         max_open_orders=values["max_open_orders"],
         max_exposure=values["max_exposure"],
         duplicate_window_ns=values["duplicate_window_ns"],

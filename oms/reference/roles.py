@@ -155,6 +155,7 @@ def _tightens_risk(venue: Venue, account: Account, record: bytes) -> bool:
         RiskField.OPEN_ORDERS: _is_within(risk.max_open_orders, limits.max_open_orders),
         RiskField.EXPOSURE: _is_within(risk.max_exposure, limits.max_exposure),
         RiskField.SHORT_SALE: risk.short_sale >= limits.short_sale,
+        RiskField.SHORT_COLLATERAL: risk.short_collateral >= limits.short_collateral,
         # These two must become tighter, because setting them clears their usage in version 9.
         RiskField.DUPLICATES: not 0 < limits.duplicate_window_ns >= risk.duplicate_window_ns,
         RiskField.ORDER_RATE: _tightens_rate(risk, limits),

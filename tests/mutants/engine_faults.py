@@ -37,8 +37,8 @@ MATCHING: Final = [
         "hold not released", "an executed buy keeps its hold", "matcher.pxd",
         """
         ledger_hold(
-            &instrument.balances[resting.account_id], &state.positions.positions[resting.position],
-            resting, -<int64_t>qty,
+            &state.positions, &instrument.balances[resting.account_id],
+            &state.positions.positions[resting.position], resting, -<int64_t>qty,
         )
         """, "pass",
     ),

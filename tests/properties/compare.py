@@ -21,6 +21,7 @@ from tests.properties.comparison import Comparison, EngineDisagreement, EngineFa
 from tests.properties.generator import Generator, LinkGenerator
 from tests.properties.minimise import failure_of, minimise, scenario_of
 from tests.properties.plain_ids import PlainIdGenerator
+from tests.properties.short_sales import ShortSaleGenerator
 from tests.properties.steps import Step
 from tests.scenarios.core_lacks import CORE_HAS
 
@@ -106,6 +107,7 @@ def main() -> int:
     kinds = parser.add_mutually_exclusive_group()
     kinds.add_argument("--links", action="store_true", help="venues in which most links trade")
     kinds.add_argument("--ids", action="store_true", help="plain orders with client order IDs")
+    kinds.add_argument("--short", action="store_true", help="short sales with collateral")
     asked = parser.parse_args()
     print(f"seed {asked.seed}, {asked.commands} commands, {asked.engine} against the oracle")
     mix: Mix = Mix()
@@ -117,7 +119,13 @@ def main() -> int:
             min(COMMANDS_OF_ONE_VENUE, asked.commands - number * COMMANDS_OF_ONE_VENUE),
             asked.engine,
             asked.state_every,
-            LinkGenerator if asked.links else PlainIdGenerator if asked.ids else Generator,
+            ShortSaleGenerator
+            if asked.short
+            else LinkGenerator
+            if asked.links
+            else PlainIdGenerator
+            if asked.ids
+            else Generator,
         )
         for number in range(venues)
     ]

@@ -33,6 +33,7 @@ _RISK_WORDS: dict[str, tuple[RiskField, tuple[str, ...]]] = {
     "duplicates": (RiskField.DUPLICATES, ("duplicate_window_ns",)),
     "orders": (RiskField.OPEN_ORDERS, ("max_open_orders",)),
     "exposure": (RiskField.EXPOSURE, ("max_exposure",)),
+    "short_collateral": (RiskField.SHORT_COLLATERAL, ("short_collateral",)),
     "short_sale": (RiskField.SHORT_SALE, ("short_sale",)),
 }
 

@@ -16,6 +16,7 @@ from oms._core.admin.split cimport apply_split_shares
 from oms._core.books.calls cimport Call
 from oms._core.books.order_pool cimport Order
 from oms._core.books.triggers cimport Watch
+from oms._core.checks.collateral cimport review_collateral
 from oms._core.events.order_events cimport Top, book_top, order_canceled, top_changed, top_of
 from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport skip_realised
@@ -282,6 +283,7 @@ cdef inline void book_delisting(State* state, Position* position, int64_t paymen
     position.realised = cut_to_money(<wide>position.realised + payment - position.cost)
     position.qty = 0
     position.cost = 0
+    review_collateral(state, position)
     if is_measured(state, position):
         store_day(state, position, 0, 0)
 

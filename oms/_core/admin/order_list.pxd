@@ -75,8 +75,8 @@ cdef inline void take_out(State* state, uint32_t slot) noexcept nogil:
     """Release an order's holds and remove it from its level; other lists keep it."""
     cdef Order* order = &state.pool.orders[slot]
     ledger_hold(
-        balance_of(state, order), &state.positions.positions[order.position], order,
-        -<int64_t>order.leaves,
+        &state.positions, balance_of(state, order), &state.positions.positions[order.position],
+        order, -<int64_t>order.leaves,
     )
     hold_fees(state, order, 0)
     if order.flags & ORDER_DORMANT:
@@ -97,7 +97,8 @@ cdef inline void put_back(State* state, uint32_t slot, uint32_t shown) noexcept 
     cdef Instrument* instrument = &state.instruments[order.instrument_id]
     cdef const Stop* stop = &state.triggers.stops[slot]
     ledger_hold(
-        balance_of(state, order), &state.positions.positions[order.position], order, order.leaves
+        &state.positions, balance_of(state, order), &state.positions.positions[order.position],
+        order, order.leaves,
     )
     hold_fees(state, order, order.leaves)
     if order.flags & ORDER_DORMANT:

@@ -7,12 +7,14 @@ for it, and then in bounded steps.
 
 from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_RESTRICTION
 from oms._core.checks.close_only cimport expect_close_only
+from oms._core.checks.collateral cimport follow_collateral_setting
 from oms._core.checks.gate cimport account_gate, instrument_gate, session_gate
-from oms._core.checks.officer_limits cimport defaults_for, forget_officer
+from oms._core.checks.officer_limits cimport default_for, defaults_for, forget_officer
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, Position, position_find, position_make
 from oms._core.state.limits cimport Limits, convert_used_rate
+from oms._core.state.officer_values cimport AT_SHORT_COLLATERAL
 from oms._core.state.state cimport (
     State, bad, has_account, has_instrument, positions_with_restrictions, session_of,
 )
@@ -92,7 +94,7 @@ cdef inline uint32_t wrong_of_rate(
     return 3 if window_ns < has_rate or window_ns > LIMIT_WINDOW_MAX_NS * has_rate else 0
 
 
-cdef inline const void* bad_risk(const RiskRecord* record) noexcept nogil:
+cdef inline const void* bad_risk(const State* state, const RiskRecord* record) noexcept nogil:
     """The first invalid value; NULL: none."""
     cdef uint32_t allowed = LIMITS_OF_SESSIONS
     cdef uint32_t wrong = wrong_of_rate(
@@ -100,6 +102,8 @@ cdef inline const void* bad_risk(const RiskRecord* record) noexcept nogil:
     )
     if record.scope == RISK_SCOPE_ACCOUNT:
         allowed = LIMITS_OF_ACCOUNTS
+    if state.numbers.rule_version < RULES_SHORT_COLLATERAL:
+        allowed &= ~RISK_SHORT_COLLATERAL
     if record.fields & ~allowed:
         return &record.fields
     if record.defaults & (~allowed | record.fields) or (record.defaults and not record.scope_id):
@@ -122,7 +126,31 @@ cdef inline const void* bad_risk(const RiskRecord* record) noexcept nogil:
         return &record.duplicate_window_ns
     if record.max_exposure < 0:
         return &record.max_exposure
-    return &record.short_sale if record.short_sale > SHORT_SALE_FORBIDDEN else NULL
+    if record.short_sale > SHORT_SALE_FORBIDDEN:
+        return &record.short_sale
+    return &record.short_collateral if is_collateral_bad(state, record) else NULL
+
+
+cdef inline bint is_collateral_bad(const State* state, const RiskRecord* record) noexcept nogil:
+    """Whether the value is invalid, or changes the setting of an account that has open orders."""
+    cdef const Limits* tables = state.account_limits
+    cdef uint8_t value = record.short_collateral
+    cdef uint32_t i = record.scope_id
+    if record.defaults & RISK_SHORT_COLLATERAL:
+        value = tables[0].short_collateral
+    elif not record.fields & RISK_SHORT_COLLATERAL:
+        return False
+    if value > 1:
+        return True
+    if i:
+        return tables[i].short_collateral != value and state.accounts[i].live_orders != 0
+    for i in range(1, state.numbers.account_count + 1):
+        if state.accounts[i].live_orders and not tables[i].own & RISK_SHORT_COLLATERAL and (
+            tables[i].short_collateral
+            != default_for(&state.officers[i], AT_SHORT_COLLATERAL, value)
+        ):
+            return True
+    return False
 
 
 cdef inline void set_fields(
@@ -151,6 +179,8 @@ cdef inline void set_fields(
         target.max_exposure = source.max_exposure
     if fields & RISK_SHORT_SALE:
         target.short_sale = source.short_sale
+    if fields & RISK_SHORT_COLLATERAL:
+        target.short_collateral = source.short_collateral
 
 
 cdef inline void set_account_fields(
@@ -180,6 +210,7 @@ cdef inline void follow_default(
         defaults_for(state, id, &defaults, &sizes)
         set_fields(state, &state.account_limits[id], fields, &defaults)
         set_account_fields(&state.accounts[id], fields, &sizes)
+        follow_collateral_setting(state, id)
         state.accounts[id].gate = account_gate(state, id)
 
 
@@ -198,6 +229,7 @@ cdef inline void set_risk(State* state, const RiskRecord* record) noexcept nogil
     said.order_rate = record.order_rate
     said.cancel_reserve = record.cancel_reserve
     said.short_sale = record.short_sale
+    said.short_collateral = record.short_collateral
     basics.max_order_qty = record.max_order_qty
     basics.max_order_value = record.max_order_value
     basics.long_limit = record.long_limit
@@ -228,7 +260,7 @@ cdef inline uint8_t apply_set_risk(
         or (record.scope == RISK_SCOPE_SESSION and session_of(state, record.scope_id) == NULL)
     ):
         return REJECT_UNKNOWN_ID
-    state.bad_field = bad_risk(record)
+    state.bad_field = bad_risk(state, record)
     if state.bad_field != NULL:
         return REJECT_BAD_VALUE
     if record.options and is_work_full(state):

@@ -174,6 +174,8 @@ cdef inline bint tightens_risk(const State* state, const RiskRecord* risk) noexc
         looser |= RISK_EXPOSURE
     if risk.short_sale < limits.short_sale:
         looser |= RISK_SHORT_SALE
+    if risk.short_collateral < limits.short_collateral:
+        looser |= RISK_SHORT_COLLATERAL
     # These two must become tighter, because setting them clears their usage in version 9.
     if limits.duplicate_window_ns and risk.duplicate_window_ns <= limits.duplicate_window_ns:
         looser |= RISK_DUPLICATES

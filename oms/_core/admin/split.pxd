@@ -18,6 +18,7 @@ from oms._core.books.order_pool cimport (
     ORDER_HAS_TERMS, ORDER_LINKED, ORDER_NAMED, ORDER_PEG, ORDER_STOP, Order,
 )
 from oms._core.books.triggers cimport Stop, Watch
+from oms._core.checks.collateral cimport review_collateral
 from oms._core.checks.link_holds cimport correct_holds
 from oms._core.checks.stop_terms cimport is_stop, ratio_of
 from oms._core.checks.ticks cimport tick_at
@@ -267,6 +268,8 @@ cdef inline void change_positions(State* state, const Split* its) noexcept nogil
     instrument.shares_issued = 0
     for i in range(1, state.numbers.account_count + 1):
         position = position_of(state, i, its.instrument_id)
+        if position != NULL and position.has_collateral:
+            change_sale_price(state, its, position)
         if position == NULL or position.qty == 0:
             continue
         sign = 1 if position.qty > 0 else -1
@@ -279,11 +282,21 @@ cdef inline void change_positions(State* state, const Split* its) noexcept nogil
         skip_realised(&state.day_usage, &state.positions, position)
         position.qty = sign * (parts // its.old_shares)
         follow_units(state, position, rest, parts)
+        review_collateral(state, position)
         instrument.shares_issued += position.qty
         instrument.balances[i].cash += paid
         state.currencies[instrument.currency_id].issued += paid
         if paid < 0:
             state.accounts[i].may_owe = 1
+
+
+cdef inline void change_sale_price(
+    State* state, const Split* its, Position* position
+) noexcept nogil:
+    cdef size_t slot = position - state.positions.positions
+    cdef int64_t price = price_up_in(its, state.positions.collateral[slot].sale_price)
+    state.positions.collateral[slot].sale_price = min(price, <int64_t><uint32_t>-1)
+    review_collateral(state, position)
 
 
 cdef inline int64_t kept_price(const Split* its, int64_t price) noexcept nogil:

@@ -29,6 +29,7 @@ cdef inline uint8_t venue_gate(const State* state) noexcept nogil:
 cdef inline uint8_t limits_gate(const Limits* limits) noexcept nogil:
     return (
         (GATE_RATE if limits.order_rate else 0)
+        | (GATE_RATE | GATE_LIMITS if limits.short_collateral else 0)  # Cancels test only the rate.
         | (
             GATE_LIMITS if limits.max_open_orders or limits.max_exposure
             or limits.duplicate_window_ns or limits.short_sale else 0

@@ -11,6 +11,7 @@ from oms._core.books.order_pool cimport (
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.bands cimport market_reach
 from oms._core.checks.close_only cimport accepted_stop, closable_by, close_only_cause
+from oms._core.checks.collateral cimport lacks_power, only_closes
 from oms._core.checks.fees cimport fee_at_most
 from oms._core.checks.limit_checks cimport exposure_of
 from oms._core.checks.order_value cimport price_against_bid, sale_price
@@ -82,7 +83,19 @@ cdef inline bint can_pay(const State* state, const Order* order, int64_t price) 
     if order.flags & ORDER_HAS_FEES:
         added += fee_at_most(fees.maker_rate, fees.taker_rate, price * order.leaves, fees.carry)
         added -= fees.held
-    return price <= order.price or added <= balance.cash - balance.hold
+    if price <= order.price:
+        return True
+    return added <= balance.cash - balance.hold and has_power(state, order, added)
+
+
+cdef inline bint has_power(const State* state, const Order* order, int64_t added) noexcept nogil:
+    """Whether the buying power allows a higher price. A stop-loss needs none."""
+    return (
+        not state.accounts[order.account_id].has_collateral
+        or exempt_qty(state, <uint32_t>slot_of_any(&state.pool, order)) >= order.leaves
+        or only_closes(&state.positions.positions[order.position], True, 0)
+        or not lacks_power(state, order.account_id, order.instrument_id, added, 0, 0, NULL)
+    )
 
 
 cdef inline uint32_t within_collar(

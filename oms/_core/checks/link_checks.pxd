@@ -1,8 +1,9 @@
 """Checks the orders of a new link together, and the replace of a linked order.
 
 Whatever the legs may need is reserved at acceptance, so no leg is rejected later for lack of money,
-shares or room. Nothing changes here but used order rates and recent orders. Unlike the checks of a
-single order, these compute the figures of a rejection at once (oms/reference/link_checks.py).
+shares or room. Nothing changes here but used order rates, recent orders and the price of an
+accepted sale. Unlike the checks of a single order, these compute the figures of a rejection at once
+(oms/reference/link_checks.py).
 """
 
 from oms._core.books.link_table cimport (
@@ -10,6 +11,7 @@ from oms._core.books.link_table cimport (
 )
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_MARKET, ORDER_STOP, Order, is_lasting
+from oms._core.checks.collateral cimport Shortfall, lacks_power, note_accepted, only_closes
 from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.limit_checks cimport check_recent, exposure_of, is_short, take_rate
 from oms._core.checks.link_holds cimport Claim, leg_claims, needs, needs_of, new_claim
@@ -38,6 +40,12 @@ cdef struct NewLink:
     uint32_t policy
     uint32_t refused  # The place of the order that is rejected, if one is.
     Refusal refusal
+
+# What a link, or the replace of a leg, means for the collateral.
+cdef struct Addition:
+    int64_t open_sell_qty
+    int64_t sale_price
+    bint is_closing
 
 # The fields of an instrument that are changed while the terms of a dormant leg are checked.
 cdef struct Market:
@@ -110,10 +118,25 @@ cdef inline bint is_link_refused(
         link.refused = place
         if is_member_refused(state, session, link, place):
             return True
-    return (
+    if (
         has_fault(&link.refusal, LINK_FAULT_SWAPPED if are_legs_swapped(link) else 0)
         or lacks_room(state, session, link) or lacks_funds(state, link)
-    )
+    ):
+        return True
+    if state.accounts[link.records[0].account_id].has_collateral:
+        note_accepted(
+            state, link.records[0].account_id, link.records[0].instrument_id, highest_sale(link)
+        )
+    return False
+
+
+cdef inline int64_t highest_sale(const NewLink* link) noexcept nogil:
+    cdef int64_t price = 0
+    cdef uint32_t place
+    for place in range(link.count):
+        if link.records[place].side != SIDE_BUY:
+            price = max(price, link.valued[place])
+    return price
 
 
 cdef inline bint is_shape_refused(NewLink* link) noexcept nogil:
@@ -273,9 +296,12 @@ cdef inline bint lacks_funds(const State* state, NewLink* link) noexcept nogil:
     cdef int64_t to_come = link.records[0].order_qty if closes_entry(link) else 0
     cdef Claim claims[LINK_ORDERS_MAX]
     cdef Holds of_entry, of_legs
+    cdef Addition addition
+    cdef uint32_t buys = 0
     cdef int64_t free
     cdef uint32_t place
     for place in range(link.count):
+        buys += link.records[place].side == SIDE_BUY
         claims[place] = new_claim(
             state, leg.account_id, link.records[place].side, link.valued[place],
             link.records[place].order_qty,
@@ -283,6 +309,12 @@ cdef inline bint lacks_funds(const State* state, NewLink* link) noexcept nogil:
     of_entry = needs(claims, first, 0)
     of_legs = needs(&claims[first], link.count - first, to_come)
     free = position.qty - held_qty(position) - of_entry.held_qty + to_come
+    addition.open_sell_qty = of_entry.open_sell_qty + of_legs.open_sell_qty
+    addition.sale_price = highest_sale(link)
+    addition.is_closing = (buys == 0 or buys == link.count) and only_closes(
+        position, buys != 0,
+        of_entry.open_buy_qty + of_legs.open_buy_qty if buys else addition.open_sell_qty,
+    )
     for place in range(first, link.count):
         link.refused = place
         leg = &link.records[place]
@@ -296,7 +328,7 @@ cdef inline bint lacks_funds(const State* state, NewLink* link) noexcept nogil:
             else of_entry.open_sell_qty + of_legs.open_sell_qty,
         ) or lacks_money(
             state, &link.refusal, leg.account_id, leg.instrument_id, leg.side,
-            of_entry.exposure + of_legs.exposure, <wide>of_entry.cash + of_legs.cash, 0,
+            of_entry.exposure + of_legs.exposure, <wide>of_entry.cash + of_legs.cash, 0, &addition,
         ):
             return True
     return False
@@ -321,19 +353,25 @@ cdef inline bint is_beyond_position(
 
 cdef inline bint lacks_money(
     const State* state, Refusal* refusal, uint32_t account_id, uint32_t instrument_id, uint8_t side,
-    int64_t added_exposure, wide cash, int64_t freed_cash,
+    int64_t added_exposure, wide cash, int64_t freed_cash, const Addition* addition,
 ) noexcept nogil:
-    """Check exposure, short sale and cash for a leg on that side."""
+    """Check exposure, short sale, collateral and cash for a leg on that side."""
     cdef const Instrument* instrument = &state.instruments[instrument_id]
     cdef const Account* balance = &instrument.balances[account_id]
     cdef int64_t limit = state.account_limits[account_id].max_exposure
     cdef int64_t had = balance.cash - balance.hold + freed_cash
     cdef wide exposure = exposure_of(state, account_id, instrument.currency_id, added_exposure)
+    cdef Shortfall shortfall
     if limit and exposure > limit:
         exposure = min(exposure, <wide>INT64_MAX)
         return refuses(refusal, REJECT_EXPOSURE_LIMIT, <int64_t>exposure, 0, limit)
     if state.account_limits[account_id].short_sale == SHORT_SALE_FORBIDDEN and is_short(side):
         return refuses(refusal, REJECT_SHORT_NOT_ALLOWED, 0, 0, 0)
+    if state.accounts[account_id].has_collateral and not addition.is_closing and lacks_power(
+        state, account_id, instrument_id, cash - freed_cash, addition.open_sell_qty,
+        addition.sale_price, &shortfall,
+    ):
+        return refuses(refusal, REJECT_INSUFFICIENT_CASH, shortfall.needed, shortfall.had, 0)
     return side == SIDE_BUY and cash > had and refuses(
         refusal, REJECT_INSUFFICIENT_CASH, <int64_t>min(cash, <wide>INT64_MAX), had, 0
     )
@@ -404,6 +442,10 @@ cdef inline bint is_leg_replace_refused(
     swap_market(instrument, &market)
     if reason or lacks_money_for_leg(state, leg, record, price, refusal):
         return True
+    if state.accounts[leg.account_id].has_collateral and record.order_qty > leg.cum:
+        note_accepted(
+            state, leg.account_id, leg.instrument_id, 0 if leg.side == SIDE_BUY else price
+        )
     if gate and not leg.flags & (ORDER_STOP | ORDER_DORMANT):
         limit_reach(state, leg.instrument_id, record, leg.side == SIDE_BUY, terms)
     return False
@@ -418,6 +460,10 @@ cdef inline bint lacks_money_for_leg(
     cdef uint32_t slots[LINK_ORDERS_MAX]
     cdef Claim claims[LINK_ORDERS_MAX]
     cdef uint32_t count = leg_claims(state, link, claims)
+    cdef uint32_t entry = entry_slot(&state.links, &state.pool, link) if link.closes else 0
+    cdef int64_t to_come = state.pool.orders[entry].leaves if entry else 0
+    cdef bint is_buy = leg.side == SIDE_BUY
+    cdef Addition addition
     cdef Holds needed
     if record.order_qty <= leg.cum:
         return False
@@ -425,8 +471,14 @@ cdef inline bint lacks_money_for_leg(
     claims[slots[0] != slot_of(state, leg)] = new_claim(
         state, leg.account_id, leg.side, price, record.order_qty - leg.cum
     )
-    needed = needs(claims, count, 0)
+    needed = needs(claims, count, to_come)
+    addition.open_sell_qty = needed.open_sell_qty - held.open_sell_qty
+    addition.sale_price = 0 if is_buy else price
+    addition.is_closing = to_come == 0 and only_closes(
+        &state.positions.positions[leg.position], is_buy,
+        needed.open_buy_qty - held.open_buy_qty if is_buy else addition.open_sell_qty,
+    )
     return lacks_money(
         state, refusal, leg.account_id, leg.instrument_id, leg.side,
-        needed.exposure - held.exposure, needed.cash, held.cash,
+        needed.exposure - held.exposure, needed.cash, held.cash, &addition,
     )

@@ -9,7 +9,7 @@ from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport ORDER_HAS_FEES, Order
 from oms._core.checks.fees cimport fee_at_most
 from oms._core.layout.types cimport *
-from oms._core.state.ledger cimport Account, Position, position_find
+from oms._core.state.ledger cimport Account, Position, position_find, update_collateral
 from oms._core.state.state cimport State
 from oms._core.state.state_parts cimport FeeSchedule
 
@@ -139,4 +139,5 @@ cdef inline void correct_holds(State* state, Link* link) noexcept nogil:
     balance.exposure += <wide>correction.exposure - link.correction.exposure
     add_quantities(position, &link.correction, -1)
     add_quantities(position, &correction, 1)
+    update_collateral(&state.positions, position, correction.cash - link.correction.cash)
     link.correction = correction

@@ -29,7 +29,7 @@ cdef inline void defaults_for(
     cdef int64_t values[LIMIT_VALUES]
     cdef uint32_t i
     present_values(state, 0, values)
-    for i in range(<uint32_t>AT_DAY_LIMITS if state.officers[account_id].mask else 0):
+    for i in range(<uint32_t>LIMIT_VALUES if state.officers[account_id].mask else 0):
         values[i] = default_for(&state.officers[account_id], i, values[i])
     sizes.max_order_qty = values[0]
     sizes.max_order_value = values[1]
@@ -42,6 +42,7 @@ cdef inline void defaults_for(
     limits.max_open_orders = <uint32_t>values[<int>AT_OPEN_ORDERS]
     limits.max_exposure = values[<int>AT_EXPOSURE]
     limits.short_sale = <uint8_t>values[<int>AT_SHORT_SALE]
+    limits.short_collateral = <uint8_t>values[<int>AT_SHORT_COLLATERAL]
 
 
 cdef inline void remember_officer(State* state, uint32_t account_id, uint64_t mask) noexcept nogil:
@@ -106,6 +107,7 @@ cdef inline void present_values(const State* state, uint32_t id, int64_t* values
     values[<int>AT_OPEN_ORDERS] = limits.max_open_orders
     values[<int>AT_EXPOSURE] = limits.max_exposure
     values[<int>AT_SHORT_SALE] = limits.short_sale
+    values[<int>AT_SHORT_COLLATERAL] = limits.short_collateral
     memcpy(
         &values[<int>AT_DAY_LIMITS], state.day_usage.limits[id].most, DAY_LIMITS * sizeof(int64_t)
     )

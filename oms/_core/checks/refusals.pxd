@@ -9,6 +9,7 @@ for it. Promises: changes nothing; `terms` is as the checks have left it
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport ORDER_HAS_FEES, ORDER_STOP, Order, fees_of, is_lasting
 from oms._core.books.triggers cimport Stop, Watch, waits_for_rise
+from oms._core.checks.collateral cimport Shortfall, order_lacks_power
 from oms._core.checks.fees cimport fee_asked
 from oms._core.checks.hidden cimport is_hiding
 from oms._core.checks.limit_checks cimport exposure_of
@@ -386,6 +387,7 @@ cdef inline void measure_money(
     cdef int64_t freed = 0
     cdef uint32_t carry = 0
     cdef wide exposure
+    cdef Shortfall shortfall
     if original != NULL:
         freed = <int64_t>original.price * original.leaves
     if refusal.reason == REJECT_EXPOSURE_LIMIT:
@@ -393,6 +395,13 @@ cdef inline void measure_money(
         exposure = exposure_of(state, case.account_id, case.instrument.currency_id, value - freed)
         refusal.needed = INT64_MAX if exposure > INT64_MAX else <int64_t>exposure
         refusal.limit = state.account_limits[case.account_id].max_exposure
+        return
+    if case.account.has_collateral and order_lacks_power(
+        state, case.account_id, case.instrument_id, case.side, case.qty, valued_price(state, case),
+        original, &shortfall,
+    ):
+        refusal.needed = shortfall.needed
+        refusal.had = shortfall.had
         return
     if original != NULL and original.flags & ORDER_HAS_FEES:
         freed += fees_of(&state.pool, original).held

@@ -1,6 +1,7 @@
 """The checks of a new order, in the order of RejectReason; the first that fails is the answer.
 
-Called by the order commands. Promises: changes nothing but used order rates and recent orders.
+Called by the order commands. Promises: changes nothing but used order rates, recent orders and the
+price of an accepted sale.
 Units as on the record: prices 10^-4, money 10^-4 currency units. Products fit: PRICE_MAX x
 ORDER_QTY_MAX is below 2^62.
 """
@@ -8,6 +9,7 @@ ORDER_QTY_MAX is below 2^62.
 from oms._core.books.order_pool cimport is_lasting
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.bands cimport Band, band_of, market_reach
+from oms._core.checks.collateral cimport note_accepted, order_lacks_power
 from oms._core.checks.duplicates cimport remember_request
 from oms._core.checks.fees cimport fee_asked
 from oms._core.checks.gate cimport check_gate, gate_of
@@ -202,6 +204,12 @@ cdef inline uint8_t check_new(
     if reason == REJECT_NONE:
         reason = check_admitted(state, session, record, gate, terms, True)
     if UNLIKELY(gate != 0) and reason == REJECT_NONE:
+        if state.accounts[record.account_id].has_collateral:
+            terms.position = note_accepted(
+                state, record.account_id, record.instrument_id,
+                0 if record.side == SIDE_BUY
+                else valued_at(state, record.instrument_id, False, record.ord_type, record, terms),
+            )
         limit_new_reach(state, record, terms)
         if gate & GATE_LIMITS and state.numbers.rule_version >= RULES_GUARANTEES:
             remember_request(state, record, 1)
@@ -319,22 +327,25 @@ cdef inline uint8_t check_new_funds(
     cdef const Position* position
     cdef int64_t qty = record.order_qty
     cdef int64_t fee = 0
+    cdef int64_t valued
     cdef uint8_t reason
     terms.position = position_find(&state.positions, record.account_id, record.instrument_id)
     position = &state.positions.positions[terms.position]
     if UNLIKELY(gate & (GATE_LIMITS | GATE_RATE)):
+        valued = valued_at(
+            state, record.instrument_id, record.side == SIDE_BUY, record.ord_type, record, terms
+        )
         reason = check_recent(state, session, record)
         if reason == REJECT_NONE:
             reason = check_value(
-                state, record.account_id, instrument, position, record.side, qty,
-                qty * valued_at(
-                    state, record.instrument_id, record.side == SIDE_BUY, record.ord_type, record,
-                    terms,
-                ),
-                0,
+                state, record.account_id, instrument, position, record.side, qty, qty * valued, 0
             )
         if reason:
             return reason
+        if account.has_collateral and order_lacks_power(
+            state, record.account_id, record.instrument_id, record.side, qty, valued, NULL, NULL
+        ):
+            return REJECT_INSUFFICIENT_CASH
     if UNLIKELY(account.fee_schedule != 0):
         fee = fee_asked(state, account, record.side, terms.worst * qty, 0)
     reason = check_funds(

@@ -5,6 +5,7 @@ Called by the order commands. Promises: as in risk.pxd.
 
 from oms._core.books.order_pool cimport ORDER_HAS_FEES, ORDER_PEG, ORDER_STOP, Order, fees_of
 from oms._core.books.triggers cimport Stop
+from oms._core.checks.collateral cimport note_accepted, order_lacks_power
 from oms._core.checks.fees cimport fee_asked
 from oms._core.checks.gate cimport check_gate, gate_of
 from oms._core.checks.hidden cimport hides
@@ -46,6 +47,16 @@ cdef inline uint8_t check_replace(
         and is_full_of_shown(state, original.instrument_id, record)
     ):
         return REJECT_CAPACITY
+    if UNLIKELY(gate != 0) and (
+        state.accounts[original.account_id].has_collateral and record.order_qty > original.cum
+    ):
+        note_accepted(
+            state, original.account_id, original.instrument_id,
+            0 if original.side == SIDE_BUY else valued_at(
+                state, original.instrument_id, False, type_after(state, original, record), record,
+                terms,
+            ),
+        )
     if UNLIKELY(gate != 0) and not original.flags & (ORDER_STOP | ORDER_PEG):
         limit_reach(state, original.instrument_id, record, original.side == SIDE_BUY, terms)
     return REJECT_NONE
@@ -146,6 +157,11 @@ cdef inline uint8_t check_change(
         )
         if reason:
             return reason
+        if account.has_collateral and order_lacks_power(
+            state, original.account_id, original.instrument_id, original.side, qty, price, original,
+            NULL,
+        ):
+            return REJECT_INSUFFICIENT_CASH
     if UNLIKELY(original.flags & ORDER_HAS_FEES):
         freed += fees_of(&state.pool, original).held
         carry = fees_of(&state.pool, original).carry

@@ -108,6 +108,7 @@ cdef inline void hash_positions(Hash* hash_, const State* state) noexcept nogil:
 cdef inline void hash_position(
     Hash* hash_, const State* state, const Position* position
 ) noexcept nogil:
+    cdef int64_t sale_price = 0
     each(
         take, hash_, position.account_id, position.instrument_id, position.qty,
         position.open_qty[BOOK_BIDS], position.open_qty[BOOK_ASKS], held_qty(position),
@@ -115,6 +116,10 @@ cdef inline void hash_position(
     )
     if day_cost_of(state, position):
         take(hash_, <uint64_t>day_cost_of(state, position))
+    if position.has_collateral:
+        sale_price = state.positions.collateral[position - state.positions.positions].sale_price
+    if sale_price:
+        take(hash_, <uint64_t>sale_price)
 
 
 cdef inline void hash_users(Hash* hash_, const State* state) noexcept nogil:
@@ -227,6 +232,8 @@ cdef inline void hash_limits(
         limits.duplicate_window_ns, limits.order_rate, limits.cancel_reserve, limits.rate_window_ns,
         limits.used_ns, limits.used_orders, limits.used_cancels, limits.count,
     )
+    if limits.short_collateral:
+        take(hash_, limits.short_collateral)
     for place in range(limits.count):
         recent = recent_at(
             limits, ring_of(state, account_id), state.capacities.duplicates_max, place

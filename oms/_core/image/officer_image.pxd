@@ -33,6 +33,7 @@ cdef inline void read_officers(State* state, Reader* reader) noexcept nogil:
         officer = &state.officers[id]
         officer.mask = get_up_to(reader, OFFICER_MASK_ALL)
         expect(reader, officer.mask & own_mask(state, id) == 0)
+        expect(reader, officer.mask & ~<uint64_t>OFFICER_MASK_ALL == 0)
         for i in range(<uint32_t>LIMIT_VALUES):
             if officer.mask & bit_of_value(i):
                 officer.values[i] = <int64_t>get_up_to(reader, highest_value(i))
@@ -50,4 +51,4 @@ cdef inline uint64_t highest_value(uint32_t place) noexcept nogil:
         return <uint32_t>-1
     if place == AT_SHORT_SALE:
         return SHORT_SALE_FORBIDDEN
-    return INT64_MAX
+    return 1 if place == AT_SHORT_COLLATERAL else INT64_MAX

@@ -13,6 +13,7 @@ from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_TRIP
 from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport set_gates
 from oms._core.image.absence_image cimport read_absences
+from oms._core.image.collateral_image cimport derive_collateral, read_sale_prices
 from oms._core.image.day_basis_image cimport read_day_basis
 from oms._core.image.movements_image cimport read_movements
 from oms._core.image.officer_image cimport read_officers
@@ -133,6 +134,7 @@ cdef inline bint read_snapshot(
     if reader.is_sound:
         read_limits(state, &reader)
     if reader.is_sound:
+        derive_collateral(state)
         state.restating.up_to = get_up_to(&reader, state.numbers.order_id)
         state.restating.last_number = get_up_to(&reader, state.numbers.order_id)
         restart_restating(state)
@@ -167,6 +169,8 @@ cdef inline bint read_snapshot(
         expect(&reader, state.next_trades_max == 0 or state.next_trades_max > state.trades_max)
     if reader.is_sound and state.numbers.rule_version >= RULES_CARRIED_REPORTS:
         read_absences(state, &reader)
+    if reader.is_sound:
+        read_sale_prices(state, &reader)
     if not reader.is_sound or reader.at != reader.count:
         return False
     set_gates(state)

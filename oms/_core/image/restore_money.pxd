@@ -149,7 +149,10 @@ cdef inline void read_one(
     cdef int64_t window
     get_block(reader, limits, sizeof(Limits))
     window = limits.rate_window_ns
-    expect(reader, limits.own & ~fields == 0 and limits.reserved == 0 and limits.first == 0)
+    if state.numbers.rule_version < RULES_SHORT_COLLATERAL:
+        fields &= ~RISK_SHORT_COLLATERAL
+    expect(reader, limits.own & ~fields == 0 and limits.first == 0)
+    expect(reader, limits.short_collateral <= (fields & RISK_SHORT_COLLATERAL != 0))
     expect(reader, limits.max_exposure >= 0 and limits.short_sale <= SHORT_SALE_FORBIDDEN)
     expect(
         reader,

@@ -19,6 +19,7 @@ from oms._core.books.timers cimport timer_due
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.order_walk cimport PARTS, OrderWalk, first_order, next_order
 from oms._core.image.absence_image cimport write_absences
+from oms._core.image.collateral_image cimport write_sale_prices
 from oms._core.image.day_basis_image cimport write_day_basis
 from oms._core.image.movements_image cimport write_movements
 from oms._core.image.officer_image cimport write_officers
@@ -130,6 +131,7 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
             put(writer, state.next_trades_max)
         if state.numbers.rule_version >= RULES_CARRIED_REPORTS:
             write_absences(writer, state)
+        write_sale_prices(writer, state)
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)
 

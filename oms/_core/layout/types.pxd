@@ -32,7 +32,7 @@ cdef enum:
     MONEY_SCALE = 4  # price and quantity scale add up to it
     IDENTITY_FACTOR = 16  # a genesis may raise the default maximum to so many times
     CLIENT_ORDER_IDS_MAX = 1000000
-    LIMITS_OF_ACCOUNTS = 511  # RISK bits
+    LIMITS_OF_ACCOUNTS = 8703  # RISK bits
     LIMITS_OF_SESSIONS = 80
     LIMITS_OF_SET_LIMITS = 15
 
@@ -45,7 +45,7 @@ cdef enum:
     GATE_PHASE = 0x04  # instrument: not CONTINUOUS
     GATE_RESTRICTED = 0x08  # instrument; account: restricted in some instrument, or tripped
     GATE_LIMITS = 0x10  # session, account: any limit of SET_RISK but an order rate
-    GATE_RATE = 0x20  # session, account: an order rate
+    GATE_RATE = 0x20  # session, account: an order rate; account: collateral
     GATE_HIDDEN = 0x40  # instrument: hidden orders rest; refuses nothing
     GATE_DISABLED = 0x80  # of a grant: its user has stopped its own new orders
 

@@ -27,7 +27,7 @@ cdef struct Account:
     uint8_t gate  # gate.pxd; read together with the next one as a word (plain.pxd)
     uint8_t fee_schedule  # of its new orders; 0: they pay nothing
     uint8_t self_trade  # SelfTrade of orders without one of their own; 0: they trade
-    uint8_t reserved
+    uint8_t has_collateral  # A copy of its limits' setting. It shares a word with `self_trade`.
     uint32_t live_orders
     wide exposure  # sum of price x leaves of the live orders in that currency
     uint32_t firm
@@ -47,9 +47,18 @@ cdef struct Position:
     uint32_t instrument_id
     uint32_t chain  # next slot in its chain of the index
     uint8_t restriction  # RESTRICTION bits, for this account in this instrument
-    uint8_t padding[3]
+    uint8_t has_collateral  # Its entry in `PositionPool.collateral` is kept up to date.
+    uint8_t padding[2]
     int64_t cost  # what its shares were bought for; of a short position below zero: the proceeds
     int64_t realised  # profit of closed quantities, without fees
+
+# What a position reserves for short sales (checks/collateral.pxd). Only `sale_price` is state.
+cdef struct Collateral:
+    wide amount
+    wide* total  # The sum for its account and currency.
+    int64_t buy_hold  # The position's part of its balance's hold.
+    int64_t sell_leaves  # The open quantity of its sales, without the corrections of links.
+    int64_t sale_price
 
 cdef struct PositionPool:
     Position* positions  # by slot: the homes, then the others; 0 stands for any missing position
@@ -62,6 +71,8 @@ cdef struct PositionPool:
     uint32_t accounts_max
     uint32_t* last_of_account  # By account ID. This and the next link each account's slots.
     uint32_t* earlier_of_account  # By slot.
+    Collateral* collateral  # By slot.
+    wide* collateral_totals  # By account ID, and then by currency ID.
 
 
 cdef inline uint32_t positions_room(const PositionPool* pool) noexcept nogil:
@@ -70,6 +81,10 @@ cdef inline uint32_t positions_room(const PositionPool* pool) noexcept nogil:
 
 cdef inline size_t position_slots(const PositionPool* pool) noexcept nogil:
     return <size_t>pool.others + positions_room(pool)
+
+
+cdef inline size_t totals_bytes(const PositionPool* pool) noexcept nogil:
+    return (<size_t>pool.accounts_max + 1) * (CURRENCIES_MAX + 1) * sizeof(wide)
 
 
 cdef inline void positions_open(
@@ -86,6 +101,8 @@ cdef inline void positions_open(
     pool.accounts_max = accounts_max
     pool.last_of_account = <uint32_t*>take_pages((<size_t>accounts_max + 1) * sizeof(uint32_t))
     pool.earlier_of_account = <uint32_t*>take_pages(position_slots(pool) * sizeof(uint32_t))
+    pool.collateral = <Collateral*>take_pages(position_slots(pool) * sizeof(Collateral))
+    pool.collateral_totals = <wide*>take_pages(totals_bytes(pool))
 
 
 cdef inline void positions_close(PositionPool* pool) noexcept nogil:
@@ -93,6 +110,8 @@ cdef inline void positions_close(PositionPool* pool) noexcept nogil:
     release_pages(pool.made, <size_t>positions_room(pool) * sizeof(uint32_t))
     release_pages(pool.last_of_account, (<size_t>pool.accounts_max + 1) * sizeof(uint32_t))
     release_pages(pool.earlier_of_account, position_slots(pool) * sizeof(uint32_t))
+    release_pages(pool.collateral, position_slots(pool) * sizeof(Collateral))
+    release_pages(pool.collateral_totals, totals_bytes(pool))
     chain_close(&pool.index)
 
 
@@ -181,10 +200,45 @@ cdef inline int64_t held_qty(const Position* position) noexcept nogil:
 
 
 cdef inline void ledger_hold(
-    Account* balance, Position* position, const Order* order, int64_t qty
+    PositionPool* pool, Account* balance, Position* position, const Order* order, int64_t qty
 ) noexcept nogil:
     """Hold what `qty` of a resting order may cost; a negative `qty` releases it."""
     ledger_change(balance, position, order.side, order.price * qty, qty)
+    if UNLIKELY(position.has_collateral):
+        hold_collateral(pool, position, order, qty)
+
+
+cdef inline void hold_collateral(
+    PositionPool* pool, const Position* position, const Order* order, int64_t qty
+) noexcept nogil:
+    rare()
+    if order.side != SIDE_BUY:
+        pool.collateral[position - pool.positions].sell_leaves += qty
+    update_collateral(pool, position, order.price * qty if order.side == SIDE_BUY else 0)
+
+
+cdef inline wide collateral_for(
+    const Position* position, wide buy_hold, int64_t added_sell_qty, int64_t sale_price
+) noexcept nogil:
+    cdef wide proceeds = max(-position.cost, 0) if position.qty < 0 else 0
+    cdef wide offered = max(position.open_qty[BOOK_ASKS] + added_sell_qty - max(position.qty, 0), 0)
+    cdef wide needed = 2 * proceeds + offered * sale_price
+    return needed - buy_hold if needed > buy_hold else 0
+
+
+cdef inline void update_collateral(
+    PositionPool* pool, const Position* position, int64_t added_hold
+) noexcept nogil:
+    """Recompute a position's collateral after any change, if its account has the setting."""
+    cdef Collateral* its
+    if LIKELY(not position.has_collateral):
+        return
+    rare()
+    its = &pool.collateral[position - pool.positions]
+    its.buy_hold += added_hold
+    its.total[0] -= its.amount
+    its.amount = collateral_for(position, its.buy_hold, 0, its.sale_price)
+    its.total[0] += its.amount
 
 
 cdef inline void ledger_change(
@@ -266,11 +320,13 @@ cdef inline void ledger_fill(
 
 
 cdef inline void ledger_settle(
-    Account* balance, Position* position, bint is_buy, int64_t price, int64_t qty
+    PositionPool* pool, Account* balance, Position* position, bint is_buy, int64_t price,
+    int64_t qty,
 ) noexcept nogil:
     """Book one side of an execution: cash and position."""
     ledger_pay(balance, is_buy, price * qty)
     position_move(position, qty if is_buy else -qty, price)
+    update_collateral(pool, position, 0)
 
 
 cdef inline void ledger_pay(Account* balance, bint is_buy, int64_t value) noexcept nogil:

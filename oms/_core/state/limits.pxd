@@ -23,7 +23,7 @@ cdef struct Limits:  # 72 bytes
     uint32_t count  # recent orders
     uint16_t own  # RISK bits that do not follow the default
     uint8_t short_sale
-    uint8_t reserved
+    uint8_t short_collateral
 
 # A recently accepted order, kept to find repeated ones. 32 bytes.
 cdef struct Recent:

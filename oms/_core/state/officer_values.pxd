@@ -15,11 +15,12 @@ cdef enum:
     AT_EXPOSURE = 9
     AT_SHORT_SALE = 10
     AT_DAY_LIMITS = 11
-    LIMIT_VALUES = 14
+    AT_SHORT_COLLATERAL = 14
+    LIMIT_VALUES = 15
 
 cdef enum:
     DAY_SHIFT = 9
-    OFFICER_MASK_ALL = 4095
+    OFFICER_MASK_ALL = 12287
 
 cdef struct OfficerValues:
     uint64_t mask  # Only the values of these limits are valid.
@@ -30,6 +31,8 @@ cdef inline uint64_t bit_of_value(uint32_t place) noexcept nogil:
     """Return the bit of the limit to which a value belongs. The rate has three values."""
     if AT_ORDER_RATE <= place <= AT_RATE_WINDOW:
         return RISK_ORDER_RATE
+    if place == AT_SHORT_COLLATERAL:
+        return RISK_SHORT_COLLATERAL
     return <uint64_t>1 << (place if place < AT_ORDER_RATE else place - 2)
 
 

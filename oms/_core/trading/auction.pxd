@@ -176,8 +176,8 @@ cdef inline void fill_one(
     elif instrument.phase == PHASE_CLOSING_AUCTION:
         liquidity = LIQUIDITY_CLOSING
     ledger_hold(
-        &instrument.balances[order.account_id], &state.positions.positions[order.position], order,
-        -<int64_t>qty,
+        &state.positions, &instrument.balances[order.account_id],
+        &state.positions.positions[order.position], order, -<int64_t>qty,
     )
     if state.trades_max:
         note_position(
@@ -185,8 +185,8 @@ cdef inline void fill_one(
             order.side == SIDE_BUY,
         )
     ledger_settle(
-        &instrument.balances[order.account_id], &state.positions.positions[order.position],
-        order.side == SIDE_BUY, price, qty,
+        &state.positions, &instrument.balances[order.account_id],
+        &state.positions.positions[order.position], order.side == SIDE_BUY, price, qty,
     )
     state.levels.levels[order.level].qty -= qty
     sum_changes(state, order, -<int64_t>qty)

@@ -7,6 +7,7 @@ open again; a trade is busted once.
 
 from oms._core.books.link_table cimport Link, change_of
 from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, ORDER_NAMED, Order, fees_of
+from oms._core.checks.collateral cimport review_collateral
 from oms._core.events.copies cimport is_complete
 from oms._core.events.known_names cimport standing_of
 from oms._core.events.name_events cimport in_force_of, lead, name_event
@@ -97,6 +98,7 @@ cdef inline void return_side(
             trade.match_id <= state.day_basis.accounts[side.account_id].counted_from
         ):
             skip_realised(&state.day_usage, &state.positions, &state.positions.positions[slot])
+    review_collateral(state, &state.positions.positions[slot])
     state.accounts[side.account_id].may_owe = 1
     if side.fee_account_id:
         balances[side.account_id].cash += side.fee

@@ -4,6 +4,7 @@ One pass corrects all accounts, so the work depends on the number of steps and n
 recipients. oms/reference/bust_replay.py has the rule, which applies from version 11 on.
 """
 
+from oms._core.checks.collateral cimport review_collateral
 from oms._core.layout.types cimport *
 from oms._core.state.day_basis_table cimport DayBasis
 from oms._core.state.day_usage cimport has_day_limit, set_day_due, skip_realised
@@ -202,6 +203,7 @@ cdef inline void finish_replay(State* state, Replay* replay, uint32_t account_id
     meet_step(replay, account, &held, &day if is_measured(state, position) else NULL)
     position.qty = account.now.qty
     position.cost = account.now.cost
+    review_collateral(state, position)
     position.realised = cut_to_money(
         <wide>position.realised + account.now.realised - account.was.realised
     )

@@ -14,7 +14,9 @@ from oms._core.events.order_events cimport both
 from oms._core.layout.event_buffer cimport buffer_take_three
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
-from oms._core.state.ledger cimport Account, Position, ledger_fill, ledger_pay, position_move
+from oms._core.state.ledger cimport (
+    Account, Position, hold_collateral, ledger_fill, ledger_pay, position_move,
+)
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, may_match
 from oms._core.trading.bust cimport note_trade
@@ -124,6 +126,7 @@ cdef inline void fill(
     cdef uint32_t side = <uint32_t>(resting.terms >> 32) & 0xFF
     cdef uint64_t out_seq = session.out_seq + 1
     cdef uint64_t topic_seq = account.topic_seq + 1
+    cdef Position* position
     state.numbers.match_id = match_id
     session.out_seq = out_seq
     account.topic_seq = topic_seq
@@ -164,10 +167,10 @@ cdef inline void fill(
     write_match(trade, price, qty, match_id)
     if UNLIKELY(state.trades_max != 0):
         note_fill(state, instrument, <const Order*>resting, incoming, price, qty)
-    ledger_fill(
-        &instrument.balances[<uint32_t>resting.owner],
-        &state.positions.positions[<uint32_t>resting.terms], <uint8_t>side, price, qty,
-    )
+    position = &state.positions.positions[<uint32_t>resting.terms]
+    ledger_fill(&instrument.balances[<uint32_t>resting.owner], position, <uint8_t>side, price, qty)
+    if UNLIKELY(position.has_collateral):  # The taker has none (`is_plain` in matcher.pxd).
+        hold_collateral(&state.positions, position, <const Order*>resting, -<int64_t>qty)
     position_move(taker.position, qty if taker.is_buy else -<int64_t>qty, price)
 
 

@@ -41,8 +41,8 @@ cdef inline void wait_for_slice(
     show_anew(state, slot, 0)
     order.flags |= ORDER_STOP
     ledger_hold(
-        balance_of(state, order), &state.positions.positions[order.position], order,
-        order.leaves,
+        &state.positions, balance_of(state, order), &state.positions.positions[order.position],
+        order, order.leaves,
     )
     hold_fees(state, order, order.leaves)
     join_watch(state, order.instrument_id)

@@ -59,8 +59,8 @@ cdef inline void wait_for(
         rest_dormant(state, slot, record)
         return
     ledger_hold(
-        balance_of(state, order), &state.positions.positions[order.position], order,
-        order.leaves,
+        &state.positions, balance_of(state, order), &state.positions.positions[order.position],
+        order, order.leaves,
     )
     hold_fees(state, order, order.leaves)
     if not state.triggers.stops[slot].is_elected:
@@ -107,8 +107,8 @@ cdef inline void replace_stop(
         reduce_in_place(state, order, slot, order.leaves - record.order_qty)
     else:
         ledger_hold(
-            balance_of(state, order), &state.positions.positions[order.position], order,
-            -<int64_t>order.leaves,
+            &state.positions, balance_of(state, order), &state.positions.positions[order.position],
+            order, -<int64_t>order.leaves,
         )
         hold_fees(state, order, 0)
         if order.flags & ORDER_DORMANT:
