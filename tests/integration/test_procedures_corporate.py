@@ -27,7 +27,7 @@ def fix_client(venue):
 
 
 def keep_fix_order_overnight(venue, name, symbol):
-    """Enter a GTC order and log out. Then start the next day, which is each procedure's step 1."""
+    """Enter a GTC order and log out. Then start the next day."""
     with closing(venue.open()) as opened:
         (one,) = (one for one in directory(opened).instruments if one.symbol == symbol)
     with fix_client(venue) as fix:

@@ -41,7 +41,7 @@ NAMES: Final = [
     ),
     Change(
         "old ids stay", "nobody looks for ids that are over", "known_names.pxd",
-        "known_at(state, name_link(names, name.owner, name.key))", "pass",
+        "name_drop(names, name_link(names, name.owner, name.key))", "pass",
     ),
     Change(
         "a new order_id", "what is said of an order changes its order_id with a replace",
