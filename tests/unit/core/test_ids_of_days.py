@@ -87,9 +87,13 @@ def test_every_day_has_the_whole_capacity_and_all_of_yesterdays_ids(make_engine,
         venue.do(ADMIN, ac.SetPhase, 0, Phase.CONTINUOUS)
 
 
-@pytest.mark.parametrize("module", [pytest.param(REFERENCE, marks=pytest.mark.slow), CORE])
-@pytest.mark.parametrize(("count", "attempts"), [(MATCHES_MAX, 1), (MATCHES_MAX + 1, 2)])
-def test_a_day_starts_only_when_the_orders_of_a_skipped_date_have_expired(module, count, attempts):
+@pytest.mark.parametrize(("module", "bound"), [(REFERENCE, 5), (CORE, MATCHES_MAX)])
+@pytest.mark.parametrize("attempts", [1, 2])
+def test_a_day_starts_only_when_the_orders_of_a_skipped_date_have_expired(
+    module, bound, attempts, monkeypatch
+):
+    monkeypatch.setattr("oms.reference.expire_dates.MATCHES_MAX", bound)  # That engine is slow.
+    count = bound + attempts - 1
     venue = Venue(engine_factory(module), orders_max=2 * count)
     order = replace(
         BID, time_in_force=TimeInForce.GTD, expire_ns=2 * world.START_NS,
