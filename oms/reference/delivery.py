@@ -74,7 +74,7 @@ class Carry:
 
     restarts: bool = False
     count: int = 0  # So many messages follow the Logon under new numbers.
-    is_incomplete: bool = False  # The client is told that reports are missing.
+    is_incomplete: bool = False  # A News states that reports are missing.
 
 
 def log_in(delivery: Delivery, out_seq: int, *, resets: bool, repeats: bool) -> Carry:

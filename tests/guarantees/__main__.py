@@ -21,7 +21,7 @@ def main():
     count = -(-asked.commands // LENGTH)
     print(f"seed {asked.seed}, rule version {rules}, {count:,} sequences", flush=True)
     jobs = [
-        Job(f"{asked.seed}.{number}", rules, not asked.compiled_only, asked.upgrade)
+        Job(f"{asked.seed}.{number}", rules, not asked.compiled_only, asked.upgrade, asked.short)
         for number in range(count)
     ]
     found, started = Counter(), time.perf_counter()
@@ -54,6 +54,7 @@ def _arguments():
         help=f"Rule version (default: {RULES_KNOWN}).",
     )
     add("--upgrade", action="store_true", help="Move from rule version 9 to 10 in each sequence.")
+    add("--short", action="store_true", help="Require collateral for short sales.")
     return parser.parse_args()
 
 

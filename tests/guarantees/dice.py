@@ -10,8 +10,9 @@ MAKER = 3  # Carol has no limits. She provides liquidity and moves the price.
 
 
 class Dice(Random):
-    def __init__(self, seed):
+    def __init__(self, seed, *, sells_short=False):
         super().__init__(seed)
+        self.sells_short = sells_short
         self.record = None
         self.last_request = None
         self.date = 20260105

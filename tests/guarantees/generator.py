@@ -82,6 +82,9 @@ def draw_setup(dice, rules):
         setup.accounts[name] = world.AccountSetup(AAPL=dice.pick(0, 50, 100, 200), short=1_000_000)
         if dice.chance(0.25):
             setup.accounts[name].cash = dice.choice(TIGHT_CASH)
+        if dice.sells_short:
+            setup.accounts[name].cash = dice.pick(*TIGHT_CASH, "4000.00")
+            setup.accounts[name].AAPL = dice.pick(0, 0, 50)
     setup.sessions["alice"].cancel_on_disconnect = dice.pick(0, 1)
     return setup
 
@@ -90,6 +93,9 @@ def draw_lines(dice):
     """Yield lines without end. The caller applies each line before it takes the next one."""
     weights = {move: weight * dice.pick(0.5, 1, 2) for move, weight in TRADING.items()}
     weights |= {move: weight * dice.pick(0, 0, 1, 4) for move, weight in DISTURBANCES.items()}
+    if dice.sells_short:
+        weights |= {operators.collateral: 0.3, operators.posting: 1.5}
+        yield "admin risk accounts short_collateral=1"
     moves, bounds = list(weights), list(accumulate(weights.values()))
     yield "admin risk accounts max_qty=1000000 max_value=1000000.00 long=1000000 short=1000000"
     yield "admin risk carol orders=0 exposure=0"

@@ -234,6 +234,14 @@ def posting(dice):
     )
 
 
+def collateral(dice):
+    yield dice.pick(
+        f"admin risk {dice.pick('alice', 'bob', 'accounts')} short_collateral={dice.pick(0, 1, 1)}",
+        f"admin risk {dice.name()} default=short_collateral",
+        f"officer risk alice short_collateral={dice.pick(0, 1)}",
+    )
+
+
 def self_trade(dice):
     mode, group = dice.choice(traders.SELF_TRADE_MODES), dice.pick(0, 1)
     for name in ("alice", "bob"):

@@ -21,11 +21,12 @@ class Job(NamedTuple):
     rules: int = RULES_KNOWN
     compares: bool = False  # The reference engine runs too.
     upgrades: bool = False  # The first half runs under the previous rule version.
+    sells_short: bool = False  # The accounts have little cash, and need collateral.
 
 
 def run(job, meetings=None):
     """Return the venue after the job's sequence, and the lines of that sequence."""
-    dice = Dice(job.seed)
+    dice = Dice(job.seed, sells_short=job.sells_short)
     venue = _open(job, dice, STATE_EVERY, meetings.observe if meetings else None)
     dice.record = venue.record
     lines = []
@@ -50,7 +51,8 @@ def explain(job, kind):
     """A minimized scenario for the job's violation of that kind."""
 
     def replay(lines):
-        venue = _open(job._replace(compares=compares), Dice(job.seed), 1)
+        dice = Dice(job.seed, sells_short=job.sells_short)
+        venue = _open(job._replace(compares=compares), dice, 1)
         for line in lines:
             venue.play(line)
         venue.finish()

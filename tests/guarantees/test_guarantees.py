@@ -106,6 +106,11 @@ def test_the_engines_agree(rules, upgrades):
         assert_no_violation(job)
 
 
+def test_the_collateral_follows_its_formula_and_keeps_the_guarantees():
+    for number, job in enumerate(jobs("collateral", 120, sells_short=True)):
+        assert_no_violation(job._replace(compares=number < 20))
+
+
 def test_a_triggered_stop_that_waits_for_an_auction_outlasts_a_corrected_price():
     assert_no_violation(Job("1769612821.pairs.7"))
 

@@ -10,6 +10,7 @@ from oms._core.engine import Engine
 from oms.messages import commands as c
 from oms.messages.packing import pack_batch
 from oms.reference.engine import Engine as ReferenceEngine
+from tests.guarantees.checker import collateral
 from tests.guarantees.checker.checks import Checker
 from tests.guarantees.checker.record import Violation
 from tests.properties import naive_corporate_actions
@@ -34,7 +35,7 @@ class Venue:
     def __init__(self, setup, *, state_every=0, observe=None, upgrades=False):
         """With `state_every`, both engines run, and their states are compared that often."""
         self.violations = []
-        self.is_broken = False
+        self.is_broken = self._has_collateral = False
         self._setup = setup
         self._both = None
         if state_every:
@@ -61,6 +62,9 @@ class Venue:
         before = naive_corporate_actions.read_before(self._engine, command, self._now_ns)
         self._apply(pack_batch(self._now_ns, [command] if command else []))
         self.violations += self._checker.check(self._now_ns, command, self._engine.events())
+        self._has_collateral |= bool(getattr(command, "short_collateral", 0))
+        for account_id in self.record.accounts if self._has_collateral else ():
+            self.violations += collateral.answered(self.record, self._engine.account(account_id))
         if before:
             found = naive_corporate_actions.differences(self._engine, command, before)
             self.violations += [Violation(f"queries: {kind}", detail) for kind, detail in found]

@@ -7,6 +7,7 @@ source changes, its text here changes with it: a test in CI plants all of them.
 from typing import Final
 
 from tests.mutants.engine_faults_absence import ABSENCE
+from tests.mutants.engine_faults_collateral import COLLATERAL
 from tests.mutants.engine_faults_copies import COPIES
 from tests.mutants.engine_faults_corporate_actions import CORPORATE_ACTIONS
 from tests.mutants.engine_faults_corrections import CORRECTIONS
@@ -209,4 +210,5 @@ CHANGES: Final = [
     *CORPORATE_ACTIONS,
     *PLAIN_IDS,
     *ABSENCE,
+    *COLLATERAL,
 ]

@@ -223,7 +223,6 @@ MANY: Final = [
         "mass_cancel.pxd",
         "session.options & OPTION_CANCEL_ON_DISCONNECT and not session.is_logged_in",
         "session.options & OPTION_CANCEL_ON_DISCONNECT",
-        "return session.options & OPTION_CANCEL_ON_DISCONNECT and not session.is_logged_in",
     ),
     Change(
         "good till canceled, at night", "the day's end takes every order", "day.pxd",

@@ -44,6 +44,9 @@ class Account:
         self.has_fees = False
         self.duplicate_window_ns = self.window_set_ns = 0
         self.requests = {}  # When each request was last accepted, by its terms.
+        self.answer = None  # The last response to a query, if short sales require collateral.
+        self.sale_prices = 0, 0  # The range in which the sale price lies.
+        self.has_cause = False  # This entry may lower the buying power below 0.
 
     @property
     def has_day_limit(self):

@@ -11,7 +11,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import KillScope, RiskField, SessionOption
 from oms.messages.rule_versions import RULES_GUARANTEES
-from tests.guarantees.checker import corporate_actions
+from tests.guarantees.checker import collateral, corporate_actions
 from tests.guarantees.checker.accounts import POSITION_LIMITS, Account, limits_in
 from tests.guarantees.checker.market import INSTRUMENT_ID, Market, fallen
 from tests.guarantees.checker.orders import reaches, sign_of
@@ -155,6 +155,7 @@ def _restrict(record, command):
 
 def _split(record, ratio):
     record.market.split(ratio)
+    collateral.split(record, ratio)
     for account_id, account in record.accounts.items():
         adjust_position(record, account_id, int(account.position * ratio) - account.position)
     for link in record.links.values():

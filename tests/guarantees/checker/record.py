@@ -62,6 +62,7 @@ class Record:
         self.events = events
         self.offset = 0  # Where the current event is in `data`.
         self.ended = []
+        self.valuing = None  # The market and the highest hidden bid before the request.
         self.action = None  # What the dividend or delisting in progress has yet to do.
         self.incoming = self.busted_order = None
         self.auction_matches = set()
