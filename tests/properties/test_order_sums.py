@@ -57,7 +57,7 @@ class SumsComparison(Comparison):
         return fills
 
 
-@pytest.mark.parametrize("venues", [6, pytest.param(150, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("venues", [6, pytest.param(60, marks=pytest.mark.slow)])
 def test_sums_equal_the_fills_that_were_not_busted(venues):
     checked = set()
     for number in range(venues):

@@ -93,8 +93,8 @@ def test_statistics_and_tickers_are_in_the_new_shares(tmp_path):
         market.trade("OAK", "51", 4)
         served.venue.run()
         market.write_database()
-        ticker = (await served.call("GET", "/binance/api/v3/ticker/24hr?symbol=OAK")).body
-        assert [*map(Decimal, values(ticker, "priceChange highPrice volume"))] == [1, 51, 24]
+        day = (await served.call("GET", "/binance/api/v3/ticker/24hr?symbol=OAK")).body
+        assert [*map(Decimal, values(day, "priceChange highPrice volume"))] == [1, 51, 24]
         await served.log_in()
         statistics = (await served.call("GET", "/v1/instruments/OAK/statistics")).body
         assert values(statistics, "open_price high_price qty") == ("50", "51", "24")
