@@ -46,8 +46,7 @@ class Delistings:
         self._reader = reader
         self._database = database
         self._start_seq = reader.event_seq
-        self._may_lack_some = any(one.is_delisted for one in directory.instruments)
-        self._has_waited = False
+        self._must_wait = any(one.is_delisted for one in directory.instruments)
         self._stored: _ByAccount | None = None
         self._observed: dict[int, list[tuple[int, Payment]]] = {}  # Each has its event_seq.
         reader.handlers[int(EventKind.PAYMENT)] = self._note_payment
@@ -73,13 +72,14 @@ class Delistings:
             self._observed[paid.account_id] = [*todays, (reader.event_seq, paid)]
 
     async def _before_start(self) -> _ByAccount:
-        if not self._may_lack_some or self._reader.day_seq > self._start_seq:
+        if self._reader.day_seq > self._start_seq:
             return {}
-        if self._stored is None and self._database.is_offered:
-            if not self._has_waited:
-                with suppress(Refusal):
-                    await self._database.catch_up(self._start_seq, is_fresh=False)
-                self._has_waited = True
+        if self._must_wait and self._database.is_offered:
+            with suppress(Refusal):
+                await self._database.catch_up(self._start_seq, is_fresh=False)
+            self._must_wait = False
+        # The database is read in any case, because an instrument may have been listed again.
+        if self._stored is None and self._database.exists:
             self._stored = await self._database.try_to_read(self._read)
         return self._stored or {}
 

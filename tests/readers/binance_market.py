@@ -4,6 +4,7 @@ from urllib.parse import urlencode
 
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.binance.stream import BinanceConnection
+from tests.readers.alpaca_market import ROUNDING
 from tests.readers.bot_gateway import BotGateway
 from tests.readers.bot_market import MarketReader, exact, figures_of, joined
 from tests.readers.public_truth import DEPTH, Trade
@@ -98,13 +99,23 @@ class BinanceMarket(MarketReader):
         expected = figures_of([(one.price, one.qty) for one in trades])
         agree(self.name, "the candles", shown, expected, symbol)
         day = await self._get("ticker/24hr", symbol)
-        shown = day["count"], exact(day["volume"]), exact(day["quoteVolume"])
+        shown = day["count"], exact(day["quoteVolume"])
         value = sum(one.price * one.qty for one in trades)
-        expected = len(trades), sum(one.qty for one in trades), value
+        expected = len(trades), value
         agree(self.name, "the totals of the ticker", shown, expected, symbol)
+        self._check_volume(of, symbol, exact(day["volume"]), trades)
         last_price = self.truth.price(self.truth.instruments[of].last_price, of)
         shown = exact((await self._get("ticker/price", symbol))["price"])
         agree(self.name, "the last price", shown, last_price, symbol)
+
+    def _check_volume(self, of, symbol, volume, trades):
+        """It is in today's shares if the reporting database has the splits, and is then rounded."""
+        expected = sum(qty for _, qty in self.public.adjusted(of)[::-1][: len(trades)])
+        unadjusted = sum(one.qty for one in trades)
+        if volume == unadjusted and not self.is_database_current:
+            return
+        if expected == unadjusted or abs(volume - expected) > len(trades) * ROUNDING / 2:
+            agree(self.name, "the volume of the ticker", volume, expected, symbol)
 
     async def _check_aggregates(self, symbol, trades):
         """The aggregates must cover every trade once, each at its own price and side."""
