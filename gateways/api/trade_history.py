@@ -299,11 +299,8 @@ class TradeHistory:
 
     async def known_splits(self, symbol: str, since_ns: int) -> list[Split]:
         """The splits from a time on, or none if the reporting database cannot provide them."""
-        view = self._instrument(symbol)
-        if view.new_shares != view.old_shares or view.instrument_id in self._recovery.split_seqs:
-            with suppress(Refusal):
-                splits = await self.splits(symbol)
-                return [one for one in splits if one.time_ns >= since_ns]
+        with suppress(Refusal):
+            return [one for one in await self.splits(symbol) if one.time_ns >= since_ns]
         return []
 
     async def dividends(self, symbol: str, since_ns: int, *, is_required: bool) -> list[Dividend]:
