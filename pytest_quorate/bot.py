@@ -12,6 +12,7 @@ import shlex
 import signal
 import subprocess
 import threading
+import warnings
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Protocol
@@ -183,10 +184,10 @@ def venue_bot(
     from oms.errors import QuorateError
     from oms.local.testvenue.bot_access import fix_access
     from oms.manual import with_full_paths
-    from oms.testvenue.bots import launch
+    from oms.testvenue.bots import launch, launchers
 
     keys: dict[str, tuple[str, str]] = {}
-    bots: list[tuple[str, Bot]] = []
+    bots: list[tuple[str, Bot, Launched]] = []
 
     def start(*command: str | Path, user: str = GUEST, cwd: str | Path | None = None) -> Bot:
         words = [str(word) for word in command]
@@ -205,7 +206,7 @@ def venue_bot(
             is_captured=True,
         )
         bot = Bot(launched)
-        bots.append((shlex.join(words), bot))
+        bots.append((shlex.join(words), bot, launched))
         if launched.limitation:
             request.node.add_report_section(
                 "call", "bot network", with_full_paths(launched.limitation)
@@ -213,10 +214,21 @@ def venue_bot(
         return bot
 
     yield start
-    for command_line, bot in bots:
+    for command_line, bot, launched in bots:
         bot.kill()
+        if launched.process.returncode >= 0 and not launched.has_connected:
+            _show_warning(request, f"{command_line}: {launchers.NO_CONNECTION}")
         output = "\n".join([f"$ {command_line}", *bot.lines])
         request.node.add_report_section("teardown", "bot output", output)
     for key_id, _ in keys.values():
         with contextlib.suppress(QuorateError):  # The test may have revoked the key.
             venue.administrator.revoke_api_key(key_id)
+
+
+def _show_warning(request: pytest.FixtureRequest, text: str) -> None:
+    """Add a warning to pytest's summary. No filter can turn it into an error."""
+    message = warnings.WarningMessage(UserWarning(text), UserWarning, str(request.path), 0)
+    place = {"when": "runtest", "nodeid": request.node.nodeid, "location": None}
+    request.config.hook.pytest_warning_recorded.call_historic(
+        kwargs={"warning_message": message, **place}
+    )

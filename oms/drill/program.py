@@ -23,7 +23,7 @@ from oms.drill.probe import read_probe
 from oms.drill.tap import Tap
 from oms.drill.verdict.record import Exit, Obstacle, Reading, Run
 from oms.errors import InvalidArgument
-from oms.testvenue.bots import launch
+from oms.testvenue.bots import launch, launchers
 
 _SUPERVISOR: Final = Path(__file__).with_name("supervisor.py")
 _READ_BYTES: Final = 1 << 16
@@ -134,6 +134,8 @@ class Program:
     def _note(self, event: _Event) -> None:
         t = event.at - self._origin
         if event.event == "exit":
+            if not self._launched.has_connected:
+                self._note_obstacle("exit", launchers.NO_CONNECTION)
             self._run.exit = Exit(t, launch.shell_exit_code(event.code))
         elif event.event == "probe":
             position, error = None, event.error
@@ -148,7 +150,6 @@ class Program:
             raise InvalidArgument(
                 what="the program was not started",
                 why=f"cannot run {self._setup.command[0]!r}: {event.error}",
-                do="the command runs in a copy of --dir, so give a path inside that directory,"
-                " or an absolute path",
+                do="the command runs in a copy of --dir, so a relative path starts there",
                 read=READ,
             )

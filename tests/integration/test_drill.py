@@ -99,7 +99,9 @@ def drill_of():
                 venue.administrator.revoke_api_key(keys.pop())
             promises = Promises(has_probe=bool(probe), **promised)
             options = Options(command, promises, probe, settle_s=settle_s)
-            stage = Stage(venue, config, options, Workspace(directory, []), lambda: False)
+            stage = Stage(
+                venue, config, options, Workspace(directory, [], can_mount=True), lambda: False
+            )
             keys.append(stage.key.key_id)
             return Drill(stage)
 

@@ -28,6 +28,12 @@ def show_limitation(text: str) -> None:
     print(with_full_paths(textwrap.fill(f"Warning: {text}", _WIDTH)), flush=True)
 
 
+def show_changed_files(paths: list[Path]) -> None:
+    if paths:
+        clear_waiting()
+        print("Warning: these files have changed during the drill:", *paths, sep="\n  ", flush=True)
+
+
 def show_progress(judged: Judged) -> None:
     rules = [
         f"{one.rule} (provisional)" if one.rule == "duplicate-order" else one.rule

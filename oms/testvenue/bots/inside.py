@@ -3,9 +3,11 @@
 Run by `launch.py` as a file, so it imports nothing of this package. Promises: the bot starts in a
 network namespace whose only exits are listening sockets that the launcher serves; if the kernel
 refuses the namespace, the bot does not start, and the launcher gets the reason. If the kernel
-refuses only the mounts, the bot starts without the exchanges' names. No mount reaches the host.
+refuses only the mounts, the bot starts without the exchanges' names, unless a directory must be
+covered. No mount reaches the host.
 """
 
+import contextlib
 import ctypes
 import fcntl
 import json
@@ -14,13 +16,16 @@ import signal
 import socket
 import struct
 import sys
-from collections.abc import Mapping
+import tempfile
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
 _CLONE_NEWUSER: Final = 0x10000000
 _CLONE_NEWNET: Final = 0x40000000
 _CLONE_NEWNS: Final = 0x20000
+_MS_RDONLY: Final = 1
+_MS_REMOUNT: Final = 0x20
 _MS_BIND: Final = 0x1000
 _MS_REC: Final = 0x4000
 _MS_ONE_WAY: Final = 0x80000  # Mounts propagate from the host, and never to it.
@@ -50,8 +55,52 @@ def cover_files(mounts: Mapping[str, str]) -> None:
         _mount(os.fsencode(file), path, _MS_BIND)
 
 
-def _mount(source: bytes | None, path: str, flags: int) -> None:
-    result = _LIBC.mount(source, os.fsencode(path), None, ctypes.c_ulong(flags), None)
+def hide(paths: Sequence[str]) -> None:
+    """Cover sockets, and directories of sockets. Raises: OSError."""
+    for path in paths:
+        with contextlib.suppress(FileNotFoundError):  # Its daemon has just ended.
+            if Path(path).is_dir():
+                _mount(b"tmpfs", path, 0, b"tmpfs", b"mode=700")
+            else:
+                _mount(os.fsencode(os.devnull), path, _MS_BIND)
+
+
+def cover_directory(
+    layers: Sequence[Sequence[str]], mounts: Sequence[Sequence[str]], working_directory: str
+) -> None:
+    """Apply a `launch.Cover`. Raises: OSError."""
+    for original, changes, path in layers:
+        try:
+            _mount_overlay(original, changes, path)
+        except OSError:  # It needs Linux 5.11, and a suitable file system for the changes.
+            _mount(os.fsencode(original), path, _MS_BIND)
+            locked = os.statvfs(path).f_flag & (os.ST_NOSUID | os.ST_NODEV | os.ST_NOEXEC)
+            _mount(None, path, _MS_REMOUNT | _MS_BIND | _MS_RDONLY | locked)
+    for source, path in mounts:
+        _mount(os.fsencode(source), path, _MS_BIND | _MS_REC)
+    os.chdir(working_directory)
+
+
+def _mount_overlay(original: str, changes: str, path: str) -> None:
+    work = tempfile.mkdtemp(dir=Path(changes).parent)
+    # Descriptors avoid the escaping of commas and colons. They are closed when the bot starts.
+    descriptors = tuple(os.open(one, os.O_PATH) for one in (original, changes, work))
+    options = b"lowerdir=/proc/self/fd/%d,upperdir=/proc/self/fd/%d,workdir=/proc/self/fd/%d"
+    try:
+        _mount(b"overlay", path, 0, b"overlay", options % descriptors + b",userxattr")
+    finally:
+        for made in Path(work).iterdir():  # Their mode 0 would keep the user from deleting them.
+            made.chmod(0o700)
+
+
+def _mount(
+    source: bytes | None,
+    path: str,
+    flags: int,
+    kind: bytes | None = None,
+    data: bytes | None = None,
+) -> None:
+    result = _LIBC.mount(source, os.fsencode(path), kind, ctypes.c_ulong(flags), data)
     _check(result, f"mount {path}")
 
 
@@ -75,7 +124,12 @@ def main(descriptor: str, plan_file: str, *command: str) -> None:
             sockets = [socket.create_server(("127.0.0.1", port)) for port in plan["ports"]]
             try:
                 cover_files(plan["mounts"])
+                hide(plan["hidden"])
+                if plan["cover"]:
+                    cover_directory(*plan["cover"])
             except OSError as error:
+                if plan["cover"]:
+                    raise
                 message = error.strerror or str(error)
             else:
                 message = "open"

@@ -16,6 +16,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -23,6 +24,7 @@ from typing import Final, NamedTuple
 
 from oms.errors import InvalidArgument, InvalidConfiguration
 from oms.manual import with_full_paths
+from oms.testvenue.bots import launchers
 from oms.testvenue.bots.exchanges import names
 from oms.testvenue.bots.exchanges.authority import create_certificates
 from oms.testvenue.bots.exchanges.credentials import Key
@@ -42,6 +44,14 @@ Relay = Callable[[Connection, Connection], Awaitable[None]]  # The bot's end is 
 _SIGNAL_EXIT_BASE: Final = 128
 
 
+class Cover(NamedTuple):
+    """Mounts that put a copy in place of a directory. The bot does not start without them."""
+
+    layers: Sequence[tuple[str, str, str]]  # An original, the directory for changes, and its path.
+    mounts: Sequence[tuple[str, str]]  # A source, and the path that it covers.
+    working_directory: str
+
+
 class Access(NamedTuple):
     """What a bot can reach besides the HTTP gateway, and how it finds that."""
 
@@ -49,17 +59,20 @@ class Access(NamedTuple):
     variables: Mapping[str, str] = {}
     http_port: int = 0  # The default is the port of the first HTTP gateway.
     temporary: Path | None = None  # The parent of the launcher's files, if not the system's.
+    cover: Cover | None = None
 
 
 HTTP_ONLY: Final = Access()
 
 
 class _Plan(NamedTuple):
-    """What `inside.py` sets up. The last three apply only if the system allows mounts."""
+    """What `inside.py` sets up. All fields but the first apply only if the system allows mounts."""
 
     ports: Sequence[int]
     mounts: Mapping[str, str]
     variables: Mapping[str, str]
+    hidden: Sequence[str]
+    cover: Cover | None
     tls_addresses: Sequence[Address] = names.TLS_ADDRESSES
 
 
@@ -73,6 +86,11 @@ class Launched(NamedTuple):
     gateways: Sequence[Address] = ()  # The HTTP gateways, to which the front leads.
     folder: Path | None = None  # It is removed when the bot has exited.
     limitation: str = ""  # Without a front, this tells the user why, and what still works.
+    connected: threading.Event | None = None  # The bot's first connection sets it.
+
+    @property
+    def has_connected(self) -> bool:
+        return self.connected is not None and self.connected.is_set()
 
     def forward(self) -> int:
         """Forward the bot's connections until the bot exits, and return its return code."""
@@ -80,16 +98,21 @@ class Launched(NamedTuple):
 
     async def serve(self, relay: Relay) -> int:
         """Pass each connection to `relay` until the bot exits, and return its return code."""
+
+        async def connect(gateways: Sequence[Address], *bot: *Connection) -> None:
+            if self.connected is not None:
+                self.connected.set()
+            await _connect(gateways, source_address(self.key_id), relay, *bot)
+
         # From Python 3.12 on, `async with` would wait for connections that the bot has left open.
         with contextlib.ExitStack() as servers:
             if self.folder is not None:
                 servers.callback(shutil.rmtree, self.folder, ignore_errors=True)
-            source = source_address(self.key_id)
             for listener, gateways in self.listeners.items():
-                connect = partial(_connect, gateways, source, relay)
-                servers.callback((await asyncio.start_server(connect, sock=listener)).close)
+                accept = partial(connect, gateways)
+                servers.callback((await asyncio.start_server(accept, sock=listener)).close)
             if self.front is not None:
-                await self.front.start(partial(_connect, self.gateways, source, relay), servers)
+                await self.front.start(partial(connect, self.gateways), servers)
             return await asyncio.to_thread(self.process.wait)
 
 
@@ -105,7 +128,10 @@ def run(
         sys.stderr.write(f"warning: {with_full_paths(bot.limitation)}\n")
     signal.signal(signal.SIGINT, lambda *_: None)  # The terminal also sends it to the bot.
     signal.signal(signal.SIGTERM, lambda *_: bot.process.terminate())
-    return shell_exit_code(bot.forward())
+    return_code = bot.forward()
+    if return_code >= 0 and not bot.has_connected:
+        sys.stderr.write(f"warning: {launchers.NO_CONNECTION}\n")
+    return shell_exit_code(return_code)
 
 
 def check_isolation() -> str:
@@ -136,6 +162,7 @@ def start(
     `key` is the ID and the secret of an API key. A captured bot leads its own process group, reads
     no input, and writes its output and its errors to one pipe. The bot inherits `descriptors`.
     """
+    launchers.check_command(command)
     if not gateways:
         raise InvalidConfiguration(
             what="the bot was not started",
@@ -157,7 +184,11 @@ def start(
         unless_started.callback(shutil.rmtree, folder, ignore_errors=True)
         certificates = create_certificates()
         context = server_context(certificates.server_pem, folder)
-        plan = _Plan(list(ports), *write_overlay(folder, certificates, environment))
+        mounts, variables = write_overlay(folder, certificates, environment)
+        mounts = {**mounts, **launchers.write_stand_ins(folder / "bin", environment)}
+        environment["PATH"] = os.pathsep.join([str(folder / "bin"), *os.get_exec_path(environment)])
+        hidden = launchers.hidden_paths(environment)
+        plan = _Plan(list(ports), mounts, variables, hidden, access.cover)
         plan_file = folder / "plan.json"  # Other users could read it on a command line.
         plan_file.write_text(json.dumps(plan._asdict()), encoding="ascii")
         process, sockets, message = _spawn(
@@ -165,7 +196,9 @@ def start(
         )
         unless_started.pop_all()
     listeners = dict(zip(sockets, ports.values(), strict=False))
-    bot = Launched(process, listeners, key[0], gateways=gateways, folder=folder)
+    bot = Launched(
+        process, listeners, key[0], gateways=gateways, folder=folder, connected=threading.Event()
+    )
     if len(sockets) == len(ports):
         return bot._replace(limitation=_without_names(message))
     *tls_listeners, resolver = sockets[len(ports) :]
@@ -212,7 +245,8 @@ def _spawn(
 def _without_names(reason: str) -> str:
     return (
         f"the exchanges' own URLs do not work on this system ({reason}). The program is still"
-        " isolated. It can use the base URLs, FIX or a redirected Python SDK"
+        " isolated from the network, but the sockets of daemons such as tmux and Docker are not"
+        " hidden. It can use the base URLs, FIX or a redirected Python SDK"
         " (docs/bots.md, Systems that do not allow mounts)."
     )
 
