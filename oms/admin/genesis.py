@@ -20,7 +20,13 @@ from oms.admin import reserved_account
 from oms.admin.fix_sessions import check_security_ids, fix_sessions
 from oms.admin.holdings import deposits
 from oms.admin.instruments import UNSIGNED, add_instrument, ascii_name, known, tick_tables
-from oms.admin.limits_and_fees import day_limits, default_limits, fee_schedules, self_trades
+from oms.admin.limits_and_fees import (
+    day_limits,
+    default_limits,
+    fee_schedules,
+    self_trades,
+    short_collateral,
+)
 from oms.admin.trading_day import trading_day
 from oms.bounds import (
     BATCH_COMMANDS_MAX,
@@ -277,6 +283,7 @@ def _commands_after_genesis(config: VenueConfig, now_ns: int, hashed: Hashed) ->
         *deposits(config, account_ids, currencies, instruments),
         *default_limits(config.risk),
         *day_limits(config, account_ids),
+        *short_collateral(config, account_ids),
         *self_trades(config.accounts, account_ids),
         *fee_schedules(config.fees, config.accounts, account_ids),
     ]

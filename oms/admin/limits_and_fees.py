@@ -138,6 +138,23 @@ def default_limits(risk: RiskConfig) -> list[c.Command]:
     return made
 
 
+def short_collateral(config: VenueConfig, account_ids: dict[str, int]) -> list[c.Command]:
+    """SET_RISK for the default if it is on, and for each account with its own setting."""
+    settings = {0: config.risk.accounts.short_collateral or None}
+    settings |= {account_ids[one.firm]: one.short_collateral for one in config.accounts}
+    return [
+        set_collateral(account_id, is_on=is_on)
+        for account_id, is_on in settings.items()
+        if is_on is not None
+    ]
+
+
+def set_collateral(account_id: int, *, is_on: bool) -> ac.SetRisk:
+    """The command that sets `short_collateral` for an account, or its default for the ID 0."""
+    field = RiskField.SHORT_COLLATERAL
+    return ac.SetRisk(*UNSIGNED, RiskScope.ACCOUNT, account_id, field, short_collateral=int(is_on))
+
+
 def day_limits(config: VenueConfig, account_ids: dict[str, int]) -> list[c.Command]:
     """SET_DAY_LIMITS for the defaults that are set, and for each account with its own limits."""
     defaults = _day_limits(config.risk.accounts, 0, "risk.accounts")

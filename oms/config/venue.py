@@ -120,6 +120,8 @@ class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         day_loss_from_close: Whether the daily loss is measured from the previous close, and not
             from the cost of the shares. If the key is omitted, the default of `risk.accounts`
             applies.
+        short_collateral: Whether a short sale uses buying power, and its proceeds stay reserved.
+            If the key is omitted, the default of `risk.accounts` applies.
     """
 
     firm: Annotated[str, Meta(min_length=1, max_length=4)]
@@ -140,6 +142,7 @@ class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     max_day_value: str | None = None
     max_day_fills: Natural | None = None
     day_loss_from_close: bool | None = None
+    short_collateral: bool | None = None
 
 
 class UserConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -252,6 +255,7 @@ class AccountLimitsConfig(SessionLimitsConfig, frozen=True, forbid_unknown_field
         max_day_fills: The daily limit on the number of fills. 0 means no limit.
         day_loss_from_close: Whether the daily loss is measured from the previous close, and not
             from the cost of the shares.
+        short_collateral: Whether a short sale uses buying power, and its proceeds stay reserved.
     """
 
     duplicate_window_ms: Natural = 0
@@ -261,6 +265,7 @@ class AccountLimitsConfig(SessionLimitsConfig, frozen=True, forbid_unknown_field
     max_day_value: str = "0"
     max_day_fills: Natural = 0
     day_loss_from_close: bool = False
+    short_collateral: bool = False
 
 
 class RiskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

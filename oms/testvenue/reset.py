@@ -32,6 +32,7 @@ from oms.messages.enums import (
 )
 from oms.messages.reasons import RejectReason
 from oms.messages.rule_versions import RULES_REPEATED_KEYS
+from oms.testvenue.reset_collateral import COLLATERAL, release_collateral, restore_collateral
 from oms.testvenue.reset_sessions import is_configured, reset_sessions
 from oms.testvenue.reset_units import restore_units, with_other_units
 
@@ -180,6 +181,8 @@ def differences(
     commands = beginning.commands
     if delisted := [one for one in directory.instruments if one.is_delisted]:
         return [ac.Relist(*_UNSIGNED, one.instrument_id) for one in delisted]
+    if releases := release_collateral(accounts):
+        return releases
     # The other differences can only be computed in the original units.
     return list(_reset_units(commands, directory, accounts)) or [
         *_reset_instruments(commands, directory),
@@ -190,6 +193,7 @@ def differences(
         *reset_sessions(commands, directory),
         *_reset_fees(commands, directory, accounts),
         *_reset_holdings(commands, accounts),
+        *restore_collateral(commands, directory, accounts),
         *_phases(commands, directory),
     ]
 
@@ -269,7 +273,8 @@ def _reset_limits(
     added = {item.account_id: item for item in commands if isinstance(item, ac.AddAccount)}
     for now in accounts:
         own = now.limits.own if now.limits else 0
-        if changed := own & ~ALL_SIZES | (now.limits.by_officer if now.limits else 0):
+        by_officer = now.limits.by_officer if now.limits else 0
+        if changed := (own & ~ALL_SIZES | by_officer) & ~COLLATERAL:
             yield _follow_defaults(RiskScope.ACCOUNT, now.account_id, changed)
         if now.account_id in added:
             values = [getattr(added[now.account_id], name) for name in SIZES]
@@ -362,7 +367,11 @@ def _reset_defaults(
 def _first_defaults(commands: Sequence[_Kept], scope: RiskScope) -> ac.SetRisk:
     """The defaults of a scope: the configuration's, or else the engine's."""
     for command in commands:
-        if isinstance(command, ac.SetRisk) and command.scope == scope:
+        if (
+            isinstance(command, ac.SetRisk)
+            and command.scope == scope
+            and command.fields != COLLATERAL
+        ):
             return command
     fields = RiskField.ORDER_RATE | RiskField.OPEN_ORDERS
     if scope is RiskScope.ACCOUNT:

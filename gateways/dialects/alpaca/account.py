@@ -27,7 +27,7 @@ async def _describe_account(request: DialectRequest) -> object:
     counted = [one for one in all_holdings if one.instrument.currency_id == _FIRST_CURRENCY]
     long_value = sum((one.value for one in counted if one.qty > 0), Decimal(0))
     short_value = sum((one.value for one in counted if one.qty < 0), Decimal(0))
-    cash, free_cash = money(account.cash), money(max(account.cash - account.hold, 0))
+    cash, free_cash = money(account.cash), money(max(account.buying_power, 0))
     last_equity = cash - money(sum(one.today.cash_change for one in counted))
     last_margin = Decimal(0)
     opening = [one for one in counted if one.opening_qty]
@@ -36,10 +36,12 @@ async def _describe_account(request: DialectRequest) -> object:
         last_margin += abs(one.opening_qty) * price
     equity, gross_value = cash + long_value + short_value, long_value - short_value
     initial_margin = gross_value + money(account.hold)
+    has_collateral = account.limits is not None and account.limits.short_collateral
+    excess_equity = max(equity - initial_margin, Decimal(0))
     amounts = {
         "cash": cash,
         "buying_power": free_cash,
-        "regt_buying_power": max(equity - initial_margin, Decimal(0)),
+        "regt_buying_power": free_cash if has_collateral else excess_equity,
         "effective_buying_power": free_cash,
         "non_marginable_buying_power": free_cash,
         "equity": equity,

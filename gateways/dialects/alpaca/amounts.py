@@ -6,6 +6,7 @@ from typing import Final
 from oms.gateways.api import contract as c
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import fees, queries
+from oms.gateways.dialects.spendable import spendable_cash
 from oms.gateways.dialects.table import DialectRequest
 
 _SMALLEST: Final = Decimal("0.0001")
@@ -96,8 +97,7 @@ async def affordable_price(request: DialectRequest, symbol: str, quantity: Decim
     listing = await instrument(request, symbol)
     view, account = await fees.read_account(request)
     rates = await fees.read_rates(request, view, account.seq)
-    balance = next(one for one in account.balances if one.currency == listing.currency)
-    free_cash = max(Decimal(balance.cash) - Decimal(balance.hold), Decimal(0))
+    free_cash = spendable_cash(view, request.call.venue.instrument(symbol), quantity)
     # The engine rounds the fee up to a unit of cash, which never takes the total above `free_cash`.
     price = free_cash / (quantity * (1 + rates.reserved))
     price -= price % _tick_at(listing, price)

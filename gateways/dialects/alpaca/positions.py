@@ -121,7 +121,8 @@ async def _close_all_positions(request: DialectRequest) -> Response:
         text = "failed to liquidate: the open orders could not be canceled"
         raise ServiceRefusal(failed.code, failed.detail, number=_FAILED, text=text, status=500)
     rows = []
-    for holding in await _open_holdings(request):
+    # Long positions come first, because their proceeds may have to pay for the short positions.
+    for holding in sorted(await _open_holdings(request), key=lambda one: one.qty < 0):
         symbol = holding.instrument.symbol
         try:
             status, body = 200, await _close(request, holding)

@@ -19,8 +19,8 @@ from oms.gateways.api.venue import Venue
 from oms.gateways.dialects import fees, queries
 from oms.gateways.dialects.binance import filters, notes
 from oms.gateways.dialects.binance.order_terms import BOOK_LEVELS
+from oms.gateways.dialects.spendable import spendable_cash
 from oms.gateways.dialects.table import DialectRequest
-from oms.messages.decimals import SCALE
 from oms.messages.enums import Side
 from oms.messages.link import GetAccount
 from oms.messages.views import AccountView, InstrumentView
@@ -52,7 +52,7 @@ async def within_cash(request: DialectRequest, body: JsonObject) -> AsyncIterato
         yield body
         return
     with request.pending_buys.add(account_id, _cost_at_collar(venue, entry)) as earlier:
-        cash = await _free_cash(request, account_id, instrument)
+        cash = await _free_cash(request, account_id, instrument, Decimal(entry.order_qty))
         cost = _cost_at_collar(venue, entry) + sum(one.cost for one in earlier)
         if earlier and cost > cash.budget:
             await asyncio.wait([one.ended for one in earlier], timeout=_WAIT_S_MAX)
@@ -94,13 +94,15 @@ def payable_quantity(budget: Decimal, asks: Iterable[c.Level], lot: Decimal) -> 
     return most
 
 
-async def _free_cash(request: DialectRequest, account_id: int, instrument: InstrumentView) -> _Cash:
-    """Read the account without its positions, because every market buy waits for this."""
-    venue, wanted = request.call.venue, GetAccount(account_id, instrument_ids=())
+async def _free_cash(
+    request: DialectRequest, account_id: int, instrument: InstrumentView, quantity: Decimal
+) -> _Cash:
+    """Read the account without its other positions, because every market buy waits for this."""
+    venue = request.call.venue
+    wanted = GetAccount(account_id, instrument_ids=(instrument.instrument_id,))
     view, seq = await venue.questions.ask(wanted, AccountView, venue.seq)
     rates = await fees.read_rates(request, view, str(seq))
-    free = {one.currency_id: one.cash - one.hold for one in view.balances}
-    cash = Decimal(max(free.get(instrument.currency_id, 0), 0)).scaleb(-SCALE)
+    cash = spendable_cash(view, instrument, quantity)
     return _Cash(cash, cash / (1 + rates.reserved))
 
 

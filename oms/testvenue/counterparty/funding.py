@@ -23,7 +23,7 @@ def commands_for(
     yield from _lift_limits(account, session)
     if order.side == Side.BUY:
         balance = account.balances[instrument.currency_id - 1]
-        short = order.qty * order.price - (balance.cash - balance.hold)
+        short = order.qty * order.price - balance.buying_power
         if short > 0:
             currency_id = instrument.currency_id
             yield ac.DepositCash(*UNSIGNED, account.account_id, short, currency_id=currency_id)

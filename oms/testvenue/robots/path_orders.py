@@ -180,7 +180,7 @@ def largest_order_qty(account: AccountView, rules: PriceRules, highest_price: in
     view = rules.view
     price = highest_price + len(QUOTE_QTYS) * rules.tick_at(highest_price)
     cash = sum(
-        balance.cash - balance.hold
+        balance.buying_power
         for balance in account.balances
         if balance.currency_id == view.currency_id
     )

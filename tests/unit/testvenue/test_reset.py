@@ -9,6 +9,7 @@ import msgspec
 import pytest
 
 from oms.admin.genesis import genesis_commands, pack_genesis
+from oms.admin.limits_and_fees import set_collateral
 from oms.admin.requests import RequestRefused
 from oms.admin.session import AdminSession
 from oms.config import (
@@ -374,3 +375,24 @@ def test_dividends_and_delistings_are_undone_and_their_keys_are_forgotten() -> N
         assert (oak.reference_price, elm.is_delisted) == (95_150, True)
         venue.reset()
         assert venue.state() == first
+
+
+@pytest.mark.parametrize("own", [None, False, True])
+@pytest.mark.parametrize("default", [False, True])
+def test_a_reset_restores_an_account_with_collateral(*, own: bool | None, default: bool) -> None:
+    first, second = CONFIG.accounts
+    accounts = [msgspec.structs.replace(first, short_collateral=own), second]
+    risk = RiskConfig(accounts=AccountLimitsConfig(short_collateral=default, order_rate=100))
+    venue = EngineVenue(msgspec.structs.replace(CONFIG, accounts=accounts, risk=risk))
+    assert venue.engine.account(1).limits.short_collateral == (default if own is None else own)
+    configured, epoch = venue.state(), venue.trader()
+    AdminSession(venue).execute(set_collateral(0, is_on=not default))
+    AdminSession(venue).execute(set_collateral(1, is_on=True))
+    trades = [
+        order(epoch, 1, 2, Side.BUY, 150, 100_000),
+        order(epoch, 2, 1, Side.SELL_SHORT, 150, 100_000),
+    ]
+    venue.apply(pack_batch(time.time_ns(), trades))
+    assert venue.engine.account(1).collateral == 2_000 * 10_000
+    venue.reset()
+    assert venue.state() == configured
