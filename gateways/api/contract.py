@@ -226,6 +226,8 @@ class Balance(msgspec.Struct, frozen=True):
     currency: str
     cash: str
     hold: str
+    collateral: str
+    buying_power: str
 
 
 class Position(msgspec.Struct, frozen=True, kw_only=True):
@@ -284,6 +286,7 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
     limits: list[Limit] = []  # only those that are set
     day_limits: list[DayLimit] = []  # likewise
     trip: Trip | None = None
+    short_collateral: bool = False
 
 
 class Accounts(msgspec.Struct, frozen=True):

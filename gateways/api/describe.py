@@ -301,7 +301,13 @@ def account(
     return c.Account(
         account=names.accounts.get(found.account_id, ""),
         balances=[
-            c.Balance(names.currencies.get(one.currency_id, ""), money(one.cash), money(one.hold))
+            c.Balance(
+                names.currencies.get(one.currency_id, ""),
+                money(one.cash),
+                money(one.hold),
+                money(one.collateral),
+                money(one.buying_power),
+            )
             for one in found.balances
         ],
         positions=positions,
@@ -311,6 +317,7 @@ def account(
         limits=_limits_used(found, names),
         day_limits=_day_limits_used(found.day_limits),
         trip=_trip(found.day_limits),
+        short_collateral=found.limits is not None and found.limits.short_collateral,
     )
 
 

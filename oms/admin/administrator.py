@@ -96,6 +96,7 @@ class Administrator(Performer):
         cash: str | int | Decimal = "0",
         shares: Mapping[str, str | int | Decimal] | None = None,
         short_limit: int | None = None,
+        short_collateral: bool | None = None,
         password: str | None = None,
         cancel_on_disconnect: bool = False,
     ) -> TraderAdded:
@@ -119,6 +120,8 @@ class Administrator(Performer):
             short_limit: The maximum short position in each instrument (0: no short position), in
                 shares. If an instrument has fractional quantities, the limit counts its smallest
                 unit instead.
+            short_collateral: Whether a short sale uses buying power, and its proceeds stay
+                reserved. It cannot change while the account has open orders.
             password: The user's password (default: a generated one).
             cancel_on_disconnect: Cancel the open orders of a session when it is logged out.
 
@@ -132,6 +135,7 @@ class Administrator(Performer):
             "cash": cash,
             "shares": shares,
             "short_limit": short_limit,
+            "short_collateral": short_collateral,
             "password": password,
             "cancel_on_disconnect": cancel_on_disconnect,
         }
@@ -161,6 +165,7 @@ class Administrator(Performer):
         max_order_value: str | int | Decimal | None = None,
         long_limit: int | None = None,
         short_limit: int | None = None,
+        short_collateral: bool | None = None,
         name: str = "",
     ) -> AccountAdded:
         """Add an account for a participant.
@@ -183,6 +188,8 @@ class Administrator(Performer):
             short_limit: The maximum short position in each instrument (0: no short position), in
                 shares. If an instrument has fractional quantities, the limit counts its smallest
                 unit instead.
+            short_collateral: Whether a short sale uses buying power, and its proceeds stay
+                reserved. It cannot change while the account has open orders.
             name: A name of up to 32 characters, for FIX and administration (default: none).
 
         Returns:
@@ -196,6 +203,7 @@ class Administrator(Performer):
             "max_order_value": max_order_value,
             "long_limit": long_limit,
             "short_limit": short_limit,
+            "short_collateral": short_collateral,
             "name": name,
         }
         return self._perform(AddAccount, values)
@@ -752,6 +760,7 @@ class Administrator(Performer):
         rate_window_ms: int | None = None,
         duplicate_window_ms: int | None = None,
         short_sale: bool | None = None,
+        short_collateral: bool | None = None,
         max_day_loss: str | int | Decimal | None = None,
         max_day_value: str | int | Decimal | None = None,
         max_day_fills: int | None = None,
@@ -788,6 +797,8 @@ class Administrator(Performer):
             duplicate_window_ms: Reject an order that repeats another within this many milliseconds
                 (0: no check).
             short_sale: Whether short sales are allowed.
+            short_collateral: Whether a short sale uses buying power, and its proceeds stay
+                reserved. It cannot change while the account has open orders.
             max_day_loss: The daily limit on realized loss plus fees, in the venue's first currency
                 (0: no limit).
             max_day_value: The daily limit on the value of all fills, in the venue's first currency
@@ -815,6 +826,7 @@ class Administrator(Performer):
             "rate_window_ms": rate_window_ms,
             "duplicate_window_ms": duplicate_window_ms,
             "short_sale": short_sale,
+            "short_collateral": short_collateral,
             "max_day_loss": max_day_loss,
             "max_day_value": max_day_value,
             "max_day_fills": max_day_fills,

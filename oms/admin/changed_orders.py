@@ -1,10 +1,11 @@
-"""Tells the administrator what a split, dividend or delisting has paid, and changed in orders."""
+"""Reports the payments, changed orders and overdrawn accounts of a corporate action or bust."""
 
 from collections.abc import Callable, Iterable
 from typing import Final, NamedTuple, TypeVar
 
 import msgspec
 
+from oms.admin import deficits
 from oms.admin.action_events import read_events
 from oms.admin.closed_day import CLOSED_DAY_WARNING
 from oms.admin.defined.money import Posted
@@ -35,6 +36,8 @@ def send_and_count(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_
     warning about a closed day is removed if no order has changed.
     """
     command = plan.commands[-1] if plan.commands else None
+    if isinstance(command, ac.BustTrade):
+        return _send_bust(session, plan, send)
     is_payment = isinstance(command, ac.PayDividend | ac.Delist)
     if not is_payment and CLOSED_DAY_WARNING not in plan.details.notes:
         return send(plan)
@@ -49,6 +52,7 @@ def send_and_count(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_
         counts = _count(events.order_changes)
         if not isinstance(command, ac.SplitShares):
             notes.insert(0, payout_note(session, command, events.payments))
+            notes += _inquire(session, deficits.after_payments(events.payments))
     except (AdminRejected, AdminUnavailable) as error:  # An error would hide that it was applied.
         if is_payment:
             notes.append(f"the payments were made, but their total could not be read: {error.why}")
@@ -57,6 +61,24 @@ def send_and_count(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_
     if CLOSED_DAY_WARNING in result.notes and (counts is None or any(counts)):
         notes.append(CLOSED_DAY_WARNING)
     return msgspec.structs.replace(result, notes=tuple(notes))
+
+
+def _send_bust(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_R]], _R]) -> _R:
+    before = session.read(link.GetStatus(), link.Status).event_seq
+    result = send(plan)
+    inquiry = deficits.after_command(first_seq=before + 1, applied_seq=result.event_seq)
+    return msgspec.structs.replace(result, notes=(*result.notes, *_inquire(session, inquiry)))
+
+
+def _inquire(session: AdminSession, inquiry: deficits.Inquiry) -> list[str]:
+    try:
+        read = next(inquiry)
+        while True:
+            read = inquiry.send(session.read(*read))
+    except StopIteration as end:
+        return list(end.value)
+    except (AdminRejected, AdminUnavailable):  # An error would hide that the command was applied.
+        return [deficits.NOT_CHECKED]
 
 
 def _count(order_changes: Iterable[Event]) -> _Counts:

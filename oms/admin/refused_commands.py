@@ -43,7 +43,8 @@ _GENERAL: Final = {
         "a day can only be started when none is open and with a later date, and only an open day"
         " can be ended"
     ),
-    RejectReason.AMOUNT_UNAVAILABLE: "the amount exceeds the account's balance after holds",
+    RejectReason.AMOUNT_UNAVAILABLE: "the amount exceeds the account's balance after holds"
+    " and collateral",
     RejectReason.CAPACITY: (
         "an operation on all instruments or on many orders is in progress; repeat the command"
     ),
@@ -95,6 +96,9 @@ _FIELDS: Final = {  # more about a wrong value than the field's name
     "long_limit": _LIMIT,
     "short_limit": _LIMIT,
     "max_exposure": _LIMIT,
+    "short_collateral": (
+        "cannot change while an affected account has open orders; cancel those orders first"
+    ),
     "cancel_reserve": "must be below the order rate",
     "fields": "a user only has the limits order-rate and max-open-orders",
     "defaults": (
@@ -292,7 +296,10 @@ def _free(command: ac.AdminCommand, directory: views.Directory, account: views.A
     if not instrument_id:
         balance = account.balances[(getattr(command, "currency_id", 0) or 1) - 1]
         code = directory.currencies[balance.currency_id - 1].code
-        return f"{firm} has {to_text(balance.cash - balance.hold)} {code}".rstrip() + " available"
+        text = f"{firm} has {to_text(balance.buying_power)} {code}".rstrip() + " available"
+        if balance.collateral:
+            text += f", after {to_text(balance.collateral)} of collateral for short sales"
+        return text
     one = directory.instruments[instrument_id - 1]
     free = [
         item.qty - item.held_qty
@@ -300,7 +307,11 @@ def _free(command: ac.AdminCommand, directory: views.Directory, account: views.A
         if one.instrument_id == item.instrument_id
     ]
     quantity = quantity_text(max([0, *free]), one.quantity_scale)
-    return f"{firm} has {quantity} {one.symbol.strip(_BLANKS)} available"
+    text = f"{firm} has {quantity} {one.symbol.strip(_BLANKS)} available"
+    if account.limits and account.limits.short_collateral:
+        power = to_text(account.balances[one.currency_id - 1].buying_power)
+        text += f", and its buying power of {power} must not be negative afterward"
+    return text
 
 
 def _other_complaints(

@@ -23,7 +23,8 @@ class Account:
     Attributes:
         firm: The name of the account.
         cash: The balance in the venue's first currency.
-        available_cash: The part of `cash` that is not reserved for open orders.
+        available_cash: The buying power, which is the part of `cash` that is not reserved for open
+            orders or as collateral for short sales.
         positions: The positions by symbol, in each instrument's smallest unit (normally one share).
             A short position is negative. Instruments without a position are omitted.
         balances: The balance in each currency, by its code. A currency without a code is omitted.

@@ -58,6 +58,7 @@ _SELECTED: Final[dict[str, dict[int, tuple[str, ...]]]] = {
         e.RiskField.OPEN_ORDERS: ("max_open_orders",),
         e.RiskField.EXPOSURE: ("max_exposure",),
         e.RiskField.SHORT_SALE: ("short_sale",),
+        e.RiskField.SHORT_COLLATERAL: ("short_collateral",),
     },
     "SET_DAY_LIMITS": {
         e.DayLimit.LOSS: ("max_day_loss",),

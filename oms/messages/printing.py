@@ -17,7 +17,17 @@ from oms.messages.decimals import fixed_text
 MONEY_SCALE: Final = 4
 _PRICES: Final = ("price", "trail", "peg_offset")
 _QUANTITIES: Final = ("qty", "volume", "imbalance")
-_MONEY: Final = ("cash", "hold", "cost", "realised", "exposure", "value", "fee", "profit")
+_MONEY: Final = (
+    "cash",
+    "hold",
+    "collateral",
+    "cost",
+    "realised",
+    "exposure",
+    "value",
+    "fee",
+    "profit",
+)
 _NUMERIC_FORMATS: Final = tuple("bcdeEfFgGnoxX%")
 
 

@@ -65,7 +65,8 @@ def write_account(account: AccountView, directory: Directory) -> bytes:
     frames = []
     for balance in account.balances:
         code = directory.currencies[balance.currency_id - 1].code.strip(_BLANKS) or NO_CODE
-        frames.append(CASH + f"{balance.cash} {balance.hold} {code}".encode())
+        reserved = balance.hold + balance.collateral
+        frames.append(CASH + f"{balance.cash} {reserved} {code}".encode())
     for position in account.positions:
         if position.qty:
             symbol = directory.instruments[position.instrument_id - 1].symbol.rstrip(_BLANKS)

@@ -306,6 +306,22 @@ def a_market_order_is_valued_at_the_prices_of_the_book(console):
 
 
 @case
+def the_ticket_shows_the_buying_power(console):
+    console.administer("deposit", account="A1", amount="-999990000")
+    console.administer("deposit-shares", account="A1", symbol="OAK", quantity="-1000000")
+    console.administer("set-risk", account="A1", short_limit=1000, short_collateral=True)
+    console.order("SELL_SHORT", 60, "101.00")
+    console.expect("#available", "3,940.00")
+    console.fill(price="99.50", order_qty="60")
+    console.expect("#forecast", "rests, first at its price")
+    console.press(".sides .sell")
+    console.page.run("document.querySelector('[name=is_short]').click()")
+    console.fill(price="101.00", order_qty="40")
+    console.expect("#forecast", "rejected: insufficient cash")
+    console.expect("#available", "3,940.00")
+
+
+@case
 def the_preview_knows_the_account(console):
     console.administer("deposit", account="A1", amount="-999990000")
     console.order("BUY", 50, "99.00")

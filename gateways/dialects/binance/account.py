@@ -75,7 +75,8 @@ def _own_balances(names: Names, account: c.Account) -> dict[str, Balance]:
 
     for cash in account.balances:
         code = cash.currency or queries.CURRENCY
-        add(f"{code}T" if f"{code}T" in quotes else code, Decimal(cash.cash), Decimal(cash.hold))
+        reserved = Decimal(cash.hold) + Decimal(cash.collateral)
+        add(f"{code}T" if f"{code}T" in quotes else code, Decimal(cash.cash), reserved)
     for position in account.positions:
         base, _ = assets(names, position.symbol)
         add(base, Decimal(position.qty), Decimal(position.open_sell_qty))

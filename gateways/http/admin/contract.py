@@ -50,6 +50,7 @@ class RiskLimits(SessionLimits, frozen=True, kw_only=True):
     max_day_fills: str | None
     day_loss_from_close: bool
     may_sell_short: bool
+    short_collateral: bool
 
 
 class FixSettings(msgspec.Struct, frozen=True, kw_only=True):

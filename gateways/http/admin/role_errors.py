@@ -119,6 +119,11 @@ def _looser_risk(command: ac.SetRisk, now: LimitsView) -> Iterator[Cause]:
         yield from _above("max_exposure", command.max_exposure, now.max_exposure)
     if command.fields & RiskField.SHORT_SALE and command.short_sale < now.short_sale:
         yield Cause("short_sale", "short_sale is false now")
+    if (
+        command.fields & RiskField.SHORT_COLLATERAL
+        and command.short_collateral < now.short_collateral
+    ):
+        yield Cause("short_collateral", "short_collateral is true now")
     window_ns = now.duplicate_window_ns
     if command.fields & RiskField.DUPLICATES and 0 < window_ns >= command.duplicate_window_ns:
         shown = write_decimal(window_ns, _MS_DIGITS)

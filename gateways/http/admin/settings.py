@@ -173,6 +173,7 @@ def _account_limits(
         max_day_fills=unless_0(day.max_day_fills),
         day_loss_from_close=day.day_loss_from_close,
         may_sell_short=not limits.short_sale,
+        short_collateral=limits.short_collateral,
     )
 
 

@@ -40,11 +40,12 @@ let curve = {subject: "", loadedAt: 0, points: []};
 function paintFigures() {
   show("currency", instrument().currency && `, ${instrument().currency}`);
   if (!state.holdings) return FIGURES.forEach((name) => show(name, ""));
-  const {cash, hold} = balance();
+  const {cash, hold, collateral} = balance();
   const positions = inCurrency(state.holdings.positions);
   show("equity", cents(total([cash, ...positions.map(marketValue)])));
   show("cash", money(cash));
-  show("hold", `${money(availableCash())} available, ${money(hold)} reserved`);
+  const forShortSales = state.holdings.short_collateral ? `, ${money(collateral)} collateral` : "";
+  show("hold", `${money(availableCash())} available, ${money(hold)} reserved${forShortSales}`);
   for (const name of ["realised", "unrealised"]) show(name, ...profit(total(positions.map((row) => row[name]))));
   const fills = fillsToday();
   const fees = money(total(inCurrency(fills).map((fill) => fill.fee)));

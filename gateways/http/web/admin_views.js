@@ -52,7 +52,7 @@ function otherLimits(one) {
   const restricted = Object.entries(one.restrictions).map(([symbol, names]) => `${symbol} ${names.join(" ")}`);
   return inList({
     duplicate_window_ms: one.duplicate_window_ms, max_day_value: one.max_day_value, max_day_fills: one.max_day_fills,
-    day_loss_from_close: one.day_loss_from_close,
+    day_loss_from_close: one.day_loss_from_close, short_collateral: one.short_collateral,
     no_short_sales: !one.may_sell_short, restrictions: restricted, fee_schedule: one.fee_schedule,
     follows_default_of: one.follows.filter((name) => SIZE_LIMITS.includes(name)),
   });

@@ -11,8 +11,9 @@ const PRICES = ["price", "stop_price", "take_profit", "stop_loss"];
 
 const isBuy = (order) => order.side === "BUY";
 
-/** The cash that is not reserved for open orders. */
-export const availableCash = () => sum(balance().cash, negated(balance().hold));
+/** The cash that is not reserved for open orders or as collateral. */
+export const availableCash = () => sum(unheldCash(), negated(balance().collateral ?? "0"));
+const unheldCash = () => sum(balance().cash, negated(balance().hold));
 
 /** The shares that the account owns and has not offered. */
 export function availableShares() {
@@ -71,9 +72,20 @@ function shortfall(order, replaced) {
   if (order.side === "SELL") {
     return units(openQty) > units(sum(availableShares(), released)) ? "insufficient shares" : null;
   }
-  const value = isBuy(order) && orderValue({...order, order_qty: openQty});
+  if (!isBuy(order)) return !replaced && lacksCollateral(order) ? "insufficient cash" : null;
+  const value = orderValue({...order, order_qty: openQty});
   const releasedCash = replaced ? (orderValue({...replaced, order_qty: released}) ?? "0") : "0";
-  return value && units(value) > units(sum(availableCash(), releasedCash)) ? "insufficient cash" : null;
+  // A purchase can use the collateral of its own instrument, of which only the total is known here.
+  const cash = units(position().open_sell_qty) > units(position().qty) ? unheldCash() : availableCash();
+  return value && units(value) > units(sum(cash, releasedCash)) ? "insufficient cash" : null;
+}
+
+/** Open purchases can cover a short sale's collateral, so nothing is predicted if there are any. */
+function lacksCollateral(order) {
+  if (!state.holdings.short_collateral || units(position().open_buy_qty)) return false;
+  const offered = sum(order.order_qty, negated(availableShares()));
+  const value = units(offered) > 0n && orderValue({...order, order_qty: offered});
+  return Boolean(value) && units(value) > units(availableCash());
 }
 
 function waiting(order) {
@@ -128,5 +140,6 @@ function matching(order, replaced) {
 /** What the account can spend on an order of this side. */
 export function available(side) {
   if (!state.holdings) return "";
-  return side === "BUY" ? money(availableCash()) : `${grouped(availableShares())} ${state.symbol}`;
+  const usesCash = side === "BUY" || (side === "SELL_SHORT" && state.holdings.short_collateral);
+  return usesCash ? money(availableCash()) : `${grouped(availableShares())} ${state.symbol}`;
 }

@@ -22,6 +22,7 @@ from oms.admin.operation import (
     Role,
     one_step,
 )
+from oms.admin.short_sales import ShortCollateral, collateral_notes
 from oms.admin.wanted import rows_named_by
 from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.messages import admin_commands as ac
@@ -30,6 +31,7 @@ from oms.messages.decimals import quantity_text, to_money
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import DayLimit, DaySetting, LimitOption, RiskField, RiskScope, ShortSale
 from oms.messages.records import RULES_OF_GUARANTEES, RULES_OF_LINKS
+from oms.messages.rule_versions import RULES_SHORT_COLLATERAL
 from oms.messages.trips import trip_of
 
 _RATE_WINDOW_MS: Final = 1_000
@@ -45,6 +47,7 @@ FIELDS: Final = {
     "max-open-orders": RiskField.OPEN_ORDERS,
     "max-exposure": RiskField.EXPOSURE,
     "short-sale": RiskField.SHORT_SALE,
+    "short-collateral": RiskField.SHORT_COLLATERAL,
 }
 DAY_FIELDS: Final[dict[str, int]] = {
     "max-day-loss": DayLimit.LOSS,
@@ -188,7 +191,9 @@ class SetLimits(_Sizes, Operation[Result], frozen=True, kw_only=True):
             given = SetRisk(**{name: getattr(self, name) for name in SIZES})
             command = given.command(RiskScope.ACCOUNT, now.account_id)
         sentence = f"changed the limits of account {self.account}"
-        return one_step(sentence, command, notes=self._unit_notes(facts.directory))
+        notes = self._unit_notes(facts.directory)
+        notes += collateral_notes(facts.directory, now.limits, short_limit=self.short_limit)
+        return one_step(sentence, command, notes=notes)
 
 
 class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
@@ -212,6 +217,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
     rate_window_ms: RateWindow | None = None
     duplicate_window_ms: DuplicateWindow | None = None
     short_sale: AllowsShortSale | None = None
+    short_collateral: ShortCollateral | None = None
     max_day_loss: DayLoss | None = None
     max_day_value: DayValue | None = None
     max_day_fills: DayFills | None = None
@@ -228,7 +234,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         if self.account == DEFAULT:
             return [account_read(names, one.account_id) for one in names.directory.accounts]
         account_id = names.account(self.account).account_id
-        return [account_read(names, account_id)] if self._sets_rate() else []
+        return [account_read(names, account_id)] if self._sets_rate() or self.short_limit else []
 
     def plan(self, facts: Facts) -> Plan[Result]:
         if (self.account is None) == (self.user is None):
@@ -243,6 +249,8 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         scope = RiskScope.SESSION if kind == "user" else RiskScope.ACCOUNT
         present = _present_limits(facts, scope, name)
         others = [self.command(scope, number, now or _NO_LIMITS) for number, now in present.items()]
+        if (others[0].fields | others[0].defaults) & RiskField.SHORT_COLLATERAL:
+            facts.names.require_rules(RULES_SHORT_COLLATERAL)
         daily = self._day_command(others[0].scope_id)
         if daily.fields or daily.defaults:
             if kind == "user":
@@ -257,6 +265,11 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         if name == DEFAULT:
             whose = f"all {kind}s that use the defaults"
             notes = (*_notes_on_defaults(facts, others[0], daily), *notes)
+        follows = others[0].defaults & RiskField.SHORT_COLLATERAL
+        limits = facts.directory.account_defaults if follows else present[others[0].scope_id]
+        notes += collateral_notes(
+            facts.directory, limits, short_limit=self.short_limit, setting=self.short_collateral
+        )
         return one_step(f"changed the limits of {whose}", *commands, notes=notes)
 
     def command(
@@ -274,6 +287,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
             (rate if self._sets_rate() else None, RiskField.ORDER_RATE),
             (self.duplicate_window_ms, RiskField.DUPLICATES),
             (self.short_sale, RiskField.SHORT_SALE),
+            (self.short_collateral, RiskField.SHORT_COLLATERAL),
         )
         _check_window(self.duplicate_window_ms, "duplicate_window_ms")
         return ac.SetRisk(
@@ -294,6 +308,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
             max_order_value=_money(self.max_order_value, "max_order_value"),
             long_limit=self.long_limit or 0,
             short_limit=self.short_limit or 0,
+            short_collateral=int(self.short_collateral or 0),
         )
 
     def _sets_rate(self) -> bool:

@@ -26,6 +26,7 @@ from oms.admin.names import BLANKS, Names, quantity_of
 from oms.admin.new_names import account_names, check_new_name, default_account_name, likely_accounts
 from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Read, Result, Step
 from oms.admin.passwords import prepare_password
+from oms.admin.short_sales import ShortCollateral, collateral_notes
 from oms.admin.wanted import rows_named_by
 from oms.bounds import FIRM_BYTES, MONEY_MAX, USER_NAME_BYTES_MAX
 from oms.config import AccountConfig
@@ -33,7 +34,8 @@ from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.decimals import quantity_text, to_money, to_text
 from oms.messages.directory_parts import Also, RowSelection, counts_of
-from oms.messages.enums import RiskScope
+from oms.messages.enums import RiskField, RiskScope
+from oms.messages.rule_versions import RULES_SHORT_COLLATERAL
 
 _SYMBOLS_MAX: Final = 20  # With the other commands of a trader, they fit into one act.
 
@@ -119,6 +121,7 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
     max_order_value: OrderValue | None = None
     long_limit: LongLimit | None = None
     short_limit: ShortLimit | None = None
+    short_collateral: ShortCollateral | None = None
     name: Annotated[
         str, described("A name of up to 32 characters, for FIX and administration (default: none).")
     ] = ""
@@ -158,9 +161,18 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         # The account starts with the defaults' values, so that it is never less limited.
         added = msgspec.structs.replace(self._command(number, participant_id), **followed)
         commands: list[ac.AdminCommand] = [added]
+        bits = sum(SIZES[name] for name in followed)
+        risk = ac.SetRisk(*UNSIGNED, RiskScope.ACCOUNT, number, 0, defaults=bits)
+        if self.short_collateral is not None:
+            facts.names.require_rules(RULES_SHORT_COLLATERAL)
+            risk = msgspec.structs.replace(
+                risk,
+                fields=int(RiskField.SHORT_COLLATERAL),
+                short_collateral=int(self.short_collateral),
+            )
+        if risk.fields or risk.defaults:
+            commands.append(risk)
         if followed:
-            bits = sum(SIZES[name] for name in followed)
-            commands.append(ac.SetRisk(*UNSIGNED, RiskScope.ACCOUNT, number, 0, defaults=bits))
             limits = ", ".join(followed).replace("_", "-")
             notes += (f"account {self.account} follows the venue's default of {limits}",)
         steps = [Step(commands, f"added account {number} {self.account} of {owner}")]
@@ -168,6 +180,12 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
             sentence = f"deposited {to_text(cash)} into account {self.account}"
             steps.append(Step([ac.DepositCash(*UNSIGNED, number, cash)], sentence))
         notes += unit_notes([added.max_order_qty], directory)
+        notes += collateral_notes(
+            directory,
+            directory.account_defaults,
+            short_limit=self.short_limit,
+            setting=self.short_collateral,
+        )
         return Plan(steps, AccountAdded(account_id=number, notes=notes))
 
     def _command(self, number: int, participant_id: int) -> ac.AddAccount:
@@ -246,6 +264,7 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
         ),
     ] = msgspec.field(default_factory=dict)
     short_limit: ShortLimit | None = None
+    short_collateral: ShortCollateral | None = None
     password: Password | None = None
     cancel_on_disconnect: CancelOnDisconnect = False
 
@@ -287,7 +306,11 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             owner = f"participant {participant}"
         account = views.FirmView(counts_of(facts.directory).accounts + 1, participant_id, firm)
         of_account = AddAccount(
-            account=firm, participant=participant, cash=self.cash, short_limit=self.short_limit
+            account=firm,
+            participant=participant,
+            cash=self.cash,
+            short_limit=self.short_limit,
+            short_collateral=self.short_collateral,
         ).plan_for(facts, participant_id, owner)
         steps += [*of_account.steps, *self._share_steps(facts, account)]
         steps += user_steps(

@@ -49,6 +49,7 @@ class CellReader:
             "cash": self._cash,
             "shares": self._shares,
             "short_limit": self._whole_number,
+            "short_collateral": _boolean,
             "password": _password,
             "cancel_on_disconnect": _boolean,
         }

@@ -53,6 +53,8 @@ def import_id(cluster_id: int, trader: AddTrader) -> str:
         trader.name, trader.participant, trader.cash, sorted(trader.shares.items()),
         trader.short_limit, trader.cancel_on_disconnect, trader.password is None,
     ]  # fmt: skip
+    if trader.short_collateral is not None:  # The IDs in existing files must stay valid.
+        values.append(trader.short_collateral)
     return _venue_prefix(cluster_id) + hashlib.sha256(msgspec.json.encode(values)).hexdigest()[:12]
 
 

@@ -23,6 +23,7 @@ from oms.admin.names import BLANKS
 from oms.admin.new_names import account_names, numbered_accounts, preferred_accounts
 from oms.admin.operation import Facts
 from oms.admin.session import AdminSession
+from oms.admin.short_sales import collateral_notes
 from oms.bounds import MONEY_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
@@ -96,6 +97,7 @@ class ImportPlan:
             except _Conflict as conflict:
                 problems.append(Problem(number, conflict.column, conflict.text))
         problems += [*self._excess_deposits(), *self._row_of_totals()]
+        self.notes += dict.fromkeys(self._collateral_notes())
         self.shortages = self._shortages()
         self.errors = [*map(str, sorted(problems, key=lambda one: one.row)), *self.shortages]
 
@@ -244,6 +246,16 @@ class ImportPlan:
             numbers["opened_session_id"] = len(directory.sessions) + added[ac.OpenSession]
             own = {name: number for name, number in numbers.items() if hasattr(command, name)}
             yield replace(command, **own)
+
+    def _collateral_notes(self) -> Iterator[str]:
+        for work in self.work:
+            if work.commands:
+                yield from collateral_notes(
+                    self._directory,
+                    self._directory.account_defaults,
+                    short_limit=work.trader.short_limit,
+                    setting=work.trader.short_collateral,
+                )
 
     def _row_of_totals(self) -> Iterator[Problem]:
         """Recognize a total by its amount, because its label can be in any language."""

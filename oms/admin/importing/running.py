@@ -123,6 +123,8 @@ def _line(work: Work, verb: str) -> str:
     ]
     if trader.short_limit is not None:
         parts.append(f"short limit {trader.short_limit:,}")
+    if trader.short_collateral is not None:
+        parts.append("short collateral" if trader.short_collateral else "no short collateral")
     if trader.cancel_on_disconnect:
         parts.append("cancel on disconnect")
     remark = "" if work.has_ouch else NOT_FOR_OUCH

@@ -4,8 +4,10 @@ from collections.abc import Iterator, Sequence
 
 from rich.table import Table
 
+from oms.admin.deficits import deficits
 from oms.admin.defined.controls import restriction_names
 from oms.admin.defined.limits import trip_line
+from oms.admin.names import money_text
 from oms.cli.tables import table
 from oms.messages import views
 from oms.messages.decimals import to_text
@@ -20,7 +22,14 @@ _Row = tuple[str, str, str]
 def risk_tables(directory: views.Directory, accounts: Sequence[views.AccountView]) -> list[Table]:
     firms = {one.account_id: one.firm.strip(_BLANKS) for one in directory.accounts}
     named = {firms[one.account_id]: one for one in accounts}
-    return [_instruments(directory, named), _sizes(directory, named), _limits(directory, named)]
+    tables = [_instruments(directory, named), _sizes(directory, named), _limits(directory, named)]
+    if negative := deficits(accounts):
+        made = table("", ("account", "negative buying power"))
+        for one in negative:
+            currency = directory.currencies[one.currency_id - 1]
+            made.add_row(firms[one.account_id], money_text(one.buying_power, currency))
+        tables.append(made)
+    return tables
 
 
 def _instruments(directory: views.Directory, accounts: dict[str, views.AccountView]) -> Table:
@@ -115,6 +124,9 @@ def limits_rows(limits: views.LimitsView) -> list[tuple[str, str, str]]:
         ("exposure", to_text(exposure) if exposure else "none", RiskField.EXPOSURE),
         ("short sales", ShortSale(limits.short_sale).name.lower(), RiskField.SHORT_SALE),
     ]
+    if limits.short_collateral or limits.own & RiskField.SHORT_COLLATERAL:
+        setting = "required" if limits.short_collateral else "none"
+        rows.append(("short collateral", setting, RiskField.SHORT_COLLATERAL))
     return [(name, text, _origin(limits, bit)) for name, text, bit in rows]
 
 

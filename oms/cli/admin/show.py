@@ -14,6 +14,7 @@ import typer
 from rich.table import Table
 
 from oms.admin import fields
+from oms.admin.deficits import deficits
 from oms.admin.defined import queries
 from oms.admin.defined.limits import trip_line, unit_notes
 from oms.admin.defined.queries import plain, plain_fields
@@ -120,12 +121,14 @@ def _show_account(asked: _Asked[queries.GetAccount], found: views.AccountView) -
     columns = ("max value", "max quantity", "long", "short")
     schedule = f", fee schedule {found.fee_schedule}" if found.fee_schedule else ""
     schedule += ", OVERDRAWN" if found.is_overdrawn else ""
+    has_collateral = found.limits is not None and found.limits.short_collateral
+    reserved = ("hold", "collateral") if has_collateral else ("hold",)
     money = table(
         f"account {asked.query.account} at log index {found.applied_index}{schedule}",
-        ("currency", "cash", "hold", "free"),
+        ("currency", "cash", *reserved, "free"),
     )
     for balance in found.balances:
-        amounts = (balance.cash, balance.hold, balance.cash - balance.hold)
+        amounts = [getattr(balance, name) for name in ("cash", *reserved, "buying_power")]
         money.add_row(
             codes[balance.currency_id] or "-", *(_texts().money(amount) for amount in amounts)
         )
@@ -164,7 +167,9 @@ def _show_risk(asked: _Asked[queries.GetRisk], found: queries.RiskState) -> None
     if asked.as_json:
         listed = [{name: plain(getattr(one, name)) for name in _RISK} for one in found.accounts]
         directory = plain_fields(msgspec.structs.replace(found.directory, users=[]))
-        print(json.dumps(directory | {"account_limits": listed}, indent=2))
+        negative = [one._asdict() for one in deficits(found.accounts)]
+        added = {"account_limits": listed, "negative_buying_power": negative}
+        print(json.dumps(directory | added, indent=2))
         return
     print_tables(*risk_tables(found.directory, found.accounts))
 

@@ -29,7 +29,8 @@ def import_traders(
     """Add the traders of a CSV file.
 
     The header row names the columns: name, and optionally account, participant, cash, shares,
-    short_limit, password and cancel_on_disconnect. They are the options of `oms admin trader add`.
+    short_limit, short_collateral, password and cancel_on_disconnect. They are the options of
+    `oms admin trader add`.
 
     All rows and the venue's capacities are checked first, and nothing is changed if there is an
     error. After an interruption, run the same command again. Nobody is paid twice.

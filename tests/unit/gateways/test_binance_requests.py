@@ -216,7 +216,7 @@ def test_every_endpoint_for_commissions_has_the_rates_that_a_fill_pays():
 def test_cash_is_listed_once_and_an_asset_that_was_never_held_is_zero():
     pair = SimpleNamespace(currency_id=1)
     names = Mock(symbols={"ETHUSDT": pair, "OAK": pair}, currencies={1: "USD"})
-    account = SimpleNamespace(balances=[c.Balance("USD", "100", "30")], positions=[])
+    account = SimpleNamespace(balances=[c.Balance("USD", "100", "30", "0", "70")], positions=[])
     assert balances(names, account) == {"USDT": (70, 30), "ETH": (0, 0), "OAK": (0, 0)}
 
 

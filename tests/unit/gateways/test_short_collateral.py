@@ -1,13 +1,19 @@
 """Short sales and buying power in the HTTP APIs (docs/rules/short-sales.md)."""
 
+import asyncio
+import json
+from decimal import Decimal
+
 import pytest
 from msgspec.structs import astuple
 
 from oms.admin.limits_and_fees import set_collateral
 from oms.config.venue_kind import NO_SAFEGUARDS_FILE
 from oms.messages import admin_commands as ac
+from tests.unit.gateways import binance_client as binance
+from tests.unit.gateways.administered_api import play_administered
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, column, values
-from tests.unit.gateways.served_api import play
+from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_alpaca_account import ELM, OAK, fill, without_shares
 from tests.unit.gateways.test_binance_trading_methods import hooks_in
 
@@ -42,6 +48,50 @@ def test_a_short_sale_uses_buying_power():
         await bot.enter("sell", 41, expect=403)  # A sale is not entered again with a limit.
 
     play(scenario)
+
+
+def test_rest_binance_and_the_stream_follow_a_change_of_only_the_collateral():
+    async def next_balance(stream):
+        while True:
+            account = json.loads(await asyncio.wait_for(stream.recv(), 30)).get("account")
+            if isinstance(account, dict):
+                return account["balances"][0]
+
+    async def scenario(served):
+        bot = await with_10_000(served, has_collateral=False)
+        await fill(bot, "sell", 60, 100)
+        await served.log_in("U2", "P2")
+        name = served.venue.engine.directory().accounts[ACCOUNT_ID - 1].firm.strip()
+        async with served.stream() as stream:
+            await stream.send(
+                json.dumps({"op": "subscribe", "channel": "account", "account": name})
+            )
+            assert Decimal((await next_balance(stream))["buying_power"]) == 16_000
+            require_collateral(bot)
+            balance = await next_balance(stream)
+        assert list(map(Decimal, values(balance, "collateral buying_power"))) == [12_000, 4_000]
+        assert (await served.call("GET", f"/v1/accounts/{name}")).body["balances"] == [balance]
+        served.token = ""
+        cash = (await binance.call(served, "GET", "account"))["balances"][0]
+        assert list(map(Decimal, values(cash, "free locked"))) == [4_000, 12_000]
+
+    play(scenario)
+
+
+def test_rest_sets_the_collateral_and_names_an_overdrawn_account():
+    async def scenario(world):
+        world.own("deposit", account="A1", amount=str(10_000 - world.cash()))
+        world.own("deposit-shares", account="A1", symbol="OAK", quantity="-1000000")
+        await world.post("ADA", "set-risk", account="A1", short_limit=100, short_collateral=True)
+        for user, account, side in (("U1", "A1", "SELL_SHORT"), ("U2", "B1", "BUY")):
+            body = order("one", account=account, side=side, price="100", order_qty="100")
+            assert (await world.call(user, "POST", "/v1/orders", body)).status == 201
+        world.own("set-phase", symbol="OAK", phase="HALTED")
+        for _ in range(2):
+            paid = await world.post("ADA", "dividend", "k", symbol="OAK", amount="2", key=1)
+            assert paid.body["notes"] == ["account A1 is overdrawn: its buying power is -200.00"]
+
+    play_administered(scenario)
 
 
 def test_a_market_purchase_spends_the_collateral_only_to_close():

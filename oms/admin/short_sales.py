@@ -1,0 +1,37 @@
+"""The field `short_collateral` of operations, and the note about a short limit without it. Pure."""
+
+from typing import Annotated
+
+from oms.admin.fields import described
+from oms.messages import views
+from oms.messages.rule_versions import RULES_SHORT_COLLATERAL
+
+ShortCollateral = Annotated[
+    bool,
+    described(
+        "Whether a short sale uses buying power, and its proceeds stay reserved. It cannot change"
+        " while the account has open orders.",
+        flags=("--short-collateral/--no-short-collateral",),
+    ),
+]
+
+
+def collateral_notes(
+    directory: views.Directory,
+    present: views.LimitsView | None,
+    *,
+    short_limit: int | None,
+    setting: bool | None = None,
+) -> tuple[str, ...]:
+    """Explain a short limit that is granted without collateral. `setting` overrides `present`."""
+    if setting is None:
+        setting = present is not None and present.short_collateral
+    if setting or not short_limit:
+        return ()
+    note = (
+        "without short collateral, an account can sell short with no cash, and spend or withdraw"
+        " the proceeds; to prevent this, use `oms admin set-risk --account NAME --short-collateral`"
+    )
+    if directory.rule_version < RULES_SHORT_COLLATERAL:
+        note += f", which requires rule version {RULES_SHORT_COLLATERAL}"
+    return (note,)
