@@ -29,7 +29,8 @@ def look(nodes: FakeVenue, path: Path, *when: int) -> tuple[str, str]:
     nodes.now_ns = at(*when)
     folder = SimpleNamespace(venue=SimpleNamespace(time_zone="UTC"))
     venue = cast("LocalVenue", SimpleNamespace(timetable=path, folder=folder))
-    return look_at_market(venue, cast("NodeRequests", nodes), nodes.now_ns)
+    found = look_at_market(venue, cast("NodeRequests", nodes), nodes.now_ns)
+    return found.line, found.late
 
 
 def test_a_change_that_nobody_gave_is_late(path: Path) -> None:

@@ -83,7 +83,7 @@ def test_rest_sets_the_collateral_and_names_an_overdrawn_account():
         world.own("deposit", account="A1", amount=str(10_000 - world.cash()))
         world.own("deposit-shares", account="A1", symbol="OAK", quantity="-1000000")
         await world.post("ADA", "set-risk", account="A1", short_limit=100, short_collateral=True)
-        for user, account, side in (("U1", "A1", "SELL_SHORT"), ("U2", "B1", "BUY")):
+        for user, account, side in (("U1", "A1", "SELL_SHORT"), ("U2", "A2", "BUY")):
             body = order("one", account=account, side=side, price="100", order_qty="100")
             assert (await world.call(user, "POST", "/v1/orders", body)).status == 201
         world.own("set-phase", symbol="OAK", phase="HALTED")
