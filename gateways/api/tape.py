@@ -72,14 +72,16 @@ class Tape:
     """The trades of one instrument. `day_seq` returns the trading day's first event.
 
     `scales` has the instrument's earlier periods, and the present decimal places of quantities.
-    `gateway_seq` is the last event before the gateway's start.
+    `gateway_seq` is the last event before the gateway's start. Trades at `hidden_times` are left
+    out.
     """
 
     def __init__(
         self, day_seq: Callable[[], int], scales: tuple[tuple[Period, ...], int],
-        gateway_seq: int = 0,
+        gateway_seq: int = 0, hidden_times: range = range(0),
     ) -> None:  # fmt: skip
         self.scales = scales
+        self.hidden_times = hidden_times
         self.unobserved_trade_ns: int | None = None  # The last trade before the gateway's start.
         self._gateway_seq = gateway_seq
         self._day_seq = day_seq
@@ -170,7 +172,7 @@ class Tape:
                 if data[offset] in {_TRADE, _CALL_TRADE}:
                     trade = self._trade_at(data, offset, previous_id)
                     previous_id = trade.trade_id
-                    if trade.qty:
+                    if trade.qty and trade.time_ns not in self.hidden_times:
                         trades.append(trade)
             seq += count
         return trades
@@ -186,7 +188,7 @@ class Tape:
                 self.quoted_ns = time_ns
             elif kind in {_TRADE, _CALL_TRADE}:
                 trade = self._trade_at(data, offset, self._last_id)
-                if trade.qty:
+                if trade.qty and time_ns not in self.hidden_times:
                     self._add_to_bars(trade, event_seq)
                     self._add_to_segments(trade, event_seq)
                     if event_seq <= self._gateway_seq:

@@ -77,12 +77,15 @@ class TradeHistory:
         recovery: Recovery,
         instrument: Callable[[str], InstrumentView],
         market: Callable[[str], Awaitable[Channel]],
+        *,
+        hidden_times: Callable[[], range],
     ) -> None:
         self._reader = reader
         self._past_days = past_days
         self._recovery = recovery
         self._instrument = instrument
         self._market = market
+        self._hidden_times = hidden_times
         self._tapes: dict[str, Tape] = {}
         self._stored_seq = 0  # The reporting database is known to have this event.
         self._final_seq = FOREVER  # It will get no later event. `tape` updates this.
@@ -101,9 +104,10 @@ class TradeHistory:
         channel = await self._market(symbol)
         view, tape = self._instrument(symbol), self._tapes.get(symbol)
         scales = self._recovery.scales.periods(view.instrument_id), view.quantity_scale
-        if tape is None or tape.scales != scales:
+        hidden = self._hidden_times()
+        if tape is None or tape.scales != scales or tape.hidden_times != hidden:
             tape = self._tapes[symbol] = Tape(
-                lambda: self._reader.day_seq, scales, self._recovery.observes_after_seq
+                lambda: self._reader.day_seq, scales, self._recovery.observes_after_seq, hidden
             )
         await tape.read_on(channel)
         return tape

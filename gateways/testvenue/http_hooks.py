@@ -9,6 +9,7 @@ from starlette.types import Receive, Scope, Send
 
 from oms.config.venue_kind import NO_SAFEGUARDS_FILE
 from oms.datadir import control_on_demand
+from oms.datadir.drill_mark import MarkReader
 from oms.gateways.api.calls import Route
 from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.api.service import ApiService
@@ -35,6 +36,8 @@ class HttpFaultHooks(FaultHooks):
         self._shared = service.shared
         self._connections = ConnectionFaults(self._injector, service.shared, service.streams)
         self._requests = RequestFaults(self._injector, service.shared)
+        if (self._data / NO_SAFEGUARDS_FILE).exists():  # No other venue can belong to a drill.
+            service.venue.drill = MarkReader(self._data).read
         self._controls: ControlClient | None = None
         if control_on_demand.is_offered(self._data):
             start = partial(control_on_demand.start, self._data)

@@ -85,7 +85,7 @@ def _gap_down(play: Play, symbol: str, price: Decimal) -> None:
         for order in play.resting(reach=Decimal(1)):
             if order.symbol == symbol and order.sign > 0 and (order.price or 0) >= price:
                 play.fill(order)
-        if play.market.move_down(symbol, price):
+        if play.market.move(symbol, price):
             play.run.prices.append(Price(play.now(), symbol, price))
             return
     raise NotExercised(f"a collar, a band or the program's bids held up the price of {symbol}")

@@ -1,7 +1,8 @@
 """Describes the account and its settings in Alpaca's dialect.
 
 The venue lends no money, so every margin requirement is the position's full value. It counts day
-trades, but does not flag or restrict pattern day traders.
+trades, but does not flag or restrict pattern day traders. Only `oms drill --stocks` imitates a
+margin account.
 """
 
 from decimal import Decimal
@@ -11,7 +12,7 @@ from oms.gateways.api.account_facts import Period
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import queries
-from oms.gateways.dialects.alpaca import holdings
+from oms.gateways.dialects.alpaca import holdings, stock_drill
 from oms.gateways.dialects.alpaca.holdings import money
 from oms.gateways.dialects.alpaca.words import WORDS, account_uuid, in_microseconds
 from oms.gateways.dialects.table import DialectRequest, Operation
@@ -27,7 +28,9 @@ async def _describe_account(request: DialectRequest) -> object:
     counted = [one for one in all_holdings if one.instrument.currency_id == _FIRST_CURRENCY]
     long_value = sum((one.value for one in counted if one.qty > 0), Decimal(0))
     short_value = sum((one.value for one in counted if one.qty < 0), Decimal(0))
-    cash, free_cash = money(account.cash), money(max(account.buying_power, 0))
+    venue = request.call.venue
+    credit, multiplier = stock_drill.credit(venue), stock_drill.multiplier(venue)
+    cash, free_cash = money(account.cash) - credit, money(max(account.buying_power, 0))
     last_equity = cash - money(sum(one.today.cash_change for one in counted))
     last_margin = Decimal(0)
     opening = [one for one in counted if one.opening_qty]
@@ -43,18 +46,18 @@ async def _describe_account(request: DialectRequest) -> object:
         "buying_power": free_cash,
         "regt_buying_power": free_cash if has_collateral else excess_equity,
         "effective_buying_power": free_cash,
-        "non_marginable_buying_power": free_cash,
+        "non_marginable_buying_power": free_cash / multiplier,
         "equity": equity,
         "portfolio_value": equity,
         "last_equity": last_equity,
         "long_market_value": long_value,
         "short_market_value": short_value,
         "position_market_value": gross_value,
-        "initial_margin": initial_margin,
-        "maintenance_margin": gross_value,
-        "last_maintenance_margin": last_margin,
+        "initial_margin": initial_margin / multiplier,
+        "maintenance_margin": gross_value / multiplier,
+        "last_maintenance_margin": last_margin / multiplier,
     }
-    names = request.call.venue.names
+    names = venue.names
     return {
         "id": account_uuid(account.account_id),
         "account_number": names.accounts[account.account_id],
@@ -64,6 +67,7 @@ async def _describe_account(request: DialectRequest) -> object:
         "shorting_enabled": _may_sell_short(account),
         **{name: queries.plain(amount) for name, amount in amounts.items()},
         **await _recorded_fields(request, account, seq),
+        "multiplier": str(multiplier),
         **WORDS.same["account"],
     }
 
@@ -91,6 +95,7 @@ async def _describe_settings(request: DialectRequest) -> object:
     return {
         "no_shorting": not _may_sell_short(account),
         "fractional_trading": any(one.quantity_scale for one in instruments),
+        "max_margin_multiplier": str(stock_drill.multiplier(request.call.venue)),
         **WORDS.same["configurations"],
     }
 

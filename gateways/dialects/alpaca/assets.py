@@ -11,6 +11,7 @@ from oms.gateways.api.minutes import DAY_NS
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import NS, write_decimal, write_time
 from oms.gateways.api.ticks import tick_at
+from oms.gateways.dialects.alpaca import stock_drill
 from oms.gateways.dialects.alpaca.market_times import read_date
 from oms.gateways.dialects.alpaca.words import asset_id, symbol_of_asset
 from oms.gateways.dialects.table import DialectRequest, Operation
@@ -85,8 +86,8 @@ def _describe(request: DialectRequest, view: InstrumentView) -> JsonObject:
         "name": symbol,
         "status": "inactive" if view.is_delisted else "active",
         "tradable": is_tradable,
-        "marginable": False,  # The venue lends no money.
-        "maintenance_margin_requirement": 100,
+        "marginable": stock_drill.is_active(venue),  # No other venue lends money.
+        "maintenance_margin_requirement": 100 // stock_drill.multiplier(venue),
         "shortable": is_shortable,
         "easy_to_borrow": is_shortable,
         "fractionable": view.lot_size % 10**view.quantity_scale != 0,

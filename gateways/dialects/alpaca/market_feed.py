@@ -13,6 +13,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import read_time
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.alpaca import market_rows
+from oms.gateways.dialects.alpaca.stock_drill import with_whole_sizes
 from oms.gateways.dialects.alpaca.streamed_bars import BAR_CHANNELS, StreamedBars
 from oms.gateways.dialects.connection import DialectConnection, JsonMessage
 from oms.gateways.dialects.history import PublicTrade
@@ -55,7 +56,7 @@ def tick_of(venue: Venue, event: JsonMessage) -> Tick | None:
     """Translate an event of the channel `market`, if it is a trade or a quote."""
     symbol, kind = event["channel"].partition(":")[2], event["event"]
     if kind == "TOP":
-        return Tick("quotes", symbol, _quote(symbol, event))
+        return Tick("quotes", symbol, with_whole_sizes(venue, _quote(symbol, event)))
     if kind not in {"TRADE", "CALL_TRADE"}:
         return None
     trade = PublicTrade(
@@ -65,7 +66,7 @@ def tick_of(venue: Venue, event: JsonMessage) -> Tick | None:
         qty=Decimal(event["qty"]),
         taker_side=event["side"] if kind == "TRADE" else None,
     )
-    row = market_rows.trade_row(trade, venue.instrument(symbol))
+    row = with_whole_sizes(venue, market_rows.trade_row(trade, venue.instrument(symbol)))
     return Tick("trades", symbol, {"T": "t", "S": symbol} | row, trade.time_ns)
 
 
@@ -150,7 +151,7 @@ class MarketFeed:
             async with self._turn:
                 await self._follow(self._requested)
         wanted = {channel: self._expand(self._confirmed[channel]) for channel in BAR_CHANNELS}
-        return await self._bars.due(wanted)
+        return [with_whole_sizes(self._venue, bar) for bar in await self._bars.due(wanted)]
 
     def take(self, tick: Tick) -> bool:
         """Note a trade or a quote, and return whether the client is to get it."""

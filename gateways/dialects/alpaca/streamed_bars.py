@@ -11,6 +11,7 @@ from oms.gateways.api.hours import time_zone
 from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS
 from oms.gateways.dialects import history
 from oms.gateways.dialects.alpaca.market_rows import bar_row
+from oms.gateways.dialects.alpaca.stock_drill import latest_candles
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.history import Candle, Interval
 from oms.gateways.dialects.table import DialectRequest
@@ -88,9 +89,7 @@ class StreamedBars:
 
     async def _day(self, symbol: str, time_ns: int) -> list[Candle]:
         day = Interval(DAY_MINUTES, zone=await time_zone(self._request.call))
-        return await history.candles(
-            self._request, symbol, day, limit=1, until_ns=time_ns, newest_first=True
-        )
+        return await latest_candles(self._request, symbol, day, limit=1, until_ns=time_ns)
 
     def _current_minute_ns(self) -> int:
         return _MINUTE.start_of(self._request.call.venue.requests.log_ns())

@@ -14,6 +14,7 @@ from oms.drill.report.obstacles import obstacles, remedy
 from oms.drill.verdict.judge import Judged, Verdict, unusable
 from oms.drill.verdict.positions import Positions, number_text, position_text
 from oms.drill.verdict.record import Finding, Kind, OrderUpdate, Position, Run
+from oms.drill.verdict.unserved import unserved
 
 NO_PROBE: Final = "The program's own position was not checked, because there is no --probe."
 _MARKS: Final = ("FAULT", "FAILURE", "WARNING")
@@ -86,13 +87,13 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
     run, positions = judged.run, Positions(judged.run)
     marks = [_mark(one, run) for one in judged.findings]
     timeline = sorted([*_entries(run), *marks], key=lambda entry: entry.t)
-    is_unusable = not judged.has_fault and bool(unusable(judged))
+    is_unusable = not judged.has_fault and bool(unusable(judged) or unserved(run))
     hint = ""
     if is_unusable and not judged.failures:
         found = obstacles(run)
         story = [Entry(one.t, "OBSTACLE", one.text) for one in found]
         story += [one for one in timeline if one.source != "network"][-_LAST_LINES:]
-        hint = remedy(found[0]) if found else ""
+        hint = remedy(found[0], has_stocks=options.has_stocks) if found else ""
     else:
         minor = {"WARNING"} if judged.failures else set()
         story = _around_marks(

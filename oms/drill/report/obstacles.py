@@ -8,7 +8,9 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
+from oms.drill.listing import STOCKS_MAX
 from oms.drill.verdict.record import Kind, Message, Obstacle, Run
+from oms.drill.verdict.unserved import unserved
 
 OF_EACH_KIND_MAX: Final = 5
 _REJECTIONS: Final = range(400, 500)
@@ -26,6 +28,9 @@ _LISTEN_KEY_REMEDY: Final = (
 # The later a program meets an obstacle, the more likely it is the cause. For example, a program
 # whose order is rejected has survived the names that did not resolve.
 _REMEDIES: Final = {
+    "symbol": "For a stock program, use --stocks, which lists each ticker that the program names."
+    " Otherwise, change the symbol, or list it with --config.",
+    "fraction": "Round the quantity to the lot size, or use --stocks for lots of 0.01.",
     "order": "Change the order, or use --config for other symbols, filters or balances.",
     "message": "Correct the message. RefMsgType (372) is its type, and Text (58) is the cause.",
     "endpoint": "The venue has only a subset of each API (docs/bots.md). If the program can do"
@@ -39,14 +44,23 @@ _REMEDIES: Final = {
     "mounts": "Give the program the base URLs, or run the drill on a system that allows mounts.",
     "exit": "Read the program's output. The command must start the program itself.",
 }
+_REMEDIES_WITH_STOCKS: Final = _REMEDIES | {
+    "symbol": f"--stocks lists at most {STOCKS_MAX} tickers, such as AAPL or BRK.B, and no coins or"
+    " options. Remove the other symbols from the program's settings.",
+    "fraction": "The venue trades hundredths of a share, and does not round a quantity. Round it to"
+    " two decimal places in the program, or order by notional.",
+    "order": "Change the order. For other prices or balances, use --config instead of --stocks.",
+}
 
 
 def obstacles(run: Run) -> list[Obstacle]:
     """Return the distinct obstacles of a run without a fault, the most likely cause first."""
-    if run.updates and not (run.exit and run.exit.code):
-        return []  # The program has traded and has not failed, so nothing was in its way.
+    found = unserved(run)
+    if not run.updates or (run.exit and run.exit.code):  # Otherwise nothing else was in its way.
+        explained = {one.t for one in found}
+        found += [*run.obstacles, *(one for one in _in_responses(run) if one.t not in explained)]
     latest: dict[str, Obstacle] = {}
-    for obstacle in sorted((*run.obstacles, *_in_responses(run)), key=lambda one: -one.t):
+    for obstacle in sorted(found, key=lambda one: -one.t):
         latest.setdefault(obstacle.text, obstacle)
     return [
         obstacle
@@ -55,8 +69,9 @@ def obstacles(run: Run) -> list[Obstacle]:
     ]
 
 
-def remedy(obstacle: Obstacle) -> str:
-    return _LISTEN_KEY_REMEDY if _LISTEN_KEY in obstacle.text else _REMEDIES[obstacle.kind]
+def remedy(obstacle: Obstacle, *, has_stocks: bool = False) -> str:
+    remedies = _REMEDIES_WITH_STOCKS if has_stocks else _REMEDIES
+    return _LISTEN_KEY_REMEDY if _LISTEN_KEY in obstacle.text else remedies[obstacle.kind]
 
 
 def _in_responses(run: Run) -> Iterator[Obstacle]:

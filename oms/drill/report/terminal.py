@@ -34,6 +34,13 @@ def show_changed_files(paths: list[Path]) -> None:
         print("Warning: these files have changed during the drill:", *paths, sep="\n  ", flush=True)
 
 
+def show_listed(symbols: list[str]) -> None:
+    """A misspelled ticker trades like any other, so the user must see the list."""
+    if symbols:
+        clear_waiting()
+        print(textwrap.fill(f"Listed: {', '.join(sorted(symbols))}", _WIDTH), flush=True)
+
+
 def show_progress(judged: Judged) -> None:
     rules = [
         f"{one.rule} (provisional)" if one.rule == "duplicate-order" else one.rule

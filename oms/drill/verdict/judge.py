@@ -13,6 +13,7 @@ from oms.drill.verdict.forgotten import forgotten, forgotten_until_filled
 from oms.drill.verdict.positions import Positions, number_text
 from oms.drill.verdict.probes import mismatch, unproven
 from oms.drill.verdict.record import Finding, Kind, Message, Promises, Run
+from oms.drill.verdict.unserved import unserved
 
 BASELINE: Final = "baseline"
 CONTROL: Final = "control"
@@ -123,6 +124,10 @@ def conclude(
             return Conclusion("inconclusive", f"the {one.run.name} run is unusable ({reason})")
     if any(one.failures for one in scenarios):
         return Conclusion("failed")
+    if found := [
+        obstacle for one in scenarios if not one.has_fault for obstacle in unserved(one.run)
+    ]:
+        return Conclusion("inconclusive", found[0].text)
     exercised = {one.run.name for one in scenarios if one.has_fault and not one.reason}
     if missing := [name for name in required if name not in exercised]:
         return Conclusion("inconclusive", f"the drill could not exercise {', '.join(missing)}")

@@ -288,6 +288,8 @@ def _environment(port: int, key_id: str, secret: str) -> dict[str, str]:
         "APCA_API_BASE_URL": f"http://127.0.0.1:{port}/alpaca",
         "APCA_API_DATA_URL": f"http://127.0.0.1:{port}/alpaca",
         "DATA_PROXY_WS": f"ws://127.0.0.1:{port}/alpaca/v2",
+        # Without this variable, the JavaScript SDK would send its REST requests to DATA_PROXY_WS.
+        "APCA_DATA_BASE_URL": f"http://127.0.0.1:{port}/alpaca",
     }
 
 
