@@ -56,7 +56,7 @@ async def within_cash(request: DialectRequest, body: JsonObject) -> AsyncIterato
         cost = _cost_at_collar(venue, entry) + sum(one.cost for one in earlier)
         if earlier and cost > cash.budget:
             await asyncio.wait([one.ended for one in earlier], timeout=_WAIT_S_MAX)
-            cash = await _free_cash(request, account_id, instrument)
+            cash = await _free_cash(request, account_id, instrument, Decimal(entry.order_qty))
         is_payable = _cost_at_collar(venue, entry) <= cash.budget
         yield body if is_payable else body | await _lower_terms(venue, entry, cash)
 
