@@ -140,7 +140,7 @@ def default_limits(risk: RiskConfig) -> list[c.Command]:
 
 def short_collateral(config: VenueConfig, account_ids: dict[str, int]) -> list[c.Command]:
     """SET_RISK for the default if it is on, and for each account with its own setting."""
-    settings = {0: config.risk.accounts.short_collateral or None}
+    settings: dict[int, bool | None] = {0: config.risk.accounts.short_collateral or None}
     settings |= {account_ids[one.firm]: one.short_collateral for one in config.accounts}
     return [
         set_collateral(account_id, is_on=is_on)

@@ -89,6 +89,7 @@ class Connection:
         self.listing = Listing()
         self.accounts = AccountRequests()
         self.reasons: dict[int, int] = {}  # The exact reject reasons, by sequence number.
+        self.amounts: dict[int, tuple[int, int]] = {}  # The required and available cash, likewise.
         self._held: list[bytes] = []  # sequenced frames that wait for the list of open orders
         self._splitter = soupbin.FrameSplitter()
         self._silent_ns = silent_ns
@@ -101,6 +102,7 @@ class Connection:
         self.listing, self._held = Listing(), []
         self.accounts.begin_connection()
         self.reasons.clear()
+        self.amounts.clear()
         self._splitter = soupbin.FrameSplitter()
         self.link = Link.LOGIN_SENT
         self._sent_ns = self._heard_ns = now_ns
@@ -180,6 +182,7 @@ class Connection:
             if frame == extensions.NONE_SKIPPED:
                 self.may_have_skipped = False
             self.reasons.update(extensions.parse_reason(frame))
+            self.amounts.update(extensions.parse_amounts(frame))
             past_end = soupbin.parse_live_from(frame)
             self.live_seq = max(self.live_seq, past_end)
             self._says_past_end = self._says_past_end or past_end > 0

@@ -1,11 +1,14 @@
 """Describes a rejection in words, as exactly as the optional fields of its message allow.
 
-Called by `book.py`. Pure. OUCH's reject code is shared by several reasons. The venue adds its own
-reason and figures for linked orders, daily limits, and rejected requests that leave an order open.
+Called by `book.py` and `session.py`. Pure. OUCH's reject code is shared by several reasons. The
+venue adds its own reason and figures for linked orders, daily limits, insufficient cash, and
+rejected requests that leave an order open.
 """
 
 from collections.abc import Mapping
 from typing import Final
+
+from msgspec.structs import replace
 
 from oms.client.links import default_names
 from oms.client.orders import Order
@@ -17,9 +20,9 @@ from oms.messages.printing import price_text
 from oms.messages.reasons import LinkFault, RejectReason
 from oms.messages.refusals import Subject, refusal_of
 from oms.messages.words import MONEY_DIGITS
-from oms.wire.appendage import Tag
+from oms.wire.appendage import Option, Tag, build_appendage, numbers_of
 from oms.wire.link_fields import LinkFields, read_link_fields
-from oms.wire.ouch_messages import PRICE_MARKET
+from oms.wire.ouch_messages import PRICE_MARKET, Canceled, Outbound, Rejected
 
 _FIGURE_TAGS: Final = (Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT)
 _NO_LINKS: Final = (
@@ -44,6 +47,17 @@ def cause_text(
     scale = order.quantity_scale
     refusal = refusal_of(reason, figures, (MONEY_DIGITS - scale, scale), subject=subject)
     return f"{refusal.reason}: {refusal.text}"
+
+
+def with_amounts(message: Outbound, amounts: tuple[int, int]) -> Outbound:
+    """Add the required and available cash of a Debug packet to a message that has no figures."""
+    if not isinstance(message, Rejected | Canceled):
+        return message
+    if Tag.REJECT_REASON in numbers_of(message.appendage):
+        return message
+    reason = Option(Tag.REJECT_REASON, RejectReason.INSUFFICIENT_CASH)
+    added = build_appendage([reason, *map(Option, _FIGURE_TAGS, amounts)])
+    return replace(message, appendage=(message.appendage or b"") + added)
 
 
 def replace_cause_text(replacement: Order, code: int, numbers: Mapping[int, int]) -> str:

@@ -45,6 +45,7 @@ from oms.client.midnight import Midnight
 from oms.client.orders import AnyEvent, Order, OrderState
 from oms.client.prices import Price
 from oms.client.queries import LOGIN, Queries
+from oms.client.rejections import with_amounts
 from oms.client.successors import candidates
 from oms.client.term_fields import with_present_stop, without_stop
 from oms.client.terms import CROSS_OF_TIME, NO_TERMS, Terms
@@ -394,6 +395,8 @@ class Session(Generic[OrderT]):
             self._notice_other_client(message, events)
         if self.midnight.has_gap:
             self.midnight.give_up_if_accepted(message, events)
+        if seq in self.connection.amounts:
+            message = with_amounts(message, self.connection.amounts.pop(seq))
         event = self.orders.apply(message, seq, self.connection.reasons.pop(seq, 0))
         match event:
             case o.SystemEvent(code="E"):

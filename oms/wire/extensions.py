@@ -9,7 +9,8 @@ import re
 from typing import Final
 
 from oms.messages.enums import EventKind
-from oms.messages.event_records import pick
+from oms.messages.event_records import figures_of, pick
+from oms.messages.reasons import RejectReason
 from oms.messages.views import AccountView, Directory
 from oms.wire.open_orders import packet
 from oms.wire.outbound import Symbols, encode_packet
@@ -17,6 +18,7 @@ from oms.wire.outbound import Symbols, encode_packet
 ENABLE: Final = b"+enable extensions"  # These constants are frames, or their first words.
 ENABLED: Final = b"+extensions enabled"
 REASON: Final = b"+reason "
+AMOUNTS: Final = b"+amounts "
 SHOW_ACCOUNT: Final = b"+show account"
 CASH: Final = b"+cash "
 POSITION: Final = b"+position "
@@ -27,6 +29,7 @@ NONE_SKIPPED: Final = b"+no session skipped"
 MAYBE_SKIPPED: Final = b"+sessions may be missing"
 NO_CODE: Final = "-"  # The venue's first currency has no code until an operator sets one.
 _REASON_FRAME: Final = re.compile(re.escape(REASON) + rb"(\d{1,20}) (\d{1,3})")
+_AMOUNTS_FRAME: Final = re.compile(re.escape(AMOUNTS) + rb"(\d{1,20}) (\d{1,18}) (-?\d{1,18})")
 _BLANKS: Final = " \0"
 _REASONS: Final = pick("kind", "reason", "out_seq", "reject_reason")
 _REJECTIONS: Final = frozenset((int(EventKind.ORDER_REJECTED), int(EventKind.CANCEL_REJECTED)))
@@ -39,13 +42,24 @@ def encode_with_reason(data: bytes, offset: int, symbols: Symbols, midnight_ns: 
     if kind not in _REJECTIONS:
         reason = cancel_cause if kind == _CANCELED else 0
     message = encode_packet(data, offset, symbols, midnight_ns)
-    return packet(REASON + b"%d %d" % (out_seq, reason)) + message if reason else message
+    if not reason:
+        return message
+    packets = packet(REASON + b"%d %d" % (out_seq, reason)) + message
+    if reason == RejectReason.INSUFFICIENT_CASH and (figures := figures_of(data, offset)):
+        return packet(AMOUNTS + b"%d %d %d" % (out_seq, figures.needed, figures.had)) + packets
+    return packets
 
 
 def parse_reason(frame: bytes) -> dict[int, int]:
     """The reason by its sequence number. The result is empty for any other Debug packet."""
     found = _REASON_FRAME.fullmatch(frame)
     return {int(found[1]): int(found[2])} if found else {}
+
+
+def parse_amounts(frame: bytes) -> dict[int, tuple[int, int]]:
+    """The required and the available cash by sequence number, or nothing for any other packet."""
+    found = _AMOUNTS_FRAME.fullmatch(frame)
+    return {int(found[1]): (int(found[2]), int(found[3]))} if found else {}
 
 
 def write_skipped(*, is_continuous: bool) -> bytes:

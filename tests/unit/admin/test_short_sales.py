@@ -36,6 +36,15 @@ def test_the_proceeds_are_not_available():
         desk.admin.deposit("ME", -1)
 
 
+def test_an_ouch_rejection_has_the_required_and_the_available_amount():
+    desk = short_100_with_no_buying_power()
+    desk.halt()
+    desk.admin.dividend(SYMBOL, 2, key=1)
+    desk.admin.set_phase(SYMBOL, "CONTINUOUS")
+    order = desk.enter(desk.me, "SELL_SHORT", 1, "50.00")
+    assert order.why == "INSUFFICIENT_CASH: insufficient cash: 50.00 required, -200.00 available"
+
+
 def test_open_orders_and_older_rules_prevent_the_setting():
     desk = Desk()
     desk.enter(desk.me, "BUY", 1, "49.00")
