@@ -1,4 +1,4 @@
-"""A minimal client for Binance's spot API, which both example bots use."""
+"""A minimal client for Binance's spot API, which both coin bots use."""
 
 import hmac
 import http.client
@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 
 
 class Rejected(Exception):
-    """The request had no effect. The arguments are Binance's code and message."""
+    """The request had no effect. The arguments are the error's code and message."""
 
 
 class NoResponse(Exception):

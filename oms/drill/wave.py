@@ -16,7 +16,7 @@ _STEP_S: Final = 2.0
 _STEPS_PER_HALF: Final = 30
 _FIRST_CHANGE: Final = Decimal("0.002")
 _CHANGE_PER_STEP: Final = Decimal("0.0001")
-_PAUSE_S: Final = 0.2  # With many stocks, each one skips steps instead of keeping the host busy.
+_PAUSE_S: Final = 1.0  # With many stocks, each one skips steps instead of keeping the host busy.
 
 
 class Wave:

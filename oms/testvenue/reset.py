@@ -37,6 +37,7 @@ from oms.testvenue.reset_sessions import is_configured, reset_sessions
 from oms.testvenue.reset_units import restore_units, with_other_units
 
 TIMEOUT_S: Final = 10.0
+_INSTRUMENTS_PER_TIMEOUT: Final = 25  # Each traded instrument needs several commands.
 POLL_S: Final = 0.001
 _LOGOUT_POLL_S: Final = 0.02
 _UNSIGNED: Final = (0, 0, 0, 0)
@@ -131,7 +132,9 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> int:
     session = AdminSession(asks)
     directory = session.read(link.GetDirectory(linearizable=True), views.Directory)
     why = "new orders keep arriving; stop the trading clients first"
-    deadline = time.monotonic() + TIMEOUT_S
+    traded_count = sum(bool(one.last_price) for one in directory.instruments)
+    timeout_s = TIMEOUT_S * (1 + traded_count // _INSTRUMENTS_PER_TIMEOUT)
+    deadline = time.monotonic() + timeout_s
     while commands := _next_commands(session, beginning, directory, time_zone):
         try:
             for command in commands:
@@ -143,7 +146,7 @@ def reset(asks: Asks, beginning: Beginning, time_zone: str) -> int:
             time.sleep(POLL_S)
         if time.monotonic() > deadline:
             raise VenueUnavailable(
-                what=f"the venue was not reset within {TIMEOUT_S:.0f} s",
+                what=f"the venue was not reset within {timeout_s:.0f} s",
                 why=why,
                 do="check the venue with `oms admin show directory`, and repeat the reset",
                 read=_READ,
