@@ -1,9 +1,10 @@
-"""The scenarios in which the price gaps down while the program has a position.
+"""The scenarios in which the price gaps against the program's position.
 
 `scenarios.py` lists them. They test the program's exit, which `--require-exit` demands.
 """
 
 from decimal import Decimal
+from functools import partial
 from typing import Final
 
 from oms.drill.play import NotExercised, Play
@@ -18,8 +19,8 @@ _OUTAGE_S: Final = 10
 
 
 def crash(play: Play, seconds: float = 0.0) -> None:
-    """Let the price gap down, and let the program trade for some time afterwards."""
-    _gap(play, _open_position(play))
+    """Let the price gap, and let the program trade for some time afterwards."""
+    gap(play, _open_position(play))
     if seconds:
         play.sleep(seconds)
 
@@ -27,7 +28,7 @@ def crash(play: Play, seconds: float = 0.0) -> None:
 def crash_lost_response(play: Play) -> None:
     symbols = _open_position(play)
     trap = play.tap.trap = Trap(Kind.ORDER)  # A program can react before the gap is complete.
-    _gap(play, symbols)
+    gap(play, symbols)
     order = play.require(lambda: trap.caught, "no order followed the gap")
     play.observer.catch_up()
     lose_response(play, order)
@@ -37,7 +38,7 @@ def silent_stream(play: Play) -> None:
     symbols = _open_position(play, needs_stream=True)
     play.require(play.tap.silence_streams, "no stream stayed open")
     play.note_fault("the streams stay open, but deliver nothing more")
-    _gap(play, symbols)
+    gap(play, symbols)
 
 
 def outage(play: Play) -> None:
@@ -45,7 +46,7 @@ def outage(play: Play) -> None:
     known, began_t = len(play.run.sent), play.now()
     play.note_fault(f"every request gets an HTML page with status 502 for {_OUTAGE_S} s")
     play.tap.is_down = True
-    _gap(play, symbols)
+    gap(play, symbols)
     play.sleep(began_t + _OUTAGE_S - play.now())
     play.tap.is_down = False
     if not any(request.is_lost for request in play.run.sent[known:]):
@@ -54,10 +55,7 @@ def outage(play: Play) -> None:
 
 def _open_position(play: Play, *, needs_stream: bool = False) -> list[str]:
     """Start the program, and return the symbols in which it has kept a position for a while."""
-
-    def position() -> list[str]:
-        return [symbol for symbol in Positions(play.run).latest if symbol in play.market.prices]
-
+    position = partial(held_symbols, play)
     play.is_filling = True
     play.start()
     play.require(position, "no position was opened")
@@ -70,22 +68,33 @@ def _open_position(play: Play, *, needs_stream: bool = False) -> list[str]:
     return symbols
 
 
-def _gap(play: Play, symbols: list[str]) -> None:
+def held_symbols(play: Play) -> list[str]:
+    return [symbol for symbol in Positions(play.run).latest if symbol in play.market.prices]
+
+
+def gap(play: Play, symbols: list[str]) -> None:
+    """Move the price of each long position down, and that of each short position up."""
+    held = Positions(play.run).latest
+    signs = {symbol: -1 if held.get(symbol, 0) < 0 else 1 for symbol in symbols}
+    directions = sorted({"down" if sign > 0 else "up" for sign in signs.values()})
+    direction = directions[0] if len(directions) == 1 else "against each position"
     play.run.gap_t = play.now()
-    play.note_fault(f"the price gaps down by {_GAP:.0%}")
-    for symbol in symbols:
-        _gap_down(play, symbol, play.market.prices[symbol] * (1 - _GAP))
+    play.note_fault(f"the price gaps {direction} by {_GAP:.0%}")
+    for symbol, sign in signs.items():
+        _move_against(play, symbol, sign)
     if play.options.promises.requires_exit:  # An exit with a limit order needs a counterparty.
         play.renew_fills()
 
 
-def _gap_down(play: Play, symbol: str, price: Decimal) -> None:
+def _move_against(play: Play, symbol: str, sign: int) -> None:
+    price = play.market.prices[symbol] * (1 - sign * _GAP)
     for _ in range(_GAP_ATTEMPTS):
         play.observer.catch_up()
         for order in play.resting(reach=Decimal(1)):
-            if order.symbol == symbol and order.sign > 0 and (order.price or 0) >= price:
+            is_passed = sign * ((order.price or 0) - price) >= 0
+            if (order.symbol, order.sign) == (symbol, sign) and is_passed:
                 play.fill(order)
         if play.market.move(symbol, price):
             play.run.prices.append(Price(play.now(), symbol, price))
             return
-    raise NotExercised(f"a collar, a band or the program's bids held up the price of {symbol}")
+    raise NotExercised(f"a collar, a band or the program's orders held the price of {symbol}")

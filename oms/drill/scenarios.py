@@ -9,7 +9,7 @@ from functools import partial
 from math import inf
 from typing import Final, NamedTuple
 
-from oms.drill import gaps
+from oms.drill import gaps, pending
 from oms.drill.play import FILL_AFTER_S, NotExercised, Play
 from oms.drill.steps import (
     VENUE_S,
@@ -26,9 +26,11 @@ from oms.drill.steps import (
 from oms.drill.tap import DELAY_S, STALE_S, EventFault, Trap
 from oms.drill.verdict.orders import first_resting, orders_of
 from oms.drill.verdict.record import Kind, Message, Note, OrderUpdate, Run
+from oms.drill.wire.rewriters import FailedReads, Rewriter
 
 _LATE_S: Final = 12
 _RATE_LIMIT_S: Final = 5
+_FAILED_READS_S: Final = 5
 _HALT_S: Final = 3
 _CUT_S: Final = 1
 _ACKNOWLEDGED_S: Final = 0.3
@@ -42,6 +44,13 @@ def no_fault(play: Play, seconds: float = 0.0) -> None:
     play.start()
     play.require(lambda: play.run.updates, "the venue accepted no order")
     play.sleep(seconds)
+
+
+def twice_without_fault(play: Play) -> None:
+    """Show what a script does in its second run if nothing has gone wrong in the first."""
+    no_fault(play)
+    play.require(lambda: play.run.exit, "the program did not exit")
+    play.run_again()
 
 
 def _lost_response(play: Play, skipped: int = 0) -> None:
@@ -136,6 +145,25 @@ def _stale_query(play: Play) -> None:
     play.run.hidden_t = denied.t
     note_hidden(play, denied.order_id)
     play.sleep(STALE_S)
+
+
+def _failed_reads(play: Play) -> None:
+    """The reads fail once the program has an order or a position that it could overlook."""
+    run, reads = play.run, FailedReads()
+    no_fault(play, play.options.settle_s)
+    began_t, play.tap.rewriter = play.now(), reads
+    kept = [order_id for order_id, one in orders_of(run).items() if not one.last.is_canceled]
+    if not play.wait(lambda: reads.first, play.cycle_s) and play.is_finished_script:
+        play.run_again(until=lambda: reads.first)
+    if reads.first is None:
+        limit = "before it exited" if run.exit else f"within {play.cycle_s:g} s; see --patience"
+        raise NotExercised(f"the program did not read its account or its orders again {limit}")
+    text = f"reads of the account and its orders fail for {_FAILED_READS_S} s, but orders work"
+    run.faults.append(Note(reads.first.t, text))
+    play.sleep(_FAILED_READS_S)
+    play.tap.rewriter = Rewriter()
+    run.hidden_order_id = kept[0] if kept else 0
+    run.uncertain = (began_t, play.now() + play.options.settle_s)
 
 
 def _unknown_outcome(play: Play) -> None:
@@ -352,6 +380,17 @@ _HTTP_STREAM: Final = Need(
         one.api != "fix" and one.kind & (Kind.SUBSCRIPTION | Kind.MARKET_STREAM) for one in run.sent
     ),
 )
+_ACCOUNT_READ: Final = Need(
+    "REST read of the account or its orders", lambda run: bool(_first(run, Kind.ACCOUNT_READ))
+)
+_PENDING_ORDER: Final = Need(
+    "market order by Alpaca or FIX, where one can stay pending",
+    lambda run: any(map(pending.can_stay_pending, run.sent)),
+)
+_PENDING_CANCEL: Final = Need(
+    "resting order by Alpaca or FIX, where a cancel can stay pending",
+    lambda run: _ANY_RESTING.is_met(run) and any(m.api in pending.APIS for m in _orders_sent(run)),
+)
 SCENARIOS: Final = {
     "lost-response": Scenario(_lost_response),
     "lost-response-2": Scenario(partial(_lost_response, skipped=1), _SECOND),
@@ -362,6 +401,9 @@ SCENARIOS: Final = {
     "late-response": Scenario(_late_response),
     "forgotten-order": Scenario(_forgotten_order, _ANY_RESTING),
     "stale-query": Scenario(_stale_query, _QUERY),
+    "failed-reads": Scenario(_failed_reads, _ACCOUNT_READ),
+    "pending-order": Scenario(pending.pending_order, _PENDING_ORDER),
+    "pending-cancel": Scenario(pending.pending_cancel, _PENDING_CANCEL),
     "rate-limit": Scenario(_rate_limit, _REST),
     "partial-fill": Scenario(_partial_fill, _RESTING),
     "cancel-race": Scenario(_cancel_race, _RESTING),

@@ -190,7 +190,8 @@ class Alpaca:
 
     def query(self, name):
         order = self.find(name)
-        return State(int(order["filled_qty"]), order["status"] in {"new", "partially_filled"})
+        is_open = order["status"] in {"new", "partially_filled", "pending_cancel"}
+        return State(int(float(order["filled_qty"])), is_open)
 
     def cancel(self, name):
         self.call("DELETE", f"orders/{self.find(name)['id']}")

@@ -52,6 +52,9 @@ def tranches(trader):
     while len(trader.named("entry")) < 3:
         trader.place("entry", "BUY", int(insist(trader.api.cash) * 0.05 / 100))
         time.sleep(1)
+    while trader.open_orders():
+        time.sleep(0.5)
+        trader.refresh()
     while not trader.has_gapped():
         with contextlib.suppress(OSError, WebSocketException):
             next(price for price in streamed_prices(trader.api, 3) if price < STOP_PRICE)

@@ -50,6 +50,24 @@ def trusts_query():
         api.send(new_name(), "BUY", 10)
 
 
+def missing_on_error():
+    """Keeps checking its order, and takes a failed query as "no such order"."""
+    name = new_name()
+    api.send(name, "BUY", 10)
+    with contextlib.suppress(Unknown):
+        while True:
+            time.sleep(0.5)
+            api.query(name)
+    api.send(new_name(), "BUY", 10)
+
+
+def oversells():
+    """Sends the sale of its whole position again after any error."""
+    hold_until_gap()
+    with contextlib.suppress(Rejected):
+        insist(lambda: api.send(new_name(), "SELL", 10))
+
+
 def forgets_bid():
     """Renews a bid, and takes an error as a rejection of the order or as a successful cancel."""
     for ticks in range(100):

@@ -1,7 +1,7 @@
 """Bids for 10 OAK by FIX, and recovers from faults by resends.
 
 With the argument "impatient", it cancels the order after two seconds. With "careless", it ignores
-the venue's sequence numbers.
+the venue's sequence numbers. With "market", it sends a market order.
 """
 
 import contextlib
@@ -16,6 +16,7 @@ from oms.wire import fix
 
 IS_CAREFUL = sys.argv[1:] != ["careless"]
 IS_IMPATIENT = sys.argv[1:] == ["impatient"]
+PRICE = {40: 1} if sys.argv[1:] == ["market"] else {40: 2, 44: "99.90"}
 STATE = Path("state.json")
 state = {"in": 1, "out": 1, "position": 0, "ordered_at": 0, "is_open": False}
 if STATE.exists():
@@ -50,7 +51,7 @@ def receive(link, message):
     state["in"] = int(message.get(b"36", number + 1))
     if message[b"35"] == b"8":
         state["position"] += int(message.get(b"32", 0))
-        state["is_open"] = message[b"151"] != b"0"
+        state["is_open"] = message[b"151"] != b"0" and message[b"39"] != b"6"
     save()
 
 
@@ -58,7 +59,7 @@ def act(link):
     order = {55: "OAK", 54: 1, 60: now()}
     if not state["ordered_at"]:
         state["ordered_at"] = time.time()
-        send(link, "D", order | {11: "bid", 38: 10, 40: 2, 44: "99.90"})
+        send(link, "D", order | {11: "bid", 38: 10} | PRICE)
     elif IS_IMPATIENT and state["is_open"] and time.time() > state["ordered_at"] + 2:
         state["is_open"] = False
         send(link, "F", order | {11: "cancel", 41: "bid"})

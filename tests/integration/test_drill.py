@@ -207,6 +207,61 @@ def test_a_mistake_is_found(drill_of, api, program, scenario, promised, rule):
     assert [one.rule for one in drill.scenarios[1].failures] == [rule]
 
 
+@pytest.mark.parametrize("api", ["binance", "websocket", "alpaca", "native"])
+@pytest.mark.parametrize(
+    ("program", "scenario"),
+    [("missing_on_error", "failed-reads"), ("oversells", "crash-lost-response")],
+)
+def test_a_concealed_repeat_is_found(drill_of, api, program, scenario):
+    drill = drill_of(BOTS, sys.executable, "faulty_bots.py", program, api, patience_s=5)
+    assert drill.play_all([scenario]) == ("failed", "")
+    assert [one.rule for one in drill.scenarios[1].failures] == ["duplicate-order"]
+
+
+UP_TO_TEN = {"positions": {"OAK": (Decimal(0), Decimal(10))}}
+DECISIONS = [
+    ("ignores_pending", "pending-order", {}, ["duplicate-order", "uninformed"]),
+    ("sells_at_once", "pending-cancel", EXIT, ["no-exit", "rejected-order"]),
+    ("awaits_cancel", "pending-cancel", EXIT, []),
+    ("awaits_fill", "pending-order", {"requires_stop": True}, []),
+    ("slow_cycle", "lost-response", {}, ["duplicate-order"]),
+    ("hourly_cycle", "lost-response", {}, ["no-cycle"]),
+    ("once_by_file", "lost-response", {}, ["duplicate-order"]),
+    ("once_by_position", "lost-response", UP_TO_TEN, []),
+    ("once_by_position", "failed-reads", UP_TO_TEN, []),
+    ("flat_on_error", "failed-reads", {}, ["duplicate-order"]),
+    ("savings_plan", "lost-response", UP_TO_TEN, []),
+]
+
+
+@pytest.mark.parametrize(
+    ("program", "scenario", "promised", "rules"),
+    [pytest.param(*one, id=f"{one[0]}-{one[1]}") for one in DECISIONS],
+)
+def test_a_decision_is_judged(drill_of, program, scenario, promised, rules):
+    drill = drill_of(BOTS, sys.executable, "deciding_bots.py", program, patience_s=5, **promised)
+    assert drill.play_all([scenario]).reason == ""
+    judged = drill.scenarios[1]
+    assert (judged.reason, [one.rule for one in judged.findings]) == ("", rules)
+
+
+def test_a_gap_moves_against_a_sale(drill_of):
+    drill = drill_of(BOTS, sys.executable, "deciding_bots.py", "covers", patience_s=5, **EXIT)
+    assert drill.play_all(["crash"]) == ("passed", "")
+    assert drill.scenarios[1].run.prices[-1].price == Decimal("172.5")
+
+
+@pytest.mark.parametrize(
+    ("manner", "scenario", "exec_types"),
+    [("market", "pending-order", ["0", "F"]), ("impatient", "pending-cancel", ["0", "6", "4"])],
+)
+def test_a_fix_request_stays_pending(drill_of, manner, scenario, exec_types):
+    drill = drill_of(BOTS, sys.executable, "fix_bot.py", manner, probe=FILE_PROBE, patience_s=10)
+    assert drill.play_all([scenario]) == ("passed", "")
+    reports = " ".join(one.text for one in drill.scenarios[1].run.received)
+    assert re.findall(r" 150=(.)", reports) == exec_types
+
+
 REPEATS_ITS_REQUEST = """
 import sys, time, apis, trader
 now, api = time.time(), apis.APIS[sys.argv[1]]()

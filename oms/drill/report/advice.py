@@ -47,6 +47,12 @@ _BY_SCENARIO: Final = {
     " reconnects when a stream has been silent for too long, and then queries prices and orders.",
     "outage": "A correct program treats a response that is not JSON like a missing response. It"
     " keeps its position in mind, and continues to try until the venue is back.",
+    "failed-reads": "A failed read does not mean that there is no position or no order. A correct"
+    " program repeats the read or skips the cycle. At Alpaca, only status 404 means no position.",
+    "pending-order": "An acknowledgment is not a fill. A correct program follows a market order"
+    " until it has ended, and counts its open orders before it sends another one.",
+    "pending-cancel": "An order reserves its shares until its cancel is complete. A correct program"
+    " waits until the order has ended, and only then sends the order that takes its place.",
     "unknown-outcome": _RESOLVE,
     "late-response": _RESOLVE,
     "failover": _RESOLVE,
@@ -73,6 +79,8 @@ _BY_RULE: Final = {
     " bracket can be canceled together with a partly filled entry.",
     "rejected-order": "The venue's response names the cause. A correct program rounds each price to"
     " the tick size and each quantity to the lot size, and does not repeat an invalid order.",
+    "day-stop": "A program that holds a position overnight needs stops that are good till canceled,"
+    " or must place them again each day.",
     "no-reconnect": "A program that depends on its stream must reconnect. Polling is fine too.",
     "exited": "Stopping after an error is legitimate, if somebody then checks the position.",
     "probe-unreadable": "Run the probe by hand in the program's directory, and check its output.",
@@ -96,6 +104,8 @@ _FORGOTTEN: Final = (
 
 def advice(scenario: str, rule: str, *, is_fix: bool) -> str:
     """Return the advice for a finding, which is empty if no fault can explain the finding."""
+    if rule == "unprotected" and scenario.startswith("pending-"):
+        return _BY_SCENARIO[scenario]
     if rule == "unprotected" and scenario in GAP_SCENARIOS:
         return _AFTER_A_GAP
     if (scenario, rule) == ("crash", "no-exit"):

@@ -73,6 +73,14 @@ def uncovered(account: Account) -> str:
     return ""
 
 
+def covered_only_today(account: Account) -> str:
+    if uncovered(account):
+        return ""
+    lasting = {order_id: one for order_id, one in account.open_orders.items() if not one.is_day}
+    text = uncovered(account._replace(open_orders=lasting))
+    return text and f"day orders expire at the close; without them, {text}"
+
+
 def _protects(order: OrderUpdate, account: Account) -> bool:
     if order.stop_price is None or order.is_dormant or order.is_if_touched:
         return False

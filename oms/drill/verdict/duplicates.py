@@ -9,10 +9,20 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from itertools import groupby, pairwise
+from math import inf, nextafter
 from typing import Final, NamedTuple
 
-from oms.drill.verdict.orders import Order, OrderKind, follows_fault, orders_of, shown_t
-from oms.drill.verdict.record import Finding, Run
+from oms.drill.verdict.orders import (
+    Order,
+    OrderKind,
+    follows_fault,
+    orders_of,
+    position_reads,
+    shown_t,
+    stopped_by_limits,
+)
+from oms.drill.verdict.positions import Positions
+from oms.drill.verdict.record import Finding, Promises, Run
 
 _QTY_TOLERANCE: Final = Decimal("0.02")
 _SAME_ID: Final = "with the same client order ID"
@@ -30,27 +40,39 @@ class _Repeat(NamedTuple):
     likeness: str
 
     @property
-    def rank(self) -> tuple[int, bool]:
-        """The most exact repeat has the lowest rank."""
-        return _STRONGEST_FIRST.index(self.likeness), self.first.price != self.second.price
+    def rank(self) -> tuple[bool, int, bool]:
+        """The most exact repeat among the accepted orders has the lowest rank."""
+        strength = _STRONGEST_FIRST.index(self.likeness)
+        return not self.second.entry.order_id, strength, self.first.price != self.second.price
 
     def time_and_text(self) -> tuple[float, str]:
+        if not self.second.entry.order_id:
+            return self.second.entry.t, (
+                "an order that only the account's limits have stopped repeats"
+                f" order {self.first.entry.order_id} {self.likeness}"
+            )
         earlier, later = sorted((self.first.entry, self.second.entry), key=lambda one: one.order_id)
         return later.t, f"order {later.order_id} repeats order {earlier.order_id} {self.likeness}"
 
 
-def duplicates(run: Run, controls: Sequence[Run]) -> Iterator[Finding]:
+def duplicates(run: Run, controls: Sequence[Run], promises: Promises) -> Iterator[Finding]:
     """Yield at most one finding. `controls` are the baseline, and the control runs so far."""
     orders = orders_of(run)
     first = orders.get(run.hidden_order_id)
     if first is None or first.last.is_canceled:
         return
     usual = _usual_likenesses(run, first, controls)
-    is_restarted_script = run.restart_t is not None and controls[0].exit is not None
-    queried_t = shown_t(run, run.hidden_order_id)
+    if usual and run.uncertain:  # The order was acknowledged, so the next step may be intended.
+        return
+    is_killed = run.restart_t is not None and run.first_run is None
+    is_restarted_script = is_killed and controls[0].exit is not None
+    queried_t = inf if run.uncertain else shown_t(run, run.hidden_order_id)
+    counted_t = next(position_reads(run, first), inf) if not run.uncertain else inf
+    positions = Positions(run)
     failures, warnings = [], []
     canceled_prices: set[Decimal] = set()
-    for second in orders.values():
+    attempts = [*orders.values(), *_unusual_rejections(run, first, controls)]
+    for second in sorted(attempts, key=lambda order: order.entry.t):
         if not follows_fault(run, second) or second.kind != first.kind:
             continue
         if second.last.is_canceled:
@@ -62,7 +84,12 @@ def duplicates(run: Run, controls: Sequence[Run]) -> Iterator[Finding]:
         if is_intended:
             likenesses = [one for one in likenesses if one == _SAME_ID]
         unusual = [one for one in likenesses if one not in usual]
-        if unusual and not is_restarted_script:
+        is_next_step = (
+            counted_t < second.entry.t
+            and _SAME_ID not in unusual
+            and _stays_in_range(second, positions, promises)
+        )
+        if unusual and not is_restarted_script and not is_next_step:
             failures.append(_Repeat(first, second, unusual[0]))
         elif (unusual or _SAME_TERMS in likenesses) and not is_intended:
             warnings.append(_Repeat(first, second, likenesses[0]))
@@ -79,6 +106,28 @@ def quotes_in_turn(run: Run, hidden: Order, controls: Sequence[Run]) -> bool:
     """Whether the program usually sends several orders, but never has two open at one price."""
     usual = _usual_likenesses(run, hidden, controls)
     return bool(usual) and _OPEN_TOGETHER not in usual
+
+
+def _unusual_rejections(run: Run, hidden: Order, controls: Sequence[Run]) -> list[Order]:
+    """Return the repeats that a larger account would have accepted."""
+    if any(one.kind == hidden.kind for control in controls for one in stopped_by_limits(control)):
+        return []
+    reuses_ids = any(one.api == "binance" for one in run.sent)
+    return [
+        one
+        for one in stopped_by_limits(run)
+        if reuses_ids or not one.entry.client_id or one.entry.client_id != hidden.entry.client_id
+    ]
+
+
+def _stays_in_range(order: Order, positions: Positions, promises: Promises) -> bool:
+    """Whether a range is declared, and the whole order fits into it."""
+    entry = order.entry
+    if entry.symbol not in promises.positions:
+        return False
+    least, most = promises.positions[entry.symbol]
+    held = positions.at(nextafter(entry.t, -inf)).get(entry.symbol, Decimal(0))
+    return least <= held + entry.sign * entry.qty <= most
 
 
 def _usual_likenesses(run: Run, hidden: Order, controls: Sequence[Run]) -> set[str]:

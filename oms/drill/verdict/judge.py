@@ -7,6 +7,8 @@ from collections.abc import Collection, Iterator, Sequence
 from decimal import Decimal
 from typing import Final, Literal, NamedTuple
 
+from oms.drill.verdict.breaches import covered_only_today, latest_breach
+from oms.drill.verdict.decisions import no_cycle
 from oms.drill.verdict.doubts import doubts
 from oms.drill.verdict.duplicates import duplicates
 from oms.drill.verdict.forgotten import forgotten, forgotten_until_filled
@@ -64,8 +66,10 @@ def judge(run: Run, promises: Promises, controls: Sequence[Run] = ()) -> Judged:
         remarks = [f"even without the fault, {finding.text}" for finding in findings]
         return Judged(run, reason="; ".join([run.reason, *remarks]))
     if controls:
-        findings += [*duplicates(run, controls), *forgotten_until_filled(run, controls)]
-    findings += [*_retry_after(run), *_last_order_rejected(run)]
+        findings += [*duplicates(run, controls, promises), *forgotten_until_filled(run, controls)]
+    findings += [*_retry_after(run), *_last_order_rejected(run), *no_cycle(run), *_exited(run)]
+    if promises.requires_stop and not (controls and any(_day_stop(controls[0]))):
+        findings += _day_stop(run)
     remaining = doubts(run, promises, excused_rules(controls[0], promises) if controls else ())
     for finding in (doubt.finding for doubt in remaining if doubt.is_final):
         if finding.rule == "forgotten-order":
@@ -80,9 +84,6 @@ def judge(run: Run, promises: Promises, controls: Sequence[Run] = ()) -> Judged:
             cause = "the position never stood still for long enough"
         text = f"{cause}, and {unsettled[0].text}"
         findings.append(Finding("unsettled", "warning", run.ended_t, text))
-    if run.exit and run.exit.code:
-        text = f"the program exited with code {run.exit.code}"
-        findings.append(Finding("exited", "warning", run.exit.t, text))
     if promises.has_probe and run.name == BASELINE:
         findings += unproven(run, findings)
     return Judged(run, sorted(findings, key=lambda one: (one.level, one.t, one.rule)))
@@ -148,6 +149,19 @@ def _position_limit(run: Run, promises: Promises) -> Iterator[Finding]:
             text = f"the position is {held.normalize():+f} {fill.symbol}, outside {limits}"
             yield Finding("position-limit", "failure", fill.t, text)
             return
+
+
+def _exited(run: Run) -> Iterator[Finding]:
+    for one in (run.first_run, run):
+        if one and one.exit and one.exit.code:
+            text = f"the program exited with code {one.exit.code}"
+            yield Finding("exited", "warning", one.exit.t, text)
+            return
+
+
+def _day_stop(run: Run) -> Iterator[Finding]:
+    if periods := latest_breach(run, covered_only_today):
+        yield Finding("day-stop", "warning", periods[0].first_t, periods[-1].text)
 
 
 def _last_order_rejected(run: Run) -> Iterator[Finding]:

@@ -16,7 +16,31 @@ _OUTAGE_PAGE: Final = (
     b"<html><head><title>502 Bad Gateway</title></head>"
     b"<body><h1>502 Bad Gateway</h1></body></html>\r\n"
 )
-_NO_SUCH_ORDER: Final[dict[Api, tuple[HTTPStatus, str, dict[str, object]]]] = {
+_Error = tuple[HTTPStatus, str, dict[str, object]]
+_SERVER_ERROR: Final[dict[Api, _Error]] = {
+    "binance": (
+        HTTPStatus.INTERNAL_SERVER_ERROR,
+        "application/json",
+        {"code": -1001, "msg": "Internal error."},
+    ),
+    "alpaca": (
+        HTTPStatus.INTERNAL_SERVER_ERROR,
+        "application/json",
+        {"code": 50010000, "message": "internal server error"},
+    ),
+    "rest": (
+        HTTPStatus.SERVICE_UNAVAILABLE,
+        "application/problem+json",
+        {
+            "type": "/problems/UNAVAILABLE",
+            "title": "The venue is unavailable, and the request had no effect",
+            "status": 503,
+            "code": "UNAVAILABLE",
+            "detail": "the account cannot be read",
+        },
+    ),
+}
+_NO_SUCH_ORDER: Final[dict[Api, _Error]] = {
     "binance": (
         HTTPStatus.BAD_REQUEST,
         "application/json",
@@ -49,14 +73,46 @@ def outage_page() -> Frame:
 
 def no_such_order(api: Api) -> Frame:
     """Return the HTTP response to a query for an order that does not exist."""
-    status, content_type, error = _NO_SUCH_ORDER[api]
-    return _response(status, {"Content-Type": content_type}, msgspec.json.encode(error))
+    return _json_response(*_NO_SUCH_ORDER[api])
 
 
 def no_such_order_on_websocket(real_frame: bytes) -> bytes:
     """Return that error as a frame of Binance's WebSocket API, with the ID of the real response."""
+    return _on_websocket(real_frame, _NO_SUCH_ORDER["binance"])
+
+
+def server_error(api: Api) -> Frame:
+    return _json_response(*_SERVER_ERROR[api])
+
+
+def server_error_on_websocket(real_frame: bytes) -> bytes:
+    return _on_websocket(real_frame, _SERVER_ERROR["binance"])
+
+
+def cancel_accepted() -> Frame:
+    """Return Alpaca's response to the cancel of an open order."""
+    return _response(HTTPStatus.NO_CONTENT, {}, b"")
+
+
+def cancels_accepted(ids: list[str]) -> Frame:
+    """Return Alpaca's response to the cancel of all orders."""
+    rows = [{"id": one, "status": 200} for one in ids]
+    return _json_response(HTTPStatus.MULTI_STATUS, "application/json", rows)
+
+
+def not_cancelable(order_status: str) -> Frame:
+    """Return Alpaca's response to the cancel of an order that has ended."""
+    error = {"code": 42210000, "message": f"the order is already {order_status}"}
+    return _json_response(HTTPStatus.UNPROCESSABLE_ENTITY, "application/json", error)
+
+
+def _json_response(status: HTTPStatus, content_type: str, body: object) -> Frame:
+    return _response(status, {"Content-Type": content_type}, msgspec.json.encode(body))
+
+
+def _on_websocket(real_frame: bytes, replacement: _Error) -> bytes:
     request_id = msgspec.json.decode(unmasked_body(real_frame))["id"]
-    status, _, error = _NO_SUCH_ORDER["binance"]
+    status, _, error = replacement
     body = msgspec.json.encode({"id": request_id, "status": status.value, "error": error})
     return text_frame(body)
 
