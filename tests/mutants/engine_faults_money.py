@@ -90,14 +90,14 @@ MONEY: Final = [
         "hold in another currency", "a canceled buy gives its hold back in the first currency",
         "removal.pxd",
         "balance_of(state, order)", "&state.accounts[order.account_id]",
-        "balance_of(state, order), &state.positions.positions[order.position], order,\n"
-        "        -<int64_t>order.leaves,",
+        "balance_of(state, order), &state.positions.positions[order.position],\n"
+        "        order, -<int64_t>order.leaves,",
     ),
     Change(
         "paid in another currency", "an incoming order pays, or is paid, in the first currency",
         "matcher.pxd",
         "&instrument.balances[incoming.account_id]", "&state.accounts[incoming.account_id]",
-        "&instrument.balances[incoming.account_id], &state",
+        "&instrument.balances[incoming.account_id],",
     ),
     Change(
         "transfer between currencies", "what is transferred arrives in the first currency",

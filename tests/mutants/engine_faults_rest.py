@@ -192,8 +192,8 @@ SESSIONS: Final = [
     ),
     Change(
         "withdrawn twice", "cash that is held can be taken out", "postings.pxd",
-        "balance.cash - balance.hold", "balance.cash",
-        "record.amount, balance.cash, currency.issued, balance.cash - balance.hold",
+        "buying_power(state, record.account_id, currency_id)", "balance.cash",
+        "buying_power(state, record.account_id, currency_id),",
     ),
     Change(
         "issue not counted", "a deposit of cash is not issued", "postings.pxd",

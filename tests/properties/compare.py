@@ -18,6 +18,7 @@ import time
 from typing import NamedTuple
 
 from tests.properties.comparison import Comparison, EngineDisagreement, EngineFactory, Mix
+from tests.properties.copying import CopyGenerator
 from tests.properties.generator import Generator, LinkGenerator
 from tests.properties.minimise import failure_of, minimise, scenario_of
 from tests.properties.plain_ids import PlainIdGenerator
@@ -105,9 +106,15 @@ def main() -> int:
     parser.add_argument("--processes", type=int, default=1)
     parser.add_argument("--state-every", type=int, default=0, metavar="ENTRIES")
     kinds = parser.add_mutually_exclusive_group()
-    kinds.add_argument("--links", action="store_true", help="venues in which most links trade")
-    kinds.add_argument("--ids", action="store_true", help="plain orders with client order IDs")
-    kinds.add_argument("--short", action="store_true", help="short sales with collateral")
+    for option, generator, text in (
+        ("--links", LinkGenerator, "venues in which most links trade"),
+        ("--ids", PlainIdGenerator, "plain orders with client order IDs"),
+        ("--short", ShortSaleGenerator, "short sales with collateral"),
+        ("--copies", CopyGenerator, "venues with drop copies"),
+    ):
+        kinds.add_argument(
+            option, action="store_const", dest="generator", const=generator, help=text
+        )
     asked = parser.parse_args()
     print(f"seed {asked.seed}, {asked.commands} commands, {asked.engine} against the oracle")
     mix: Mix = Mix()
@@ -119,13 +126,7 @@ def main() -> int:
             min(COMMANDS_OF_ONE_VENUE, asked.commands - number * COMMANDS_OF_ONE_VENUE),
             asked.engine,
             asked.state_every,
-            ShortSaleGenerator
-            if asked.short
-            else LinkGenerator
-            if asked.links
-            else PlainIdGenerator
-            if asked.ids
-            else Generator,
+            asked.generator or Generator,
         )
         for number in range(venues)
     ]
