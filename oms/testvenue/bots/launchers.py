@@ -103,8 +103,8 @@ def _candidates(environment: Mapping[str, str]) -> Iterator[Path]:
         user_name, home = "", ""
     shared = "/tmp"  # noqa: S108 - tmux and screen use it, whatever TMPDIR is
     yield from (one / f"tmux-{user_id}" for one in paths("TMUX_TMPDIR", shared))
-    for parent in "/run/screen", f"{shared}/screens", f"{shared}/uscreens":
-        yield Path(parent, f"S-{user_name}")
+    for screens in "/run/screen", f"{shared}/screens", f"{shared}/uscreens":
+        yield Path(screens, f"S-{user_name}")
     for directory in (*paths("SCREENDIR"), *paths("PM2_HOME")):  # These can have other files.
         with contextlib.suppress(OSError):
             yield from [one for one in directory.iterdir() if one.is_socket()]
