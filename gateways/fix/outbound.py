@@ -91,6 +91,11 @@ class Outbound:
         """Whether the client still waits for messages that it has requested."""
         return bool(self._wanted) or self._stream.next_out_seq <= self._again[1]
 
+    @property
+    def has_sent_carried(self) -> bool:
+        """Whether a replay of carried messages has ended, and no TestRequest has followed it."""
+        return self._stream.is_live and self.receipts.is_test_urgent
+
     def use_names(self, names: DirectoryIndex) -> None:
         self._reporter.use_names(names)
         self._plain.use_names(names)
@@ -205,6 +210,8 @@ class Outbound:
         skipped_from = 0  # Carried numbers without a message share one gap fill.
         for data, offset in self._stream.replayed(records):
             number = _NUMBER_TIME.unpack_from(data, offset)[0]
+            if is_carried(data, offset):
+                self.receipts.last_carried = max(self.receipts.last_carried, number)
             if number > last:
                 self._fill_gap(last + 1, now_ns, out)
             if number > self.sent_up_to:

@@ -18,7 +18,9 @@ class Receipts:
     def __init__(self, marks: Marks, logon_number: int) -> None:
         self.confirmed = marks.confirmed
         self.last_report = marks.sent  # No report above this number has been sent.
+        self.last_carried = 0  # This is the number of the last carried message that was sent.
         self._sent_before = marks.sent
+        self._logged = marks.confirmed
         gaps = (marks.gap_after, marks.gap_last), (marks.sent, logon_number - 1)
         self.gaps = [(after, last) for after, last in gaps if after < last]
         self._has_lost_gaps = False
@@ -27,6 +29,22 @@ class Receipts:
     @property
     def has_unconfirmed_reports(self) -> bool:
         return self.last_report > self.confirmed
+
+    @property
+    def is_test_urgent(self) -> bool:
+        """Carried messages that stay unconfirmed would count as missing on the next day."""
+        tested = 0 if self._test is None else self._test[1]
+        return self.last_carried > max(self.confirmed, tested)
+
+    @property
+    def is_logging_urgent(self) -> bool:
+        """Whether a failure of this gateway would lose the confirmation of carried messages."""
+        return self._logged < self.last_carried <= self.confirmed and not self.gaps
+
+    def take_number_to_log(self) -> int:
+        """Return the number up to which the client has every message, or 0 if there is a gap."""
+        self._logged = 0 if self.gaps else self.confirmed
+        return self._logged
 
     def note_report(self, number: int) -> None:
         self.last_report = max(self.last_report, number)

@@ -336,6 +336,8 @@ class Session(tcp.Session):
             self._close(actions, str(error), is_fault=True)
             return actions
         conversation.fetch_events(actions)
+        if self.state is State.LIVE and self._terms.repeats_reports:
+            self._ask_for_confirmation(conversation, self._now.now_ns, actions)
         if conversation.is_over:
             self._close(actions, "logged out")
         self._resume(conversation, actions)
@@ -414,10 +416,15 @@ class Session(tcp.Session):
     def _ask_for_confirmation(
         self, conversation: Conversation, now_ns: int, actions: list[Action]
     ) -> None:
-        outbound = conversation.outbound
-        is_wanted = outbound.receipts.has_unconfirmed_reports and not outbound.is_resending
-        if is_wanted and self._pulse.take_confirmation_turn(now_ns):
-            conversation.beat(actions, outbound.receipts.begin_test(outbound.sent_up_to))
+        outbound, receipts = conversation.outbound, conversation.outbound.receipts
+        if outbound.is_resending:
+            return
+        if outbound.has_sent_carried or (
+            receipts.has_unconfirmed_reports and self._pulse.take_confirmation_turn(now_ns)
+        ):
+            conversation.beat(actions, receipts.begin_test(outbound.sent_up_to))
+        elif receipts.is_logging_urgent:
+            conversation.beat(actions)
 
     def _end_day(self, outbound: Outbound, now_ns: int, actions: list[Action]) -> None:
         """Send the daily Logout. Its confirmation matters only if reports would be repeated."""

@@ -155,6 +155,29 @@ def test_the_response_to_the_daily_logout_confirms_the_day(confirms):
     at_desk(scenario, settings=COMPLETE)
 
 
+@pytest.mark.parametrize("loses_gateway", [False, True])
+def test_a_short_visit_confirms_the_carried_reports(loses_gateway):
+    async def scenario(desk):
+        await desk.log_out()
+        await desk.sell(10)
+        desk.night()
+        await desk.log_on("17=1-1")
+        for _ in range(3):
+            await pass_time(desk.served, 1)
+            await desk.expect()
+            (test,) = desk.trader.line.of_type(b"1")
+            desk.trader.line.send(b"0", (b"112", test[b"112"]))
+            await desk.expect()
+        if loses_gateway:
+            desk.venue.apply([GatewayLost(GATEWAY_ID)])
+        else:
+            await desk.drop()
+        desk.night()
+        await desk.log_on()
+
+    at_desk(scenario, settings=COMPLETE)
+
+
 def test_a_gap_that_the_client_never_requested_is_carried():
     async def scenario(desk):
         await desk.log_out()

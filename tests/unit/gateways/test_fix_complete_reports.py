@@ -3,8 +3,10 @@
 from decimal import Decimal
 
 import pytest
+from msgspec.structs import astuple
 
 from oms.admin import genesis
+from oms.admin.limits_and_fees import set_collateral
 from oms.gateways.fix.executions import ExecutionWriter
 from oms.messages import admin_commands as ac
 from oms.messages.enums import (
@@ -204,5 +206,20 @@ def test_a_drop_copy_lists_only_its_accounts_with_their_average_prices():
         reader.send(f"{LIST}|790=q", f"{LIST}|1=A2", "35=H|11=1|55=OAK|54=1")
         listed = "150=I 790=q 38=30 14=20 151=10 6=98.5"
         await reader.expect("150=0", "6=98", "6=98.5", listed, END, "58=NOT_ENTITLED", "35=j")
+
+    play(scenario, FIX)
+
+
+def test_a_rejected_short_sale_has_the_required_and_the_available_amount():
+    async def scenario(served):
+        market = TradedMarket(served)
+        market.administer(ac.SetRisk, *astuple(set_collateral(1, is_on=True))[4:])
+        market.administer(ac.SetLimits, 1, 10**8, 10**16, 10**9, 10**9)
+        account = served.venue.engine.account(1)
+        market.administer(ac.DepositCash, 1, 100 * 10_000 - account.cash)
+        trader = await Trader.log_on(served)
+        trader.line.enter(1, qty=account.positions[0].qty + 10, _54="5")
+        (report,) = await trader.expect("150=8 103=3")
+        assert report[b"58"].endswith(b"1,000.00 required, 100.00 available")
 
     play(scenario, FIX)
