@@ -22,7 +22,7 @@ _OF_STATUS: Final = b"0"
 _LIST: Final = b"E"
 _ENTERING: Final = frozenset((b"D", b"G", _LIST))
 _REQUESTS: Final = _ENTERING | {b"F", b"q"}
-_PER_SENDING: Final = frozenset((b"9", b"10", b"43", b"52", b"122"))  # others never change
+_PER_SENDING: Final = frozenset((b"9", b"10", b"34", b"43", b"52", b"97", b"122"))
 
 
 class ReceivedMessage(msgspec.Struct, frozen=True, gc=False):
@@ -68,6 +68,7 @@ class FixStories:
         self.sessions: dict[str, FixEvidence] = {}
         self._verdict = verdict
         self._executions: dict[bytes, bytes] = {}  # content by ExecID
+        self._numbers: dict[bytes, bytes] = {}  # Each ExecID's MsgSeqNum without PossResend.
 
     def add(self, histories: Iterable[History], clock: str) -> None:
         for evidence, is_timed, frames in by_owner(histories, clock, self.sessions, FixEvidence):
@@ -80,12 +81,15 @@ class FixStories:
 
     def note_execution(self, evidence: FixEvidence, fields: Fields) -> None:
         """Check a report: its ExecID always has the same content, except that of a status."""
-        exec_id = fields.get(b"17", b"")
+        exec_id, number = fields.get(b"17", b""), fields.get(b"34", b"")
         if exec_id == _OF_STATUS:
             return
         content = SOH.join([b"%b=%b" % one for one in fields.items() if one[0] not in _PER_SENDING])
         if self._executions.setdefault(exec_id, content) != content:
             text = f"ExecID {exec_id.decode('latin-1')} was received twice, with different content"
+            self.note(Kind.CONTRADICTED, evidence, text)
+        elif fields.get(b"97") != b"Y" and self._numbers.setdefault(exec_id, number) != number:
+            text = f"ExecID {exec_id.decode('latin-1')} was received twice, without PossResend"
             self.note(Kind.CONTRADICTED, evidence, text)
 
 
