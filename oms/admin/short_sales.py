@@ -1,10 +1,17 @@
 """The field `short_collateral` of operations, and the note about a short limit without it. Pure."""
 
-from typing import Annotated
+from typing import Annotated, Final
 
 from oms.admin.fields import described
+from oms.config import VenueConfig
 from oms.messages import views
 from oms.messages.rule_versions import RULES_SHORT_COLLATERAL
+
+_NOTE: Final = (
+    "without short collateral, an account can sell short with no cash, and spend or withdraw"
+    " the proceeds; to prevent this, use `oms admin set-risk --account NAME --short-collateral`"
+)
+_NAMES_MAX: Final = 5
 
 ShortCollateral = Annotated[
     bool,
@@ -28,10 +35,20 @@ def collateral_notes(
         setting = present is not None and present.short_collateral
     if setting or not short_limit:
         return ()
-    note = (
-        "without short collateral, an account can sell short with no cash, and spend or withdraw"
-        " the proceeds; to prevent this, use `oms admin set-risk --account NAME --short-collateral`"
-    )
+    note = _NOTE
     if directory.rule_version < RULES_SHORT_COLLATERAL:
         note += f", which requires rule version {RULES_SHORT_COLLATERAL}"
     return (note,)
+
+
+def configured_collateral_note(config: VenueConfig) -> str:
+    """Name the accounts that have a short limit without collateral, or return an empty string."""
+    default = config.risk.accounts.short_collateral
+    firms = [
+        one.firm
+        for one in config.accounts
+        if one.short_limit
+        if not (default if one.short_collateral is None else one.short_collateral)
+    ]
+    more = f" and {len(firms) - _NAMES_MAX} more" if len(firms) > _NAMES_MAX else ""
+    return f"{', '.join(firms[:_NAMES_MAX])}{more}: {_NOTE}" if firms else ""

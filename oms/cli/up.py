@@ -15,6 +15,7 @@ import typer
 
 from oms.admin.limits_and_fees import lowest_limit
 from oms.admin.samples import coins_config, demo_config
+from oms.admin.short_sales import configured_collateral_note
 from oms.cli import gateway_administration, one_machine, pin, status_cores, up_metrics, up_service
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
@@ -255,6 +256,8 @@ def _up(
         warn_if_even(node_count)
         if units := lowest_limit(config):
             print(units)
+        if note := configured_collateral_note(config):
+            print(note)
         _keep_history(venue, is_wanted=keeps_history)
         if config_file is None:
             _keep_logins(venue, config, has_robots=has_robots)

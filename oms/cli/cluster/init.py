@@ -7,6 +7,7 @@ from typing import Annotated
 import typer
 
 from oms.admin.limits_and_fees import lowest_limit
+from oms.admin.short_sales import configured_collateral_note
 from oms.cli.node_count import warn_if_even
 from oms.config import VenueConfig, load
 from oms.local import administering
@@ -99,19 +100,20 @@ def init(
                 "it cannot be used with --from, because the backup contains the configuration",
                 param_hint="VENUE.toml",
             )
-        cluster, units = restore_on_hosts(backup, out, at, *placed), ""
+        cluster, notes = restore_on_hosts(backup, out, at, *placed), list[str]()
     elif at is not None:
         raise typer.BadParameter("it requires --from", param_hint="--at")
     elif config is None:
         raise typer.BadParameter("it is required, unless --from is given", param_hint="VENUE.toml")
     else:
         wanted = load(config, VenueConfig)
-        cluster, units = make_site(out, wanted, *placed), lowest_limit(wanted)
+        cluster = make_site(out, wanted, *placed)
+        notes = [lowest_limit(wanted), configured_collateral_note(wanted)]
     allow_administration(out, cluster, allowed)
     print(f"created the directories of cluster {cluster.cluster_id} in {out}")
     warn_if_even(len(cluster.nodes))
-    if units:
-        print(units)
+    for note in filter(None, notes):
+        print(note)
     hosts = {one.node_id: one.host for one in cluster.nodes}
     hosts |= {one.name: one.host for one in cluster.gateways}
     gateways = gateways_by_folder(cluster)

@@ -7,6 +7,8 @@ from oms.admin import AdminRejected
 from oms.admin.defined.limits import SetRisk
 from oms.admin.defined.members import AddAccount
 from oms.admin.operation import Facts
+from oms.admin.samples import demo_config
+from oms.admin.short_sales import configured_collateral_note
 from oms.cli.admin.risk_tables import risk_tables
 from oms.cli.cluster.auctions import repeating_auctions
 from oms.errors import CommandRejected
@@ -123,3 +125,17 @@ def test_a_repeating_auction_is_found_until_the_band_is_widened():
     desk.admin.set_bands(SYMBOL, static=3_000)
     desk.admin.set_phase(SYMBOL, "CONTINUOUS")
     assert found() == []
+
+
+@pytest.mark.parametrize(("default", "named"), [(False, "A, B"), (True, "B")])
+def test_a_configuration_names_its_short_limits_without_collateral(default, named):
+    config = demo_config(1)
+    terms = ("A", 5, None), ("B", 5, False), ("C", 5, True), ("D", 0, False)
+    accounts = [
+        replace(config.accounts[0], firm=firm, short_limit=limit, short_collateral=setting)
+        for firm, limit, setting in terms
+    ]
+    risk = replace(config.risk, accounts=replace(config.risk.accounts, short_collateral=default))
+    note = configured_collateral_note(replace(config, accounts=accounts, risk=risk))
+    assert note.startswith(f"{named}: {NOTE}")
+    assert not configured_collateral_note(replace(config, accounts=accounts[2:], risk=risk))
