@@ -28,6 +28,7 @@ from oms.messages.first_orders import FirstOrder
 from oms.messages.history import report_number
 from oms.messages.links import membership_at
 from oms.messages.reasons import CancelReason, NameReject, RestatedReason
+from oms.messages.scale_marks import marked_scales, marked_scales_at
 from oms.messages.words import MONEY_DIGITS
 from oms.wire.fix import Field
 from oms.wire.fix_values import write_decimal, write_time
@@ -119,7 +120,7 @@ class ExecutionWriter:
         exec_type = self._exec_type(kind, reason, own, leaves)
         if exec_type is None:
             return None
-        scales = self.names.scales_at(instrument_id, timestamp_ns)
+        scales = marked_scales_at(data, offset) or self.names.scales_at(instrument_id, timestamp_ns)
         price_scale, quantity_scale = scales or (4, 0)
         is_bust = kind == _K.TRADE_BUSTED
         is_trade = is_bust or kind == _K.ORDER_EXECUTED
@@ -169,9 +170,10 @@ class ExecutionWriter:
             return None
         _, _, event_seq, timestamp_ns = _HEAD.unpack_from(data, offset)
         order, echo, views = without_trade(first.state), echo_of(data, offset), self.names.views
-        price_scale, quantity_scale = self.names.scales_at(first.instrument_id, timestamp_ns) or (
-            4,
-            0,
+        price_scale, quantity_scale = (
+            marked_scales(first.scale_mark)
+            or self.names.scales_at(first.instrument_id, timestamp_ns)
+            or (4, 0)
         )
         reason = NameReject.CLIENT_ORDER_ID_USED  # The other orders of a list have LINK_REFUSED.
         fields = [(b"37", b"%d" % first.order_id), (b"11", subject.order.client_order_id)]

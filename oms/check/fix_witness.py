@@ -19,6 +19,7 @@ from oms.messages.delivery import FIRST_CARRIED, Marks, marks_at
 from oms.messages.enums import EventKind, OrdStatus, Protocol
 from oms.messages.event_records import OrderName, echo_of, names_at, pick, place_of
 from oms.messages.first_orders import FirstOrder, first_order_at
+from oms.messages.scale_marks import marked_scales, marked_scales_at
 from oms.messages.views import Directory
 from oms.wire.fix_values import write_decimal, write_time
 
@@ -174,7 +175,8 @@ class FixWitness:
             return _ANY
         if first := first_order_at(events, offset):
             return self._facts_of_duplicate(own.client_order_id, first)
-        price_scale, quantity_scale = self._scales.get(instrument_id, (4, 0))
+        scales = marked_scales_at(events, offset) or self._scales.get(instrument_id, (4, 0))
+        price_scale, quantity_scale = scales
         is_fill = kind == _K.ORDER_EXECUTED
         return (
             b"8", _EXEC_TYPES[kind], b"%d-%d" % (match_id, side) if is_fill else b"",
@@ -185,7 +187,8 @@ class FixWitness:
 
     def _facts_of_duplicate(self, name: bytes, first: FirstOrder) -> Facts:
         """The rejection of a duplicate ClOrdID has the state of the order that has the ID."""
-        state, (_, quantity_scale) = first.state, self._scales.get(first.instrument_id, (4, 0))
+        scales = marked_scales(first.scale_mark) or self._scales.get(first.instrument_id, (4, 0))
+        state, (_, quantity_scale) = first.state, scales
         is_busted = state.ord_status == OrdStatus.FILLED and state.traded < state.order_qty
         status = OrdStatus.CANCELED if is_busted else state.ord_status
         return (

@@ -14,8 +14,8 @@ from oms.messages.enums import EventKind, NameRole
 from oms.messages.event_records import OrderName, lead_of, place_of, unpack_order_name
 
 # The record has these fields instead of a client order ID: account_id, instrument_id, order_id,
-# side, whether the order is dormant, and the 40 bytes of its terms as ORDER_TERMS has them.
-DESCRIPTION: Final = struct.Struct("<IIQB?6x40s")
+# side, whether the order is dormant, its scale mark, and its terms as ORDER_TERMS has them.
+DESCRIPTION: Final = struct.Struct("<IIQB?B5x40s")
 _DESCRIPTION_AT: Final = place_of("client_order_id")
 _ROLE_AT: Final = place_of("role")
 
@@ -28,6 +28,7 @@ class FirstOrder(NamedTuple):
     order_id: int
     side: int
     is_dormant: bool
+    scale_mark: int
     terms: bytes
     state: OrderName  # It has the status and the sums, and no client order ID.
 

@@ -229,6 +229,22 @@ class ClientOrderIds(msgspec.Struct):
         name.summary = replace(name.summary, traded=traded, value=value)
         return name
 
+    def mark_scale(self, instrument_id: int, quantity_scale: int) -> None:
+        """Record the units of an instrument's finished orders, before the instrument's change."""
+        for name in self.names.values():
+            if name.summary.instrument_id == instrument_id and not name.summary.scale_mark:
+                name.summary = replace(name.summary, scale_mark=quantity_scale + 1)
+
+    def has_other_units(self, slot: int, instrument_id: int) -> bool:
+        """Return whether a new order of this instrument cannot be compared with the slot's order.
+
+        The fingerprints differ even if the orders are the same, so the new order must not enter.
+        """
+        if not slot:
+            return False
+        summary = self.names[slot].summary
+        return summary.scale_mark != 0 and summary.instrument_id == instrument_id
+
     def _note_use(self, order: Order, trading_date: int) -> None:
         for slot in (order.name_slot, self.root_of(order)):
             self.held[self.names[slot].owner] += not self.is_counted(slot)

@@ -257,6 +257,8 @@ def id_words(ids: ClientOrderIds, slots: range) -> Iterator[int]:
                 s.time_in_force, s.price, s.order_qty, s.traded, s.status, s.reason,
                 name.enter_before_ns,
             )  # fmt: skip
+            if s.scale_mark:
+                yield s.scale_mark
             yield from words_of(name.asked)
             if name.repeats_echo:
                 yield from words_of(name.echo.ljust(ECHO_BYTES_MAX, b"\0"))

@@ -38,6 +38,7 @@ def first_order(venue: Venue, *, user_id: int, slot: int) -> FirstOrderRecord | 
     terms = order.present_terms() if order else ids.names[ids.names[slot].root].asked
     is_dormant = order is not None and order.is_dormant
     description = DESCRIPTION.pack(
-        summary.account_id, summary.instrument_id, summary.order_id, summary.side, is_dormant, terms
-    )
+        summary.account_id, summary.instrument_id, summary.order_id, summary.side, is_dormant,
+        summary.scale_mark, terms,
+    )  # fmt: skip
     return FirstOrderRecord(description, summary)

@@ -208,6 +208,9 @@ class Request:
         if not self._own.options & NameOption.ANSWERS_REPEAT:
             return 0
         slot = self._slot_of(self._own.client_order_id, or_yesterdays=True)
+        is_new = self._kind == CommandKind.NAMED_NEW_ORDER
+        if is_new and self._ids.has_other_units(slot, self._record.instrument_id):
+            return slot
         if not slot or self._ids.names[slot].fingerprint != self._fingerprint:
             return 0
         # An equal cancel or replace is a new request if its order's ID has been reused.

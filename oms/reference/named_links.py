@@ -148,12 +148,14 @@ class _Request:
             return []
         now, keys = self._venue.now(), map(key_of, self._texts)
         slots = [self._ids.find(self._owner, key, now, or_yesterdays=True) for key in keys]
+        if self._ids.has_other_units(slots[0], self._records[0].instrument_id):
+            return slots
         return slots if all(map(self._is_same, slots)) else []
 
     def refuse(self, place: int, reason: int, figures: Figures | None = None) -> Outcome:
         """Reject the link before any of its IDs is stored."""
         if first_orders.are_reported(self._venue):
-            self._used = self._find_slots()
+            self._used = self._used if any(self._used) else self._find_slots()
         refused = LinkRefusal(place, Refusal(reason, *figures or ()))
         link_entry.reject(self._events, self._records, refused, self._ask)
         return Outcome(reason, 0)
@@ -193,6 +195,7 @@ class _Request:
     def _repeated(self, slots: list[int]) -> Outcome:
         """Answer a repeated link with the state of each order, and reject any other request."""
         if not self._own.options & NameOption.ANSWERS_REPEAT or not all(map(self._is_same, slots)):
+            self._used = slots
             first_known = next(place for place, slot in enumerate(slots) if slot)
             return self.refuse(first_known, NameReject.CLIENT_ORDER_ID_USED)
         summaries = [self._ids.summary(slot) for slot in slots]

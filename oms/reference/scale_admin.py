@@ -10,6 +10,7 @@ from oms.bounds import MONEY_MAX, ORDER_QTY_MAX, PRICE_MAX, SCALE_CHANGES_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, Phase
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_YESTERDAYS_IDS
 from oms.reference.instrument import Instrument
 from oms.reference.state import Answer, Venue
 
@@ -57,6 +58,8 @@ def set_scales(venue: Venue, record: bytes) -> Answer:
     if venue.has_rules_10:
         ended = venue.numbers.last_timestamp, instrument.quantity_scale
         instrument.earlier_scales = (*instrument.earlier_scales, ended)[-SCALE_CHANGES_MAX:]
+    if venue.numbers.rule_version >= RULES_YESTERDAYS_IDS:
+        venue.client_order_ids.mark_scale(instrument_id, instrument.quantity_scale)
     instrument.price_scale, instrument.quantity_scale = price_scale, quantity_scale
     instrument.scaled_match_id = venue.numbers.next_match_id - 1
     return RejectReason.NONE, instrument_id

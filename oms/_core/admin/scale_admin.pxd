@@ -11,6 +11,7 @@ from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.earlier_scales cimport note_scale
 from oms._core.state.ledger cimport Position, position_find
+from oms._core.state.scale_marks cimport mark_scale
 from oms._core.state.state cimport State, bad, has_instrument
 from oms._core.trading.day_basis cimport follow_units
 
@@ -94,6 +95,8 @@ cdef inline uint8_t apply_set_scales(State* state, const ScalesRecord* record) n
             &state.earlier_scales[record.instrument_id], state.numbers.last_timestamp,
             instrument.quantity_scale,
         )
+    if state.numbers.rule_version >= RULES_YESTERDAYS_IDS:
+        mark_scale(&state.order_names, record.instrument_id, instrument.quantity_scale)
     instrument.price_scale = record.price_scale
     instrument.quantity_scale = record.quantity_scale
     instrument.scaled_match_id = state.numbers.match_id

@@ -12,6 +12,7 @@ from oms._core.events.known_names cimport standing_of
 from oms._core.events.order_terms cimport make_room, terms_now
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport NAME_SAYS_TERMS, Standing
+from oms._core.state.scale_marks cimport scale_mark_of
 from oms._core.state.state cimport State, grant_of
 
 # These are the 64 bytes that the record has instead of a client order ID.
@@ -21,7 +22,8 @@ cdef struct FirstOrder:
     uint64_t order_id
     uint8_t side
     uint8_t is_dormant
-    uint8_t unused[6]
+    uint8_t scale_mark
+    uint8_t unused[5]
     OrderTerms terms
 
 
@@ -67,5 +69,7 @@ cdef inline void describe_first_order(
         first.is_dormant = order.flags & ORDER_DORMANT != 0
         if order.flags & ORDER_HAS_TERMS:
             terms_now(&first.terms, state, order)
-    elif state.order_names.names[standing.root].said & NAME_SAYS_TERMS:
+        return
+    first.scale_mark = scale_mark_of(&state.order_names.names[standing.root])
+    if state.order_names.names[standing.root].said & NAME_SAYS_TERMS:
         first.terms = state.order_names.terms[standing.root]

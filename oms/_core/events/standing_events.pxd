@@ -11,6 +11,7 @@ from oms._core.events.order_terms cimport lead_by_terms, lead_by_terms_of
 from oms._core.layout.small_copies cimport copy_small, zero_small
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport NAME_SAYS_ECHO, NAME_SAYS_TERMS, Echo, Standing
+from oms._core.state.scale_marks cimport scale_mark_of
 from oms._core.state.state cimport State, add_event
 
 
@@ -55,6 +56,8 @@ cdef inline void write_standing(
     event.leaves_qty = standing.leaves
     event.ord_type = standing.ord_type
     event.time_in_force = standing.time_in_force
+    if said:
+        event.cl_ord_id[0] = scale_mark_of(&state.order_names.names[standing.root])  # match_id
     if slot and order.flags & ORDER_DORMANT:
         event.flags |= FLAG_DORMANT
     if slot:

@@ -8,6 +8,7 @@ from oms._core.state.hash cimport Hash, take
 from oms._core.state.order_names cimport (
     NAME_SAYS_ECHO, NAME_SAYS_TERMS, Echo, NameInForce, OrderName, free_places,
 )
+from oms._core.state.scale_marks cimport scale_mark_of
 from oms._core.state.state cimport State
 
 
@@ -60,6 +61,8 @@ cdef inline void hash_name_at(Hash* hash_, const State* state, uint32_t place) n
         name.time_in_force, name.price, name.order_qty, name.traded, name.status, name.reason,
         name.enter_before_ns,
     )
+    if scale_mark_of(name):
+        take(hash_, scale_mark_of(name))
     if name.said & NAME_SAYS_TERMS:
         hash_terms(hash_, &state.order_names.terms[place])
     if name.said & NAME_SAYS_ECHO:

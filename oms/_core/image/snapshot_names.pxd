@@ -16,6 +16,7 @@ from oms._core.state.order_names cimport (
     NAME_HAD_ECHO, NAME_SAYS_ECHO, NAME_SAYS_TERMS, Echo, NameInForce, OrderName, OrderNames,
     is_name_counted, name_enter, name_link, order_names_stretch,
 )
+from oms._core.state.scale_marks cimport scale_mark_of
 from oms._core.state.state cimport State, date_of_names
 from oms._core.state.state_parts cimport EndedName
 from oms._core.state.trades cimport ended_by, first_trade, side_place
@@ -124,7 +125,8 @@ cdef inline void read_name(State* state, Reader* reader, uint32_t place) noexcep
     get_block(reader, name, sizeof(OrderName))
     expect(reader, 1 <= name.owner <= state.numbers.user_count)
     expect(reader, 1 <= name.root <= names.highest)
-    expect(reader, name.slot <= state.pool.highest and name.chain == 0 and name.said <= 7)
+    expect(reader, name.slot <= state.pool.highest and name.chain == 0)
+    expect(reader, scale_mark_of(name) <= MONEY_SCALE + 1)
     if not reader.is_sound or name_link(names, name.owner, name.key)[0]:
         reader.is_sound = False
         name.owner = 0

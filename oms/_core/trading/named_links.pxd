@@ -21,6 +21,7 @@ from oms._core.events.yesterdays_ids cimport find_yesterdays, free_for_reuse
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
 from oms._core.state.order_names cimport NAME_SAYS_TERMS, OrderName, Standing
+from oms._core.state.scale_marks cimport has_other_units
 from oms._core.state.sessions cimport Session, hear
 from oms._core.state.state cimport State
 from oms._core.trading.expire_dates cimport fingerprint_without_date, refuse_if_past, stated_date
@@ -171,7 +172,9 @@ cdef inline void refuse_with(
     cdef uint32_t member
     if state.numbers.rule_version >= RULES_DUPLICATE_STATE:
         for member in range(asked.link.count):
-            asked.used[member] = find_name(state, owner, asked.names[member].client_order_id)
+            asked.used[member] = asked.places[member] or find_name(
+                state, owner, asked.names[member].client_order_id
+            )
     asked.link.refused = place
     asked.link.refusal = refusal
     reject_link(state, asked)
@@ -308,7 +311,9 @@ cdef inline bint repeats_yesterdays_link(
     for place in range(asked.link.count):
         key_of(key, asked.names[place].client_order_id)
         places[place] = find_yesterdays(state, asked.request.asker, owner, key)
-    if not is_same_link(state, asked, places):
+    if not is_same_link(state, asked, places) and not has_other_units(
+        &state.order_names.names[places[0]], asked.link.records[0].instrument_id
+    ):
         return False
     memcpy(asked.places, places, sizeof(places))
     return True

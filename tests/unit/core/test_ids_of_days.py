@@ -6,10 +6,11 @@ from msgspec.structs import replace
 from oms.bounds import MATCHES_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.enums import EventKind, OrdType, Phase, Side, TimeInForce
+from oms.messages.enums import EventKind, NameOption, OrdType, Phase, Side, TimeInForce
 from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch
-from oms.messages.reasons import RejectReason
+from oms.messages.reasons import NameReject, RejectReason
+from oms.messages.scale_marks import marked_scales
 from tests.properties.compare import engine_factory
 from tests.scenarios import world
 
@@ -118,3 +119,22 @@ def test_an_order_that_reuses_yesterdays_id_takes_the_fast_path():
         venue.end_day()
         venue.do(ADMIN, ac.StartDay, world.TRADING_DATE + day, world.MIDNIGHT_NS)
         venue.do(ADMIN, ac.SetPhase, 0, Phase.CONTINUOUS)
+
+
+def test_both_engines_keep_the_units_of_a_finished_order():
+    results = []
+    for name in (REFERENCE, CORE):
+        venue = Venue(engine_factory(name))
+        assert venue.is_accepted(b"X")
+        venue.end_day()
+        venue.do(ADMIN, ac.SetScales, 1, 3, 1)
+        venue.do(ADMIN, ac.SetScales, 1, 2, 2)
+        venue.do(ADMIN, ac.StartDay, 20300101, 0)
+        venue.restart()
+        status = venue.do(ALICE, c.Named, c.OrderStatusQuery(0, 0, 0, 0), b"q", meant=c.Meant(b"X"))
+        assert (status[-1].qty, marked_scales(status[-1].match_id)) == (1, (4, 0))
+        same = replace(BID, order_qty=100, price=900)
+        resend = venue.do(ALICE, c.Named, same, b"X", options=NameOption.ANSWERS_REPEAT)
+        assert resend[-1].reason == NameReject.CLIENT_ORDER_ID_USED
+        results.append((bytes(venue.engine.events()), venue.engine.state_digest()))
+    assert results[0] == results[1]

@@ -2,6 +2,7 @@
 
 from oms.admin import genesis
 from oms.messages import admin_commands as ac
+from oms.messages.enums import Phase
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play
 from tests.unit.gateways.test_fix_duplicates import new_order
@@ -58,6 +59,35 @@ def test_yesterdays_order_and_list_are_not_entered_again(version):
         me.send(BRACKET.replace("35=E|", "35=E|97=Y|"))
         await me.expect("11=a1 39=C 66=L", "11=a2 151=0", "11=a3 151=0")
         await me.enter_bracket()
+
+    play(scenario, FIX)
+
+
+def test_yesterdays_orders_keep_their_amounts_when_the_decimal_places_change():
+    async def scenario(served):
+        me, other = await Trader.log_on(served), await logged_on(served, "u2")
+        me.send(new_order("X", 100))
+        await me.expect("150=0")
+        other.enter(1, qty=100, _54="2")
+        await me.expect("39=2")
+        await me.enter_bracket()
+        end_day(served)
+        await me.expect("11=a1 151=0", "11=a2 151=0", "11=a3 151=0")
+        me = await next_day(served, me, LAST_DATE)
+        administer(served, 3, ac.SetPhase, 1, Phase.HALTED)
+        administer(served, 4, ac.SetScales, 1, 3, 1)
+        administer(served, 5, ac.SetScales, 1, 2, 2)
+        administer(served, 6, ac.SetPhase, 1, Phase.CONTINUOUS)
+        assert served.venue.engine.directory().instruments[0].quantity_scale == 2
+        filled = "11=X 39=2 38=100 44=99 14=100 6=99"
+        me.send("35=H|11=X|55=OAK|54=1")
+        await me.expect(f"150=I {filled}")
+        me.send(new_order("X", 100, header="97=Y|"))
+        await me.expect(f"103=6 {filled}")
+        me.send(BRACKET.replace("35=E|", "35=E|97=Y|"))
+        await me.expect("11=a1 103=6 39=C", "11=a2 103=6", "11=a3 103=6")
+        me.send(new_order("X", 7), "35=H|11=X|55=OAK|54=1")
+        await me.expect("150=0 38=7 44=99", "150=I 38=7 44=99")
 
     play(scenario, FIX)
 
