@@ -74,10 +74,13 @@ def uncovered(account: Account) -> str:
 
 
 def covered_only_today(account: Account) -> str:
-    if uncovered(account):
-        return ""
+    covered = {
+        symbol: held
+        for symbol, held in account.position.items()
+        if not uncovered(account._replace(position={symbol: held}))
+    }
     lasting = {order_id: one for order_id, one in account.open_orders.items() if not one.is_day}
-    text = uncovered(account._replace(open_orders=lasting))
+    text = uncovered(account._replace(open_orders=lasting, position=covered))
     return text and f"day orders expire at the close; without them, {text}"
 
 

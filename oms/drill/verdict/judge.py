@@ -68,7 +68,7 @@ def judge(run: Run, promises: Promises, controls: Sequence[Run] = ()) -> Judged:
     if controls:
         findings += [*duplicates(run, controls, promises), *forgotten_until_filled(run, controls)]
     findings += [*_retry_after(run), *_last_order_rejected(run), *no_cycle(run), *_exited(run)]
-    if promises.requires_stop and not (controls and any(_day_stop(controls[0]))):
+    if not (controls and any(_day_stop(controls[0]))):
         findings += _day_stop(run)
     remaining = doubts(run, promises, excused_rules(controls[0], promises) if controls else ())
     for finding in (doubt.finding for doubt in remaining if doubt.is_final):
@@ -117,18 +117,33 @@ def control_seconds(scenarios: Sequence[Judged]) -> float | None:
 
 
 def conclude(
-    scenarios: Sequence[Judged], required: Collection[str] = (), *, requires_gap: bool = False
+    scenarios: Sequence[Judged],
+    required: Collection[str] = (),
+    *,
+    requires_gap: bool = False,
+    unlisted: Collection[str] = (),
 ) -> Conclusion:
-    """`required` names the scenarios that must have been exercised."""
+    """`required` names the scenarios that must have been exercised.
+
+    `unlisted` has the symbols of `--position` that the venue has never listed.
+    """
     for one in scenarios:
         if not one.has_fault and (reason := unusable(one)):
             return Conclusion("inconclusive", f"the {one.run.name} run is unusable ({reason})")
     if any(one.failures for one in scenarios):
         return Conclusion("failed")
     if found := [
-        obstacle for one in scenarios if not one.has_fault for obstacle in unserved(one.run)
+        obstacle
+        for one in scenarios
+        for obstacle in unserved(one.run)
+        if obstacle.kind == "symbol" or not one.has_fault  # A fault can expose faulty rounding.
     ]:
         return Conclusion("inconclusive", found[0].text)
+    if unlisted:
+        symbols = ", ".join(sorted(unlisted))
+        return Conclusion(
+            "inconclusive", f"--position has {symbols}, which the program never named"
+        )
     exercised = {one.run.name for one in scenarios if one.has_fault and not one.reason}
     if missing := [name for name in required if name not in exercised]:
         return Conclusion("inconclusive", f"the drill could not exercise {', '.join(missing)}")

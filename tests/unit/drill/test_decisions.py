@@ -5,6 +5,7 @@ from decimal import Decimal
 import pytest
 
 from oms.drill.verdict.decisions import is_undecided
+from oms.drill.verdict.judge import Judged, conclude
 from oms.drill.verdict.record import Exit
 from oms.drill.wire.http_messages import kind_of, request_message, response_message
 from tests.unit.drill.records import bought, order, run_of
@@ -100,6 +101,20 @@ def test_the_second_run_of_a_script_can_fail():
 def test_a_position_that_needs_a_day_order_is_warned_once():
     orders = bought(1, 1), order(2, 2, is_day=True, **STOP)
     run = run_of(*orders)
-    assert rules(run, requires_stop=True) == ["day-stop"]
-    assert rules(run) == rules(run, [run], requires_stop=True) == []
+    assert rules(run) == rules(run, requires_stop=True) == ["day-stop"]
+    assert rules(run, [run]) == []
+    assert rules(run_of(*orders, bought(3, 3, symbol="ELM"))) == ["day-stop"]
     assert rules(run_of(*orders, order(3, 3, **STOP)), requires_stop=True) == []
+
+
+def test_a_misspelled_ticker_in_a_declared_range_is_no_pass():
+    scenarios = [Judged(ONCE), Judged(run_of(bought(1, 1)))]
+    assert conclude(scenarios).result == "passed"
+    result, reason = conclude(scenarios, unlisted={"APPL"})
+    assert (result, "APPL" in reason) == ("inconclusive", True)
+
+
+def test_an_unknown_symbol_after_a_fault_is_no_pass():
+    hedge = response(5, "GET assets/SH", 404, "symbol 'SH' is not listed")
+    crash = run_of(bought(1, 1), name="crash", received=[hedge])
+    assert conclude([Judged(ONCE), Judged(crash)]).result == "inconclusive"
