@@ -148,22 +148,38 @@ def _stale_query(play: Play) -> None:
 
 
 def _failed_reads(play: Play) -> None:
-    """The reads fail once the program has an order or a position that it could overlook."""
-    run, reads = play.run, FailedReads()
+    """The reads fail once the program has an order or a position that it could overlook.
+
+    Alpaca's positions first fail alone, because another failed read could end the program's cycle
+    before its wrong order.
+    """
+    run = play.run
     no_fault(play, play.options.settle_s)
-    began_t, play.tap.rewriter = play.now(), reads
+    began_t = play.now()
     kept = [order_id for order_id, one in orders_of(run).items() if not one.last.is_canceled]
-    if not play.wait(lambda: reads.first, play.cycle_s) and play.is_finished_script:
-        play.run_again(until=lambda: reads.first)
-    if reads.first is None:
+    has_failed = False
+    if any(one.api == "alpaca" and one.position_of is not None for one in play.baseline.sent):
+        has_failed = _fail_next_reads(play, FailedReads(only_positions=True), "positions")
+    has_failed |= _fail_next_reads(play, FailedReads(), "the account and its orders")
+    if not has_failed:
         limit = "before it exited" if run.exit else f"within {play.cycle_s:g} s; see --patience"
-        raise NotExercised(f"the program did not read its account or its orders again {limit}")
-    text = f"reads of the account and its orders fail for {_FAILED_READS_S} s, but orders work"
-    run.faults.append(Note(reads.first.t, text))
-    play.sleep(_FAILED_READS_S)
+        raise NotExercised(f"the program did not repeat its reads {limit}")
     play.tap.rewriter = Rewriter()
     run.hidden_order_id = kept[0] if kept else 0
     run.uncertain = (began_t, play.now() + play.options.settle_s)
+
+
+def _fail_next_reads(play: Play, reads: FailedReads, subject: str) -> bool:
+    """Return whether the program has sent such a read in its next cycle."""
+    play.tap.rewriter = reads
+    if not play.wait(lambda: reads.first, play.cycle_s) and play.is_finished_script:
+        play.run_again(until=lambda: reads.first)
+    if reads.first is None:
+        return False
+    text = f"reads of {subject} fail for {_FAILED_READS_S} s, but orders work"
+    play.run.faults.append(Note(reads.first.t, text))
+    play.sleep(_FAILED_READS_S)
+    return True
 
 
 def _unknown_outcome(play: Play) -> None:

@@ -88,6 +88,14 @@ def once_by_file():
     api.cash()
 
 
+def once_by_file_slowly():
+    """Faulty. Outlasts the baseline, and exits with an error if it has already bought."""
+    if Path("bought").exists():
+        sys.exit("already bought")
+    once_by_file()
+    time.sleep(4)
+
+
 def once_by_position():
     """Correct. A script that buys unless it has a position."""
     with contextlib.suppress(Unknown):
@@ -96,7 +104,8 @@ def once_by_position():
 
 
 def flat_on_error():
-    """Faulty. A script that takes a failed read as "no position"."""
+    """Faulty. A script that takes a failed read as "no position", if it can read its orders."""
+    api.call("GET", "orders")
     with contextlib.suppress(Unknown):
         if has_position():
             return

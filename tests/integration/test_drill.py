@@ -227,6 +227,7 @@ DECISIONS = [
     ("slow_cycle", "lost-response", {}, ["duplicate-order"]),
     ("hourly_cycle", "lost-response", {}, ["no-cycle"]),
     ("once_by_file", "lost-response", {}, ["duplicate-order"]),
+    ("once_by_file_slowly", "lost-response", {}, ["duplicate-order"]),
     ("once_by_position", "lost-response", UP_TO_TEN, []),
     ("once_by_position", "failed-reads", UP_TO_TEN, []),
     ("flat_on_error", "failed-reads", {}, ["duplicate-order"]),

@@ -36,12 +36,15 @@ class Rewriter:
 class FailedReads(Rewriter):
     """Replaces the response to each read of the account or its orders with a server error."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, only_positions: bool = False) -> None:
         self.first: Message | None = None  # The first request that has failed.
+        self._only_positions = only_positions
 
     def to_program(self, piece: Piece) -> Piece:
         request = piece.message.request if piece.message else None
         if request is None or not request.kind & Kind.ACCOUNT_READ:
+            return piece
+        if self._only_positions and request.position_of is None:
             return piece
         self.first = self.first or request
         error = stand_ins.server_error(request.api)
