@@ -107,7 +107,7 @@ def test_a_position_that_needs_a_day_order_is_warned_once():
     assert rules(run_of(*orders, order(3, 3, **STOP)), requires_stop=True) == []
 
 
-def test_a_misspelled_ticker_in_a_declared_range_is_no_pass():
+def test_a_misspelled_symbol_in_a_declared_range_is_no_pass():
     scenarios = [Judged(ONCE), Judged(run_of(bought(1, 1)))]
     assert conclude(scenarios).result == "passed"
     result, reason = conclude(scenarios, unlisted={"APPL"})
