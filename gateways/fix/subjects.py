@@ -129,7 +129,7 @@ def _answer(own: OrderName, other: OrderName | None, *, is_repeat: bool) -> Subj
         asked, _, request_id = name.removeprefix(ASKED_MARK).partition(SOH)
         in_force = other.client_order_id if other else asked
         if other is not None and other.ord_status != OrdStatus.REJECTED:
-            own = other  # also where the id asked for was that of a refused replace or cancel
+            own = without_trade(other)  # The request may name a rejected replace or cancel.
         order = own._replace(client_order_id=in_force)
         more = ((b"790", request_id),) if request_id else ()
         return Subject(status, order, b"" if asked == in_force else asked, more)

@@ -162,9 +162,9 @@ class FixWitness:
             return _ANY
         instrument_id, order_id, price, qty, match_id = _ORDER.unpack_from(events, offset)
         order = b"%d" % order_id if order_id else _NOTHING_KNOWN
-        standing = bytes((own.ord_status,))
+        standing = _status_after_busts(own) if kind == _K.ORDER_STATUS else bytes((own.ord_status,))
         if kind == _K.CANCEL_REJECTED and before is not None:
-            standing = bytes((before.ord_status,))
+            standing = _status_after_busts(before)
             called = echo_of(events, offset)  # the id in the cancel, if another one is in force
             meant = called.removeprefix(_MEANT) if called[:3] == _MEANT else before.client_order_id
             return b"9", own.client_order_id, meant, standing, order
@@ -189,10 +189,8 @@ class FixWitness:
         """The rejection of a duplicate ClOrdID has the state of the order that has the ID."""
         scales = marked_scales(first.scale_mark) or self._scales.get(first.instrument_id, (4, 0))
         state, (_, quantity_scale) = first.state, scales
-        is_busted = state.ord_status == OrdStatus.FILLED and state.traded < state.order_qty
-        status = OrdStatus.CANCELED if is_busted else state.ord_status
         return (
-            b"8", _EXEC_TYPES[_K.ORDER_REJECTED], b"", name, bytes((status,)),
+            b"8", _EXEC_TYPES[_K.ORDER_REJECTED], b"", name, _status_after_busts(state),
             b"%d" % first.order_id, write_decimal(state.traded, quantity_scale), b"", b"",
         )  # fmt: skip
 
@@ -249,3 +247,8 @@ def _facts_told(fields: Mapping[bytes, bytes]) -> Facts:
 def _as_text(told: ReceivedMessage) -> str:
     fields: Fields = told.fields
     return "|".join(f"{t.decode('latin-1')}={v.decode('latin-1')}" for t, v in fields.items())
+
+
+def _status_after_busts(order: OrderName) -> bytes:
+    is_busted = order.ord_status == OrdStatus.FILLED and order.traded < order.order_qty
+    return bytes((OrdStatus.CANCELED if is_busted else order.ord_status,))

@@ -63,6 +63,23 @@ def test_yesterdays_order_and_list_are_not_entered_again(version):
     play(scenario, FIX)
 
 
+@VERSIONS
+def test_an_order_whose_fill_was_busted_is_never_reported_as_filled(version):
+    async def scenario(served):
+        me, other = await Trader.log_on(served, version), await logged_on(served, "u2")
+        me.send(new_order("X", 100))
+        await me.expect("150=0")
+        other.enter(1, qty=100, _54="2")
+        await me.expect("39=2")
+        administer(served, 1, ac.BustTrade, 1)
+        me.send("35=H|11=X|55=OAK|54=1", new_order("X", 100, header="97=Y|"))
+        await me.expect(*["11=X 39=4 14=0"] * 3)
+        me.send(f"35=F|11=C|41=X|55=OAK|54=1|38=100|{TIME}")
+        await me.expect("35=9 39=4")
+
+    play(scenario, FIX)
+
+
 def test_yesterdays_orders_keep_their_amounts_when_the_decimal_places_change():
     async def scenario(served):
         me, other = await Trader.log_on(served), await logged_on(served, "u2")
