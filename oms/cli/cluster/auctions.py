@@ -33,9 +33,10 @@ def repeating_auctions(session: AdminSession, directory: views.Directory) -> Ite
         if all(next(phases, None) == Phase.VOLATILITY_AUCTION for _ in range(_PERIODS)):
             yield Finding(
                 f"instrument {symbol}",
-                "its volatility auction keeps repeating, because orders cross beyond a price band",
+                "its volatility auction keeps repeating, because orders crossed beyond a band",
                 f"widen the bands with `oms admin bands {shlex.quote(symbol)}` and its options"
-                " --static, --dynamic and --for, or cancel the crossing orders",
+                " --static, --dynamic and --for, or cancel the crossing orders. Then end the"
+                f" auction with `oms admin phase {shlex.quote(symbol)} CONTINUOUS`",
             )
 
 
