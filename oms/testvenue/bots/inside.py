@@ -25,6 +25,7 @@ _CLONE_NEWUSER: Final = 0x10000000
 _CLONE_NEWNET: Final = 0x40000000
 _CLONE_NEWNS: Final = 0x20000
 _MS_RDONLY: Final = 1
+_MS_LOCKED: Final = 2 | 4 | 8  # A remount must keep MS_NOSUID, MS_NODEV and MS_NOEXEC.
 _MS_REMOUNT: Final = 0x20
 _MS_BIND: Final = 0x1000
 _MS_REC: Final = 0x4000
@@ -74,7 +75,7 @@ def cover_directory(
             _mount_overlay(original, changes, path)
         except OSError:  # It needs Linux 5.11, and a suitable file system for the changes.
             _mount(os.fsencode(original), path, _MS_BIND)
-            locked = os.statvfs(path).f_flag & (os.ST_NOSUID | os.ST_NODEV | os.ST_NOEXEC)
+            locked = os.statvfs(path).f_flag & _MS_LOCKED
             _mount(None, path, _MS_REMOUNT | _MS_BIND | _MS_RDONLY | locked)
     for source, path in mounts:
         _mount(os.fsencode(source), path, _MS_BIND | _MS_REC)
@@ -84,7 +85,7 @@ def cover_directory(
 def _mount_overlay(original: str, changes: str, path: str) -> None:
     work = tempfile.mkdtemp(dir=Path(changes).parent)
     # Descriptors avoid the escaping of commas and colons. They are closed when the bot starts.
-    descriptors = tuple(os.open(one, os.O_PATH) for one in (original, changes, work))
+    descriptors = tuple(os.open(one, os.O_DIRECTORY) for one in (original, changes, work))
     options = b"lowerdir=/proc/self/fd/%d,upperdir=/proc/self/fd/%d,workdir=/proc/self/fd/%d"
     try:
         _mount(b"overlay", path, 0, b"overlay", options % descriptors + b",userxattr")
