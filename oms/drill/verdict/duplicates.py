@@ -131,7 +131,8 @@ def _stays_in_range(order: Order, positions: Positions, promises: Promises) -> b
 
 
 def _usual_likenesses(run: Run, hidden: Order, controls: Sequence[Run]) -> set[str]:
-    kind = None if run.gap_t is None else hidden.kind  # Entries in tranches do not excuse an exit.
+    # Entries in tranches do not excuse an exit, and a replaced stop does not excuse an entry.
+    kind = hidden.kind if run.uncertain or run.gap_t is not None else None
     usual = {likeness for control in controls for likeness in _likenesses_in(control, kind)}
     if usual:  # Any two orders on one side show that the program trades in several steps.
         usual.add(_SAME_SIDE)

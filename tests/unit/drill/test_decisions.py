@@ -92,6 +92,12 @@ def test_only_an_unusual_order_in_the_uncertain_time_is_a_duplicate():
         assert rules(run, controls) == ["duplicate-order"] * count
 
 
+def test_a_replaced_stop_does_not_excuse_a_second_entry():
+    control = run_of(bought(1, 1), order(2, 2, **STOP), order(3, 3, **STOP))
+    run = run_of(bought(1, 1), bought(5, 2), hidden_order_id=1, uncertain=(1, 6))
+    assert rules(run, [control]) == ["duplicate-order"]
+
+
 def test_the_second_run_of_a_script_can_fail():
     first = run_of(bought(1, 1), exit=Exit(2, 1))
     run = run_of(bought(1, 1), bought(4, 2), hidden_order_id=1, restart_t=3, first_run=first)
