@@ -11,7 +11,7 @@ from typing import Final
 from oms.gateways.binary import session
 from oms.gateways.binary.session import State
 from oms.gateways.itch.days import Day
-from oms.gateways.tcp.actions import Action, Replay, StartLogin
+from oms.gateways.tcp.actions import Action, Replay
 from oms.link.directory import DirectoryIndex
 from oms.wire import soupbin
 
@@ -27,20 +27,9 @@ class Session(session.Session):
         self._next = 0  # number of the next packet
         self._waiting = 0, now_ns  # the number of the next packet, and since when it waits
 
-    def password_checked(self, *, is_right: bool, now_ns: int) -> list[Action]:
-        """The answer to CheckPassword: if it is right, the stream begins, without a login."""
-        actions = super().password_checked(is_right=is_right, now_ns=now_ns)
-        if actions and isinstance(actions[-1], StartLogin):
-            self._open(actions)
-        return actions
-
-    def _asks_for_past_day(self) -> bool:
-        """A reader may request the previous day. `_open` checks the session name."""
-        return False
-
     def _open(self, actions: list[Action]) -> None:
         """Begin the stream at the session and number of the login request, or refuse these."""
-        actions.pop()
+        self.session_id = self._credentials.session_id
         asked = self._request
         names = {b"%d" % number: number for number in self._days}
         name = asked.session or max(names, default=b"")
@@ -64,7 +53,7 @@ class Session(session.Session):
         if self._trading_date not in self._days:
             return self.voided("the requested trading day is no longer available")
         if not records:
-            return self._end_session()
+            return [soupbin.END_OF_SESSION_PACKET, *self._end_session()]
         actions: list[Action] = [records]
         at = 0
         while at < len(records):

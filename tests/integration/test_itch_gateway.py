@@ -43,6 +43,7 @@ class Reader:
         self.socket = socket.create_connection(address, timeout=30)
         request = soupbin.LoginRequest(user.encode(), password.encode(), session, number)
         self.socket.sendall(soupbin.login_request(request))
+        self.is_cut_off = False
         self.frames = self._frames()
         self.answer = next(self.frames)
 
@@ -61,6 +62,8 @@ class Reader:
             ((kind, _, _, body),) = messages(found[1 - len(frame) - 2 :])
             if end and (kind, *body)[: len(end)] == end:
                 break
+        else:
+            self.is_cut_off = True
         return found
 
     def close(self):
@@ -122,6 +125,7 @@ def test_a_day_ends_and_another_begins(market, reader, tmp_path):
     oms(market, "admin", "day", "end")
     oms(market, "admin", "day", "start")
     day = live.until()
+    assert not live.is_cut_off, "the day must end with an End of Session packet"
     assert [body for kind, _, _, body in messages(day) if kind == "S"][-1] == (b"C",)
     assert reader(first, 1, name).until() == day
     date = f"{name[:4].decode()}-{name[4:6].decode()}-{name[6:8].decode()}"
