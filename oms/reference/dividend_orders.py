@@ -157,7 +157,7 @@ def _set_prices(venue: Venue, dividend: _Dividend, order: Order, prices: _Prices
         return
     order.stop_price = prices.stop
     order.first_stop = prices.stop if order.trail else 0
-    if order.side != BUY:
+    if order.side != BUY or (order.trail and venue.numbers.rule_version >= RULES_DERIVED_PRICES):
         order.given_stop = dividend.lowered(order.given_stop)
     if order.asked:
         order.asked = ASKED.pack(prices.stop, *ASKED.unpack(order.asked)[1:])

@@ -261,7 +261,10 @@ cdef inline void set_stop_price(
     cdef uint32_t* given
     stop.price = price
     stop.first = price if stop.trail else 0
-    if order.flags & ORDER_LINKED and order.side != SIDE_BUY:
+    if order.flags & ORDER_LINKED and (
+        order.side != SIDE_BUY
+        or (stop.trail and state.numbers.rule_version >= RULES_DERIVED_PRICES)
+    ):
         given = given_stop_of(&state.links, slot)
         given[0] = lowered(state, dividend, given[0])
     if order.flags & ORDER_HAS_TERMS:
