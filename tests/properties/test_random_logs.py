@@ -93,7 +93,7 @@ def test_sequences_are_not_trivial() -> None:
     """A generator whose orders never trade or never fail would prove nothing."""
     mix = Mix()
     for number in range(25):
-        mix += compare_one_venue(f"mix.{number}", 1_000, engine_factory())
+        mix += compare_one_venue(f"mixed.{number}", 1_000, engine_factory())
         if all(mix[label] for label in MUST_HAPPEN) and mix["TRADE"] > 300:
             break
     missing = [label for label in MUST_HAPPEN if mix[label] == 0]
