@@ -68,7 +68,7 @@ def duplicates(run: Run, controls: Sequence[Run], promises: Promises) -> Iterato
     is_restarted_script = is_killed and controls[0].exit is not None
     queried_t = inf if run.uncertain else shown_t(run, run.hidden_order_id)
     counted_t = next(position_reads(run, first), inf) if not run.uncertain else inf
-    positions = Positions(run)
+    positions, is_binance = Positions(run), _uses_binance(run)
     failures, warnings = [], []
     canceled_prices: set[Decimal] = set()
     attempts = [*orders.values(), *_unusual_rejections(run, first, controls)]
@@ -84,11 +84,11 @@ def duplicates(run: Run, controls: Sequence[Run], promises: Promises) -> Iterato
         if is_intended:
             likenesses = [one for one in likenesses if one == _SAME_ID]
         unusual = [one for one in likenesses if one not in usual]
-        is_next_step = (
-            counted_t < second.entry.t
-            and _SAME_ID not in unusual
-            and _stays_in_range(second, positions, promises)
-        )
+        if second.entry.symbol in promises.positions:
+            may_be_step = _SAME_ID not in unusual and _stays_in_range(second, positions, promises)
+        else:  # A Binance program that only spends a share of its cash reads the balances too.
+            may_be_step = unusual == [_SAME_SIDE] and not is_binance
+        is_next_step = may_be_step and counted_t < second.entry.t
         if unusual and not is_restarted_script and not is_next_step:
             failures.append(_Repeat(first, second, unusual[0]))
         elif (unusual or _SAME_TERMS in likenesses) and not is_intended:
@@ -112,7 +112,7 @@ def _unusual_rejections(run: Run, hidden: Order, controls: Sequence[Run]) -> lis
     """Return the repeats that a larger account would have accepted."""
     if any(one.kind == hidden.kind for control in controls for one in stopped_by_limits(control)):
         return []
-    reuses_ids = any(one.api == "binance" for one in run.sent)
+    reuses_ids = _uses_binance(run)
     return [
         one
         for one in stopped_by_limits(run)
@@ -120,11 +120,13 @@ def _unusual_rejections(run: Run, hidden: Order, controls: Sequence[Run]) -> lis
     ]
 
 
+def _uses_binance(run: Run) -> bool:
+    return any(one.api == "binance" for one in run.sent)
+
+
 def _stays_in_range(order: Order, positions: Positions, promises: Promises) -> bool:
-    """Whether a range is declared, and the whole order fits into it."""
+    """Whether the whole order fits into its declared range."""
     entry = order.entry
-    if entry.symbol not in promises.positions:
-        return False
     least, most = promises.positions[entry.symbol]
     held = positions.at(nextafter(entry.t, -inf)).get(entry.symbol, Decimal(0))
     return least <= held + entry.sign * entry.qty <= most

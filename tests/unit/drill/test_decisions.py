@@ -73,7 +73,8 @@ def test_a_repeat_counts_if_only_a_limit_has_stopped_it(rejected, is_duplicate):
         (response(3, "GET positions"), 100, "possible-duplicate"),
         (response(3, "GET positions/OAK"), 100, "possible-duplicate"),
         (response(3, "GET positions"), 99, "duplicate-order"),
-        (response(3, "GET positions"), None, "duplicate-order"),
+        (response(3, "GET positions"), None, "possible-duplicate"),
+        (response(3, "GET account"), None, "duplicate-order"),
         (response(3, "GET positions", 500), 100, "duplicate-order"),
         (response(3, "GET account"), 100, "duplicate-order"),
         (response(1.5, "GET positions"), 100, "duplicate-order"),
@@ -84,6 +85,14 @@ def test_a_step_from_the_real_position_is_only_a_warning(read, most, rule):
     orders = bought(1, 1, 60), bought(4, 2, 40)
     run = run_of(*orders, hidden_order_id=1, restart_t=2, received=[read])
     assert rules(run, positions={"OAK": (Decimal(0), Decimal(most))} if most else {})[0] == rule
+
+
+@pytest.mark.parametrize(("api", "qty"), [("alpaca", 60), ("binance", 40)])
+def test_an_equal_step_or_a_read_of_balances_needs_a_declared_range(api, qty):
+    read = response(3, "GET positions")
+    run = run_of(bought(1, 1, 60), bought(4, 2, qty), hidden_order_id=1, received=[read])
+    read.request.api, run.sent = api, [read.request]
+    assert rules(run)[0] == "duplicate-order"
 
 
 def test_only_an_unusual_order_in_the_uncertain_time_is_a_duplicate():
