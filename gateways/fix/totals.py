@@ -1,7 +1,7 @@
 """Finds how many reports belong to an answer: FIX needs the total first, the log has it at the end.
 
 Called by `pieces.py`, which searches for the end of the answer, and by `reports.py`, which writes
-the total. Pure. The total is put into the answer's record in place of `match_id`, which is empty.
+the total. Pure. The total is put into the answer's record in place of `fee` and `public_id`.
 """
 
 import struct
@@ -19,7 +19,7 @@ _ID_AT: Final = place_of("client_order_id")
 _MASS_CANCEL_ACCEPTED: Final = int(EventKind.MASS_CANCEL_ACCEPTED)
 _ORDER_STATUS: Final = int(EventKind.ORDER_STATUS)
 _ANSWERS: Final = frozenset((int(EventKind.MASS_CANCEL_DONE), _ORDER_STATUS))
-_TOTAL_AT: Final = place_of("match_id")
+_TOTAL_AT: Final = place_of("fee")
 _TOTAL: Final = struct.Struct("<QQ")  # how many, and whether this is the last of them
 
 
