@@ -221,8 +221,8 @@ MANY: Final = [
     Change(
         "logged in, and canceled", "cancel on disconnect takes a new login's orders",
         "mass_cancel.pxd",
+        "not session.is_logged_in", "1",
         "session.options & OPTION_CANCEL_ON_DISCONNECT and not session.is_logged_in",
-        "session.options & OPTION_CANCEL_ON_DISCONNECT",
     ),
     Change(
         "good till canceled, at night", "the day's end takes every order", "day.pxd",
