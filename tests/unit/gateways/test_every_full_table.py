@@ -123,13 +123,13 @@ def test_fix(monkeypatch, table):
     play_requests(scenario)
 
 
-def test_fix_cancels_replaces_and_lists_name_the_table_of_client_order_ids(monkeypatch):
+def test_a_full_table_of_ids_rejects_fix_replaces_and_lists_but_no_cancel(monkeypatch):
     shrink(monkeypatch, IDS)
 
     async def scenario(me):
         await me.ask("D", "", "150=0")
-        for msg_type in "FG":
-            assert_named(await me.rejection(msg_type, "", "35=9 39=0 41=a#"), IDS)
+        assert_named(await me.rejection("G", "", "35=9 39=0 41=a#"), IDS)
+        await me.ask("F", "", "35=8 39=4 41=a#")
         me.case += 1
         first, _ = await me.ask("E", "", "150=8", "150=8")
         assert_named(first[b"58"].decode(), IDS)
