@@ -65,10 +65,11 @@ def test_the_example_fails_as_the_manual_and_the_readme_show(tmp_path):
 
 @pytest.mark.parametrize(("sent", "exit_code"), [(signal.SIGINT, 3), (signal.SIGKILL, -9)])
 def test_an_ended_drill_leaves_no_process_of_a_stubborn_program(tmp_path, sent, exit_code):
-    started = tmp_path / "started"
+    started, directory = tmp_path / "started", tmp_path / "program"
+    directory.mkdir()  # The drill would keep the program from writing the marker in here.
     program = f"trap '' INT TERM HUP; (setsid sleep 600 &); touch {started}; exec yes"
     command = [*OMS, "drill", "--only", "halt", "--probe", "sleep 600", "--", "sh", "-c", program]
-    with subprocess.Popen(command, cwd=tmp_path) as drill:
+    with subprocess.Popen(command, cwd=directory) as drill:
         while not started.exists():
             assert drill.poll() is None
             time.sleep(0.05)
