@@ -236,9 +236,7 @@ def test_a_whole_drill_without_mounts_says_what_works(tmp_path):
 def test_a_whole_drill_that_is_killed_leaves_the_host_unchanged(tmp_path):
     before, note = host_state(), tmp_path / "note"
     program = f'echo "$QUORATE_CA_FILE" > {note}.new; mv {note}.new {note}; exec sleep 600'
-    directory = tmp_path / "program"
-    directory.mkdir()  # The drill would keep the program from writing the marker in here.
-    with subprocess.Popen(drill_command("sh", "-c", program), cwd=directory) as drill:
+    with subprocess.Popen(drill_command("sh", "-c", program), cwd=tmp_path) as drill:
         while not note.exists():
             assert drill.poll() is None
             time.sleep(0.05)
