@@ -125,7 +125,8 @@ print(urllib.request.urlopen(f"http://{os.environ['QUORATE_VENUE']}/binance/api/
     assert done.stdout.split() == ["False", "200"]
     assert done.stderr.startswith(
         "warning: the exchanges' own URLs do not work on this system (cannot mount /: Operation not"
-        " permitted). The program is still isolated. It can use the base URLs"
+        " permitted). The program is still isolated from the network, but the sockets of daemons"
+        " such as tmux and Docker are not hidden. It can use the base URLs"
     )
 
 

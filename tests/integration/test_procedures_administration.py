@@ -118,6 +118,14 @@ def test_a_position_limit_counts_shares_and_its_rejection_is_found(venue):
     venue.terminal.follow("Set a daily limit")
 
 
+def test_collateral_is_required_for_short_sales(venue):
+    assert venue.terminal.run("oms admin cancel --account GST").returncode == 0
+    venue.terminal.follow("Require collateral for short sales")
+    assert "collateral" in venue.terminal.run("oms admin show account GST").stdout
+    undo = "oms admin set-risk --account GST --no-short-collateral"
+    assert venue.terminal.run(undo).returncode == 0
+
+
 def test_a_member_is_added(venue):
     """A further user of the new account can trade immediately."""
     venue.terminal.follow("Add a member")
