@@ -107,10 +107,12 @@ def test_a_new_gateway_and_a_new_report(tree, data):
     said = run(tree, "-c", OMS, "gateway", "add", "--protocol", "lines", "--data", data)
     [port] = re.findall(r"lines gateway l1 \(lines\) at 127\.0\.0\.1:(\d+)", said)
     [password] = re.findall(r"(?m)^GUEST +(\S+)", (data / "first-logins.txt").read_text())
-    with socket.create_connection(("127.0.0.1", int(port)), 60) as client:
+    with (
+        socket.create_connection(("127.0.0.1", int(port)), 60) as client,
+        client.makefile("r") as answers,
+    ):
         asked = "BUY 10 ALDER 90.00 a1\nBUY 10 NOSUCH 90.00 a2"
         client.sendall(f"GUEST {password}\n{asked}\n".encode())
-        answers = client.makefile("r")
         assert [next(answers) for _ in range(3)] == [
             "LOGGED_IN\n", "ORDER_ACCEPTED a1 10\n", "ORDER_REJECTED a2 0\n"
         ]  # fmt: skip
