@@ -104,7 +104,7 @@ class ExecutionWriter:
 
     def write(self, data: bytes, offset: int) -> list[Field] | None:
         """The body for the event at `offset`; None: it has no report."""
-        subject = subject_of(data, offset)
+        subject = subject_of(data, offset, self.names.views)
         if subject is None:
             return None
         side, reason, event_seq, timestamp_ns = _HEAD.unpack_from(data, offset)
@@ -165,7 +165,7 @@ class ExecutionWriter:
         The order state change matrices F.1.a and F.1.b specify this report (D22 in FIX 4.2). Only
         ClOrdID, ListID and Parties come from the request.
         """
-        subject = subject_of(data, offset)
+        subject = subject_of(data, offset, self.names.views)
         if subject is None:
             return None
         _, _, event_seq, timestamp_ns = _HEAD.unpack_from(data, offset)

@@ -21,7 +21,7 @@ from oms.gateways.fix.objections import noted_text
 from oms.gateways.fix.parties import list_id_in
 from oms.gateways.fix.reasons import cxl_rej_reason, measured_text, text_of, text_of_change
 from oms.gateways.fix.rejects import NO_TAG, read_tag, unpack_text
-from oms.gateways.fix.subjects import is_unnamed, without_trade
+from oms.gateways.fix.subjects import as_answered, is_unnamed
 from oms.gateways.fix.texts import wording_at
 from oms.gateways.fix.totals import read_total
 from oms.gateways.fix.translate import UNNAMED
@@ -180,7 +180,7 @@ class Reporter:
             (b"11", own.client_order_id),
             (b"41", asked_as),
             *([(b"66", list_id)] if list_id else []),
-            (b"39", bytes((without_trade(meant).ord_status,))),
+            (b"39", bytes((as_answered(meant, timestamp_ns, self._names.views).ord_status,))),
             (b"434", b"2" if is_replace else b"1"),
             (b"102", b"%d" % code),
             (b"60", self.time(timestamp_ns)),

@@ -20,6 +20,7 @@ from oms.gateways.fix.translate import (
 from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, OrdType, StatusFlag
 from oms.messages.event_records import OrderName, names_at, pick
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
+from oms.messages.views import Directory
 from oms.wire.fix import SOH, Field
 
 EXPIRED: Final = frozenset((CancelReason.CLOSED, CancelReason.TIMEOUT))
@@ -29,6 +30,7 @@ _EVENT: Final = pick(
 )  # fmt: skip
 _REQUEST: Final = pick("reason", "price", "qty", "ord_type", "time_in_force")
 _FLAGS: Final = pick("flags")
+_TIME: Final = pick("timestamp_ns")
 _REPEATED: Final = int(StatusFlag.REPEATED)
 _TOKEN: Final = pick("cl_ord_id")
 _WITH_TOKEN: Final = frozenset(
@@ -51,7 +53,7 @@ class Subject(NamedTuple):
     text: bytes = b""  # This is Text (58), unless the report is a rejection.
 
 
-def subject_of(data: bytes, offset: int) -> Subject | None:
+def subject_of(data: bytes, offset: int, directory: Directory) -> Subject | None:
     """The order of an event; None: the event has no report."""
     own, other = names_at(data, offset)
     kind = data[offset]
@@ -62,6 +64,8 @@ def subject_of(data: bytes, offset: int) -> Subject | None:
     if kind == EventKind.ORDER_STATUS:
         if own.client_order_id == LOOKUP_NAME:
             return None
+        if other is not None:
+            other = as_answered(other, _TIME.unpack_from(data, offset)[0], directory)
         return _answer(own, other, is_repeat=bool(_FLAGS.unpack_from(data, offset)[0] & _REPEATED))
     if kind == EventKind.ORDER_REJECTED:
         own = _as_asked(data, offset, own)
@@ -121,6 +125,14 @@ def without_trade(own: OrderName) -> OrderName:
     return own
 
 
+def as_answered(order: OrderName, timestamp_ns: int, directory: Directory) -> OrderName:
+    """Return the order that a request names, as a response with this time describes it.
+
+    A response from before rule version 12 calls a busted order filled, and so must its resend.
+    """
+    return without_trade(order) if 0 < directory.rules_12_since_ns < timestamp_ns else order
+
+
 def _answer(own: OrderName, other: OrderName | None, *, is_repeat: bool) -> Subject:
     """An ORDER_STATUS: of a query, a repeated request, or another session's cancel or replace."""
     status, name = int(EventKind.ORDER_STATUS), own.client_order_id
@@ -129,7 +141,7 @@ def _answer(own: OrderName, other: OrderName | None, *, is_repeat: bool) -> Subj
         asked, _, request_id = name.removeprefix(ASKED_MARK).partition(SOH)
         in_force = other.client_order_id if other else asked
         if other is not None and other.ord_status != OrdStatus.REJECTED:
-            own = without_trade(other)  # The request may name a rejected replace or cancel.
+            own = other  # The request may name a rejected replace or cancel.
         order = own._replace(client_order_id=in_force)
         more = ((b"790", request_id),) if request_id else ()
         return Subject(status, order, b"" if asked == in_force else asked, more)

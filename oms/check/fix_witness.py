@@ -83,8 +83,10 @@ class FixWitness:
         self._real_time = real_time
         self._known: dict[str, int] = {}  # session_id by name
         self._scales: dict[int, tuple[int, int]] = {}
+        self._rules_12_since_ns = 0
 
     def learn_names(self, directory: Directory) -> None:
+        self._rules_12_since_ns = directory.rules_12_since_ns
         self._scales = {
             view.instrument_id: (view.price_scale, view.quantity_scale)
             for view in directory.instruments
@@ -164,7 +166,8 @@ class FixWitness:
         order = b"%d" % order_id if order_id else _NOTHING_KNOWN
         standing = _status_after_busts(own) if kind == _K.ORDER_STATUS else bytes((own.ord_status,))
         if kind == _K.CANCEL_REJECTED and before is not None:
-            standing = _status_after_busts(before)
+            shows_busts = 0 < self._rules_12_since_ns < _HEAD.unpack_from(events, offset)[1]
+            standing = _status_after_busts(before) if shows_busts else bytes((before.ord_status,))
             called = echo_of(events, offset)  # the id in the cancel, if another one is in force
             meant = called.removeprefix(_MEANT) if called[:3] == _MEANT else before.client_order_id
             return b"9", own.client_order_id, meant, standing, order

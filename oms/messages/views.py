@@ -298,6 +298,7 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     rules_10_since_ns: int = 0  # The time of the entry that began rule version 10, or 0 before it.
     capacities: dict[str, int] = {}  # These are the sizes of tables, by configuration key.
     counts: RowCounts | None = None  # It is set only in a part (directory_parts.py).
+    rules_12_since_ns: int = 0  # The time of the entry that began rule version 12, or 0 before it.
 
 
 class TableUsage(msgspec.Struct, frozen=True, array_like=True):

@@ -66,6 +66,8 @@ cdef inline void begin_rules(State* state, uint32_t rule_version) noexcept nogil
         state.history.rules_9_since_ns = state.numbers.last_timestamp
     if rule_version >= RULES_GUARANTEES and state.rules_10_since_ns == 0:
         state.rules_10_since_ns = state.numbers.last_timestamp
+    if rule_version >= RULES_BUSTED_STATUS and state.rules_12_since_ns == 0:
+        state.rules_12_since_ns = state.numbers.last_timestamp
 
 
 cdef inline void apply_genesis(State* state, const CommandRecord* command) noexcept nogil:

@@ -93,6 +93,8 @@ cdef inline void hash_counters(Hash* hash_, const State* state) noexcept nogil:
         take(hash_, state.history.rules_9_since_ns)
     if state.rules_10_since_ns:
         take(hash_, state.rules_10_since_ns)
+    if state.rules_12_since_ns:
+        take(hash_, state.rules_12_since_ns)
     if state.history.number:
         each(
             take, hash_, state.history.number, state.history.restored_ns,

@@ -162,6 +162,8 @@ cdef inline bint read_snapshot(
         read_movements(state, &reader)
     if reader.is_sound and state.numbers.rule_version >= RULES_ORDER_SUMS:
         read_order_sums(state, &reader)
+    if reader.is_sound and state.numbers.rule_version >= RULES_BUSTED_STATUS:
+        state.rules_12_since_ns = <int64_t>get_up_to(&reader, state.numbers.last_timestamp)
     if reader.is_sound and state.numbers.rule_version >= RULES_LASTING_KEYS:
         read_payment_keys(state, &reader)
     if reader.is_sound and state.numbers.rule_version >= RULES_GROWTH:

@@ -125,6 +125,8 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
             write_movements(writer, state)
         if state.numbers.rule_version >= RULES_ORDER_SUMS:
             write_order_sums(writer, state)
+        if state.numbers.rule_version >= RULES_BUSTED_STATUS:
+            put(writer, <uint64_t>state.rules_12_since_ns)
         if state.numbers.rule_version >= RULES_LASTING_KEYS:
             write_payment_keys(writer, &state.payment_keys)
         if state.numbers.rule_version >= RULES_GROWTH:

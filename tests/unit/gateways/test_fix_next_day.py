@@ -3,8 +3,10 @@
 from oms.admin import genesis
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
+from oms.messages.rule_versions import RULES_BUSTED_STATUS
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play
+from tests.unit.gateways.test_fix_copies import told
 from tests.unit.gateways.test_fix_duplicates import new_order
 from tests.unit.gateways.test_fix_lists import (
     BRACKET,
@@ -76,6 +78,35 @@ def test_an_order_whose_fill_was_busted_is_never_reported_as_filled(version):
         await me.expect(*["11=X 39=4 14=0"] * 3)
         me.send(f"35=F|11=C|41=X|55=OAK|54=1|38=100|{TIME}")
         await me.expect("35=9 39=4")
+
+    play(scenario, FIX)
+
+
+@VERSIONS
+def test_responses_about_a_busted_order_are_resent_unchanged_after_an_upgrade(version, monkeypatch):
+    monkeypatch.setattr(genesis, "RULE_VERSION", RULES_BUSTED_STATUS - 1)
+
+    async def ask_and_cancel(me, cancel_id, status):
+        me.send("35=H|11=X|55=OAK|54=1", f"35=F|11={cancel_id}|41=X|55=OAK|54=1|38=100|{TIME}")
+        return await me.expect(f"35=8 39={status} 14=0", f"35=9 39={status}")
+
+    async def scenario(served):
+        me, other = await Trader.log_on(served, version), await logged_on(served, "u2")
+        me.send(new_order("X", 100))
+        await me.expect("150=0")
+        other.enter(1, qty=100, _54="2")
+        await me.expect("39=2")
+        administer(served, 1, ac.BustTrade, 1)
+        await me.expect("39=4")
+        responses = await ask_and_cancel(me, "C1", 2)
+        administer(served, 2, ac.SetRules, RULES_BUSTED_STATUS)
+        responses += await ask_and_cancel(me, "C2", 4)
+        me.line.drop()
+        again = await Trader.log_on(served, version, number=me.line.next_number)
+        again.send("35=2|7=1|16=0", "35=1|112=end")
+        await served.until(lambda: again.line.messages[-1].get(b"112") == b"end")
+        resent = [told(one) for one in again.line.messages if one[b"35"] in {b"8", b"9"}]
+        assert resent[-4:] == [*map(told, responses)]
 
     play(scenario, FIX)
 
