@@ -57,5 +57,10 @@ CORPORATE_ACTIONS: Final = [
         "dividend_orders.pxd",
         "plan.is_changed = plan.limit < order.price", "pass",
     ),
+    Change(
+        "trailing leg ignores a dividend", "a reached trailing leg to buy keeps its given stop",
+        "dividend_orders.pxd", "state.numbers.rule_version >= RULES_DERIVED_PRICES", "0",
+        "stop.trail and state.numbers.rule_version >= RULES_DERIVED_PRICES",
+    ),
 ]
 # fmt: on

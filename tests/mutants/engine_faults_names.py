@@ -116,4 +116,22 @@ NAMES: Final = [
         "expire_dates.pxd", "return 0 < root_of(state, order).number <= trading_date",
         "return 0 < root_of(state, order).number < trading_date",
     ),
+    Change(
+        "no scale mark", "a finished order is reported in the new decimal places",
+        "scale_admin.pxd",
+        "mark_scale(&state.order_names, record.instrument_id, instrument.quantity_scale)", "pass",
+    ),
+    Change(
+        "scale marked twice", "a second change of the decimal places alters the mark",
+        "scale_marks.pxd", "not scale_mark_of(name)", "1", "and not scale_mark_of(name):",
+    ),
+    Change(
+        "resend in other units", "a resend is entered again after the decimal places have changed",
+        "scale_marks.pxd",
+        "return scale_mark_of(name) != 0 and name.instrument_id == instrument_id", "return False",
+    ),
+    Change(
+        "version 12 has no start", "the time at which rule version 12 began is not kept",
+        "admin.pxd", "state.rules_12_since_ns = state.numbers.last_timestamp", "pass",
+    ),
 ]
