@@ -60,6 +60,7 @@ def too_many(account: Account, most: int, suspect_id: int) -> str:
 
 
 def uncovered(account: Account) -> str:
+    texts = []
     for symbol, held in account.position.items():
         covered: dict[tuple[int, int], Decimal] = {}  # Only one leg of a link can trade.
         for order in account.open_orders.values():
@@ -69,8 +70,10 @@ def uncovered(account: Account) -> str:
         total = sum(covered.values(), Decimal(0))
         if total < abs(held):
             position = position_text({symbol: held})
-            return f"the position is {position}, and effective stops cover {number_text(total)}"
-    return ""
+            texts.append(
+                f"the position is {position}, and effective stops cover {number_text(total)}"
+            )
+    return "; ".join(texts)
 
 
 def covered_only_today(account: Account) -> str:

@@ -14,7 +14,6 @@ from typing import Final, NamedTuple
 
 from oms.drill.verdict.orders import (
     Order,
-    OrderKind,
     follows_fault,
     orders_of,
     position_reads,
@@ -61,7 +60,7 @@ def duplicates(run: Run, controls: Sequence[Run], promises: Promises) -> Iterato
     first = orders.get(run.hidden_order_id)
     if first is None or first.last.is_canceled:
         return
-    usual = _usual_likenesses(run, first, controls)
+    usual = _usual_likenesses(run, first, controls, with_stops=first.is_stop)
     if usual and run.uncertain:  # The order was acknowledged, so the next step may be intended.
         return
     is_killed = run.restart_t is not None and run.first_run is None
@@ -104,7 +103,7 @@ def duplicates(run: Run, controls: Sequence[Run], promises: Promises) -> Iterato
 
 def quotes_in_turn(run: Run, hidden: Order, controls: Sequence[Run]) -> bool:
     """Whether the program usually sends several orders, but never has two open at one price."""
-    usual = _usual_likenesses(run, hidden, controls)
+    usual = _usual_likenesses(run, hidden, controls, with_stops=True)
     return bool(usual) and _OPEN_TOGETHER not in usual
 
 
@@ -132,10 +131,15 @@ def _stays_in_range(order: Order, positions: Positions, promises: Promises) -> b
     return least <= held + entry.sign * entry.qty <= most
 
 
-def _usual_likenesses(run: Run, hidden: Order, controls: Sequence[Run]) -> set[str]:
+def _usual_likenesses(
+    run: Run, hidden: Order, controls: Sequence[Run], *, with_stops: bool
+) -> set[str]:
     # Entries in tranches do not excuse an exit, and a replaced stop does not excuse an entry.
     kind = hidden.kind if run.uncertain or run.gap_t is not None else None
-    usual = {likeness for control in controls for likeness in _likenesses_in(control, kind)}
+    usual: set[str] = set()
+    for control in controls:
+        orders = [one for one in orders_of(control).values() if kind in {None, one.kind}]
+        usual |= _likenesses_in([one for one in orders if with_stops or not one.is_stop])
     if usual:  # Any two orders on one side show that the program trades in several steps.
         usual.add(_SAME_SIDE)
     return usual
@@ -180,9 +184,8 @@ def _likenesses(first: Order, second: Order) -> list[str]:
     return [*likenesses, _SAME_TERMS]
 
 
-def _likenesses_in(run: Run, kind: OrderKind | None = None) -> set[str]:
+def _likenesses_in(orders: Sequence[Order]) -> set[str]:
     """Return the ways in which any two orders are alike, without comparing every pair."""
-    orders = [one for one in orders_of(run).values() if kind in {None, one.kind}]
     by_qty = sorted(orders, key=lambda order: (order.kind, order.entry.qty))
     by_id = sorted(by_qty, key=lambda order: order.entry.client_id)
     found = {one for pair in (*pairwise(by_qty), *pairwise(by_id)) for one in _likenesses(*pair)}

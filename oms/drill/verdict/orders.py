@@ -24,7 +24,11 @@ class Order(NamedTuple):
 
     @property
     def kind(self) -> OrderKind:
-        return self.entry.symbol, self.entry.sign, self.entry.stop_price is not None
+        return self.entry.symbol, self.entry.sign, self.is_stop
+
+    @property
+    def is_stop(self) -> bool:
+        return self.entry.stop_price is not None
 
     @property
     def price(self) -> Decimal | None:

@@ -5,8 +5,8 @@ from decimal import Decimal
 import pytest
 
 from oms.drill.verdict.decisions import is_undecided
-from oms.drill.verdict.judge import Judged, conclude
-from oms.drill.verdict.record import Exit
+from oms.drill.verdict.judge import Judged, conclude, judge
+from oms.drill.verdict.record import Exit, Promises
 from oms.drill.wire.http_messages import kind_of, request_message, response_message
 from tests.unit.drill.records import bought, order, run_of
 from tests.unit.drill.test_rules import ONCE, STOP, TWICE, rules
@@ -120,6 +120,29 @@ def test_a_position_that_needs_a_day_order_is_warned_once():
     assert rules(run, [run]) == []
     assert rules(run_of(*orders, bought(3, 3, symbol="ELM"))) == ["day-stop"]
     assert rules(run_of(*orders, order(3, 3, **STOP)), requires_stop=True) == []
+
+
+@pytest.mark.parametrize("rule", ["day-stop", "unprotected"])
+def test_a_finding_about_stops_names_every_affected_symbol(rule):
+    orders = [bought(1, 1), bought(1, 2, symbol="ELM"), bought(1, 3, symbol="ASH")]
+    orders.append(order(2, 4, symbol="ELM", **STOP))
+    if rule == "day-stop":
+        orders += [order(2, 5, is_day=True, **STOP), order(2, 6, symbol="ASH", is_day=True, **STOP)]
+    (finding,) = judge(run_of(*orders), Promises(requires_stop=True), [ONCE]).findings
+    assert finding.rule == rule
+    assert [one for one in ("OAK", "ELM", "ASH") if one in finding.text] == ["OAK", "ASH"]
+
+
+def test_a_routinely_replaced_stop_excuses_only_another_stop():
+    stops = order(3, 3, canceled_at=4, **STOP), order(5, 4, **STOP)
+    controls = [run_of(bought(1, 1), *stops)]
+    assert rules(run_of(bought(1, 1), *stops, hidden_order_id=1), controls) == []
+    for qty in (1, 2):
+        repeated = run_of(bought(1, 1), bought(2, 2, qty), *stops, hidden_order_id=1)
+        assert rules(repeated, controls) == ["duplicate-order"]
+    stopped_out = order(3, 3, fills_at=4, **STOP)
+    renewed = run_of(bought(1, 1, 2), stopped_out, stops[1], hidden_order_id=3)
+    assert rules(renewed, controls) == ["possible-duplicate"]
 
 
 def test_a_misspelled_symbol_in_a_declared_range_is_no_pass():

@@ -126,7 +126,7 @@ def test_the_likenesses_of_a_run_are_those_of_all_its_pairs(drawn):
     )
     pairs = combinations(orders_of(run).values(), 2)
     expected = {one for pair in pairs for one in duplicates._likenesses(*pair)}
-    assert duplicates._likenesses_in(run) == expected
+    assert duplicates._likenesses_in([*orders_of(run).values()]) == expected
 
 
 def test_a_position_outside_its_range_fails_even_if_it_returns():
