@@ -10,17 +10,18 @@ permissions:
 jobs:
   wheel:
     name: Wheel for Python ${{ matrix.python }}
-    # A wheel can require the glibc of the system that builds it, so this is an older system.
-    runs-on: ubuntu-22.04
+    runs-on: ubuntu-24.04
+    # A wheel can require the glibc of the system that builds it, so the build runs on Debian 12.
+    # The image provides Python, because that of actions/setup-python requires the runner's glibc.
+    container:
+      image: python:${{ matrix.python }}-bookworm
+      options: --init # It reaps the processes of the venues that the tests start.
     timeout-minutes: 45
     strategy:
       matrix:
         python: ["3.11", "3.12", "3.13", "3.14"]
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
-        with:
-          python-version: ${{ matrix.python }}
       - name: Check that the tag names the version
         run: |
           version=$(python -c 'import tomllib; print(tomllib.load(open("pyproject.toml", "rb"))["project"]["version"])')
@@ -30,9 +31,11 @@ jobs:
           fi
       - run: scripts/setup --test --install-system-packages
       - run: scripts/release "$(command -v python)"
+      - name: Check that the wheel installs with glibc 2.34
+        run: find dist -name '*.whl' | grep -E 'manylinux_2_([12]?[0-9]|3[0-4])_x86_64'
       - name: Test the wheel outside the clone
-        working-directory: ${{ runner.temp }}
         run: |
+          cd "$(mktemp -d)"
           python -m venv venv
           venv/bin/pip install pytest "$GITHUB_WORKSPACE"/dist/*.whl
           cp -r "$GITHUB_WORKSPACE/examples/bot" "$GITHUB_WORKSPACE/tests/portability/exercise.py" .
