@@ -11,15 +11,19 @@ from oms.link.leader_view import LeaderView
 from oms.messages.link import Status
 
 WAIT_MAX_NS: Final = 1_000_000_000  # After this time, the status of any voting node is enough.
+FIRST_WARNING_NS: Final = 3_000_000_000  # The nodes of a new venue are admitted before this time.
+WARNING_EVERY_NS: Final = 60_000_000_000
 
 
 class StartingPoint:
     """The choice of one gateway."""
 
-    def __init__(self, view: LeaderView, node_count: int) -> None:
+    def __init__(self, view: LeaderView, node_ids: list[str]) -> None:
         self._view = view
-        self._majority = node_count // 2 + 1
+        self._node_ids = node_ids
+        self._majority = len(node_ids) // 2 + 1
         self._wait_until_ns: int | None = None
+        self._warn_at_ns: int | None = None
 
     def choose(self, now_ns: int) -> Status | None:
         """Return the most advanced status, or None while the gateway must wait for more nodes."""
@@ -35,3 +39,22 @@ class StartingPoint:
         if is_current or now_ns >= self._wait_until_ns:
             return max(voters, key=lambda status: status.event_seq)
         return None
+
+    def due_warning(self, now_ns: int) -> str:
+        """Return why no status can be chosen, if it is time to log that, or an empty string."""
+        if self._warn_at_ns is None:
+            self._warn_at_ns = now_ns + FIRST_WARNING_NS
+        statuses = self._view.statuses
+        if now_ns < self._warn_at_ns or not all(one.is_joining for one in statuses.values()):
+            return ""
+        self._warn_at_ns = now_ns + WARNING_EVERY_NS
+        nodes = "; ".join(_describe(node_id, statuses.get(node_id)) for node_id in self._node_ids)
+        return f"the gateway does not open until it reaches a voting node: {nodes}"
+
+
+def _describe(node_id: str, status: Status | None) -> str:
+    if status is None:
+        return f"{node_id} has sent no status"
+    if status.needs_admission:
+        return f"{node_id} has a new disk and is not admitted yet"
+    return f"{node_id} is joining"

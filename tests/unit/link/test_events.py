@@ -47,9 +47,10 @@ class Reader:
 
     def __init__(self, venue: LinkVenue) -> None:
         self.told = Reading()
+        self.log_text = io.StringIO()
         self.events = VenueEvents(
             self.told, wires=venue, node_ids=NODES, cluster_id=CLUSTER_ID, clock=venue.clock,
-            log=Log("reader", io.StringIO()),
+            log=Log("reader", self.log_text),
         )  # fmt: skip
         self.tick = self.events.tick
 

@@ -1,5 +1,6 @@
 """A new gateway reads no past events, and no gateway waits forever for deleted ones."""
 
+import json
 from itertools import permutations
 
 import pytest
@@ -68,6 +69,38 @@ def test_a_minority_opens_the_gateway_after_a_second_unless_it_is_joining(venue,
     venue.statuses()
     venue.pass_time(2)
     assert bool(reader.told.directories) is not is_joining
+
+
+def warnings_of(reader):
+    lines = map(json.loads, reader.log_text.getvalue().splitlines())
+    return [line["reason"] for line in lines if line["event"] == "no_voting_node"]
+
+
+def test_a_gateway_without_a_voting_node_logs_the_reason_once_a_minute(venue):
+    venue.leader, venue.down = None, {"n1"}
+    joining = {"is_joining": True}
+    reader = start_reader(venue, n2=joining, n3=joining | {"needs_admission": True})
+    reason = (
+        "the gateway does not open until it reaches a voting node: n1 has sent no status;"
+        " n2 is joining; n3 has a new disk and is not admitted yet"
+    )
+    for seconds, count in ((2, 0), (2, 1), (55, 1), (10, 2)):
+        venue.statuses()
+        venue.pass_time(seconds)
+        assert warnings_of(reader) == [reason] * count
+    venue.leader, venue.down = "n1", set()
+    venue.statuses()
+    venue.pass_time(70)
+    assert reader.told.directories
+    assert len(warnings_of(reader)) == 2
+
+
+def test_a_gateway_that_reaches_no_node_logs_that(venue):
+    venue.down = set(NODES)
+    reader = start_reader(venue)
+    venue.pass_time(4)
+    (reason,) = warnings_of(reader)
+    assert reason.count("has sent no status") == len(NODES)
 
 
 def test_followers_that_name_a_leader_are_not_enough(venue):
