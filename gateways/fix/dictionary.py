@@ -13,8 +13,9 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.config.fix import USER_TAGS_FROM
+from oms.gateways.fix.causes import Cause, sentence_of
 from oms.wire.fix import Field
-from oms.wire.fix_values import is_decimal, read_time
+from oms.wire.fix_values import is_decimal, is_too_late, read_time
 
 _OF_EVERY_MESSAGE: Final = (b"34", b"49", b"52", b"56")  # the framing has checked 8, 9, 35, 10
 _TAG_DIGITS_MAX: Final = 10
@@ -349,6 +350,8 @@ def _kind_of(fix_type: str) -> str:
 
 def _check_value(tag: bytes, value: bytes, rule: _FieldRule) -> Fault | None:
     if rule.has_format is not None and not rule.has_format(value):
+        if tag == b"126" and is_too_late(value):
+            return Fault(WRONG_FORMAT, tag, sentence_of(Cause.TOO_LATE.of(tag)))
         return fault_of(WRONG_FORMAT, tag)
     if not rule.values or value in rule.values:
         return None

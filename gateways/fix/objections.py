@@ -8,6 +8,7 @@ Notes exist from rule version 9 on, because the texts of earlier versions are fr
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
+from oms.gateways.fix.causes import CAUSE_MARK, sentence_of
 from oms.gateways.fix.parties import list_id_in, with_list_id
 from oms.messages.reasons import RejectReason, earlier
 from oms.messages.signed import ECHO_BYTES_MAX
@@ -27,6 +28,7 @@ class Objection(NamedTuple):
     value: bytes = b""
     accepted: tuple[bytes, ...] = ()
     conflicts_with: bytes = b""
+    cause: bytes = b""  # It comes from `Cause.of`, and is more exact than the reason's text.
 
     def text(self, label: Label) -> str:
         """A sentence with the field's name, tag and value."""
@@ -47,6 +49,17 @@ def with_note(echo: bytes, objection: Objection, label: Label) -> bytes:
     return (echo + SOH + note if echo else note)[:ECHO_BYTES_MAX]
 
 
+def with_cause(echo: bytes, objection: Objection) -> bytes:
+    """Append the cause as a note, unless that would displace a field that the report repeats."""
+    note = _beginning(objection.reason) + objection.cause
+    longer = echo + SOH + note if echo else note
+    return longer if len(longer) <= ECHO_BYTES_MAX else echo
+
+
+def has_cause(echo: bytes) -> bool:
+    return any(part.startswith(_NOTE) and CAUSE_MARK in part for part in echo.split(SOH))
+
+
 def has_note(echo: bytes) -> bool:
     return SOH + _NOTE in SOH + echo
 
@@ -56,7 +69,9 @@ def noted_text(echo: bytes, reason: int) -> bytes:
     beginning = _beginning(reason)
     for part in echo.split(SOH):
         if part.startswith(beginning):
-            return b"%b: %b" % (RejectReason(earlier(reason)).name.encode(), part[len(beginning) :])
+            note = part.removeprefix(beginning)
+            text = sentence_of(note).encode() if note.startswith(CAUSE_MARK) else note
+            return b"%b: %b" % (RejectReason(earlier(reason)).name.encode(), text)
     return b""
 
 

@@ -17,7 +17,7 @@ from oms.gateways.fix.executions import (
     fill_id,
 )
 from oms.gateways.fix.logon import UnnamedOrders
-from oms.gateways.fix.objections import noted_text
+from oms.gateways.fix.objections import has_cause, noted_text
 from oms.gateways.fix.parties import list_id_in
 from oms.gateways.fix.reasons import cxl_rej_reason, measured_text, text_of, text_of_change
 from oms.gateways.fix.rejects import NO_TAG, read_tag, unpack_text
@@ -153,7 +153,9 @@ class Reporter:
         is_repeat = _HEAD.unpack_from(data, offset)[2] & _REPEATED
         if not is_repeat or own is None or meant is None or own.ord_status != OrdStatus.REJECTED:
             return None
-        return self._refused_change(data, offset, own, meant, is_replace=own.order_qty > 0)
+        # A replace without a valid quantity differs from a cancel only by its note.
+        is_replace = own.order_qty > 0 or has_cause(echo_of(data, offset))
+        return self._refused_change(data, offset, own, meant, is_replace=is_replace)
 
     def _refused_change(
         self, data: bytes, offset: int, own: OrderName, meant: OrderName, *, is_replace: bool

@@ -7,13 +7,14 @@ not fit its units, or that has no meaning for this kind of order results in an o
 from datetime import UTC, datetime, timedelta, tzinfo
 from typing import Final
 
-from oms.bounds import ORDER_QTY_MAX
+from oms.bounds import ORDER_QTY_MAX, PRICE_MAX, TIMESTAMP_MAX
+from oms.gateways.fix.causes import Cause
 from oms.gateways.fix.objections import Objection
 from oms.gateways.fix.screening import Fields
 from oms.messages import trails
 from oms.messages.enums import OrdType, PostOnly, Side, TimeInForce
 from oms.messages.reasons import RejectReason
-from oms.wire.fix_values import NS, read_decimal, read_time
+from oms.wire.fix_values import NS, is_too_late, read_decimal, read_time, write_decimal
 
 ORD_TYPE_OF: Final = {
     b"1": OrdType.MARKET,
@@ -41,6 +42,7 @@ _DAY_NS: Final = 86_400 * NS
 _AUCTION_TIMES: Final = (TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE)
 _WITHOUT_PRICE: Final = (OrdType.MARKET, OrdType.STOP)
 _PEGS: Final = {b"R": OrdType.PEG_PRIMARY, b"P": OrdType.PEG_MARKET, b"M": OrdType.PEG_MIDPOINT}
+_WITH_FIXED_LIMIT: Final = (OrdType.LIMIT, OrdType.STOP_LIMIT, *_PEGS.values())
 _TRAILS: Final = b"a"
 # FIX 5.0 has these values of PegPriceType (1094) in place of the instructions (18).
 _PEG_PRICE_TYPES: Final = {b"2": b"M", b"4": b"P", b"5": b"R", b"8": _TRAILS}
@@ -92,7 +94,7 @@ class RequestTerms:
         if self.price and self.ord_type in {*_WITHOUT_PRICE, OrdType.MARKET_TO_LIMIT}:
             self._conflict(b"44", b"40", _R.BAD_ORDER_TYPE)
 
-    def check_replace(self, *, has_rules_9: bool) -> None:
+    def check_replace(self, *, has_rules_9: bool, has_causes: bool) -> None:
         """Reject a replace whose price or type the engine would not apply."""
         if b"55" not in self._fields:  # The units of its numbers are unknown.
             self._object(Objection(_R.UNKNOWN_INSTRUMENT))
@@ -101,6 +103,36 @@ class RequestTerms:
         is_for_auction = self.time_in_force in _AUCTION_TIMES
         if self.ord_type == OrdType.MARKET and is_for_auction and not has_rules_9:
             self._object(Objection(_R.NOT_OFFERED))
+        if has_causes and self.ord_type == OrdType.STOP_LIMIT and not self.price:
+            # If the order trails, the engine could move this limit above 0 and accept it.
+            self._object(self._without_limit())
+
+    def certain_rejection(self, trading_date: int, *, is_new: bool) -> Objection | None:
+        """Explain a value that the engine will reject, but whose field its text does not name.
+
+        The request must never be acceptable, because an order would then keep the note.
+        """
+        if 0 < self.expire_date < trading_date:
+            return Objection(_R.BAD_EXPIRE_TIME, cause=Cause.PAST_DATE.of(b"432"))
+        if self.expire_ns > TIMESTAMP_MAX:
+            tag = b"126" if b"126" in self._fields else b"432"
+            return Objection(_R.BAD_EXPIRE_TIME, cause=Cause.TOO_LATE.of(tag))
+        if not self.qty:
+            return self._zero_or_missing(b"38", _R.BAD_QUANTITY)
+        if is_new and not self.stop_price and self.ord_type in {OrdType.STOP, OrdType.STOP_LIMIT}:
+            return self._zero_or_missing(b"99", _R.BAD_STOP)
+        if not self.price and self.ord_type in _WITH_FIXED_LIMIT:
+            return self._without_limit()
+        return None
+
+    def _without_limit(self) -> Objection:
+        """The engine's reason is BAD_STOP if a limit of 0 is on the wrong side of a stop price."""
+        is_beyond_stop = self.ord_type == OrdType.STOP_LIMIT and side_of(self._fields) < _SELL
+        return self._zero_or_missing(b"44", _R.BAD_STOP if is_beyond_stop else _R.BAD_PRICE)
+
+    def _zero_or_missing(self, tag: bytes, reason: RejectReason) -> Objection:
+        cause = Cause.ZERO if tag in self._fields else Cause.MISSING
+        return Objection(reason, cause=cause.of(tag))
 
     def _read_type(self) -> None:
         fields = self._fields
@@ -139,7 +171,10 @@ class RequestTerms:
             return 0
         units = read_decimal(text, self._quantity_scale)
         if units is None or not 0 <= units <= ORDER_QTY_MAX:
-            self._object(Objection(_R.BAD_QUANTITY))
+            cause = _why_invalid(tag, units, scale=self._quantity_scale, most=ORDER_QTY_MAX)
+            if text.startswith(b"-"):
+                cause = Cause.NEGATIVE.of(tag)
+            self._object(Objection(_R.BAD_QUANTITY, cause=cause))
             return 0
         return units
 
@@ -159,7 +194,8 @@ class RequestTerms:
             return 0
         units = read_decimal(text, self._price_scale)
         if units is None or abs(units) > _I64_MAX:
-            self._object(Objection(reason))
+            cause = _why_invalid(tag, units, scale=self._price_scale, most=PRICE_MAX)
+            self._object(Objection(reason, cause=cause))
             return 0
         return units
 
@@ -180,9 +216,11 @@ class RequestTerms:
 
     def _end_of_date(self, time_ns: int | None, time_zone: tzinfo) -> int:
         """An ExpireTime that is also given must be on that date, either at the venue or in UTC."""
-        in_utc_ns = read_time(self._fields[b"432"] + b"-00:00:00")
+        date = self._fields[b"432"]
+        in_utc_ns = read_time(date + b"-00:00:00")
         if in_utc_ns is None:
-            self.refuse_value(b"432", _R.BAD_EXPIRE_TIME)
+            cause = Cause.TOO_LATE.of(b"432") if is_too_late(date + b"-00:00:00") else b""
+            self._object(Objection(_R.BAD_EXPIRE_TIME, b"432", date, cause=cause))
             return 0
         midnight = datetime.fromtimestamp(in_utc_ns // NS, UTC).replace(tzinfo=time_zone)
         begin_ns, end_ns = (int((midnight + timedelta(days)).timestamp()) * NS for days in (0, 1))
@@ -222,9 +260,17 @@ class RequestTerms:
     def _distance(self, most: int, reason: RejectReason) -> int:
         distance = self._price(b"211", reason)
         if abs(distance) > most:
-            self._object(Objection(reason))
+            cause = _why_invalid(b"211", distance, scale=self._price_scale, most=PRICE_MAX)
+            self._object(Objection(reason, cause=cause))
             return 0
         return distance
+
+
+def _why_invalid(tag: bytes, units: int | None, *, scale: int, most: int) -> bytes:
+    """The cause for a number that is out of range, or for which `read_decimal` returned None."""
+    if units is None:
+        return Cause.TOO_PRECISE.of(tag, b"%d" % scale)
+    return Cause.TOO_LARGE.of(tag, write_decimal(most, scale))
 
 
 def side_of(fields: Fields) -> int:

@@ -12,6 +12,7 @@ _DAY_S: Final = 86_400
 _FRACTION_DIGITS_MAX: Final = 12
 _DECIMAL_BYTES_MAX: Final = 40
 _TIMES_KEPT: Final = 64  # a time is in several fields, and in all messages of one moment
+_YEAR_MAX: Final = 2261  # A later time does not fit 64 bits of nanoseconds.
 _MONTH_DAYS: Final = (31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31)
 
 
@@ -34,6 +35,12 @@ def read_time(text: bytes) -> int | None:
         return None
     seconds = day * _DAY_S + hour * 3600 + minute * 60 + second
     return seconds * NS + int(fraction[:9].ljust(9, b"0"))
+
+
+def is_too_late(text: bytes) -> bool:
+    """Whether `read_time` rejects a UTCTimestamp only because its year is too late."""
+    year = text[:4]
+    return year.isdigit() and int(year) > _YEAR_MAX and read_time(b"2000" + text[4:]) is not None
 
 
 @lru_cache(_TIMES_KEPT)
@@ -60,7 +67,7 @@ def write_date(day: int) -> bytes:
 
 
 def _day_number(year: int, month: int, day: int) -> int | None:
-    if not 1970 <= year <= 2261 or not 1 <= month <= 12:  # 64 bits of ns hold no more
+    if not 1970 <= year <= _YEAR_MAX or not 1 <= month <= 12:
         return None
     is_leap = year % 4 == 0 and (year % 100 != 0 or year % 400 == 0)
     if not 1 <= day <= _MONTH_DAYS[month - 1] + (is_leap and month == 2):
