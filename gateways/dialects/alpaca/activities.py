@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_time
-from oms.gateways.dialects import queries
+from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import activity_rows, parameters
 from oms.gateways.dialects.alpaca.activity_rows import FILL_TYPES, MOVEMENT_TYPES, Activity
 from oms.gateways.dialects.alpaca.words import is_between
@@ -147,15 +147,22 @@ async def _list_activities(request: DialectRequest) -> object:
         first_ns = _time_of_token(found[-1].id)
     is_period_kept = oldest is not None and oldest.timestamp_ns < first_ns
     has_all_fills = is_period_kept or content.history.fill_count == len(states.fills)
-    is_incomplete = query.types & MOVEMENT_TYPES or (query.types & FILL_TYPES and not has_all_fills)
-    if is_incomplete and venue.past_days.is_offered:
+    needs_stored = query.types & MOVEMENT_TYPES or (query.types & FILL_TYPES and not has_all_fills)
+    if needs_stored and venue.past_days.is_offered:
         before_seq = venue.seq + 1 if oldest is None else oldest.event_seq
         direction = 1 if query.is_ascending else -1
         wanted = activity_rows.StoredRange(account_id, first_ns, last_ns, direction, before_seq)
         await venue.past_days.catch_up(0, is_fresh=True)
         found += await asyncio.to_thread(_read_stored, venue.past_days, wanted, query)
     found.sort(key=lambda activity: activity.id, reverse=not query.is_ascending)
-    return [activity.row for activity in found[: query.page_size]]
+    rows = [activity.row for activity in found[: query.page_size]]
+    missing = "older fills, and movements of cash and shares,"
+    if not query.types & MOVEMENT_TYPES:
+        missing = "older fills"
+        last_ns = last_ns if oldest is None else min(last_ns, oldest.timestamp_ns)
+    if needs_stored and not await venue.past_days.can_provide_until(last_ns, _stored_until_ns):
+        return incomplete.marked(request, rows, missing)
+    return rows
 
 
 def _read_stored(

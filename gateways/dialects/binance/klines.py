@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from oms.gateways.api.minutes import Bar, TradeRange, bar_of, join_all
 from oms.gateways.api.trade_history import BarQuery
-from oms.gateways.dialects import history
+from oms.gateways.dialects import history, incomplete
 from oms.gateways.dialects.binance import market, trades
 from oms.gateways.dialects.binance.amounts import write_units
 from oms.gateways.dialects.history import Interval
@@ -93,15 +93,24 @@ async def list_klines(request: DialectRequest) -> object:
     zone = market.read_time_zone(parameters.get("timeZone", "0"))
     interval = read_interval(parameters["interval"], zone)
     since_ns, until_ns = trades.period_ns(request)
+    limit, until_ns = market.row_limit(request), min(until_ns, request.call.venue.requests.log_ns())
     candles = await read_klines(
         request,
         symbol,
         interval,
-        limit=market.row_limit(request),
+        limit=limit,
         since_ns=since_ns if "startTime" in parameters else None,
-        until_ns=min(until_ns, request.call.venue.requests.log_ns()),
+        until_ns=until_ns,
     )
-    return [write_row(candle, interval) for candle in candles]
+    rows = [write_row(candle, interval) for candle in candles]
+    if "startTime" not in parameters:
+        since_ns = interval.shift(until_ns, 1 - limit)
+    if since_ns > interval.start_of(until_ns):
+        return rows
+    # If the first candle is missing, it might have repeated the price of any earlier trade.
+    has_first = bool(candles) and candles[0].start_ns == interval.shift(since_ns - 1, 1)
+    first_ns = candles[0].start_ns if has_first else 0
+    return await incomplete.market_data(request, symbol, rows, since_ns=first_ns)
 
 
 async def read_klines(

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from itertools import groupby
 from typing import Final
 
-from oms.gateways.dialects import history
+from oms.gateways.dialects import history, incomplete
 from oms.gateways.dialects.binance import market, paging
 from oms.gateways.dialects.binance.amounts import write_amount
 from oms.gateways.dialects.connection import JsonMessage
@@ -34,9 +34,22 @@ def is_buyer_maker(trade: PublicTrade) -> bool:
 
 async def _start_ns(request: DialectRequest, symbol: str) -> int:
     """The earliest time of a list. `fromId=0` asks for the oldest trades that are available."""
-    if "startTime" not in request.parameters and number(request.parameters, "fromId", 1) == 0:
+    if _asks_for_oldest(request):
         return await history.available_since(request, symbol)
     return period_ns(request)[0]
+
+
+def _asks_for_oldest(request: DialectRequest) -> bool:
+    return "startTime" not in request.parameters and number(request.parameters, "fromId", 1) == 0
+
+
+async def _respond(
+    request: DialectRequest, symbol: str, rows: list[JsonMessage], *, is_latest: bool
+) -> object:
+    """Mark a list that reaches back to the oldest available trade, if there may be older ones."""
+    if _asks_for_oldest(request) or (is_latest and len(rows) < market.row_limit(request)):
+        return await incomplete.market_data(request, symbol, rows)
+    return rows
 
 
 async def list_trades(request: DialectRequest) -> object:
@@ -51,7 +64,7 @@ async def list_trades(request: DialectRequest) -> object:
         from_id=number(request.parameters, "fromId"),
         newest_first=is_latest,
     )
-    return [
+    rows: list[JsonMessage] = [
         {
             "id": trade.trade_id,
             "price": write_amount(trade.price),
@@ -63,6 +76,7 @@ async def list_trades(request: DialectRequest) -> object:
         }
         for trade in (reversed(found) if is_latest else found)
     ]
+    return await _respond(request, symbol, rows, is_latest=is_latest)
 
 
 def aggregate(trades: Iterable[PublicTrade]) -> list[JsonMessage]:
@@ -116,4 +130,5 @@ async def list_aggregates(request: DialectRequest) -> object:
         trades += page
         rows = [row for row in aggregate(trades) if row["a"] >= least_id]
         if len(page) < _PAGE or len(rows) > most:  # Only the last aggregate can be incomplete.
-            return rows[:most][::-1] if is_latest else rows[:most]
+            rows = rows[:most][::-1] if is_latest else rows[:most]
+            return await _respond(request, symbol, rows, is_latest=is_latest)

@@ -21,6 +21,7 @@ import msgspec
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.http.reports.cursors import Cursor
+from oms.gateways.http.reports.outdated import Present, unstored_days
 from oms.history import reports
 from oms.history.cells import Value, formatter
 from oms.history.gaps import MissingDays, history_of
@@ -47,6 +48,7 @@ class PageRequest(NamedTuple):
     cursor: Cursor | None
     limit: int
     is_csv: bool
+    present: Present | None = None  # It is set if no process updates the database.
 
 
 class PageRead(NamedTuple):
@@ -116,6 +118,8 @@ def _read_page(db: sqlite3.Connection, directory: Directory, request: PageReques
     lines = _csv_lines(report, page) if request.is_csv else json_objects(report, page)
     following = None if page.next is None else Cursor(request.mark, first, last, page.next).text()
     missing = reports.missing(db, report, wanted)
+    if request.present is not None:
+        missing += unstored_days(db, report, request.wanted.to_date, request.present)
     if request.is_csv:
         return PageRead(b"".join(lines), len(lines) - 1, following, log_index, missing)
     body = _encode({

@@ -14,8 +14,10 @@ from oms.gateways.api.calls import Answer, Call, Document, Route
 from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.roles import Role, oversees_all, require_role, roles_of
+from oms.gateways.api.text import write_time
 from oms.gateways.http.reports import contract
 from oms.gateways.http.reports.cursors import mark_of, read_cursor
+from oms.gateways.http.reports.outdated import Present
 from oms.gateways.http.reports.reading import PageRead, PageRequest, Reader
 from oms.history.reports import (
     PROCESSES,
@@ -124,7 +126,15 @@ def _page_request(call: Call, name: str, report: Report) -> PageRequest:
     if not oversees_all(asker):
         readable = [one for one in asker.rights if has_right(asker, one, reads=True)]
         wanted = wanted._replace(readable=tuple(readable))
-    return PageRequest(report, wanted, mark, cursor, asked.limit, is_csv)
+    return PageRequest(report, wanted, mark, cursor, asked.limit, is_csv, _present_if_off(call))
+
+
+def _present_if_off(call: Call) -> Present | None:
+    venue = call.venue
+    if not venue.past_days.is_turned_off():
+        return None
+    utc_date = parse_date(write_time(venue.requests.clock_ns()).partition("T")[0])
+    return Present(venue.seq, venue.trading_date, utc_date)
 
 
 def _account_id(call: Call, name: str | None, *, is_required: bool) -> int:

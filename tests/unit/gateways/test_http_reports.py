@@ -18,6 +18,7 @@ from oms.gateways.api import past_days
 from oms.gateways.api.problems import Refusal
 from oms.gateways.http.reports import reading
 from oms.gateways.http.reports.cursors import Cursor, read_cursor
+from oms.gateways.http.reports.outdated import Present, unstored_days
 from oms.history.following import follow, open_projector
 from oms.history.reports import REPORTS
 from oms.history.store import Store
@@ -357,6 +358,48 @@ def test_a_day_after_a_database_that_is_turned_off_is_not_reported_as_empty(repo
         assert await it.rows("AUDIT", f"trades?date={date + 1}") == []
 
     reporting(scenario)
+
+
+def test_a_database_that_is_turned_off_names_the_days_that_have_gone_on(reporting):
+    async def scenario(it):
+        async def missing(query):
+            days = (await it.get("AUDIT", query)).body["missing_days"]
+            return [one.replace("-", "") for one in days]
+
+        it.api.server._service.venue.past_days.is_turned_off = lambda: True
+        date = it.venue.engine.directory().trading_date
+        await it.use("AUDIT")
+        it.write()
+        assert await missing("trades") == []
+        it.api.new_day()
+        for query in ("trades", f"fills?date={date}", "order?order=1", "statement?account=A1"):
+            assert await missing(query) == [f"{date}/{date + 1}"]
+        assert "quorate-missing-days" in (await it.get("AUDIT", "trades?format=csv")).headers
+        assert "missing or incomplete" in (await it.get("AUDIT", "order?order=99")).body["detail"]
+        it.write()
+        assert await missing("trades") == []
+        assert await missing("processes")
+        it.api.new_day()
+        assert await missing(f"trades?date={date}") == []
+        assert await missing("trades") == [f"{date + 1}/{date + 2}"]
+
+    reporting(scenario)
+
+
+@pytest.mark.parametrize(
+    ("today", "to_date", "expected"),
+    [
+        (20260331, 0, []),
+        (20260402, 20260331, []),
+        (20260402, 0, [(20260401, 20260402)]),
+        (0, 0, [(20260401, 20260403)]),
+    ],
+)
+def test_a_day_whose_end_is_stored_is_not_missing(today, to_date, expected):
+    with closing(sqlite3.connect(":memory:")) as db:
+        db.execute("CREATE TABLE progress AS SELECT 5 AS event_seq, 0 AS trading_date")
+        db.execute("CREATE TABLE balances AS SELECT 20260331 AS trading_date")
+        assert unstored_days(db, REPORTS["fills"], to_date, Present(9, today, 20260403)) == expected
 
 
 def test_a_database_that_is_behind_states_its_position_and_honors_min_seq(reporting) -> None:

@@ -1,0 +1,28 @@
+"""Marks a list that may lack rows because the reporting database is missing or out of date.
+
+The services' lists have no field for such a notice, so it is a header. A rejection would also stop
+bots whose lists are complete, because the gateway cannot find out whether the other rows exist.
+"""
+
+from oms.gateways.api.text import write_time
+from oms.gateways.dialects import history
+from oms.gateways.dialects.table import DialectRequest, Response
+
+
+def marked(request: DialectRequest, body: object, missing: str) -> Response:
+    """Return a response with the notice. `missing` names the rows that it may lack."""
+    text = f"{missing} require the reporting database, {request.call.venue.past_days.why_missing}"
+    return Response(200, body, [(b"quorate-incomplete", text.encode())])
+
+
+def marked_before(request: DialectRequest, body: object, available_ns: int) -> Response:
+    """Return market data that lacks the trades before a time."""
+    return marked(request, body, f"trades before {write_time(available_ns)}")
+
+
+async def market_data(
+    request: DialectRequest, symbol: str, body: object, *, since_ns: int = 0
+) -> object:
+    """Return market data, with the notice unless all trades from `since_ns` on are available."""
+    available_ns = await history.available_since(request, symbol)
+    return marked_before(request, body, available_ns) if since_ns < available_ns else body

@@ -1,0 +1,42 @@
+"""Finds the days that a report lacks because the process `history` is turned off.
+
+Called by `reading.py` within the transaction of a page, so that the notice describes the same state
+of the database as the rows.
+"""
+
+import sqlite3
+from datetime import date, timedelta
+from typing import NamedTuple
+
+from oms.history.gaps import MissingDays
+from oms.history.reports import PROCESSES, Report, default_date
+
+
+class Present(NamedTuple):
+    """How far the venue has come. The dates have the form yyyymmdd."""
+
+    event_seq: int
+    trading_date: int  # It is 0 if the gateway has started between two trading days.
+    utc_date: int  # The messages of processes are selected by this date.
+
+
+def unstored_days(
+    db: sqlite3.Connection, report: Report, to_date: int, present: Present
+) -> list[MissingDays]:
+    """The days that have gone on since the database's last update, unless a request ends earlier.
+
+    `to_date` is 0 for a request that extends to the present.
+    """
+    first, last = default_date(db, report), present.utc_date
+    if report is not PROCESSES:
+        event_seq, open_date = db.execute("SELECT event_seq, trading_date FROM progress").fetchone()
+        if event_seq >= present.event_seq:
+            return []
+        if first and not open_date:  # The database has the end of its last day.
+            first = _day_after(first)
+        last = present.trading_date or max(first, last)
+    return [MissingDays(first, last)] if first <= min(to_date or last, last) else []
+
+
+def _day_after(day: int) -> int:
+    return int(f"{date.fromisoformat(str(day)) + timedelta(1):%Y%m%d}")
