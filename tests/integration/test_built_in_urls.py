@@ -242,7 +242,7 @@ def test_a_whole_drill_that_is_killed_leaves_the_host_unchanged(tmp_path):
             assert drill.poll() is None
             time.sleep(0.05)
         authority = Path(note.read_text().strip())
-        files = [path.read_bytes() for path in authority.parent.iterdir()]
+        files = [path.read_bytes() for path in authority.parent.rglob("*") if path.is_file()]
         drill.send_signal(signal.SIGKILL)
     assert not any(b"PRIVATE KEY" in content for content in files)
     while authority.parent.exists():
