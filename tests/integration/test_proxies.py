@@ -75,8 +75,8 @@ def start_proxy(request, tmp_path):
     make_certificate(certificate)
     with contextlib.ExitStack() as stack:
 
-        def start(ports):
-            proxy = running_proxy(request.param, tmp_path, certificate, ports)
+        def start(ports, issuer=None):
+            proxy = running_proxy(request.param, tmp_path, certificate, ports, issuer)
             return Front(stack.enter_context(proxy), certificate)
 
         yield start
@@ -85,6 +85,29 @@ def start_proxy(request, tmp_path):
 @pytest.fixture
 def front(start_proxy, gateway_ports):
     return start_proxy(gateway_ports)
+
+
+class Ready(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(204)
+        self.end_headers()
+
+
+def test_the_proxy_verifies_the_certificate_of_a_remote_gateway(start_proxy, tmp_path):
+    own, other = tmp_path / "own.pem", tmp_path / "other.pem"
+    make_certificate(own)
+    make_certificate(other)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(own)
+    with ThreadingHTTPServer(("127.0.0.1", 0), Ready) as gateway:
+        gateway.socket = tls.wrap_socket(gateway.socket, server_side=True)
+        threading.Thread(target=gateway.serve_forever).start()
+        ports = [gateway.server_port] * 2
+        try:
+            assert start_proxy(ports, own).send("GET", "/v1/clock").status == 204
+            assert start_proxy(ports, other).send("GET", "/v1/clock").status in {502, 503}
+        finally:
+            gateway.shutdown()
 
 
 def test_the_api_works_under_a_prefix(front, venue, tmp_path):

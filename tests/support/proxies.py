@@ -37,8 +37,8 @@ http {
 
 
 @contextlib.contextmanager
-def running_proxy(name, folder, certificate, gateway_ports):
-    """Yield the proxy's port. `name` is "nginx" or "haproxy"."""
+def running_proxy(name, folder, certificate, gateway_ports, issuer=None):
+    """Yield the port of "nginx" or "haproxy". With `issuer`, it reaches the gateways by TLS."""
     program = shutil.which(name) or shutil.which(name, path=UNPACKED / "sbin")
     if program is None:
         pytest.skip(f"{name} is missing; scripts/test unpacks Debian's package")
@@ -59,7 +59,7 @@ def running_proxy(name, folder, certificate, gateway_ports):
     }.items():
         assert shown in text
         text = text.replace(shown, actual)
-    configuration.write_text(text)
+    configuration.write_text(_with_tls(name, text, issuer) if issuer else text)
     libraries = {"LD_LIBRARY_PATH": os.pathsep.join(map(str, UNPACKED.glob("lib/*-linux-*")))}
     with subprocess.Popen([program, *arguments], env=os.environ | libraries) as process:
         try:
@@ -69,6 +69,13 @@ def running_proxy(name, folder, certificate, gateway_ports):
             yield port
         finally:
             process.kill()
+
+
+def _with_tls(name, text, issuer):
+    language, place = ("nginx", "proxy_http_version") if name == "nginx" else ("ini", "server h1")
+    lines = shown_text(PAGE, "Gateways on other hosts", language)
+    lines = lines.replace("/etc/quorate/ca.pem", str(issuer)).replace("venue.example", "localhost")
+    return text.replace(place, f"{lines}\n{place}").replace("proxy_pass http:", "proxy_pass https:")
 
 
 def _is_listening(port):
