@@ -6,6 +6,7 @@ Gateways have no state of their own, so they keep their names, and the log does 
 from typing import Final
 
 from oms.cli.cluster import delivery, script
+from oms.cli.texts import say
 from oms.datadir.cluster_file import ClusterFile, read_cluster
 from oms.datadir.folder import DataFolder
 from oms.errors import CommandRejected
@@ -31,6 +32,14 @@ def replace_gateways(folder: DataFolder, names: list[str], at: str | None) -> No
             f"{cluster.hosts[names[0]]} is not lost, because it still runs {', '.join(running)}",
             "stop the host's gateways first, or use `oms gateway add` and `oms gateway remove`",
         )
+    host = cluster.hosts[names[0]]
+    for node in cluster.nodes:
+        if node.host == host and node.node_id not in responding:
+            say(
+                f"warning: node {node.node_id} on {host} does not respond either, and this script"
+                f" does not restore it; if its disk is lost, run `oms cluster replace"
+                f" {node.node_id} NEW_NAME`"
+            )
     if at is not None:
         placed = parse(f"{names[0]}={at}", what=_NOTHING)
         if placed.port and len(names) > 1:

@@ -84,6 +84,15 @@ def test_the_only_gateway_host_is_replaced_while_a_node_is_lost_too(deploy):
     assert [path.name for path in hosts.operator.rglob("*.secret")] == ["admin.secret"]
 
 
+def test_the_replacement_of_gateways_names_the_lost_node_of_their_host(deploy):
+    hosts = deploy("g1=host1", "g2=host3")
+    hosts.lose("host1")
+    words = "cluster", "replace", "host1", "--at", "host9", "--data", str(hosts.operator)
+    done = oms_here(*words, environment={})
+    assert done.returncode == 0
+    assert "`oms cluster replace n1 NEW_NAME`" in done.stderr
+
+
 def test_the_key_comes_from_a_host_that_responds(deploy):
     hosts = deploy("g1=host4", "g2=host5", "g3=host6")
     hosts.lose("host4", "host5")
