@@ -48,8 +48,10 @@ def rules(
         current = session.directory(SETTINGS).rule_version
         if version is None:
             print(f"the venue has rule version {current}")
+            node_ids = {node.node_id for node in venue.nodes}
             for name, release in _releases(venue).by_name.items():
-                print(f"    {name}: {_support(release, current)}")
+                # Each node knows the version in force, even an old one that does not report it.
+                print(f"    {name}: {_support(release, current if name in node_ids else 0)}")
             return
         _check_support(venue, version)
         event = session.execute(ac.SetRules(*UNSIGNED, version))
@@ -61,13 +63,12 @@ def _releases(venue: LocalVenue) -> Releases:
     return releases.of_all_hosts(venue, venue.statuses(ANSWER_S), silent)
 
 
-def _support(release: Release | None, current: int) -> str:
+def _support(release: Release | None, at_least: int) -> str:
     if release is None:
         return "does not respond"
     if not release.rules_known:
         return "does not report its release"
-    # Each node knows the version in force, even an old one that does not report it.
-    return f"supports versions up to {max(release.rules_known, current)}"
+    return f"supports versions up to {max(release.rules_known, at_least)}"
 
 
 def _check_support(venue: LocalVenue, version: int) -> None:

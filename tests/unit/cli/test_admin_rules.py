@@ -123,6 +123,13 @@ def test_an_old_process_on_this_host_is_enough(
     check_rejected(venue, f"{name} {reason}")
 
 
+def test_a_process_that_lacks_the_version_in_force_is_shown_as_such(venue, capsys):
+    check_raised(venue)
+    venue.running["history"] = Release("0.1.0", 4)
+    work.rules(Path(), None)
+    assert "history: supports versions up to 4" in capsys.readouterr().out
+
+
 def test_a_stopped_gateway_on_this_host_counts_as_this_release(venue: Venue) -> None:
     del venue.running["g1"]
     venue.known = dict.fromkeys(venue.node_ids, RULES_KNOWN + 1)
