@@ -99,7 +99,7 @@ class Upgrade:
         try:
             assert client.log_on((b"141", b"Y"))[b"35"] == b"A"
             client.send(msg_type, *((b"%d" % tag, str(it).encode()) for tag, it in order.items()))
-            report = client.next()
+            report = client.next_without_gap_fills()
         finally:
             client.close()
         assert report[b"35"] == b"8", report

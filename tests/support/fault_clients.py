@@ -153,9 +153,7 @@ class Fix(FixClient):
     def _ask(self, msg_type, *fields):
         try:
             name = self.request(msg_type, *fields)
-            response = self.next()
-            while response.get(b"123") == b"Y":  # The venue can send a gap fill at any time.
-                response = self.next()
+            response = self.next_without_gap_fills()
         except OSError:
             return "closed"
         if response[b"35"] != b"8" or response[b"150"] == b"8":

@@ -70,6 +70,12 @@ class FixClient:
                     self._ready.append(message)
         return self._ready.popleft()
 
+    def next_without_gap_fills(self) -> Message:
+        """The venue can send a gap fill at any time, such as after a day's first Logon."""
+        while (message := self.next()).get(b"123") == b"Y":
+            pass
+        return message
+
     def close(self) -> None:
         """Without a word."""
         self._socket.close()
