@@ -90,6 +90,9 @@ def test_orders_of_a_list():
         me.case += 1
         _, leg = await me.ask("E", "", rejected, rejected, leg="99=0")
         assert leg[b"58"] == b"BAD_STOP: StopPx (99) must be greater than 0"
+        me.case += 1
+        entry, _ = await me.ask("E", "59=6|432=99991231", rejected, rejected)
+        assert entry[b"58"].decode() == f"BAD_EXPIRE_TIME: ExpireDate (432) {TOO_LATE}"
 
     play_requests(scenario)
 
