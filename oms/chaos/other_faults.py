@@ -14,6 +14,7 @@ from typing import Final
 
 import msgspec
 
+from oms.bounds import CLOCK_STEP_LIMIT_S
 from oms.chaos.arena import GATEWAYS
 from oms.chaos.fault_control import LOOK_S, PATIENCE_S, DueFault, FaultControl, not_whole
 from oms.chaos.http_trader import ANSWER_S
@@ -28,6 +29,8 @@ from oms.messages.link import Status
 from oms.runtime.children import module_command
 
 SKEW_MS: Final = (60, 200, 2_000, 60_000)  # the smallest is more than a leader may be wrong
+# A node can refuse a forward step at the limit. It then keeps the right time, and may still lead.
+AHEAD_MAX_MS: Final = CLOCK_STEP_LIMIT_S * 1_000 // 2
 STATUS_LINKS_HEAL_S: Final = 6.0  # ZeroMQ replaces a stalled connection after five seconds.
 MISTAKEN_S: Final = 1.0
 SECOND_LOGIN_S: Final = 10.0
@@ -156,6 +159,8 @@ async def skew(due: DueFault, sign: int) -> str:
     control, fault, leader = due.control, due.fault, due.leader
     switch = control.arena.switches[leader]
     skew_ms = SKEW_MS[fault.choice % len(SKEW_MS)]
+    if sign > 0:
+        skew_ms = min(skew_ms, AHEAD_MAX_MS)
     await control.until(
         _all_may_lead, "a node reports that its clock is wrong", is_everybody_wanted=True
     )

@@ -4,6 +4,8 @@ from random import Random
 
 import pytest
 
+from oms.bounds import CLOCK_STEP_LIMIT_S
+from oms.chaos.other_faults import AHEAD_MAX_MS
 from oms.node.step_guard import StepGuard
 from tests.support.seeds import seed_of_this_run
 
@@ -98,3 +100,11 @@ def test_no_sequence_of_large_errors_moves_the_node_ahead_of_the_true_time():
                 guard.observe_host(host)
             assert host - guard.refused_ns <= 0
             assert host > 0 or guard.refused_ns == 0
+
+
+def test_a_node_adopts_the_largest_forward_step_of_the_chaos_test():
+    """That test expects another leader, but a node that refuses the step may continue to lead."""
+    guard = StepGuard(0, CLOCK_STEP_LIMIT_S * 1_000_000_000)
+    guard.observe_peer(-300_000_000)  # The peer's status is late.
+    guard.observe_host(AHEAD_MAX_MS * 1_000_000)
+    assert guard.refused_ns == 0
