@@ -6,6 +6,7 @@ derived from the events that the nodes keep, so every gateway has the same figur
 
 from collections.abc import Callable
 from copy import copy
+from fractions import Fraction
 from typing import Final, NamedTuple
 
 from oms.gateways.api.balance_changes import BalanceChanges
@@ -31,11 +32,12 @@ class Turnover(NamedTuple):
     """The sums of an account's fills in one instrument.
 
     Quantities have four decimal places, like money, because an instrument's scales can change.
+    They are fractions only after an adjustment for a split.
     """
 
-    bought_qty: int = 0
+    bought_qty: int | Fraction = 0
     bought_value: int = 0
-    sold_qty: int = 0
+    sold_qty: int | Fraction = 0
     sold_value: int = 0
     fees: int = 0
 
@@ -50,7 +52,7 @@ class Turnover(NamedTuple):
         return Turnover(bought_qty, bought_value, sold_qty + qty, sold_value + value, fees)
 
     @property
-    def qty_change(self) -> int:
+    def qty_change(self) -> int | Fraction:
         return self.bought_qty - self.sold_qty
 
     @property

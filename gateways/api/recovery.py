@@ -14,6 +14,7 @@ from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.scale_history import ScaleHistory, read_scales
+from oms.gateways.api.split_fractions import SplitFractions
 from oms.gateways.api.stored_trades import Dividend
 from oms.messages.corporate_actions import action_at
 from oms.messages.enums import CommandKind, EventKind, LaterKind
@@ -41,6 +42,7 @@ class Recovery:
             one.instrument_id for one in directory.instruments if one.dividend_count
         }
         self.delistings = Delistings(reader, database, directory)
+        self.split_fractions = SplitFractions(reader, database)
         self._reader = reader
         self._database = database
         self._start_seq: int | None = None  # The gateway's last event at its first query.
@@ -68,6 +70,7 @@ class Recovery:
             self.scales.note_change(event)
         elif event.qty == LaterKind.SPLIT_SHARES:
             self.split_seqs[event.order_id] = event.event_seq
+            self.split_fractions.note_split(event.event_seq)
 
     async def before_query(self) -> None:
         """Read whatever is still missing, if the database has it by now."""

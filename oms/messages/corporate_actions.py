@@ -8,6 +8,7 @@ If a dividend lowers a market order in an auction, the event has that type and s
 The ORDER_RESTATED of a dividend has the order's time in force, which shows whether it is public.
 """
 
+from fractions import Fraction
 from typing import Final, NamedTuple
 
 from oms.bounds import PER_SHARE_SCALE
@@ -63,7 +64,7 @@ def price_fall(per_share: int, price_scale: int) -> int:
     return -(-per_share // price_unit(price_scale))
 
 
-def payment_for(position: int, per_share: int, quantity_scale: int) -> int:
+def payment_for(position: int | Fraction, per_share: int, quantity_scale: int) -> int:
     """Return what a position receives, rounded toward zero."""
     divisor = int(10 ** (quantity_scale + PER_SHARE_SCALE - _MONEY_SCALE))
     size = abs(position) * per_share // divisor

@@ -18,6 +18,7 @@ from oms.gateways.dialects.alpaca.words import WORDS, account_uuid, in_microseco
 from oms.gateways.dialects.table import DialectRequest, Operation
 from oms.messages.enums import ShortSale
 from oms.messages.views import AccountView
+from oms.messages.words import MONEY_DIGITS
 
 _FIRST_CURRENCY: Final = 1
 
@@ -35,8 +36,9 @@ async def _describe_account(request: DialectRequest) -> object:
     last_margin = Decimal(0)
     opening = [one for one in counted if one.opening_qty]
     for one, price in zip(opening, await holdings.previous_closes(request, opening), strict=True):
-        last_equity += one.opening_qty * price
-        last_margin += abs(one.opening_qty) * price
+        opening_value = round(one.opening_qty * price, MONEY_DIGITS)
+        last_equity += opening_value
+        last_margin += abs(opening_value)
     equity, gross_value = cash + long_value + short_value, long_value - short_value
     initial_margin = gross_value + money(account.hold)
     has_collateral = account.limits is not None and account.limits.short_collateral

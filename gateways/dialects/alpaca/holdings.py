@@ -6,6 +6,7 @@ therefore counts for both, and the difference between the two is the day's profi
 
 from collections.abc import Sequence
 from decimal import Decimal
+from fractions import Fraction
 from typing import NamedTuple
 
 from oms.gateways.api.account_history import Turnover
@@ -19,8 +20,8 @@ from oms.messages.views import AccountView, InstrumentView, PositionView
 from oms.messages.words import MONEY_DIGITS
 
 
-def money(units: int) -> Decimal:
-    return Decimal(units).scaleb(-MONEY_DIGITS)
+def money(units: int | Fraction) -> Decimal:
+    return (Decimal(units.numerator) / units.denominator).scaleb(-MONEY_DIGITS)
 
 
 class Holding(NamedTuple):

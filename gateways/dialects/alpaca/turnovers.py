@@ -1,15 +1,18 @@
 """Adjusts the sums of an account's fills of today for today's corporate actions.
 
 `holdings.py` undoes these sums to find the state at the previous close. Fills before a split or
-dividend are therefore converted like the previous closing price. A delisting counts as a trade.
+dividend are therefore converted like the previous closing price. A delisting counts as a trade,
+and so does the cash for a fraction that a split leaves.
 """
 
 import sqlite3
 from functools import partial
+from operator import itemgetter
 from typing import Final
 
 from oms.gateways.api.account_history import AccountHistory, Turnover
 from oms.gateways.api.adjusted_bars import Adjustment, known_adjustments
+from oms.gateways.api.split_fractions import SettledFraction
 from oms.gateways.api.stored_trades import Split
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.corporate_actions import payment_for
@@ -32,16 +35,23 @@ async def adjusted_turnovers(
     venue = request.call.venue
     reset_ns = venue.reset_ns()
     found = history.turnovers(seq, reset_ns)
-    since_ns = history.first_fill_ns
-    for instrument_id, unadjusted in found.items():
+    fractions = await _fractions_since(request, account_id, reset_ns)
+    for instrument_id in found.keys() | {one.instrument_id for one in fractions}:
+        settled = [one for one in fractions if one.instrument_id == instrument_id]
+        times_ns = [history.first_fill_ns] if instrument_id in found else []
+        since_ns = min(times_ns + [one.time_ns for one in settled])
         symbol, change = venue.names.instruments[instrument_id].symbol, Turnover()
-        for action in await known_adjustments(venue.history, symbol, since_ns):
+        # Stored dividends are found only after a trade, and a split need not be followed by one.
+        actions = await known_adjustments(venue.history, symbol, 0 if settled else since_ns)
+        for action in (one for one in actions if one.time_ns >= since_ns):
             before = history.turnover_until(instrument_id, action.time_ns)
             if before is None and venue.past_days.exists:
                 values = account_id, instrument_id, venue.reader.day_seq, since_ns, action.time_ns
                 before = await venue.past_days.try_to_read(partial(_stored_quantities, values))
-            change = _add(change, _effect(action, _add(before or Turnover(), change)))
-        found[instrument_id] = _add(unadjusted, change)
+            trades = [_as_trade(one) for one in settled if one.time_ns < action.time_ns]
+            change = _add(change, _effect(action, _add(before or Turnover(), change, *trades)))
+        unadjusted = found.get(instrument_id, Turnover())
+        found[instrument_id] = _add(unadjusted, change, *map(_as_trade, settled))
     for closed in await venue.recovery.delistings.closed_today(account_id, seq, venue.names):
         if closed.time_ns > reset_ns:
             trade = Turnover(sold_qty=closed.qty, sold_value=closed.payment)
@@ -49,12 +59,30 @@ async def adjusted_turnovers(
     return found
 
 
+async def _fractions_since(
+    request: DialectRequest, account_id: int, reset_ns: int
+) -> list[SettledFraction]:
+    venue = request.call.venue
+    newest = max(venue.recovery.split_seqs.items(), key=itemgetter(1), default=None)
+    if newest is not None and newest[1] >= venue.reader.day_seq:
+        # This waits for the database. The account may have nothing left of that instrument.
+        await venue.history.known_splits(venue.names.instruments[newest[0]].symbol, 0)
+    found = await venue.recovery.split_fractions.settled_today(account_id)
+    return [one for one in found if one.time_ns > reset_ns]
+
+
+def _as_trade(settled: SettledFraction) -> Turnover:
+    if settled.qty > 0:
+        return Turnover(sold_qty=settled.qty, sold_value=settled.payment)
+    return Turnover(bought_qty=-settled.qty, bought_value=-settled.payment)
+
+
 def _effect(action: Adjustment, before: Turnover) -> Turnover:
     """Return what an action adds to the sums of the fills before it."""
     if isinstance(action, Split):
         return Turnover(
-            bought_qty=round(before.bought_qty * (action.ratio - 1)),
-            sold_qty=round(before.sold_qty * (action.ratio - 1)),
+            bought_qty=before.bought_qty * (action.ratio - 1),
+            sold_qty=before.sold_qty * (action.ratio - 1),
         )
     return Turnover(
         bought_value=-payment_for(before.bought_qty, action.per_share, MONEY_DIGITS),

@@ -57,6 +57,43 @@ def test_last_equity_stays_the_equity_at_the_previous_close(
     play(scenario)
 
 
+@pytest.mark.parametrize(("side", "sign"), [("buy", 1), ("sell", -1)])
+@pytest.mark.parametrize("is_overnight", [True, False])
+@pytest.mark.parametrize(
+    ("qty", "new_shares", "old_shares"), [(9, 1, 10), (10, 1, 3), (1, 3, 2), (11, 3, 2)]
+)
+def test_a_fraction_that_a_split_settles_keeps_its_profit(
+    tmp_path, side, sign, is_overnight, qty, new_shares, old_shares
+):
+    async def scenario(served):
+        bot = await without_shares(served)
+        market = bot.market
+        market.administer(ac.SetLimits, ACCOUNT_ID, 1_000, 1 << 40, 1_000, 1_000)
+        await fill(bot, side, qty, 99)
+        if is_overnight:
+            market.new_day()
+        await market.use_database(tmp_path)
+        await bot.others_trade_at(102)
+
+        async def check():
+            market.write_database()
+            assert await profit_of_the_day(bot) == sign * qty * (102 - 99)
+
+        await check()
+        market.split("OAK", new_shares, old_shares)
+        await check()
+        market.pay_dividend("OAK", "3", key=1)
+        await check()
+        market.split("OAK", 1, 2)
+        await check()
+        await served.restart()
+        await check()
+        market.new_day()
+        assert await profit_of_the_day(bot) == 0
+
+    play(scenario)
+
+
 def test_a_delisting_at_zero_is_a_loss_without_a_database():
     async def scenario(served):
         bot = await without_shares(served)
