@@ -79,6 +79,24 @@ def stop(venue: LocalVenue, names: Sequence[str] = (), *, is_killed: bool = Fals
     return ended
 
 
+def has_idle_timetable(venue: LocalVenue) -> bool:
+    """Whether systemd runs the timetable's process although the venue has no schedule.
+
+    That process is not among `venue.names`, but it keeps its release and keys like any other.
+    """
+    if TIMETABLE in venue.names or not venue.folder.may_ask or not is_service(venue.folder.path):
+        return False
+    return "active" in _states([unit_of(TIMETABLE)]).values()
+
+
+def restart_idle_timetable() -> None:
+    """Return when the new process has reported to systemd. Raises: SettingsError."""
+    unit = unit_of(TIMETABLE)
+    if refusal := _systemctl("restart", unit):
+        do = _LOOK if os.geteuid() == 0 else "repeat the command as root"
+        raise _refused(f"could not restart {unit}", refusal, do)
+
+
 def update_units(venue: LocalVenue) -> None:
     """Make systemd start the directory's present processes at boot. Raises: SettingsError."""
     if not is_service(venue.folder.path):

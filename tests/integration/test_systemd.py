@@ -4,6 +4,7 @@ import pytest
 
 from oms.datadir.gateway_kinds import named, new_venues_others
 from oms.runtime.release import installed_version
+from tests.integration.test_timetable import ALWAYS_HALTED
 from tests.support.booted_machine import PYTHON, booted_machine
 from tests.support.procedures import in_text, read_page
 from tests.support.timetables import EXCHANGE as TIMETABLE
@@ -57,6 +58,7 @@ def test_systemd_runs_a_venue(tmp_path):
         kill_and_freeze(machine)
         restart(machine)
         change_keys(machine)
+        follow_the_first_schedule(machine)
         grow(machine)
         stop_and_start(machine)
         break_settings(machine)
@@ -98,7 +100,7 @@ def kill_and_freeze(machine):
 
 def restart(machine):
     """Every service has a new process afterwards, whose release is known."""
-    before = {unit: show(machine, unit, "MainPID") for unit in UNITS - {"quorate-timetable"}}
+    before = {unit: show(machine, unit, "MainPID") for unit in UNITS}
     said = machine.call(f"oms cluster restart --data '{DATA}'")
     assert said.endswith("every process was restarted, and the venue is healthy\n"), said
     assert said.count(f"release {installed_version()}\n") == len(before), said
@@ -111,6 +113,15 @@ def change_keys(machine):
     said = machine.call(f"oms cluster keys --data '{DATA}'")
     assert said.endswith("every key is new, and the former keys are rejected\n"), said
     assert machine.call(f"find '{DATA}/keys' '{DATA}/cluster.toml' -user root") == ""
+
+
+def follow_the_first_schedule(machine):
+    """The timetable's process had no schedule while the keys changed, and needs the new ones."""
+    machine.call(f"cat > /tmp/halted.toml <<'END'\n{ALWAYS_HALTED}\nEND\n")
+    machine.call(f"oms admin timetable set /tmp/halted.toml --data '{DATA}'")
+    status = f"oms cluster status --data '{DATA}'"
+    machine.until(lambda: "CONTINUOUS" not in machine.call(status), "the end of trading")
+    machine.until(lambda: is_well(machine), "a venue that follows its schedule")
 
 
 def grow(machine):

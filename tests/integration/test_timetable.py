@@ -105,7 +105,7 @@ def test_each_change_is_given_once_whichever_process_dies(venue, tmp_path):
     assert given(venue) == ["CLOSED", "END_DAY", *without_an_hour, *day]
 
 
-def test_operator_sets_shows_suspends_and_resumes(tmp_path, capsys, monkeypatch):
+def test_operator_sets_shows_suspends_and_resumes(tmp_path, capsys):
     """The process comes with the timetable and goes with the venue."""
     file = tmp_path / "always.toml"
     file.write_text(ALWAYS_HALTED)
@@ -127,10 +127,6 @@ def test_operator_sets_shows_suspends_and_resumes(tmp_path, capsys, monkeypatch)
         assert "2020-12-25: no trading (Christmas Day)" in said
         verbs.resume(data)
         wait(lambda: followed(venue) == [True, False, True], "it goes on")
-        assert "warning" not in capsys.readouterr().err
-        monkeypatch.setattr(verbs, "installed_version", lambda: "99.0.0")
-        verbs.resume(data)
-        assert "`oms cluster restart timetable`" in capsys.readouterr().err
         bad = tmp_path / "bad.toml"
         bad.write_text(ALWAYS_HALTED.replace("HALTED", "OPEN"))
         with pytest.raises(SettingsError, match="'OPEN' is not one of PRE_OPEN"):

@@ -20,7 +20,6 @@ from oms.cli.cluster.copies import copies_of_schedule
 from oms.cli.dates import trading_date
 from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
-from oms.cli.texts import say
 from oms.cli.up_service import services_files
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import STAGED_SUFFIX, write_whole
@@ -28,7 +27,6 @@ from oms.datadir.processes import TIMETABLE
 from oms.errors import CommandRejected
 from oms.local.venue import LocalVenue
 from oms.messages.link import log_time_ns
-from oms.runtime.release import installed_version
 from oms.timetable.timetable import Change, Timetable
 from oms.timetable.timetable_file import END, READ, read_timetable, suspension
 
@@ -159,23 +157,12 @@ def _start_process(venue: LocalVenue) -> None:
     """Start the timetable's process: beside an operator's folder, or if the venue runs."""
     if venue.folder.is_operators or venue.leader(0) is not None:
         up_service.start(venue, [TIMETABLE])
-        _warn_of_another_release(venue)
     if venue.folder.is_operators and not up_service.is_service(venue.folder.path):
         print(
             "the timetable process runs until this host shuts down; to start it at boot, run"
             " as root:"
         )
         print(f"  oms install-systemd --data {shlex.quote(str(venue.folder.path))}")
-
-
-def _warn_of_another_release(venue: LocalVenue) -> None:
-    """A rolling upgrade skips a process that systemd runs while there is no schedule."""
-    release = venue.recorded_release(TIMETABLE)
-    if release is not None and release.version != installed_version():
-        say(
-            f"warning: the timetable process runs release {release.version};"
-            " restart it with `oms cluster restart timetable`"
-        )
 
 
 def _print_changes(changes: Sequence[Change], timetable: Timetable) -> None:

@@ -17,7 +17,7 @@ from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.datadir import listening
 from oms.datadir.folder import write_whole
-from oms.datadir.processes import COMPANIONS, HISTORY
+from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.errors import CommandRejected, InvalidConfiguration, VenueUnavailable
 from oms.local.health import LAG_MAX, Health, Verdict
 from oms.local.health_clocks import clock_differs
@@ -64,12 +64,17 @@ def require_healthy(
     return found
 
 
+def all_names(venue: LocalVenue) -> list[str]:
+    """Return every process that a new release or a new key requires to be restarted."""
+    return [TIMETABLE, *venue.names] if up_service.has_idle_timetable(venue) else venue.names
+
+
 def in_order(venue: LocalVenue, names: Sequence[str], leader: str | None) -> list[str]:
     """Sort processes for a restart: `history`, other companions, gateways, followers, the leader.
 
     A change of keys depends on this order, because a gateway reads the nodes' keys at its start.
     """
-    known = (name for name in venue.names if name in names)
+    known = (name for name in all_names(venue) if name in names)
     return sorted(known, key=lambda name: (name != HISTORY, name == leader))
 
 
@@ -131,6 +136,9 @@ class _Step:
 
     def restart(self) -> None:
         venue, name = self._venue, self._name
+        if name == TIMETABLE and name not in venue.names:
+            up_service.restart_idle_timetable()
+            return
         statuses = venue.statuses()
         applied = [one.applied_index for one in statuses.values() if one is not None]
         if len(statuses) == 1 and (status := statuses.get(name)) and status.refused_step_ns:
