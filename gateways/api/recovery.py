@@ -33,6 +33,7 @@ class Recovery:
 
     def __init__(self, reader: EventReader, database: PastDays, directory: Directory) -> None:
         self.scales = ScaleHistory()
+        self.action_count = 0  # The gateway has observed this many corporate actions.
         self.split_seqs: dict[int, int] = {}  # The last observed split, by instrument ID.
         # The gateway observes every dividend after this event, and keeps them by instrument ID.
         self.observes_after_seq = reader.event_seq
@@ -55,6 +56,7 @@ class Recovery:
 
     def _note_action(self, data: bytes, offset: int) -> None:
         action = action_at(data, offset)
+        self.action_count += 1
         if action.command == LaterKind.PAY_DIVIDEND:
             dividend = Dividend(
                 action.timestamp_ns, action.per_share, action.price_before, action.price_fall
@@ -70,6 +72,7 @@ class Recovery:
             self.scales.note_change(event)
         elif event.qty == LaterKind.SPLIT_SHARES:
             self.split_seqs[event.order_id] = event.event_seq
+            self.action_count += 1
             self.split_fractions.note_split(event.event_seq)
 
     async def before_query(self) -> None:

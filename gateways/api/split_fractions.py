@@ -8,11 +8,13 @@ import math
 import sqlite3
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from fractions import Fraction
 from functools import partial
 from typing import Final, NamedTuple
 
 from oms.gateways.api.past_days import PastDays
+from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.stored_trades import last_event_seq
 
@@ -75,6 +77,7 @@ class SplitFractions:
         self._reader = reader
         self._database = database
         self._needed_seq = reader.event_seq  # No split follows this event.
+        self._waited_seq = reader.event_seq
         self._known: _Known | None = None
 
     def note_split(self, event_seq: int) -> None:
@@ -82,9 +85,12 @@ class SplitFractions:
 
     async def settled_today(self, account_id: int) -> list[SettledFraction]:
         """Return those of an account's fractions that the database has by now."""
-        day_seq, known = self._reader.day_seq, self._known
-        if day_seq > self._needed_seq or not self._database.exists:
+        if self._reader.day_seq > self._needed_seq:
             return []
+        await self._wait_once(self._needed_seq)
+        if not self._database.exists:
+            return []
+        day_seq, known = self._reader.day_seq, self._known
         if known is None or known.day_seq != day_seq or known.until_seq < self._needed_seq:
             known = self._known = await self._database.try_to_read(partial(_payments, day_seq))
         if known is None or account_id not in known.payments:
@@ -97,6 +103,13 @@ class SplitFractions:
             if found is not None:
                 known.fractions[account_id] = found
         return known.fractions.get(account_id, [])
+
+    async def _wait_once(self, split_seq: int) -> None:
+        """A database that stays behind must not delay every request of every account."""
+        if self._waited_seq < split_seq and self._database.is_offered:
+            with suppress(Refusal):
+                await self._database.catch_up(split_seq, is_fresh=False)
+            self._waited_seq = max(self._waited_seq, split_seq)
 
 
 def _payments(day_seq: int, db: sqlite3.Connection) -> _Known:

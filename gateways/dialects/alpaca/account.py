@@ -23,6 +23,7 @@ from oms.messages.words import MONEY_DIGITS
 _FIRST_CURRENCY: Final = 1
 
 
+@holdings.between_actions
 async def _describe_account(request: DialectRequest) -> object:
     """Alpaca's account has one currency, so the figures leave out the venue's other currencies."""
     account, seq, all_holdings = await holdings.read_holdings(request)

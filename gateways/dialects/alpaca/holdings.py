@@ -4,10 +4,11 @@ The state at the previous close is the present one without today's fills. A depo
 therefore counts for both, and the difference between the two is the day's profit.
 """
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from decimal import Decimal
 from fractions import Fraction
-from typing import NamedTuple
+from functools import wraps
+from typing import Final, NamedTuple
 
 from oms.gateways.api.account_history import Turnover
 from oms.gateways.api.minutes import DAY_MINUTES
@@ -18,6 +19,9 @@ from oms.gateways.dialects.alpaca.turnovers import adjusted_turnovers
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.views import AccountView, InstrumentView, PositionView
 from oms.messages.words import MONEY_DIGITS
+
+_ATTEMPTS_MAX: Final = 5
+_Query = Callable[[DialectRequest], Awaitable[object]]
 
 
 def money(units: int | Fraction) -> Decimal:
@@ -70,6 +74,25 @@ class Holding(NamedTuple):
             added_qty, added_value = today.sold_qty, today.sold_value
         total_cost = abs(opening_qty) * previous_close + money(added_value)
         return round(self.qty * total_cost / (abs(opening_qty) + money(added_qty)), MONEY_DIGITS)
+
+
+def between_actions(query: _Query) -> _Query:
+    """Repeat a query if a corporate action takes effect while it runs.
+
+    The query could otherwise value the shares from before a split at the price after it.
+    """
+
+    @wraps(query)
+    async def repeated(request: DialectRequest) -> object:
+        recovery = request.call.venue.recovery
+        for _ in range(_ATTEMPTS_MAX):
+            action_count = recovery.action_count
+            response = await query(request)
+            if recovery.action_count == action_count:
+                return response
+        raise Refusal("UNAVAILABLE", "corporate actions are being applied", retry_after_s=1)
+
+    return repeated
 
 
 async def account_view(request: DialectRequest) -> tuple[AccountView, int]:

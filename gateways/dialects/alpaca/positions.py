@@ -65,11 +65,13 @@ def _position_json(holding: Holding, previous_close: Decimal) -> JsonObject:
     }
 
 
+@holdings.between_actions
 async def _list_positions(request: DialectRequest) -> object:
     found = await _open_holdings(request)
     return list(map(_position_json, found, await holdings.previous_closes(request, found)))
 
 
+@holdings.between_actions
 async def _describe_position(request: DialectRequest) -> object:
     holding = await _find_holding(request)
     (previous_close,) = await holdings.previous_closes(request, [holding])

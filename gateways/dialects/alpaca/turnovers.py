@@ -7,7 +7,6 @@ and so does the cash for a fraction that a split leaves.
 
 import sqlite3
 from functools import partial
-from operator import itemgetter
 from typing import Final
 
 from oms.gateways.api.account_history import AccountHistory, Turnover
@@ -35,7 +34,8 @@ async def adjusted_turnovers(
     venue = request.call.venue
     reset_ns = venue.reset_ns()
     found = history.turnovers(seq, reset_ns)
-    fractions = await _fractions_since(request, account_id, reset_ns)
+    fractions = await venue.recovery.split_fractions.settled_today(account_id)
+    fractions = [one for one in fractions if one.time_ns > reset_ns]
     for instrument_id in found.keys() | {one.instrument_id for one in fractions}:
         settled = [one for one in fractions if one.instrument_id == instrument_id]
         times_ns = [history.first_fill_ns] if instrument_id in found else []
@@ -57,18 +57,6 @@ async def adjusted_turnovers(
             trade = Turnover(sold_qty=closed.qty, sold_value=closed.payment)
             found[closed.instrument_id] = _add(found.get(closed.instrument_id, Turnover()), trade)
     return found
-
-
-async def _fractions_since(
-    request: DialectRequest, account_id: int, reset_ns: int
-) -> list[SettledFraction]:
-    venue = request.call.venue
-    newest = max(venue.recovery.split_seqs.items(), key=itemgetter(1), default=None)
-    if newest is not None and newest[1] >= venue.reader.day_seq:
-        # This waits for the database. The account may have nothing left of that instrument.
-        await venue.history.known_splits(venue.names.instruments[newest[0]].symbol, 0)
-    found = await venue.recovery.split_fractions.settled_today(account_id)
-    return [one for one in found if one.time_ns > reset_ns]
 
 
 def _as_trade(settled: SettledFraction) -> Turnover:

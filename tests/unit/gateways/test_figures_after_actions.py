@@ -5,6 +5,7 @@ from decimal import Decimal
 import pytest
 
 from oms.gateways.api import account_history, past_days
+from oms.gateways.dialects.alpaca import holdings
 from oms.messages import admin_commands as ac
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, column, values
 from tests.unit.gateways.served_api import play
@@ -90,6 +91,47 @@ def test_a_fraction_that_a_split_settles_keeps_its_profit(
         await check()
         market.new_day()
         assert await profit_of_the_day(bot) == 0
+
+    play(scenario)
+
+
+def test_a_split_during_a_request_is_no_loss(tmp_path, monkeypatch):
+    async def scenario(served):
+        bot = await without_shares(served)
+        await fill(bot, "buy", 20, 99)
+        bot.market.new_day()
+        await bot.market.use_database(tmp_path)
+        await bot.others_trade_at(102)
+        account_view = holdings.account_view
+
+        async def view_and_split(request):
+            before = await account_view(request)
+            monkeypatch.setattr(holdings, "account_view", account_view)
+            bot.market.split("OAK", 1, 10)
+            bot.market.write_database()
+            assert (await bot.get("/positions/OAK"))["qty"] == "2"
+            return before
+
+        monkeypatch.setattr(holdings, "account_view", view_and_split)
+        assert await profit_of_the_day(bot) == 20 * (102 - 99)
+
+    play(scenario)
+
+
+def test_only_one_request_waits_for_a_database_that_lacks_a_split(tmp_path, monkeypatch):
+    waits = []
+
+    async def catch_up(_, min_seq, **__):
+        waits.append(min_seq)
+
+    async def scenario(served):
+        bot = await without_shares(served)
+        await bot.market.use_database(tmp_path)
+        bot.market.split("OAK", 1, 10)
+        monkeypatch.setattr(past_days.PastDays, "catch_up", catch_up)
+        for _ in range(3):
+            assert await bot.get("/positions") == []
+        assert len(waits) == 1
 
     play(scenario)
 
