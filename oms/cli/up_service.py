@@ -181,7 +181,8 @@ def _unit_name(venue: LocalVenue, name: str) -> str:
 def _start_units(venue: LocalVenue, names: Sequence[str]) -> None:
     data, pids = venue.folder.path, venue.pids()
     units = [_unit_name(venue, name) for name in names or venue.names if pids.get(name) is None]
-    if not names and not any(pids.values()):
+    is_whole_start = not names and not any(pids.values())
+    if is_whole_start:
         units = [TARGET, *wanted_units(venue)]
     try:
         _write_target(venue)
@@ -189,6 +190,9 @@ def _start_units(venue: LocalVenue, names: Sequence[str]) -> None:
     except OSError as error:
         refusal = f"{error.filename}: {error.strerror}"
     own(data)
+    if is_whole_start and not refusal and has_idle_timetable(venue):
+        # The keys or the nodes may have changed while the other processes were stopped.
+        refusal = _systemctl("stop", unit_of(TIMETABLE))
     if units and not refusal:
         _systemctl("daemon-reload")
         _systemctl("reset-failed", *units)  # so that only failures from now on count

@@ -57,6 +57,7 @@ def test_systemd_runs_a_venue(tmp_path):
         type_the_page(machine)
         kill_and_freeze(machine)
         restart(machine)
+        start_beside_the_timetable(machine)
         change_keys(machine)
         follow_the_first_schedule(machine)
         grow(machine)
@@ -106,6 +107,16 @@ def restart(machine):
     assert said.count(f"release {installed_version()}\n") == len(before), said
     assert [unit for unit, pid in before.items() if show(machine, unit, "MainPID") == pid] == []
     assert active(machine) == UNITS, machine.words()
+
+
+def start_beside_the_timetable(machine):
+    """A venue that was stopped process by process starts with no process from before."""
+    before = show(machine, "quorate-timetable", "MainPID")
+    machine.call(f"systemctl stop {' '.join(UNITS - {'quorate-timetable'})}")
+    machine.call(f"oms up --data '{DATA}'")
+    assert active(machine) == UNITS, machine.words()
+    assert show(machine, "quorate-timetable", "MainPID") != before
+    machine.until(lambda: is_well(machine), "a healthy venue")
 
 
 def change_keys(machine):
