@@ -57,7 +57,7 @@ class Delistings:
         """Return an account's closed positions up to an event that the gateway has read."""
         found = set((await self._before_start()).get(account_id, ()))
         for seq, paid in self._observed.get(account_id, ()):
-            scale = names.instruments[paid.instrument_id].quantity_scale
+            scale = names.label_at(paid.instrument_id, paid.timestamp_ns).quantity_scale
             qty = paid.position * 10 ** (MONEY_DIGITS - scale)
             closed = ClosedPosition(paid.timestamp_ns, paid.instrument_id, qty, paid.payment)
             if self._reader.day_seq <= seq <= until_seq:

@@ -19,7 +19,7 @@ from oms.gateways.api.stored_trades import Dividend
 from oms.messages.corporate_actions import action_at
 from oms.messages.enums import CommandKind, EventKind, LaterKind
 from oms.messages.event_records import unpack_event
-from oms.messages.views import Directory
+from oms.messages.views import Directory, InstrumentView
 
 RETRY_S: Final = 0.2  # A database that is behind is read at most this often.
 _SETS_LAST_PRICE: Final = frozenset((
@@ -42,6 +42,9 @@ class Recovery:
         self.paid_before_start = {
             one.instrument_id for one in directory.instruments if one.dividend_count
         }
+        # Up to this event, there are corporate actions that only the reporting database describes.
+        has_actions = any(map(_has_had_actions, directory.instruments))
+        self.stored_actions_seq = reader.event_seq if has_actions else 0
         self.delistings = Delistings(reader, database, directory)
         self.split_fractions = SplitFractions(reader, database)
         self._reader = reader
@@ -73,6 +76,7 @@ class Recovery:
         elif event.qty == LaterKind.SPLIT_SHARES:
             self.split_seqs[event.order_id] = event.event_seq
             self.action_count += 1
+            self.stored_actions_seq = event.event_seq
             self.split_fractions.note_split(event.event_seq)
 
     async def before_query(self) -> None:
@@ -126,3 +130,7 @@ class Recovery:
             states.abandon(order_ids, complete_seq)
         if not states.incomplete:
             self._incomplete.pop(states, None)
+
+
+def _has_had_actions(view: InstrumentView) -> bool:
+    return view.new_shares != view.old_shares or view.dividend_count > 0 or view.is_delisted

@@ -305,6 +305,11 @@ FINDINGS = {
         admin phase AAPL HALTED
         bob cancel #1
     """,
+    "Alpaca's last equity counts a delisted position in the scales of its time": """
+        admin phase AAPL CLOSED
+        admin delists AAPL 9.999999 key=61
+        admin scales AAPL price=3 quantity=1
+    """,
 }
 
 

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 from oms.gateways.api.account_history import Turnover
 from oms.gateways.api.minutes import DAY_MINUTES
 from oms.gateways.api.problems import Refusal
-from oms.gateways.dialects import history, queries
+from oms.gateways.dialects import history, incomplete, queries
 from oms.gateways.dialects.alpaca import stock_drill
 from oms.gateways.dialects.alpaca.turnovers import adjusted_turnovers
 from oms.gateways.dialects.table import DialectRequest
@@ -79,7 +79,8 @@ class Holding(NamedTuple):
 def between_actions(query: _Query) -> _Query:
     """Repeat a query if a corporate action takes effect while it runs.
 
-    The query could otherwise value the shares from before a split at the price after it.
+    The query could otherwise value the shares from before a split at the price after it. The
+    response is marked if the gateway cannot know all earlier actions.
     """
 
     @wraps(query)
@@ -89,10 +90,18 @@ def between_actions(query: _Query) -> _Query:
             action_count = recovery.action_count
             response = await query(request)
             if recovery.action_count == action_count:
-                return response
+                return await _marked_if_unadjusted(request, response)
         raise Refusal("UNAVAILABLE", "corporate actions are being applied", retry_after_s=1)
 
     return repeated
+
+
+async def _marked_if_unadjusted(request: DialectRequest, body: object) -> object:
+    venue = request.call.venue
+    needed_seq = venue.recovery.stored_actions_seq
+    if needed_seq and not await venue.past_days.can_provide(needed_seq):
+        return incomplete.marked(request, body, "adjustments for corporate actions")
+    return body
 
 
 async def account_view(request: DialectRequest) -> tuple[AccountView, int]:

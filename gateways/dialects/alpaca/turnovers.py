@@ -11,11 +11,14 @@ from typing import Final
 
 from oms.gateways.api.account_history import AccountHistory, Turnover
 from oms.gateways.api.adjusted_bars import Adjustment, known_adjustments
+from oms.gateways.api.delistings import ClosedPosition
 from oms.gateways.api.split_fractions import SettledFraction
 from oms.gateways.api.stored_trades import Split
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.corporate_actions import payment_for
 from oms.messages.words import MONEY_DIGITS
+
+_Settlement = SettledFraction | ClosedPosition
 
 _QUANTITIES_UNTIL: Final = """
 SELECT coalesce(sum(iif(k.side = 'BUY', f.quantity_e4, 0)), 0),
@@ -34,14 +37,17 @@ async def adjusted_turnovers(
     venue = request.call.venue
     reset_ns = venue.reset_ns()
     found = history.turnovers(seq, reset_ns)
-    fractions = await venue.recovery.split_fractions.settled_today(account_id)
-    fractions = [one for one in fractions if one.time_ns > reset_ns]
-    for instrument_id in found.keys() | {one.instrument_id for one in fractions}:
-        settled = [one for one in fractions if one.instrument_id == instrument_id]
+    settlements: list[_Settlement] = [
+        *await venue.recovery.split_fractions.settled_today(account_id),
+        *await venue.recovery.delistings.closed_today(account_id, seq, venue.names),
+    ]
+    settlements = [one for one in settlements if one.time_ns > reset_ns]
+    for instrument_id in found.keys() | {one.instrument_id for one in settlements}:
+        settled = [one for one in settlements if one.instrument_id == instrument_id]
         times_ns = [history.first_fill_ns] if instrument_id in found else []
         since_ns = min(times_ns + [one.time_ns for one in settled])
         symbol, change = venue.names.instruments[instrument_id].symbol, Turnover()
-        # Stored dividends are found only after a trade, and a split need not be followed by one.
+        # Stored dividends are found only for a period with a trade, which a settlement is not.
         actions = await known_adjustments(venue.history, symbol, 0 if settled else since_ns)
         for action in (one for one in actions if one.time_ns >= since_ns):
             before = history.turnover_until(instrument_id, action.time_ns)
@@ -52,14 +58,10 @@ async def adjusted_turnovers(
             change = _add(change, _effect(action, _add(before or Turnover(), change, *trades)))
         unadjusted = found.get(instrument_id, Turnover())
         found[instrument_id] = _add(unadjusted, change, *map(_as_trade, settled))
-    for closed in await venue.recovery.delistings.closed_today(account_id, seq, venue.names):
-        if closed.time_ns > reset_ns:
-            trade = Turnover(sold_qty=closed.qty, sold_value=closed.payment)
-            found[closed.instrument_id] = _add(found.get(closed.instrument_id, Turnover()), trade)
     return found
 
 
-def _as_trade(settled: SettledFraction) -> Turnover:
+def _as_trade(settled: _Settlement) -> Turnover:
     if settled.qty > 0:
         return Turnover(sold_qty=settled.qty, sold_value=settled.payment)
     return Turnover(bought_qty=-settled.qty, bought_value=-settled.payment)

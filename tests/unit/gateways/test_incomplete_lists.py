@@ -88,3 +88,23 @@ def test_the_trades_of_a_new_venue_without_a_database_are_not_marked():
             assert HEADER not in (await get(served, path)).headers, path
 
     play(scenario)
+
+
+@pytest.mark.parametrize("path", ["/account", "/positions", "/positions/OAK"])
+def test_daily_figures_are_marked_while_the_database_lacks_a_split(tmp_path, monkeypatch, path):
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        await fill(bot, "buy", 5, 100)
+        assert HEADER not in (await get(served, path)).headers
+        bot.market.split("OAK", 3, 2)
+        for _ in range(2):
+            assert "corporate actions" in (await get(served, path)).headers[HEADER]
+            await served.restart()
+        await bot.market.use_database(tmp_path)
+        assert HEADER not in (await get(served, path)).headers
+        turn_off(bot)
+        bot.market.split("OAK", 2, 1)
+        assert "out of date" in (await get(served, path)).headers[HEADER]
+
+    monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0)
+    play(scenario)
