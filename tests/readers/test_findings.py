@@ -5,6 +5,7 @@ import pytest
 from tests.readers.run import play_lines
 
 THREE_DAYS = "\n".join(f"admin ends day\nadmin starts day {20260106 + day}" for day in range(3))
+UNPROTECTED_LEG = "sell 30 AAPL @ 10.04 named c2 protects=0"
 FINDINGS = {
     "a bot finds an order by its new ID three days after a replace": f"""
         carol buy 10 AAPL @ 9.90 gtc named c1 by=alpaca
@@ -309,6 +310,12 @@ FINDINGS = {
         admin phase AAPL CLOSED
         admin delists AAPL 9.999999 key=61
         admin scales AAPL price=3 quantity=1
+    """,
+    "Alpaca's legs stay expired after a bust of their expired entry": f"""
+        alice sell 6 AAPL @ 10.03 #1
+        carol links buy 30 AAPL @ 10.04 gtd until=25 named c1 then {UNPROTECTED_LEG}
+        restart stalled
+        admin busts 1
     """,
 }
 

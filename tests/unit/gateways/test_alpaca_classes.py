@@ -393,6 +393,23 @@ def test_a_repeat_after_a_replace_returns_the_replaced_order(request_):
     play(scenario)
 
 
+@pytest.mark.parametrize(("request_", "side", "price"), [(BRACKET, "SELL", 99), (OCO, "BUY", 104)])
+def test_expired_orders_of_a_group_stay_expired_after_a_bust(request_, side, price):
+    async def scenario(served):
+        market = AlpacaTrader(served).market
+        parent = await enter(served, request_, time_in_force="day")
+        await other_enters(served, side, price, 6)
+        market.administer(ac.EndDay)
+        served.venue.apply([])  # The orders expire in the next entry.
+        assert set(await family(served, parent)) == {"expired"}
+        market.pass_time(1)
+        market.bust(market.last_match_id())
+        assert set(await family(served, parent, "filled_qty")) == {"0"}
+        assert set(await family(served, parent)) == {"expired"}
+
+    play(scenario)
+
+
 @pytest.mark.parametrize("is_filled", [False, True], ids=["open entry", "filled entry"])
 def test_all_open_orders_of_a_day_bracket_expire(is_filled):
     async def scenario(served):
