@@ -134,6 +134,6 @@ def _fractions(
             or db.execute(_UNCHANGED_POSITION, position).fetchone()
             or (0, 0)
         )
-        if qty := before * math.prod(its_ratios) - after:
+        if qty := before * math.prod(its_ratios, start=Fraction(1)) - after:
             yield SettledFraction(paid.time_ns, instrument_id, qty, amount)
             amount = 0

@@ -67,5 +67,5 @@ def price_fall(per_share: int, price_scale: int) -> int:
 def payment_for(position: int | Fraction, per_share: int, quantity_scale: int) -> int:
     """Return what a position receives, rounded toward zero."""
     divisor = int(10 ** (quantity_scale + PER_SHARE_SCALE - _MONEY_SCALE))
-    size = abs(position) * per_share // divisor
+    size = max(position, -position) * per_share // divisor
     return size if position >= 0 else -size
