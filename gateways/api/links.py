@@ -21,7 +21,7 @@ from oms.gateways.api.requests import Outcome
 from oms.gateways.api.venue import Venue
 from oms.messages.commands import NewOrder
 from oms.messages.enums import OrdStatus
-from oms.messages.links import link_bits
+from oms.messages.links import Membership, link_bits
 from oms.messages.order import OrderState
 from oms.messages.reasons import CancelReason
 
@@ -56,6 +56,13 @@ async def find_own(venue: Venue, asker: Asker, link_id: int) -> c.Link:
         if _may_see(venue, asker, states, link_id):
             return await _describe(venue, states, link_id)
     raise _not_found(link_id)
+
+
+async def shape_of(venue: Venue, asker: Asker, link: c.Link) -> Membership | None:
+    """Return how a link was entered, if the gateway still has one of its orders."""
+    account = (link.entry or link.legs[0]).account
+    states = await venue.orders_of(asker, venue.names.account_id(account))
+    return next((order.link for order in states.of_link(int(link.link_id))), None)
 
 
 async def cancel(

@@ -8,9 +8,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from msgspec.structs import asdict
+
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.links import find_own
+from oms.gateways.api.links import find_own, shape_of
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects.table import DialectRequest
 
@@ -23,6 +25,13 @@ class Part(NamedTuple):
     label: str  # What an error message calls the order.
     body: JsonObject  # The order in the words of the REST API.
     parameters: Mapping[str, str]  # The request's parameter for each field of `body`.
+
+
+class _IncompleteLink(c.Link, frozen=True, kw_only=True):
+    """A link without those of its old orders that only the reporting database has."""
+
+    has_entry: bool
+    leg_count: int
 
 
 async def enter(
@@ -60,11 +69,17 @@ def blaming(refusal: Refusal, parameter: str, detail: str) -> Refusal:
 async def find(request: DialectRequest, link_id: str) -> c.Link:
     """A link of a readable account, or one of the login's own links. Raises: Refusal."""
     try:
-        return await request.perform(c.Link, "GET /v1/links/{link_id}", {"link_id": link_id})
+        link = await request.perform(c.Link, "GET /v1/links/{link_id}", {"link_id": link_id})
     except Refusal as refusal:
         if refusal.code != "NOT_FOUND":
             raise
-    return await find_own(request.call.venue, request.call.asker, int(link_id))
+        link = await find_own(request.call.venue, request.call.asker, int(link_id))
+    shape = await shape_of(request.call.venue, request.call.asker, link)
+    if shape is None or shape.size == len(orders_of(link)):
+        return link
+    return _IncompleteLink(
+        **asdict(link), has_entry=shape.has_entry, leg_count=shape.size - shape.has_entry
+    )
 
 
 async def links_of(request: DialectRequest, orders: Iterable[c.Order]) -> Links:
@@ -82,6 +97,16 @@ async def links_of(request: DialectRequest, orders: Iterable[c.Order]) -> Links:
 def orders_of(link: c.Link) -> list[c.Order]:
     """The link's orders, in the order of the request."""
     return link.legs if link.entry is None else [link.entry, *link.legs]
+
+
+def has_entry(link: c.Link) -> bool:
+    """Whether the link was entered with an entry order."""
+    return link.has_entry if isinstance(link, _IncompleteLink) else link.entry is not None
+
+
+def leg_count(link: c.Link) -> int:
+    """The number of legs with which the link was entered."""
+    return link.leg_count if isinstance(link, _IncompleteLink) else len(link.legs)
 
 
 def shown_type(order: c.Order) -> str:

@@ -119,9 +119,9 @@ def _read_prices(request: DialectRequest, name: str) -> dict[str, str]:
 def class_of(link: c.Link | None) -> str:
     if link is None:
         return SIMPLE
-    if link.entry is None:
+    if not linked.has_entry(link):
         return "oco"
-    return "oto" if len(link.legs) == 1 else "bracket"
+    return "oto" if linked.leg_count(link) == 1 else "bracket"
 
 
 def status_of(order: c.Order, link: c.Link | None) -> str:
@@ -161,4 +161,4 @@ def _is_ended_by(order: c.Order, expired: c.Order, link: c.Link) -> bool:
 
 
 def is_one_of_two_legs(order: c.Order, link: c.Link | None) -> bool:
-    return order.link_role == "LEG" and link is not None and len(link.legs) > 1
+    return order.link_role == "LEG" and link is not None and linked.leg_count(link) > 1

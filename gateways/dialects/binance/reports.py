@@ -220,7 +220,7 @@ def list_json(link: c.Link) -> JsonObject:
     orders = linked.orders_of(link)
     return {
         "orderListId": int(link.link_id),
-        "contingencyType": "OCO" if link.entry is None else "OTO",
+        "contingencyType": "OTO" if linked.has_entry(link) else "OCO",
         "listStatusType": "EXEC_STARTED" if link.is_open else "ALL_DONE",
         "listOrderStatus": "EXECUTING" if link.is_open else "ALL_DONE",
         "listClientOrderId": names.list_name(orders),

@@ -428,3 +428,16 @@ def test_all_open_orders_of_a_day_bracket_expire(is_filled):
         assert await family(served, parent, "canceled_at") == [None] * 3
 
     play(scenario)
+
+
+def test_without_a_database_the_legs_of_an_old_entry_keep_their_class():
+    async def scenario(served):
+        await enter(served, BRACKET)
+        await other_enters(served, "SELL", 99, 10)
+        for _ in range(4):
+            served.new_day()
+            legs = await call(served, "GET", "/orders")
+            shown = {(one["type"], one["order_class"], one["status"]) for one in legs}
+            assert shown == {("limit", "bracket", "new"), ("stop", "bracket", "held")}
+
+    play(scenario)
