@@ -13,8 +13,9 @@ from oms.gateways.api.balance_changes import BalanceChanges
 from oms.gateways.api.prevented_matches import PreventedMatches
 from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.gateways.api.storage.record_log import RecordLog
+from oms.messages import words
 from oms.messages.enums import EventKind, Side
-from oms.messages.event_records import Event, unpack_event, unpack_prevented
+from oms.messages.event_records import Event, names_at, unpack_event, unpack_prevented
 from oms.messages.order import BUSTED, EXECUTED, REPLACED, Happened, Orders, OrderState
 from oms.messages.reasons import CancelReason
 from oms.messages.words import MONEY_DIGITS
@@ -67,6 +68,7 @@ class Replacement(NamedTuple):
     time_ns: int
     note: str  # The note after the replace.
     before: OrderState | None  # It is None if the order's earlier events are no longer kept.
+    after: OrderState | None  # It is set only in that case, and has the former client order ID.
 
 
 class AccountHistory:
@@ -107,8 +109,9 @@ class AccountHistory:
         if event.kind in {EXECUTED, BUSTED}:
             self._count(event)
         elif event.kind == REPLACED and order.note != (before.note if before else ""):
+            after = None if before else _with_former_id(order, data, offset)
             self._record(
-                Replacement(event.event_seq, event.timestamp_ns, order.note, before), order
+                Replacement(event.event_seq, event.timestamp_ns, order.note, before, after), order
             )
         return happened
 
@@ -180,3 +183,12 @@ class AccountHistory:
         self._turnovers.clear()
         self._recent_fills.clear()
         self._replacements.drop_until(lambda one: one.event_seq >= previous_day_seq)
+
+
+def _with_former_id(order: OrderState, data: bytes, offset: int) -> OrderState:
+    """Copy an order, with the client order ID that it had before the replace at `offset`."""
+    _, former = names_at(data, offset)
+    found = copy(order)
+    if former is not None:
+        found.client_order_id = words.text(former.client_order_id)
+    return found

@@ -317,6 +317,11 @@ FINDINGS = {
         restart stalled
         admin busts 1
     """,
+    "Alpaca lists a replaced order that had no event for days": f"""
+        carol buy 1 AAPL @ 10.04 gtc peg=mid hidden=1 named c1 by=rest
+        {THREE_DAYS}
+        carol replace c1 2 @ 10.03 named c2 by=alpaca
+    """,
 }
 
 

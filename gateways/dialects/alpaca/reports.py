@@ -4,6 +4,7 @@ At Alpaca, a replace ends an order and creates another one. The venue changes th
 one order of the venue appears as a series of *revisions*, each with its own ID.
 """
 
+from functools import partial
 from typing import Final, NamedTuple
 
 import msgspec
@@ -18,6 +19,7 @@ from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.alpaca import classes, trailing
 from oms.gateways.dialects.alpaca.assets import ASSET_CLASS
 from oms.gateways.dialects.alpaca.notes import OrderNote, read_note
+from oms.gateways.dialects.alpaca.stored_revisions import before_replace
 from oms.gateways.dialects.alpaca.words import WORDS, asset_id, in_microseconds, order_uuid
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.client_order_ids import SECOND_ATTEMPT
@@ -80,7 +82,7 @@ async def replaced_revisions(request: DialectRequest, order: c.Order) -> list[Re
     if not read_note(order.note).revision:
         return []
     found: list[Revision] = []
-    submitted_at = order.created_at
+    venue, submitted_at = request.call.venue, order.created_at
     for replacement in await replacements_of(request, order):
         number, replaced_at = (
             read_note(replacement.note).revision - 1,
@@ -89,8 +91,12 @@ async def replaced_revisions(request: DialectRequest, order: c.Order) -> list[Re
         if number >= 0 and replacement.before is not None:
             if number and not found and replacement.before.entered_ns:
                 submitted_at = write_time(replacement.before.entered_ns)
-            before = describe.order(replacement.before, request.call.venue.names)
+            before = describe.order(replacement.before, venue.names)
             found.append(Revision(before, number, submitted_at, replaced_at))
+        elif number >= 0 and replacement.after is not None and venue.past_days.exists:
+            read = partial(before_replace, describe.order(replacement.after, venue.names))
+            if stored := await venue.past_days.try_to_read(read):
+                found.append(Revision(stored[0], number, stored[1], replaced_at))
         submitted_at = replaced_at
     return found
 

@@ -441,3 +441,39 @@ def test_without_a_database_the_legs_of_an_old_entry_keep_their_class():
             assert shown == {("limit", "bracket", "new"), ("stop", "bracket", "held")}
 
     play(scenario)
+
+
+@pytest.mark.parametrize(
+    ("terms", "first", "second"),
+    [
+        ({"type": "stop", "stop_price": 90}, {}, {"stop_price": 46, "time_in_force": "day"}),
+        (
+            {"type": "stop_limit", "stop_price": 90, "limit_price": 89},
+            {"stop_price": 91},
+            {"qty": 7, "limit_price": 43},
+        ),
+        ({"type": "trailing_stop", "trail_percent": 2.5}, {}, {"trail": 4}),
+        ({"type": "trailing_stop", "trail_price": 3}, {}, {"trail": 4}),
+    ],
+)
+def test_a_new_gateway_shows_a_replaced_order_that_had_waited_for_days(
+    tmp_path, terms, first, second
+):
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        await bot.others_trade_at(100)
+        old = await enter(served, SIMPLE | {"side": "sell", "limit_price": None} | terms)
+        if first:
+            bot.market.pass_time(1)
+            old = await call(served, "PATCH", f"/orders/{old['id']}", **first)
+        bot.market.split("OAK", 2, 1)
+        for _ in range(3):
+            bot.market.new_day()
+        path = f"/orders/{old['id']}"
+        await call(served, "PATCH", path, **second)
+        replaced = await call(served, "GET", path)
+        assert (replaced["status"], replaced["qty"]) == ("replaced", "20")
+        await bot.market.use_database(tmp_path)
+        assert await call(served, "GET", path) == replaced
+
+    play(scenario)
