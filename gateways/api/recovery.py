@@ -44,7 +44,8 @@ class Recovery:
         }
         # Up to this event, there are corporate actions that only the reporting database describes.
         has_actions = any(map(_has_had_actions, directory.instruments))
-        self.stored_actions_seq = reader.event_seq if has_actions else 0
+        self._stored_actions_seq = reader.event_seq if has_actions else 0
+        self._confirmed_seq = 0  # The database is known to have this event.
         self.delistings = Delistings(reader, database, directory)
         self.split_fractions = SplitFractions(reader, database)
         self._reader = reader
@@ -76,8 +77,19 @@ class Recovery:
         elif event.qty == LaterKind.SPLIT_SHARES:
             self.split_seqs[event.order_id] = event.event_seq
             self.action_count += 1
-            self.stored_actions_seq = event.event_seq
+            self._stored_actions_seq = event.event_seq
             self.split_fractions.note_split(event.event_seq)
+
+    async def may_lack_actions(self) -> bool:
+        """Whether there can be a corporate action that the database does not describe."""
+        needed_seq = self._stored_actions_seq
+        if needed_seq <= self._confirmed_seq:
+            return False
+        if not self._database.exists:
+            return not self._database.is_offered  # A query that needs it starts its writer.
+        if await self._database.has_event(needed_seq):
+            self._confirmed_seq = needed_seq
+        return self._confirmed_seq < needed_seq
 
     async def before_query(self) -> None:
         """Read whatever is still missing, if the database has it by now."""

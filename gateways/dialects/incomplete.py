@@ -11,7 +11,10 @@ from oms.gateways.dialects.table import DialectRequest, Response
 
 def marked(request: DialectRequest, body: object, missing: str) -> Response:
     """Return a response with the notice. `missing` names the rows that it may lack."""
-    text = f"{missing} require the reporting database, {request.call.venue.past_days.why_missing}"
+    database = request.call.venue.past_days
+    is_behind = database.exists and not database.is_turned_off()
+    cause = "which is behind" if is_behind else database.why_missing
+    text = f"{missing} require the reporting database, {cause}"
     return Response(200, body, [(b"quorate-incomplete", text.encode())])
 
 

@@ -89,19 +89,14 @@ def between_actions(query: _Query) -> _Query:
         for _ in range(_ATTEMPTS_MAX):
             action_count = recovery.action_count
             response = await query(request)
-            if recovery.action_count == action_count:
-                return await _marked_if_unadjusted(request, response)
+            if recovery.action_count != action_count:
+                continue
+            if await recovery.may_lack_actions():
+                return incomplete.marked(request, response, "adjustments for corporate actions")
+            return response
         raise Refusal("UNAVAILABLE", "corporate actions are being applied", retry_after_s=1)
 
     return repeated
-
-
-async def _marked_if_unadjusted(request: DialectRequest, body: object) -> object:
-    venue = request.call.venue
-    needed_seq = venue.recovery.stored_actions_seq
-    if needed_seq and not await venue.past_days.can_provide(needed_seq):
-        return incomplete.marked(request, body, "adjustments for corporate actions")
-    return body
 
 
 async def account_view(request: DialectRequest) -> tuple[AccountView, int]:

@@ -11,6 +11,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from oms.gateways.api import contract as c
+from oms.gateways.api.stored_trades import last_event_seq
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca.holdings import money
@@ -29,7 +30,7 @@ _CHANGEABLE_TERMS: Final = ("stop_price", "trail", "trail_percent")
 def before_replace(after: c.Order, db: sqlite3.Connection) -> tuple[c.Order, str] | None:
     """Return the order before the replace that led to `after`, and when it got those terms."""
     row = db.execute(_ORDER, (int(after.order_id),)).fetchone()
-    if row is None:
+    if row is None or last_event_seq(db) < int(after.seq):  # It could lack an earlier replace.
         return None
     (first_seq,) = row
     entered_ns, price, open_qty, terms = 0, 0, 0, ""

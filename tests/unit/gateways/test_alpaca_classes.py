@@ -477,3 +477,22 @@ def test_a_new_gateway_shows_a_replaced_order_that_had_waited_for_days(
         assert await call(served, "GET", path) == replaced
 
     play(scenario)
+
+
+def test_a_database_that_lacks_a_replace_gives_no_order_older_terms(tmp_path, monkeypatch):
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        first = await bot.enter("sell", 10, type="stop", stop_price=90, time_in_force="gtc")
+        await bot.market.use_database(tmp_path)
+        second = await call(served, "PATCH", f"/orders/{first['id']}", qty=5)
+        for _ in range(3):
+            bot.market.new_day()
+        path = f"/orders/{second['id']}"
+        await call(served, "PATCH", path, qty=3)
+        await served.restart()
+        assert (await refusal(served, "GET", path))[0] == 404
+        bot.market.write_database()
+        assert (await call(served, "GET", path))["qty"] == "5"
+
+    monkeypatch.setattr("oms.gateways.api.past_days.FRESH_WITHIN_S", 0)
+    play(scenario)

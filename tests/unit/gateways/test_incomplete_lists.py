@@ -102,8 +102,9 @@ def test_daily_figures_are_marked_while_the_database_lacks_a_split(tmp_path, mon
             await served.restart()
         await bot.market.use_database(tmp_path)
         assert HEADER not in (await get(served, path)).headers
-        turn_off(bot)
         bot.market.split("OAK", 2, 1)
+        assert "is behind" in (await get(served, path)).headers[HEADER]
+        turn_off(bot)
         assert "out of date" in (await get(served, path)).headers[HEADER]
 
     monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0)
