@@ -19,11 +19,18 @@ from oms.messages.enums import EventKind, LaterKind
 from oms.messages.views import Directory
 from oms.messages.words import MONEY_DIGITS
 
+# Whether the movement `m` follows the start of the day, whose event is the parameter. The database
+# assigns the time between two trading days to the later one, and a gateway to the earlier one.
+IS_OF_TODAY: Final = """
+m.day >= (SELECT min(day) FROM days WHERE last_seq >= ?) AND m.log_index >= (
+  SELECT coalesce(max(log_index), 0) FROM admin WHERE command = 'START_DAY' AND result = 'APPLIED'
+)
+"""
 _STORED: Final = f"""
 SELECT m.account_id, m.time_ns, s.instrument_id, {payments.PAID_POSITION_E4}, m.amount_e4
 FROM move_rows AS m {payments.JOIN_SHARES}
 WHERE m.what = 'DELISTING' AND m.currency_id > 0
-  AND m.day = (SELECT min(day) FROM days WHERE last_seq >= ?)
+  AND {IS_OF_TODAY}
 """  # noqa: S608 - The query contains no value.
 
 

@@ -13,16 +13,17 @@ from fractions import Fraction
 from functools import partial
 from typing import Final, NamedTuple
 
+from oms.gateways.api.delistings import IS_OF_TODAY
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.stored_trades import last_event_seq
 
-_PAYMENTS: Final = """
-SELECT account_id, log_index, time_ns, currency_id, amount_e4 FROM move_rows
+_PAYMENTS: Final = f"""
+SELECT account_id, log_index, time_ns, currency_id, amount_e4 FROM move_rows AS m
 WHERE log_index IN (SELECT log_index FROM admin WHERE command = 'SPLIT_SHARES')
-  AND what = 'SPLIT' AND currency_id > 0 AND day = (SELECT min(day) FROM days WHERE last_seq >= ?)
-"""
+  AND what = 'SPLIT' AND currency_id > 0 AND {IS_OF_TODAY}
+"""  # noqa: S608 - The query contains no value.
 _RATIOS: Final = """
 SELECT i.instrument_id, json_extract(fields, '$.new_shares'), json_extract(fields, '$.old_shares')
 FROM admin JOIN instruments AS i ON i.instrument_id = json_extract(fields, '$.instrument_id')

@@ -322,6 +322,16 @@ FINDINGS = {
         {THREE_DAYS}
         carol replace c1 2 @ 10.03 named c2 by=alpaca
     """,
+    "a split and a delisting between two days belong to Alpaca's earlier day": """
+        bob sell 3 AAPL @ 10.00 #1
+        alice buy 3 AAPL @ 10.00 #2
+        admin last price AAPL 9.50
+        admin ends day
+        admin splits AAPL 1:2
+        admin delists AAPL 12.50 key=1
+        restart
+        admin starts day 20260106
+    """,
 }
 
 
