@@ -39,6 +39,7 @@ class State:
         self.draw = draw
         self.notice_s = NOTICE_S
         self.may_accept_time = False
+        self.sync_delays_ms = {}
         self.story = []
 
     def enter(self):
@@ -99,7 +100,9 @@ class State:
         delay_ms = self.draw.choice((30, 60, 100, 140, 200, 500))
         self.story += [len(names), delay_ms]
         for one in names:
-            self.troubled.set_sync_delay(one, delay_ms)
+            # A second trouble must not repair the disk that the first one has slowed.
+            self.sync_delays_ms[one] = max(delay_ms, self.sync_delays_ms.get(one, 0))
+            self.troubled.set_sync_delay(one, self.sync_delays_ms[one])
         return delay_ms >= 150
 
     def cut(self, name):

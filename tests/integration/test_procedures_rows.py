@@ -31,6 +31,7 @@ ELSEWHERE = {  # which test types it, and with which words
     "oms install-systemd --now": ("hosts/test_repairs.py", "oms install-systemd --now"),
     "oms admin rules 7": ("hosts/test_older_folder.py", '"admin", "rules", "7"'),
     "oms cluster resize": ("integration/test_resize.py", '"cluster", "resize"'),
+    "oms cluster restart history": ("integration/test_upgrade.py", '"restart", "history"'),
     "oms down history": ("integration/test_upgrade.py", '"down", "history"'),
 }
 STOPPING = {"oms down", "oms down n2", "oms down --now"}
