@@ -6,8 +6,9 @@ circumstances that would also stop a new order.
 
 from contextlib import contextmanager
 
-from oms.messages.enums import EventKind, OrdType, TimeInForce
+from oms.messages.enums import EventKind, OrdType, Side, TimeInForce, Trigger
 from oms.messages.reasons import RejectReason as Reason
+from oms.messages.trails import distance_at
 from tests.readers.truth import WITHOUT_LIMIT, Disagreement, agree
 
 CIRCUMSTANCES = {
@@ -51,12 +52,32 @@ def replacing(reader, truth, order_id):
         if times != {TimeInForce.GTT, TimeInForce.GTD}:  # REST keeps the time of expiry this way.
             what = "a replace with its own terms changes the time in force"
             agree(reader, what, after.time_in_force, before.time_in_force, f"order {order_id}")
+        expected = {name: getattr(before, name) for name in KEPT}
+        if after.stop_price == _nearer_stop_price(truth, before):
+            expected["stop_price"] = after.stop_price
+            limit_before += truth.price(after.stop_price - before.stop_price, before.instrument_id)
         for name in KEPT:
             what = f"a replace with its own terms changes the {name} of a {kind} order"
-            agree(reader, what, getattr(after, name), getattr(before, name), f"order {order_id}")
+            agree(reader, what, getattr(after, name), expected[name], f"order {order_id}")
         if before.ord_type not in WITHOUT_LIMIT:  # Otherwise the venue computes the collar again.
             what = f"a replace with its own terms changes the price of a {kind} order"
             agree(reader, what, _limit(truth, after), limit_before, f"order {order_id}")
+
+
+def _nearer_stop_price(truth, order):
+    """The stop price at the trail's distance, if it is nearer to the market than the order's.
+
+    A dividend moves the last price without a trade. A replace that names the stop price then
+    starts the order at that distance (docs/rules/stop-orders.md).
+    """
+    if not order.trail or order.trigger == Trigger.BEST_PRICE:
+        return None
+    instrument = truth.instruments[order.instrument_id]
+    market = instrument.last_price or instrument.reference_price
+    sign = 1 if order.side == Side.BUY else -1
+    price = market + sign * distance_at(order.trail, market)
+    price += sign * (-sign * price % truth.tick_at(instrument, price))
+    return price if sign * price < sign * order.stop_price else None
 
 
 def _limit(truth, order):

@@ -332,6 +332,13 @@ FINDINGS = {
         restart
         admin starts day 20260106
     """,
+    "after a dividend, a replace starts a trailing purchase at the distance of its trail": """
+        carol buy 12 MSFT @ 10.04 gtc stop=10.02 trail=0.2000% named c1
+        admin phase MSFT CLOSED
+        admin pays MSFT 0.01 key=1
+        admin phase MSFT OPENING_AUCTION
+        carol repeats c1 as c2 by=rest
+    """,
 }
 
 
