@@ -40,7 +40,10 @@ AFTER_THE_GAP = (
 def engine_after(entries: list[bytes]) -> Engine:
     engine = Engine()
     for log_index, entry in enumerate(entries, 1):
-        engine.apply(log_index, entry)
+        if entry:
+            engine.apply(log_index, entry)
+        else:  # To a reader of the log, an empty entry is one of Raft's own.
+            engine.skip_to(log_index)
     return engine
 
 
