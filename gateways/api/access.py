@@ -78,4 +78,5 @@ def receipt(order: c.Order) -> c.Order:
         order_qty=order.order_qty, cum_qty=order.cum_qty, leaves_qty=order.leaves_qty,
         avg_price=None, fee=order.fee, ord_status=order.ord_status, reason=None,
         created_at=order.created_at, updated_at=order.updated_at, seq=order.seq,
+        ended_at=order.ended_at,
     )  # fmt: skip

@@ -143,6 +143,7 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     stop_type: fields.OrdType | None = None  # A stop order's type before it was triggered.
     triggered_at: str | None = None
     released_at: str | None = None  # When it ceased to be dormant.
+    ended_at: str | None = None  # When it got its final status.
 
 
 class Link(msgspec.Struct, frozen=True, kw_only=True):

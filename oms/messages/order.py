@@ -119,6 +119,7 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
     elected_type: int = 0  # The type that a stop order had when it was triggered; 0: not seen.
     elected_ns: int = 0  # When a stop order was triggered; 0: not seen.
     released_ns: int = 0  # When a dormant order began to work; 0: not seen.
+    kept_end_ns: int = 0  # The value of `ended_ns` once a later bust has changed `updated_ns`.
 
     @property
     def link(self) -> Membership:
@@ -128,6 +129,11 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
     def is_over(self) -> bool:
         """Whether it has ended; only a bust of one of its trades can follow."""
         return self.status in OVER
+
+    @property
+    def ended_ns(self) -> int:
+        """When the order got its final status, or 0 while it is open."""
+        return (self.kept_end_ns or self.updated_ns) if self.is_over else 0
 
     @property
     def is_trailing(self) -> bool:
@@ -485,6 +491,8 @@ def _apply_bust(order: OrderState, event: Event) -> None:
     if not order.is_over:
         order.order_qty = order.traded + order.leaves
         order.status = _PARTIALLY_FILLED if order.traded else _NEW
+    elif order.status != _FILLED:  # A filled order becomes canceled at the time of the bust.
+        order.kept_end_ns = order.ended_ns
 
 
 def _set_as_named(order: OrderState, name: OrderName) -> None:

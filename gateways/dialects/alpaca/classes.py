@@ -139,25 +139,9 @@ def _has_expired_with_link(order: c.Order, link: c.Link | None) -> bool:
     if link is None or order.reason != "LINKED":
         return False
     return any(
-        one.ord_status == "EXPIRED" and _is_ended_by(order, one, link)
+        one.ord_status == "EXPIRED" and one.ended_at == order.ended_at
         for one in linked.orders_of(link)
     )
-
-
-def _is_ended_by(order: c.Order, expired: c.Order, link: c.Link) -> bool:
-    """A later bust changes an order's time, so the link's rules decide wherever they can."""
-    is_simultaneous = expired.updated_at == order.updated_at
-    if order.link_role == "ENTRY":
-        return expired.released_at is None
-    if link.protects:  # A released leg outlives the other orders.
-        return is_simultaneous and order.released_at is None
-    if is_simultaneous or expired.link_role == "ENTRY":
-        return True
-    if expired.expire_at is not None and order.updated_at >= expired.expire_at:
-        return True
-    # Before it expired, the other leg can have ended this one only by its trigger or its fills.
-    last_open_qty = Decimal(order.order_qty) - Decimal(order.cum_qty)
-    return link.reduces and not expired.is_triggered and Decimal(expired.cum_qty) < last_open_qty
 
 
 def is_one_of_two_legs(order: c.Order, link: c.Link | None) -> bool:

@@ -118,6 +118,7 @@ def order_json(revision: Revision, names: Names, link: c.Link | None = None) -> 
     note, ord_type = read_note(order.note), order_type(order)
     submitted_at = in_microseconds(revision.submitted_at)
     updated_at = in_microseconds(revision.replaced_at or order.updated_at)
+    ended_at = in_microseconds(revision.replaced_at or order.ended_at or order.updated_at)
     is_replaced = revision.replaced_at is not None
     status = "replaced" if is_replaced else classes.status_of(order, link)
     if _has_ended_while_trailing(revision):
@@ -129,7 +130,7 @@ def order_json(revision: Revision, names: Names, link: c.Link | None = None) -> 
         "created_at": submitted_at,
         "submitted_at": submitted_at,
         "updated_at": updated_at,
-        **{name: updated_at if name == end_time else None for name in _END_TIMES},
+        **{name: ended_at if name == end_time else None for name in _END_TIMES},
         "replaced_by": order_uuid(order.order_id, number + 1) if is_replaced else None,
         "replaces": order_uuid(order.order_id, number - 1) if number else None,
         "asset_id": asset_id(order.symbol),

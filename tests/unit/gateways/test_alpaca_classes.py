@@ -410,6 +410,39 @@ def test_expired_orders_of_a_group_stay_expired_after_a_bust(request_, side, pri
     play(scenario)
 
 
+def test_busts_change_neither_the_status_nor_the_time_of_an_expiry(tmp_path):
+    async def scenario(served):
+        market = AlpacaTrader(served).market
+        parent = await enter(served, OCO, time_in_force="day")
+        match_ids = []
+        for qty in (7, 1, 1):
+            await other_enters(served, "BUY", 104, qty)
+            match_ids.append(market.last_match_id())
+        market.administer(ac.EndDay)
+        served.venue.apply([])  # The orders expire in the next entry.
+        expiry_times = await family(served, parent, "updated_at")
+
+        async def check(filled_qty):
+            assert await family(served, parent, "filled_qty") == [filled_qty, "0"]
+            assert await family(served, parent) == ["expired", "expired"]
+            assert await family(served, parent, "expired_at") == expiry_times
+            assert await family(served, parent, "updated_at") > expiry_times
+
+        for filled_qty in ("8", "7"):
+            market.pass_time(1)
+            market.bust(match_ids.pop())
+            await check(filled_qty)
+        await market.use_database(tmp_path)
+        await check("7")
+        for _ in range(3):
+            market.new_day()
+        market.write_database()
+        await served.restart(is_past_kept=False)
+        await check("7")
+
+    play(scenario)
+
+
 @pytest.mark.parametrize("is_filled", [False, True], ids=["open entry", "filled entry"])
 def test_all_open_orders_of_a_day_bracket_expire(is_filled):
     async def scenario(served):

@@ -425,3 +425,14 @@ def test_the_stream_reports_the_start_and_the_end_of_a_list_once():
         ]
 
     play(scenario)
+
+
+def test_without_a_database_a_list_with_an_old_working_order_keeps_its_type():
+    async def scenario(served):
+        await enter(served, "orderList/otoco")
+        await other_enters(served, "SELL", 99, 10)
+        for _ in range(4):
+            served.new_day()
+            assert column(await call(served, "GET", "openOrderList"), "contingencyType") == ["OTO"]
+
+    play(scenario)

@@ -1,6 +1,7 @@
 """A split, dividend or delisting during the day leaves the gateways' derived figures true."""
 
 from decimal import Decimal
+from itertools import cycle
 
 import pytest
 
@@ -114,6 +115,28 @@ def test_a_split_during_a_request_is_no_loss(tmp_path, monkeypatch):
 
         monkeypatch.setattr(holdings, "account_view", view_and_split)
         assert await profit_of_the_day(bot) == 20 * (102 - 99)
+
+    play(scenario)
+
+
+def test_a_request_that_splits_keep_interrupting_can_be_repeated(tmp_path, monkeypatch):
+    async def scenario(served):
+        bot = await without_shares(served)
+        await fill(bot, "buy", 20, 100)
+        await bot.market.use_database(tmp_path)
+        equity = (await bot.get("/account"))["equity"]
+        account_view, ratios = holdings.account_view, cycle([(2, 1), (1, 2)])
+
+        async def split_and_view(request):
+            bot.market.split("OAK", *next(ratios))
+            bot.market.write_database()
+            return await account_view(request)
+
+        with monkeypatch.context() as patch:
+            patch.setattr(holdings, "account_view", split_and_view)
+            response = await bot.call("GET", "/account", expect=503)
+        assert "corporate actions are being applied" in response["message"]
+        assert (await bot.get("/account"))["equity"] == equity
 
     play(scenario)
 
