@@ -215,7 +215,11 @@ class Outbox(abc.ABC):
                 self._has_turn, self._sleep = False, loop.create_future()
                 await self._sleep
                 continue
-            yield text
+            self.pacing.single_writes.begin_write(self)
+            try:
+                yield text
+            finally:
+                self.pacing.single_writes.finish_write(self)
             self._count_sent(len(text))
 
     def _count_sent(self, byte_count: int) -> None:

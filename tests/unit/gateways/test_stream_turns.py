@@ -71,7 +71,10 @@ class Client(Outbox):
         async for item in getattr(self, writer)():
             self.received += item if writer == "batches" else [item]
             self.write_count += 1
-            await asyncio.sleep(self.write_s)
+            await self.write()
+
+    async def write(self):
+        await asyncio.sleep(self.write_s)
 
 
 async def crowd(count, writer, is_trading=bool):
@@ -105,6 +108,44 @@ def test_an_own_event_does_not_wait_for_the_crowd(run, writer):
         await asyncio.sleep(0.5)
         waiting = clients[10:-1]  # The first few have got their first message immediately.
         assert {one.write_count for one in waiting} == {1 if writer == "batches" else 3}
+
+    run(scenario())
+
+
+def test_a_crowd_does_not_fill_the_queue_that_a_new_call_must_pass(run):
+    """As in gRPC, one queue completes the writes, and does so more slowly than they can begin."""
+
+    async def scenario():
+        completions, lengths = asyncio.Queue(), []
+
+        async def write():
+            completions.put_nowait(is_done := asyncio.Event())
+            lengths.append(completions.qsize())
+            await is_done.wait()
+
+        clients = await crowd(1_000, "messages")
+        for client in clients * 2:
+            client.write = write
+            client.queue("public")
+        for _ in range(2_000):
+            (await completions.get()).set()
+            await asyncio.sleep(0.0002)
+        assert all(one.received == [b"public 0", b"public 1"] for one in clients)
+        assert max(lengths) < 50
+
+    run(scenario())
+
+
+def test_clients_that_do_not_read_do_not_block_the_others(run):
+    async def scenario():
+        *blocked, reading = clients = await crowd(200, "messages")
+        for client in blocked:
+            client.write_s = 1_000
+        for client in clients * 20:
+            client.queue("public")
+        await asyncio.sleep(0.5)
+        assert {one.write_count for one in blocked} == {1}
+        assert reading.received == reading.queued
 
     run(scenario())
 
