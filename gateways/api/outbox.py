@@ -215,11 +215,9 @@ class Outbox(abc.ABC):
                 self._has_turn, self._sleep = False, loop.create_future()
                 await self._sleep
                 continue
-            self.pacing.single_writes.begin_write(self)
-            try:
-                yield text
-            finally:
-                self.pacing.single_writes.finish_write(self)
+            number = self.pacing.single_writes.begin_write()
+            yield text
+            self.pacing.single_writes.finish_write(number)
             self._count_sent(len(text))
 
     def _count_sent(self, byte_count: int) -> None:

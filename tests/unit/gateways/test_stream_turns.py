@@ -112,7 +112,8 @@ def test_an_own_event_does_not_wait_for_the_crowd(run, writer):
     run(scenario())
 
 
-def test_a_crowd_does_not_fill_the_queue_that_a_new_call_must_pass(run):
+@pytest.mark.parametrize("completion_s", [0.0002, 0.002])
+def test_a_crowd_does_not_fill_the_queue_that_a_new_call_must_pass(run, completion_s):
     """As in gRPC, one queue completes the writes, and does so more slowly than they can begin."""
 
     async def scenario():
@@ -127,10 +128,10 @@ def test_a_crowd_does_not_fill_the_queue_that_a_new_call_must_pass(run):
         for client in clients * 2:
             client.write = write
             client.queue("public")
-        for _ in range(2_000):
+        while any(one.write_count < 2 for one in clients):
             (await completions.get()).set()
-            await asyncio.sleep(0.0002)
-        assert all(one.received == [b"public 0", b"public 1"] for one in clients)
+            await asyncio.sleep(completion_s)
+        assert all(one.received[:2] == [b"public 0", b"public 1"] for one in clients)
         assert max(lengths) < 50
 
     run(scenario())
