@@ -20,7 +20,8 @@ from oms.messages.views import Directory
 from oms.messages.words import MONEY_DIGITS
 
 # Whether the movement `m` follows the start of the day, whose event is the parameter. The database
-# assigns the time between two trading days to the later one, and a gateway to the earlier one.
+# assigns the time between two trading days to the later one, whereas a gateway assigns it to the
+# earlier one.
 IS_OF_TODAY: Final = """
 m.day >= (SELECT min(day) FROM days WHERE last_seq >= ?) AND m.log_index >= (
   SELECT coalesce(max(log_index), 0) FROM admin WHERE command = 'START_DAY' AND result = 'APPLIED'

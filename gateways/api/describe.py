@@ -102,7 +102,7 @@ def order(state: OrderState, names: Names, label: Label | None = None) -> c.Orde
         cum_value=_value(state, label),
         triggered_at=write_time(state.elected_ns) if state.elected_ns else None,
         released_at=write_time(state.released_ns) if state.released_ns else None,
-        ended_at=write_time(state.ended_ns) if state.is_over else None,
+        ended_at=write_time(ended_ns) if (ended_ns := state.ended_ns) else None,
         link_id=str(state.link_id) if state.link_id else None,
         link_role=cast("fields.LinkRole", state.link.role) if state.link_bits else None,
     )  # fmt: skip

@@ -77,7 +77,7 @@ class _Changes:
         order.order_qty = order.traded + order.leaves
         order.status = int(OrdStatus.PARTIALLY_FILLED if order.value else OrdStatus.NEW)
         order.reason, order.released_ns, order.elected_ns, order.elected_type = "", 0, 0, 0
-        order.kept_end_ns = 0
+        order.kept_end_ns = None
         if present.released_ns < first.timestamp_ns:
             order.released_ns = present.released_ns
         if present.elected_ns < first.timestamp_ns:

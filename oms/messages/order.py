@@ -119,7 +119,7 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
     elected_type: int = 0  # The type that a stop order had when it was triggered; 0: not seen.
     elected_ns: int = 0  # When a stop order was triggered; 0: not seen.
     released_ns: int = 0  # When a dormant order began to work; 0: not seen.
-    kept_end_ns: int = 0  # The value of `ended_ns` once a later bust has changed `updated_ns`.
+    kept_end_ns: int | None = None  # The value of `ended_ns`, unless that is `updated_ns`.
 
     @property
     def link(self) -> Membership:
@@ -132,8 +132,10 @@ class OrderState(msgspec.Struct, gc=False, array_like=True):
 
     @property
     def ended_ns(self) -> int:
-        """When the order got its final status, or 0 while it is open."""
-        return (self.kept_end_ns or self.updated_ns) if self.is_over else 0
+        """When the order got its final status, or 0 if it is open or that was not seen."""
+        if not self.is_over:
+            return 0
+        return self.updated_ns if self.kept_end_ns is None else self.kept_end_ns
 
     @property
     def is_trailing(self) -> bool:
@@ -366,6 +368,8 @@ def named_order(data: bytes, offset: int) -> OrderState | None:
     order.leaves, order.is_dormant = event.leaves_qty, bool(event.flags & _DORMANT)
     _set_as_named(order, name)
     settle(order)
+    if order.is_over:
+        order.kept_end_ns = 0
     if order.status == _REJECTED_STATUS:
         order.order_id, order.reason = 0, words.REFUSALS[event.reason]
     _recall_terms(order, event, data, offset)
@@ -415,6 +419,8 @@ def change(
         _set_as_named(order, name)
         if kind == BUSTED:
             order.leaves = order.order_qty - order.traded
+            if order.is_over and not order.event_seq:  # No earlier event was seen.
+                order.kept_end_ns = 0
     if event.flags & _HAS_TERMS or (name is not None and lead_of(data, offset) > 1):
         _recall_terms(order, event, data, offset)
     if order.ord_type in _TRAILING and _sets_stop_price(order, event, data, offset):

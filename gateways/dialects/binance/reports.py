@@ -190,16 +190,23 @@ def _status(order: c.Order, link: c.Link | None) -> str:
 
 
 def _is_canceled_by_owner(order: c.Order, link: c.Link) -> bool:
-    """A leg that has traded or was triggered had ended the other leg before its owner acted.
+    return any(
+        one.reason == "USER" and _has_ended_with(order, one, link) for one in linked.orders_of(link)
+    )
+
+
+def _has_ended_with(order: c.Order, canceled: c.Order, link: c.Link) -> bool:
+    """A leg's trigger or trade can have ended the other leg before its owner acted.
 
     After a bust of that trade, only the times show which came first.
     """
-    return any(
-        one.reason == "USER"
-        and (one.link_role == "ENTRY" or not (one.is_triggered or Decimal(one.cum_qty)))
-        and (one.link_role == "ENTRY" or one.updated_at <= order.updated_at)
-        for one in linked.orders_of(link)
-    )
+    if canceled.link_role == "ENTRY":
+        return True
+    if canceled.is_triggered:
+        return False
+    if link.reduces:
+        return canceled.ended_at == order.ended_at
+    return not Decimal(canceled.cum_qty) and canceled.updated_at <= order.updated_at
 
 
 def _expiry_reason(order: c.Order, kind: str, link: c.Link | None) -> str:

@@ -1,5 +1,9 @@
 """An order's `ended_at` is the time at which it got its final status."""
 
+from oms.bounds import EVENT_BYTES
+from oms.messages.order import BUSTED, happened
+from tests.unit.gateways import test_alpaca_classes as alpaca
+from tests.unit.gateways import test_binance_lists as binance
 from tests.unit.gateways.alpaca_trader import AlpacaTrader
 from tests.unit.gateways.served_api import order, play
 
@@ -46,5 +50,32 @@ def test_a_filled_order_is_canceled_at_the_time_of_its_first_bust():
         assert (once["ord_status"], once["ended_at"]) == ("CANCELED", once["updated_at"])
         twice = await after_bust(market, path, second)
         assert filled["ended_at"] < once["ended_at"] == twice["ended_at"] < twice["updated_at"]
+
+    play(scenario)
+
+
+def test_binance_shows_a_reduced_leg_as_canceled_with_the_other_one_also_after_a_bust():
+    async def scenario(api):
+        market = AlpacaTrader(api).market
+        parent = await alpaca.enter(api, alpaca.OCO)
+        await binance.other_enters(api, "BUY", 104, 3)
+        await alpaca.call(api, "DELETE", f"/orders/{parent['id']}")
+        assert await binance.statuses(api) == ["CANCELED", "CANCELED"]
+        market.pass_time(1)
+        market.bust(market.last_match_id())
+        assert await binance.statuses(api) == ["CANCELED", "CANCELED"]
+
+    play(scenario)
+
+
+def test_a_bust_alone_does_not_show_when_its_order_ended():
+    async def scenario(api):
+        market, path, (match_id,) = await enter_and_fill(api, [3])
+        await api.call("DELETE", path)
+        await after_bust(market, path, match_id)
+        data = bytes(api.venue.events)
+        busts = [one for one in range(0, len(data), EVENT_BYTES) if data[one] == BUSTED]
+        orders = [happened(data, offset).order for offset in busts]
+        assert [(one.is_over, one.ended_ns) for one in orders] == [(True, 0)] * 2
 
     play(scenario)
