@@ -167,6 +167,7 @@ class Side:
         self.orders_per_s: list[float] = []
         self.gateway_us: list[float] = []
         self._count = 0
+        self._kept_ns = 0
 
     def at_rate(self, rate: int) -> None:
         """A round, open loop."""
@@ -205,11 +206,11 @@ class Side:
         by_socket = {line.socket: line for line in self.lines}
         due_ns: list[int] = []
         took_us: list[float] = []
-        began_ns = kept_ns = answered_ns = time.perf_counter_ns()
+        began_ns = answered_ns = time.perf_counter_ns()
         while len(took_us) < count:
             now_ns = time.perf_counter_ns()
-            if now_ns - kept_ns > NS:
-                kept_ns = now_ns
+            if now_ns - self._kept_ns > NS:
+                self._kept_ns = now_ns
                 for line in self.others:
                     line.keep()
             ready = (now_ns - began_ns) * rate // NS + 1 if rate else len(took_us) + self._window

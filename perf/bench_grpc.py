@@ -9,6 +9,7 @@ stream, and a p50 at most 2 ms above OUCH's, on the reference host; exit code 1 
 """
 
 import argparse
+import select
 import statistics
 import sys
 from pathlib import Path
@@ -82,7 +83,11 @@ class TradeLine(Line):
         return found
 
     def keep(self) -> None:
-        """A stream may be silent."""
+        """Answer the gateway's pings. Raises: OSError, CallFailed."""
+        while select.select([self.socket], (), (), 0)[0]:
+            if not (data := self.socket.recv(1 << 18)):
+                raise ConnectionError("the gateway has closed the connection")
+            self._stream.receive(data)
 
 
 def measure(rounds: int) -> Figures:

@@ -109,7 +109,7 @@ class Clients:
         return {figure: (cpu_us(pid) - before_us[figure]) / count for figure, pid in pids.items()}
 
     def _keep_alive(self) -> None:
-        """Send heartbeats, and answer the pings that gRPC sends to waiting clients."""
+        """Send heartbeats, and read what has arrived for the waiting clients."""
         for line in itertools.chain(*self._lines.values()):
             line.keep()
             if select.select([line.socket], (), (), 0)[0]:

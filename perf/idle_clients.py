@@ -2,7 +2,9 @@
 
 import contextlib
 import json
+import threading
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 from websockets.sync.client import connect
 
@@ -21,7 +23,7 @@ def idle_clients(venue: LocalVenue, user: UserConfig) -> Iterator[None]:
     url = f"ws://{http[0]}:{http[1]}/v1/stream"
     with (
         FixLine(fix, user).socket,
-        TradeLine(grpc, user).socket,
+        _answering_pings(TradeLine(grpc, user)),
         connect(url, additional_headers=headers, proxy=None) as stream,
     ):
         request = {"op": "subscribe", "channel": "orders", "account": user.accounts[0]}
@@ -30,3 +32,21 @@ def idle_clients(venue: LocalVenue, user: UserConfig) -> Iterator[None]:
             if kind != "heartbeat":
                 raise ConnectionError(f"the subscription failed with a message of type {kind}")
         yield
+
+
+@contextlib.contextmanager
+def _answering_pings(line: TradeLine) -> Iterator[None]:
+    """Keep the call open. If the gateway ends it nevertheless, the measurement fails."""
+    is_done = threading.Event()
+
+    def answer() -> None:
+        while not is_done.wait(1):
+            line.keep()
+
+    with line.socket, ThreadPoolExecutor(1) as pool:
+        answering = pool.submit(answer)
+        try:
+            yield
+        finally:
+            is_done.set()
+        answering.result()
