@@ -40,11 +40,15 @@ async def in_present_shares(history: TradeHistory, symbol: str, bars: Sequence[B
     return await _with_splits(history, symbol, bars, period, splits)
 
 
-async def known_adjustments(history: TradeHistory, symbol: str, since_ns: int) -> list[Adjustment]:
+async def known_adjustments(
+    history: TradeHistory, symbol: str, since_ns: int, *, only_for_trades: bool = True
+) -> list[Adjustment]:
     """Return the known splits and dividends from a time on, oldest first."""
     found: list[Adjustment] = [
         *await history.known_splits(symbol, since_ns),
-        *await history.dividends(symbol, since_ns, is_required=False),
+        *await history.dividends(
+            symbol, since_ns, is_required=False, only_for_trades=only_for_trades
+        ),
     ]
     return sorted(found, key=attrgetter("time_ns"))
 

@@ -307,11 +307,14 @@ class TradeHistory:
             return [one for one in await self.splits(symbol) if one.time_ns >= since_ns]
         return []
 
-    async def dividends(self, symbol: str, since_ns: int, *, is_required: bool) -> list[Dividend]:
+    async def dividends(
+        self, symbol: str, since_ns: int, *, is_required: bool, only_for_trades: bool = True
+    ) -> list[Dividend]:
         """The instrument's dividends from a time on, oldest first.
 
         Only the reporting database has those from before the gateway's start. Unless they are
-        required, they are left out while it lacks them, and it is waited for only once.
+        required, they are left out while it lacks them, and it is waited for only once. With
+        `only_for_trades`, it is not read unless they can affect a trade.
         """
         instrument_id = self._instrument(symbol).instrument_id
         start_seq = self._recovery.observes_after_seq
@@ -321,7 +324,9 @@ class TradeHistory:
             return stored_trades.last_event_seq(db), stored_trades.dividends(db, instrument_id)
 
         lacks_some = instrument_id in self._recovery.paid_before_start and stored_seq < start_seq
-        if lacks_some and await self._has_unobserved_trades(symbol, since_ns):
+        if lacks_some and (
+            not only_for_trades or await self._has_unobserved_trades(symbol, since_ns)
+        ):
             if is_required and not await self._past_days.can_provide(start_seq):
                 text = f"adjusting for the dividends of {symbol} requires the reporting database"
                 raise Refusal("NOT_OFFERED", f"{text}, {self._past_days.why_missing}")

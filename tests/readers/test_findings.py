@@ -332,6 +332,12 @@ FINDINGS = {
         restart
         admin starts day 20260106
     """,
+    "a dividend adjusts a split's fraction in an instrument that has never traded": """
+        admin phase AAPL HALTED
+        admin splits AAPL 1:3
+        admin pays AAPL 0.05 key=1
+        restart
+    """,
     "after a dividend, a replace starts a trailing purchase at the distance of its trail": """
         carol buy 12 MSFT @ 10.04 gtc stop=10.02 trail=0.2000% named c1
         admin phase MSFT CLOSED

@@ -47,9 +47,10 @@ async def adjusted_turnovers(
         times_ns = [history.first_fill_ns] if instrument_id in found else []
         since_ns = min(times_ns + [one.time_ns for one in settled])
         symbol, change = venue.names.instruments[instrument_id].symbol, Turnover()
-        # Stored dividends are found only for a period with a trade, which a settlement is not.
-        actions = await known_adjustments(venue.history, symbol, 0 if settled else since_ns)
-        for action in (one for one in actions if one.time_ns >= since_ns):
+        actions = await known_adjustments(
+            venue.history, symbol, since_ns, only_for_trades=not settled
+        )
+        for action in actions:
             before = history.turnover_until(instrument_id, action.time_ns)
             if before is None and venue.past_days.exists:
                 values = account_id, instrument_id, venue.reader.day_seq, since_ns, action.time_ns
