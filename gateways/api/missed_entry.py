@@ -19,6 +19,7 @@ class MissedEntry:
 
     def __init__(self) -> None:
         self.dropped_seq = 0  # The last event that is no longer kept.
+        self.unnamed_fill_seqs: list[int] = []  # These fills lack the order's client order ID.
         self._events: deque[tuple[int, bytes]] = deque()  # Each has its leading records.
 
     def add(self, event_seq: int, data: bytes, offset: int) -> None:

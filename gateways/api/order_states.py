@@ -18,7 +18,7 @@ from oms.gateways.api.missed_entry import MissedEntry
 from oms.gateways.api.order_table import FormerIds, OrdersById, OrdersByRef
 from oms.gateways.api.storage.keyed_log import KeyedLog, SortedPairs
 from oms.gateways.api.storage.record_log import RecordLog
-from oms.messages.enums import OrdStatus
+from oms.messages.enums import EventFlag, OrdStatus
 from oms.messages.event_records import Event, OrderTerms, unpack_event
 from oms.messages.order import (
     BUSTED,
@@ -94,7 +94,7 @@ class OrderStates(Orders):
             missed = self.incomplete.setdefault(order.order_id, MissedEntry())
             missed.add(event.event_seq, data, offset)
         if event.kind == EXECUTED:
-            self.fills.append(Fill(event, order.client_order_id))
+            self._add_fill(event, order)
         elif event.kind == BUSTED:
             self._mark_busted(event)
         if has_ended:
@@ -106,6 +106,26 @@ class OrderStates(Orders):
         if is_renamed:
             self._note_request(order)
         return happened
+
+    def _add_fill(self, event: Event, order: OrderState) -> None:
+        """Only the entry or a replace of an OUCH order has its client order ID."""
+        if order.entered_ns or event.flags & EventFlag.HAS_NAME:
+            self.fills.append(Fill(event, order.client_order_id))
+            return
+        self.fills.append(Fill(event, ""))
+        if missed := self.incomplete.get(order.order_id):
+            missed.unnamed_fill_seqs.append(event.event_seq)
+            del missed.unnamed_fill_seqs[:-FILLS_MAX]
+
+    def _name_fills(self, order: OrderState, event_seqs: Iterable[int]) -> None:
+        """Add an order's client order ID to those fills that followed its last replace."""
+        for event_seq in event_seqs:
+            place = self.count_fills_before(event_seq)
+            if place == len(self.fills):
+                return
+            fill = self.fills[place]
+            if fill.event.event_seq == event_seq and fill.event.timestamp_ns > order.entered_ns:
+                self.fills[place] = Fill(fill.event, order.client_order_id, fill.is_busted)
 
     def _store(self, order: OrderState) -> None:
         """Call this after changing an order, which is only a copy if the order is closed."""
@@ -232,6 +252,7 @@ class OrderStates(Orders):
         for name in OrderState.__struct_fields__:
             if then.has_terms or name not in _NOT_CONVERTED:
                 setattr(order, name, getattr(then, name))
+        self._name_fills(order, missed.unnamed_fill_seqs)
         self._store(order)
         self._note_stem(order)
         if not order.is_over:

@@ -332,6 +332,15 @@ FINDINGS = {
         restart
         admin starts day 20260106
     """,
+    "the fills of old OUCH orders keep their client order IDs": f"""
+        bob sell 3 AAPL @ 10.00 #1 gtc hidden=1 name=MINE
+        bob sell 30 AAPL @ 10.01 #2 gtc hidden=1
+        {THREE_DAYS}
+        admin phase all CONTINUOUS
+        carol reduce bob:2:2 to 29 named c3
+        alice buy 10 AAPL @ 10.01 #4
+        restart stalled
+    """,
     "a dividend adjusts a split's fraction in an instrument that has never traded": """
         admin phase AAPL HALTED
         admin splits AAPL 1:3
