@@ -117,15 +117,14 @@ class OrderStates(Orders):
             missed.unnamed_fill_seqs.append(event.event_seq)
             del missed.unnamed_fill_seqs[:-FILLS_MAX]
 
-    def _name_fills(self, order: OrderState, event_seqs: Iterable[int]) -> None:
-        """Add an order's client order ID to those fills that followed its last replace."""
+    def _name_fills(self, event_seqs: Iterable[int], client_order_id: str) -> None:
         for event_seq in event_seqs:
             place = self.count_fills_before(event_seq)
             if place == len(self.fills):
                 return
             fill = self.fills[place]
-            if fill.event.event_seq == event_seq and fill.event.timestamp_ns > order.entered_ns:
-                self.fills[place] = Fill(fill.event, order.client_order_id, fill.is_busted)
+            if fill.event.event_seq == event_seq and fill.client_order_id != client_order_id:
+                self.fills[place] = Fill(fill.event, client_order_id, fill.is_busted)
 
     def _store(self, order: OrderState) -> None:
         """Call this after changing an order, which is only a copy if the order is closed."""
@@ -232,16 +231,18 @@ class OrderStates(Orders):
             if order is None or order.event_seq <= complete_seq:
                 self.incomplete.pop(order_id, None)
 
-    def recall(self, then: OrderState, complete_seq: int = 0) -> None:
+    def recall(self, then: OrderState, complete_seq: int = 0, former_id: str | None = None) -> None:
         """Complete an old order from its row in the reporting database, and its later events.
 
         The database has every event up to `complete_seq`, and this object has all later ones. If
         it is 0, events may be missing in between. A plausible row is then used until the next call.
+        `former_id` is the client order ID of the unnamed fills, if a replace has changed it since.
         """
         order = self.by_id.get(then.order_id)
         if order is None or (order.first_seq and order.order_id not in self.incomplete):
             return
         missed = self.incomplete.setdefault(order.order_id, MissedEntry())
+        id_of_fills = then.client_order_id if former_id is None else former_id
         missed.bring_up_to_date(then)
         if complete_seq and complete_seq >= missed.dropped_seq:
             del self.incomplete[order.order_id]
@@ -252,7 +253,7 @@ class OrderStates(Orders):
         for name in OrderState.__struct_fields__:
             if then.has_terms or name not in _NOT_CONVERTED:
                 setattr(order, name, getattr(then, name))
-        self._name_fills(order, missed.unnamed_fill_seqs)
+        self._name_fills(missed.unnamed_fill_seqs, id_of_fills)
         self._store(order)
         self._note_stem(order)
         if not order.is_over:

@@ -6,6 +6,8 @@ is behind, and later ones read again whatever was missing. Orders and cancels ne
 """
 
 import asyncio
+import sqlite3
+from functools import partial
 from typing import Final
 from weakref import WeakKeyDictionary
 
@@ -19,6 +21,7 @@ from oms.gateways.api.stored_trades import Dividend
 from oms.messages.corporate_actions import action_at
 from oms.messages.enums import CommandKind, EventKind, LaterKind
 from oms.messages.event_records import unpack_event
+from oms.messages.order import StoredOrder
 from oms.messages.views import Directory, InstrumentView
 
 RETRY_S: Final = 0.2  # A database that is behind is read at most this often.
@@ -26,6 +29,10 @@ _SETS_LAST_PRICE: Final = frozenset((
     CommandKind.SET_SCALES, LaterKind.SET_LAST_PRICE, LaterKind.SPLIT_SHARES,
     LaterKind.PAY_DIVIDEND,
 ))  # fmt: skip
+_FORMER_ID: Final = """
+SELECT client_order_id FROM former_id_rows WHERE first_seq = ? AND event_seq > ?
+ORDER BY event_seq LIMIT 1
+"""
 
 
 class Recovery:
@@ -133,15 +140,37 @@ class Recovery:
         self._incomplete[states] = known_seq
         order_ids = list(states.incomplete)
         stored_seq, rows = await self._database.recall_with_progress(order_ids)
+        former_ids = await self._read_former_ids(states, rows)
+        if former_ids is None:
+            return
         # The database follows a node of its own choice, so it can also be ahead of the gateway.
         usable = [row.order for row in rows if row.order.event_seq <= self._reader.event_seq]
         complete_seq = stored_seq if stored_seq >= known_seq else 0
         for order in usable:
-            states.recall(order, complete_seq)
+            states.recall(order, complete_seq, former_ids.get(order.first_seq))
         if complete_seq and len(usable) == len(rows):
             states.abandon(order_ids, complete_seq)
         if not states.incomplete:
             self._incomplete.pop(states, None)
+
+    async def _read_former_ids(
+        self, states: OrderStates, rows: list[StoredOrder]
+    ) -> dict[int, str] | None:
+        """Return the former IDs of unnamed fills by `first_seq`, or None if the read fails."""
+        fills = [
+            (row.order.first_seq, missed.unnamed_fill_seqs[0])
+            for row in rows
+            if (missed := states.incomplete.get(row.order.order_id)) and missed.unnamed_fill_seqs
+        ]
+        return await self._database.try_to_read(partial(_former_ids, fills)) if fills else {}
+
+
+def _former_ids(fills: list[tuple[int, int]], db: sqlite3.Connection) -> dict[int, str]:
+    return {
+        first_seq: client_order_id
+        for first_seq, fill_seq in fills
+        for (client_order_id,) in db.execute(_FORMER_ID, (first_seq, fill_seq))
+    }
 
 
 def _has_had_actions(view: InstrumentView) -> bool:

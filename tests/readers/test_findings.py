@@ -341,6 +341,17 @@ FINDINGS = {
         alice buy 10 AAPL @ 10.01 #4
         restart stalled
     """,
+    "the fills of an old OUCH order keep their client order IDs through its replaces": f"""
+        bob sell 30 AAPL @ 10.00 #1 gtc hidden=1 name=FIRST
+        {THREE_DAYS}
+        admin phase all CONTINUOUS
+        alice buy 1 AAPL @ 10.00 #2
+        restart
+        bob replace #1 by #3 30 @ 10.01 gtc name=SECOND
+        alice buy 1 AAPL @ 10.01 #4
+        bob replace #3 by #5 30 @ 10.02 gtc name=THIRD
+        restart stalled
+    """,
     "a dividend adjusts a split's fraction in an instrument that has never traded": """
         admin phase AAPL HALTED
         admin splits AAPL 1:3
