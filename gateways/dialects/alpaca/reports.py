@@ -94,7 +94,6 @@ async def replaced_revisions(request: DialectRequest, order: c.Order) -> list[Re
             before = describe.order(replacement.before, venue.names)
             found.append(Revision(before, number, submitted_at, replaced_at))
         elif number >= 0 and replacement.after is not None and venue.past_days.exists:
-            await venue.past_days.wait_briefly(replacement.event_seq)
             read = partial(before_replace, describe.order(replacement.after, venue.names))
             if stored := await venue.past_days.try_to_read(read):
                 found.append(Revision(stored[0], number, stored[1], replaced_at))

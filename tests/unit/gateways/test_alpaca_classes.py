@@ -524,8 +524,7 @@ def test_a_database_that_lacks_a_replace_gives_no_order_older_terms(tmp_path, mo
         await call(served, "PATCH", path, qty=3)
         await served.restart()
         assert (await refusal(served, "GET", path))[0] == 404
-        monkeypatch.setattr("oms.gateways.api.past_days.FRESH_WITHIN_S", 30)
-        asyncio.get_running_loop().call_later(0.2, bot.market.write_database)
+        bot.market.write_database()
         assert (await call(served, "GET", path))["qty"] == "5"
 
     monkeypatch.setattr("oms.gateways.api.past_days.FRESH_WITHIN_S", 0)
