@@ -109,7 +109,7 @@ class OrderStates(Orders):
 
     def _add_fill(self, event: Event, order: OrderState) -> None:
         """Only the entry or a replace of an OUCH order has its client order ID."""
-        if order.entered_ns or event.flags & EventFlag.HAS_NAME:
+        if order.first_seq or order.entered_ns or event.flags & EventFlag.HAS_NAME:
             self.fills.append(Fill(event, order.client_order_id))
             return
         self.fills.append(Fill(event, ""))
