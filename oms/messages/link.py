@@ -111,6 +111,7 @@ class ReplayTopic(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=5)
     topic: str
     from_topic_seq: int
     as_records: bool = False
+    with_history: bool = False  # It is the same option as in FollowTopic.
 
 
 class GetAccount(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=6):
@@ -189,6 +190,7 @@ class FollowTopic(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=14
 
     topic: str
     from_topic_seq: int
+    with_history: bool = False  # A node returns FramesWithHistory, except up to release 0.37.0.
 
 
 class ReplayLog(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=15):
@@ -374,6 +376,13 @@ class FramesAfterGap(Frames, frozen=True, array_like=True):
     """The response if the requested frames before `first_seq` have expired on this node."""
 
     first_seq: int
+
+
+class FramesWithHistory(Frames, frozen=True, array_like=True):
+    """The response to a request with `with_history`. It can also decode the other two forms."""
+
+    first_seq: int = 0  # It is 0 unless frames have expired.
+    history: str | None = None  # It differs between venues, and changes with each restore.
 
 
 class Orders(msgspec.Struct, frozen=True, array_like=True):

@@ -115,6 +115,24 @@ def test_a_reader_hears_its_account_as_soon_as_there_is_news(reader: KeyedReader
     assert reader.numbers() == [2]
 
 
+@pytest.mark.parametrize(
+    ("plain", "option"),
+    [
+        ([14, "exec.1|", 1], [True]),
+        ([14, "exec.1|", 0], [True]),
+        ([5, "exec.1|", 1], [False, True]),
+    ],
+)
+def test_only_a_request_with_the_option_receives_the_history(reader, plain, option):
+    reader.one.apply(order(1))
+    reader.ask(plain)
+    reader.ask(plain + option, identity=b"sixteen bytes 02")
+    reader.turn()
+    short, long = (msgspec.msgpack.decode(body) for *_, body in reader.one.router.take())
+    assert short[1:] == [1, True]
+    assert long == [*short, 0, f"{reader.one.queries.engine.directory().cluster_id:016x}"]
+
+
 def test_a_reader_hears_no_account_that_it_has_no_right_for(reader: KeyedReader) -> None:
     """Neither live nor by replay; the refusal does not show whether there is such an account."""
     reader.one.apply(order(1), order(2, account_id=2))
