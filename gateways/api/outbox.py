@@ -29,6 +29,7 @@ class End(Enum):
     """Why a stream is over."""
 
     GONE = "the client has disconnected, or the gateway is stopping"
+    CUT_OFF = "the gateway has no leader; resume at another gateway"
     TOO_SLOW = "the client is reading too slowly"
     FAULT = "an internal error occurred in the gateway"
     REVOKED = "the stream's password or key has been revoked"

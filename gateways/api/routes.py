@@ -116,7 +116,7 @@ async def _renew(call: Call) -> Answer:
 
 _ONE: Final = "/v1/instruments/{symbol}"
 _NOT_FOUND: Final = ("NOT_FOUND",)
-ROUTES: Final = (
+_TRADING_ROUTES: Final = (
     *ORDER_ROUTES,
     *LINK_ROUTES,
     Route("GET", "/v1/accounts", _accounts, c.Accounts),
@@ -132,6 +132,9 @@ ROUTES: Final = (
     Route("GET", f"{_ONE}/statistics", statistics, c.Statistics, problems=_NOT_FOUND),
     Route("GET", "/v1/clock", clock, c.Clock),
     Route("GET", "/v1/calendar", calendar, c.Calendar, parameters=CalendarWanted),
+)  # fmt: skip
+ROUTES: Final = (
+    *(replace(route, needs_leader=True) for route in _TRADING_ROUTES),
     Route("POST", "/v1/tokens/renew", _renew, c.Token, counts_as=""),
     Route(
         "POST", "/v1/tokens", _token, c.Token, takes=c.TokenRequest, is_open=True, counts_as=""

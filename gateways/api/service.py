@@ -47,7 +47,7 @@ class ApiService:
         logins = Logins(self.venue, directory, Identity(secret), self._passwords, *guards)
         # The HTTP gateway replaces the function `reset_ns` later.
         limits = Limits(rates, weight_per_minute, lambda: self.venue.reset_ns())  # noqa: PLW0108
-        self.shared = Shared(self.venue, logins, limits, clock, log)
+        self.shared = Shared(self.venue, logins, limits, clock, log, link.cutoff)
         self.streams = Streams(self.shared)
 
     def why_not_ready(self) -> str:
@@ -57,6 +57,8 @@ class ApiService:
         return self._link.why_not_ready()
 
     def tick(self) -> None:
+        if self._link.cutoff.reason:
+            self.streams.cut_off()
         self.venue.requests.tick()
         self._passwords.tick(self._link.events.known_ns)
         self.shared.logins.password_guard.tick()

@@ -93,6 +93,7 @@ class DialectEndpoint:
                 f"{http_request.method} /{http_request.path['rest']}"
             )
             parameters = dialect.read(http_request) | in_path
+            self.shared.require_leader()
             who, signed = self.log_in(http_request, parameters, is_public=name in dialect.public)
             sender = Sender(who, http_request.peer, signed)
             response = await self.carry_out(name, parameters, sender, usages)

@@ -89,7 +89,8 @@ class DialectRoute:
                 asyncio.ensure_future(self._end_at_revocation(stream, opened.who, secret)),
             ]
             try:
-                await _send_pieces(stream, pieces, send)
+                async with stream.until_cut_off():
+                    await _send_pieces(stream, pieces, send)
             finally:
                 for watcher in watchers:
                     watcher.cancel()

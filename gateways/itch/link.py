@@ -22,6 +22,7 @@ class PublisherLink(VenueLink):
         """See VenueLink. Clients can connect once the present day is complete."""
         self.market = Days(self._symbol_of, has_file=self.keeps_packets)
         self.on_news: Callable[[], None] = lambda: None
+        self.on_tick: Callable[[], None] = lambda: None
         self.has_clients: Callable[[], bool] = lambda: True
         self._readers: dict[Question, Callable[[bytes], None]] = {}
         self._is_known = False
@@ -59,6 +60,7 @@ class PublisherLink(VenueLink):
     def tick(self) -> None:
         super().tick()
         self.take_events(b"")
+        self.on_tick()
 
     def replay_session(
         self, session_id: int, from_out_seq: int, trading_date: int, use: Callable[[bytes], None],

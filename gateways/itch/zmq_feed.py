@@ -4,7 +4,7 @@ Called by the publisher's server, and by its link when events have come. Promise
 key of the venue's or of a login may read all market data and nothing else; a revoked key gets no
 more data; at most one answer waits for each topic of a reader, however slowly it reads, and it
 continues where it was; a question without news is answered after FOLLOW_WAIT_NS, so that the reader
-knows that the publisher lives.
+knows that the publisher lives. A gateway that is cut off from the leader rejects every request.
 """
 
 import asyncio
@@ -19,6 +19,7 @@ from oms.bounds import SYMBOL_BYTES_MAX
 from oms.gateways.itch.days import Days
 from oms.gateways.itch.requests import Request, Requests
 from oms.gateways.itch.topics import answer
+from oms.link.cutoff import Cutoff
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
 from oms.link.standby import Standby
@@ -46,8 +47,15 @@ class ZmqFeed:
     """See the module's header."""
 
     def __init__(
-        self, market: Days, folder: Path, directory: DirectoryIndex, clock: Clock, standby: Standby
+        self,
+        market: Days,
+        folder: Path,
+        directory: DirectoryIndex,
+        clock: Clock,
+        standby: Standby,
+        cutoff: Cutoff,
     ) -> None:
+        self._cutoff = cutoff
         self._standby = standby
         self._is_catching_up = False
         self.directory = directory
@@ -111,6 +119,7 @@ class ZmqFeed:
             self._send(identity, request_id, REFUSAL, _encode(refusal))
             return
         until_ns = self._clock.monotonic_ns() + FOLLOW_WAIT_NS
+        self._waiting.pop(place, None)  # The requests stay in the order of their deadlines.
         self._waiting[place] = _Question(request_id, request.from_topic_seq, until_ns, feed_key)
         if not self._standby.wake() and not self._is_catching_up:
             self._is_catching_up = True
@@ -127,6 +136,12 @@ class ZmqFeed:
             if symbol.encode().ljust(SYMBOL_BYTES_MAX) not in self.directory.symbols.values():
                 raise ValueError(f"there is no instrument {symbol!r}")
 
+    def tick(self) -> None:
+        """Respond to the requests that may wait no longer, although no event has arrived."""
+        oldest = next(iter(self._waiting.values()), None)
+        if oldest and (self._cutoff.reason or self._clock.monotonic_ns() >= oldest.until_ns):
+            self.news()
+
     def news(self) -> None:
         """Events have come, or time has passed."""
         self._zap.on_readable()
@@ -136,9 +151,14 @@ class ZmqFeed:
 
     def _answer_if_due(self, place: tuple[bytes, str]) -> None:
         """Answer a question if there is anything new, or it has waited long enough."""
+        (identity, topic), question = place, self._waiting[place]
+        if self._cutoff.reason:
+            del self._waiting[place]
+            refusal = Refusal(f"{self._cutoff.reason}; use another gateway")
+            self._send(identity, question.request_id, REFUSAL, _encode(refusal))
+            return
         if self._is_catching_up:
             return
-        (identity, topic), question = place, self._waiting[place]
         asked = topic, question.number
         if asked not in self._answers:
             found = answer(self._market, *asked)

@@ -28,6 +28,7 @@ class ConnectionWatch:
         self._status: Status | None = None
         self._heard_ns = 0
         self.has_statuses = False
+        self.lease_ns = 0  # The gateway lease that the node has reported, if any.
 
     def tick(self, latest: Status | None, now_ns: int) -> None:
         """Expect the node's next status, and its response to the next announcement."""
@@ -44,7 +45,9 @@ class ConnectionWatch:
         reply = parse(frames)
         if reply is None or reply.request_id != REQUEST_ID or reply.code != ANSWER:
             return
-        if _decode_announced(reply.body).lacks_pushes:
+        announced = _decode_announced(reply.body)
+        self.lease_ns = announced.lease_ns
+        if announced.lacks_pushes:
             self.push.expect(now_ns)
         else:
             self.push.received()

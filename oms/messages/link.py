@@ -480,6 +480,7 @@ class Announced(msgspec.Struct, frozen=True, array_like=True):
     """The node has recorded a gateway's announcement."""
 
     lacks_pushes: bool = False  # The node leads, but has received no recent push from the gateway.
+    lease_ns: int = 0  # The node's gateway lease, or 0 if its release does not report it.
 
 
 class Gateways(msgspec.Struct, frozen=True, array_like=True):

@@ -22,6 +22,7 @@ from oms.gateways.api.routes import ROUTES
 from oms.gateways.api.stream import Streams
 from oms.gateways.dialects import connection
 from oms.gateways.dialects.endpoint import ANYBODY, DialectEndpoint
+from oms.link.cutoff import Cutoff
 from tests.readers.truth import Disagreement
 
 RATES = dict.fromkeys(("orders", "cancels", "reads"), 1_000_000)
@@ -107,7 +108,8 @@ class BotGateway:
         self.name = name
         self._gateway, self._log = gateway, gateway.log
         logins = SimpleNamespace(key_guard=KeyGuard(gateway.link, gateway.logger))
-        shared = Shared(gateway.venue, logins, Limits(RATES), gateway.link, gateway.logger)
+        cutoff = Cutoff(gateway.logger, 0)
+        shared = Shared(gateway.venue, logins, Limits(RATES), gateway.link, gateway.logger, cutoff)
         self._streams = Streams(shared)
         self._endpoint = DialectEndpoint(dialect, shared, ROUTES, lambda *_: SECRET, lambda _: [])
 
