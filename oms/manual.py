@@ -14,15 +14,16 @@ _PAGE: Final = re.compile(r"(?<![\w/.-])docs/[\w/-]+\.md\b")
 
 def with_full_paths(text: str) -> str:
     """Return the text with the full path of each page that it cites, if that page is installed."""
-    return _PAGE.sub(lambda cited: _full_path(cited[0]), text)
+    return _PAGE.sub(lambda cited: full_path(cited[0]), text)
 
 
 def cited_pages(text: str) -> list[str]:
     """Return the full path of each page that the text cites, without repetitions."""
-    return [_full_path(page) for page in dict.fromkeys(_PAGE.findall(text))]
+    return [full_path(page) for page in dict.fromkeys(_PAGE.findall(text))]
 
 
-def _full_path(page: str) -> str:
+def full_path(page: str) -> str:
+    """Return the path of an installed page or example, or `page` itself if it is missing."""
     package = Path(__file__).absolute().parent
     for root in (package / "_manual", package.parent):
         try:

@@ -16,11 +16,11 @@ from pathlib import Path
 from typing import Final, NamedTuple, TypeVar
 
 from oms.chaos.arena import READ, Arena
+from oms.chaos.clients import Clients
 from oms.chaos.kinds import Fault
 from oms.check.history import SUFFIX, Clock, Recorder
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
-from oms.testvenue.robots.crowd import Crowd
 
 AIM_MAX_S: Final = 0.004  # a kill follows the robots' burst within this time
 AIM_BURST: Final = 4
@@ -63,7 +63,7 @@ class FaultControl:
     """The state of one run, on its event loop. Blocking calls are made by the worker thread."""
 
     arena: Arena
-    crowd: Crowd
+    crowd: Clients
     worker: ThreadPoolExecutor
     draw: random.Random
     guest_logins: GuestLogins

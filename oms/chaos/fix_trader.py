@@ -65,7 +65,7 @@ class FixTrader(Trader):
         try:
             self._session.sends_again = self._draw.random() < 0.5  # half of the clients
             self._write(self._session.log_on(time.time_ns()))
-            why = await self._receive(reader, record)
+            why = await self._receive(reader, record, door)
         except (OSError, BrokenSession) as error:
             why = str(error)
         finally:
@@ -74,9 +74,12 @@ class FixTrader(Trader):
             record.lost(why)
             writer.close()
 
-    async def _receive(self, reader: asyncio.StreamReader, record: RecordedFixConnection) -> str:
+    async def _receive(
+        self, reader: asyncio.StreamReader, record: RecordedFixConnection, door: Door
+    ) -> str:
         while data := await reader.read(1 << 16):
             record.read(data)
+            self.served_by = f"{door[0]}:{door[1]}"
             news, answers = self._session.receive(data, time.time_ns())
             self._write(answers)
             for message in news:

@@ -135,6 +135,7 @@ class GrpcTrader(http_trader.HttpTrader):
                     return
                 heard = _as_by_http(message)
                 record.heard(heard)
+                self.served_by = f"{door[0]}:{door[1]}"
                 why = self._hear(msgspec.json.decode(heard, type=http_trader.StreamMessage)) or why
         except grpc.aio.AioRpcError as error:
             why = str(error.details())

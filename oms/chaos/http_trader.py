@@ -269,6 +269,7 @@ class HttpTrader(Trader):
                     async with asyncio.timeout(SILENT_S):
                         heard = await stream.recv(decode=False)
                     record.heard(heard)
+                    self.served_by = f"{door[0]}:{door[1]}"
                     why = self._hear(msgspec.json.decode(heard, type=StreamMessage)) or why
             except (OSError, WebSocketException) as error:
                 why = str(error) or "silent"

@@ -79,6 +79,7 @@ KINDS: Final[dict[str, Kind]] = {
     "isolate-follower": Kind(Family.NETWORK, "a follower is isolated from the network"),
     "silence-leader": Kind(Family.NETWORK, "the leader's outgoing traffic is dropped"),
     "deafen-leader": Kind(Family.NETWORK, "the leader's incoming traffic is dropped"),
+    "isolate-gateways": Kind(Family.NETWORK, "gateways lose all nodes: clients must leave"),
     "pause-leader": Kind(Family.PAUSE, "SIGSTOP of the leader, SIGCONT later"),
     "pause-follower": Kind(Family.PAUSE, "SIGSTOP of a follower, SIGCONT later"),
     "pause-gateway": Kind(Family.PAUSE, "SIGSTOP of a gateway, SIGCONT later"),

@@ -1,4 +1,4 @@
-"""The networks of a venue under test, which can be cut around each node.
+"""The networks of a venue under test, which can be cut around each node and gateway.
 
 Called by `arena.py` before a formatted venue starts, because addresses in its settings change.
 Where the kernel permits it (see `why_not`), every node and gateway has a network namespace behind a
@@ -106,6 +106,14 @@ class Networks(Doors):
         own = self._slots[node_id]
         for number in sorted(set(self._slots.values()) - {own}):
             self._lose_packets(_DEAFEN, "iif", _router_end(number), "to", _address(own))
+
+    def isolate_gateway(self, name: str) -> None:
+        """Lose all packets between a gateway and the nodes. Clients still reach the gateway."""
+        own = self._slots[name]
+        for node in self._venue.nodes:
+            other = self._slots[node.node_id]
+            self._lose_packets(_DEAFEN, "iif", _router_end(own), "to", _address(other))
+            self._lose_packets(_DEAFEN, "iif", _router_end(other), "to", _address(own))
 
     def mend(self) -> None:
         for priority in (_SILENCE, _DEAFEN):
@@ -215,6 +223,12 @@ class Links(Doors):
     def deafen(self, node_id: str) -> None:
         for relay, away in self._at_node[node_id]:
             relay.hold(Way.DOWN if away is Way.UP else Way.UP)
+
+    def isolate_gateway(self, name: str) -> None:
+        for (dialer, _), relay in self._known.items():
+            if dialer == name:
+                for way in Way:
+                    relay.hold(way)
 
     def mend(self) -> None:
         self._relays.mend()

@@ -74,6 +74,10 @@ class Relay:
         self.address = ""
         self._open()
 
+    @property
+    def connection_count(self) -> int:
+        return len(self._connections)
+
     def hold(self, way: Way) -> None:
         self._hub.do(self._is_open[way].clear)
 
@@ -210,6 +214,9 @@ class Doors:
     def __init__(self, venue: LocalVenue, relays: Relays) -> None:
         gateways = venue.folder.venue.gateways
         self._doors = [(item.protocol, relays.link(item.listen)) for item in gateways]
+        self.door_of = {  # The relay in front of each gateway, by the gateway's name.
+            item.name: relay for item, (_, relay) in zip(gateways, self._doors, strict=True)
+        }
 
     def doors(self, protocol: str = "binary") -> list[tuple[str, int]]:
         split = [relay.address.rpartition(":") for of, relay in self._doors if of == protocol]

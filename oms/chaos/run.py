@@ -17,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -27,6 +28,7 @@ from oms.chaos.http_identity import CERTIFICATE, give_key, trusting
 from oms.chaos.kinds import NEEDS_DISKS, round_of, schedule
 from oms.chaos.record import Mark, RunRecord, Timeline
 from oms.chaos.strike import strike
+from oms.chaos.subscriber import Booking, Subscriber
 from oms.chaos.trader import Gateways
 from oms.check import log_source
 from oms.check.history import HISTORIES, SUFFIX, Clock, Recorder
@@ -70,6 +72,7 @@ class Outcome:
     not_whole: str = ""  # why the venue did not recover, if so
     nodes_differ: str = ""
     verdict: Verdict = field(default_factory=Verdict)
+    booking: Booking = field(default_factory=Booking)
 
     def broken(self) -> list[str]:
         violations, unsettled = self.verdict.violations, self.unsettled
@@ -77,6 +80,7 @@ class Outcome:
             f"{violations:,} violations, see above" if violations else "",
             self.not_whole,
             self.nodes_differ,
+            *self.booking.problems,
             f"{unsettled:,} orders have no outcome at their clients" if unsettled else "",
         ]
         return [why for why in found if why]
@@ -99,6 +103,8 @@ class Outcome:
                 f"no order was in flight at {idle} of the {len(self.done.in_flight)} "
                 "times at which processes were killed"
             )
+        if not self.booking.fills:
+            found.append("the subscriber's account had no fill")
         if not self.done.faults:
             found.append("no fault was injected")
         return found
@@ -116,6 +122,7 @@ class Outcome:
             "faults": dict(sorted(self.done.faults.items())),
             "failover_ms": spread(self.done.failover_ms),
             **{protocol: self.others.get(protocol) for protocol in SPOKEN},
+            "subscriber": self.booking.figures(),
         }
 
     def record(self, plan: Plan, arena: Arena, command: str) -> RunRecord:
@@ -181,10 +188,13 @@ class Run:
         passwords = {user.name: user.password for user in config.users}
         guest_logins = GuestLogins(passwords, self._histories, self._clock)
         self._control = FaultControl(arena, self._crowd, self._worker, draw, guest_logins)
+        self._subscriber = Subscriber(arena, config)
 
     async def run(self, stop: asyncio.Event) -> Outcome:
         """Trade and cause faults until `stop` or the plan's end, then stop the venue."""
-        outcome = Outcome(done=self._control.done, timeline=self._timeline)
+        outcome = Outcome(
+            done=self._control.done, timeline=self._timeline, booking=self._subscriber.booking
+        )
         with ExitStack() as histories:
             self._histories.mkdir()
             recorders = {
@@ -196,11 +206,13 @@ class Run:
             try:
                 await self._crowd.connect(self._arena.links.doors(), recorders)
                 await self._control.in_worker(self._give_key)
+                await self._control.in_worker(self._subscriber.start)
                 for protocol in self._crowd.others:
                     gateways = self._gateways(protocol)
                     self._crowd.connect_others(protocol, gateways, self._histories, self._clock)
                 await self._trade(stop, outcome)
             finally:
+                await self._control.in_worker(self._subscriber.stop)
                 with contextlib.suppress(OSError):
                     await self._crowd.close()
                 await self._control.in_worker(self._arena.close)
@@ -217,6 +229,7 @@ class Run:
             for _, batch in log_source.entries(log):
                 file.write(batch)
         outcome.verdict = check([self._histories], log)
+        self._subscriber.compare(log_source.entries(log))
 
     def _give_key(self) -> None:
         [signer] = [one for one in self._crowd.others["http"] if one.name == SIGNS]
@@ -264,16 +277,19 @@ class Run:
         for fault in itertools.islice(schedule(self._plan.seed, names), limit):
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(stop.wait(), fault.quiet_s)
+            await self._control.in_worker(partial(self._subscriber.prepare_for, fault.name))
             leader = await self._control.whole()
             from_s = self._timeline.now_s
             if stop.is_set() or from_s >= self._plan.seconds:
                 return
+            await self._control.in_worker(partial(self._subscriber.kill_if_due, fault.name))
             told = await strike(self._control, fault, leader)
             mark = Mark(fault.name, from_s=from_s, to_s=self._timeline.now_s, told=told)
             self._timeline.marks.append(mark)
             orders = self._timeline.acknowledged
             self._tell(f"{mark.to_s:6.1f} s {orders:>9,} orders  {fault.name:<21} {told}")
-        await self._control.whole()
+            await self._control.whole()
+            await self._control.in_worker(self._subscriber.start)
 
     async def _wait_until_settled(self, outcome: Outcome) -> None:
         await self._crowd.settle(SETTLE_S)
@@ -282,6 +298,7 @@ class Run:
             await self._control.in_worker(lambda: self._arena.venue.wait_equal(EQUAL_S))
         except VenueError as error:
             outcome.nodes_differ = str(error)
+        await self._control.in_worker(self._subscriber.finish)
 
     def _accepted(self, timestamp_ns: int) -> None:
         self._control.on_accepted(timestamp_ns)

@@ -11,6 +11,7 @@ from oms.chaos import minority_faults as minority
 from oms.chaos import other_faults as other
 from oms.chaos import process_faults as process
 from oms.chaos.fault_control import DueFault, FaultControl
+from oms.chaos.gateway_isolation import isolate_gateways
 from oms.chaos.kinds import KINDS, Fault
 from oms.chaos.process_faults import cut_power_at, die_at, kill
 from oms.chaos.switch import Place
@@ -63,6 +64,7 @@ STRIKES: Final[dict[str, Callable[[DueFault], Awaitable[str]]]] = {
     "isolate-follower": lambda s: other.part(s, s.follower, s.arena.links.isolate),
     "silence-leader": lambda s: other.part(s, s.leader, s.arena.links.silence),
     "deafen-leader": lambda s: other.part(s, s.leader, s.arena.links.deafen),
+    "isolate-gateways": isolate_gateways,
     "pause-leader": lambda s: process.pause(s, s.leader),
     "pause-follower": lambda s: process.pause(s, s.follower),
     "pause-gateway": lambda s: process.pause(s, s.gateway),

@@ -77,6 +77,7 @@ class Trader(ABC):
         self.key: Ed25519PrivateKey | None = None  # signs the requests; None: a password is used
         self.repeated = 0  # requests that were sent again
         self.acknowledged = 0
+        self.served_by = ""  # The address from which its session or stream last received data.
         self._market, self._draw, self._tally = market, draw, tally
         self._count = 0
         self._waiting: dict[str, OrderRequest] = {}  # without an answer, by client order id

@@ -260,6 +260,8 @@ def _print_outcome(outcome: Outcome, plan: Plan) -> None:
     for kind in Kind:
         result.add_row(kind.value, f"{verdict.count(kind):,}")
     result.add_row("in flight at a kill, resolved later", f"{outcome.unknown_resolved:,}")
+    result.add_row("fills booked by the subscriber", f"{outcome.booking.booked:,}")
+    result.add_row("kills of the subscriber", f"{outcome.booking.kills:,}")
     result.add_row("processes killed", f"{done.kills:,}")
     result.add_row("power cuts", f"{done.power_cuts:,}")
     for name, value in spread(done.failover_ms).items() if done.failover_ms else ():

@@ -75,6 +75,8 @@ def test_faults_are_done_and_the_saved_histories_can_be_judged_again(tmp_path):
     assert report["kills"] >= sum(KILLS.values()) >= 12
     assert report["power_cuts"] == (4 if has_power else 0)
     assert report["failover_ms"]["max"] > 0
+    assert report["subscriber"]["booked"] == report["subscriber"]["fills"] > 0
+    assert report["subscriber"]["kills"] >= 3
     assert ("NO POWER CUTS" in done.stderr) is not has_power
     kept = tmp_path / "kept"
     assert sorted(item.name for item in kept.iterdir()) == [HISTORIES, LOG_FILE, "run.json"]
@@ -100,6 +102,13 @@ def test_what_an_operator_does_while_clients_trade_is_judged(tmp_path):
     report = json.loads(done.stdout)
     assert report["lost"] == report["duplicated"] == report["reordered"] == 0
     assert report["faults"] == dict.fromkeys(names, 1)
+
+
+def test_clients_leave_isolated_gateways(tmp_path):
+    done = oms(tmp_path, "chaos", "--only", "isolate-gateways", "--rounds", "2", "--json")
+    assert done.returncode == 0, done.stderr
+    assert json.loads(done.stdout)["faults"] == {"isolate-gateways": 2}
+    assert ": 0 clients" not in done.stderr
 
 
 def test_clients_go_on_at_another_gateway_and_on_the_next_day(tmp_path):

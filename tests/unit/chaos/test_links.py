@@ -72,6 +72,13 @@ def test_nothing_passes_to_or_from_an_isolated_node(ends: Ends) -> None:
     assert not any(passes(one, other) or passes(other, one) for one, other in pairs)
 
 
+def test_an_isolated_gateway_reaches_no_node_while_the_nodes_reach_each_other(ends):
+    ends.links.isolate_gateway("g1")
+    assert not passes(ends.gateway, ends.node)
+    assert not passes(ends.node, ends.gateway)
+    assert passes(ends.dialer, ends.dialed)
+
+
 def test_a_silenced_node_hears(ends: Ends) -> None:
     """It receives what gateways and nodes send; nothing that it sends arrives."""
     ends.links.silence("n1")

@@ -4,6 +4,7 @@ import pytest
 
 from oms.chaos.fault_control import Done
 from oms.chaos.run import ORDERS_A_MINUTE_MIN, Outcome
+from oms.chaos.subscriber import Booking
 from oms.check.verdict import Kind
 
 
@@ -12,7 +13,13 @@ def good() -> Outcome:
     done = Done(kills=1, in_flight=[3], failover_ms=[40.0])
     done.faults["kill-leader"] += 1
     others = {"fix": {"acknowledged": 1}, "http": {"acknowledged": 1}}
-    return Outcome(done=done, acknowledged=ORDERS_A_MINUTE_MIN, others=others, seconds=60.0)
+    return Outcome(
+        done=done,
+        acknowledged=ORDERS_A_MINUTE_MIN,
+        others=others,
+        seconds=60.0,
+        booking=Booking(fills=1, booked=1),
+    )
 
 
 def test_the_report_has_the_keys_that_readers_rely_on() -> None:
@@ -20,7 +27,7 @@ def test_the_report_has_the_keys_that_readers_rely_on() -> None:
     report = good().report()
     assert list(report) == [
         "acknowledged", "lost", "duplicated", "reordered", "unknown_resolved", "kills",
-        "power_cuts", "faults", "failover_ms", "fix", "http", "grpc",
+        "power_cuts", "faults", "failover_ms", "fix", "http", "grpc", "subscriber",
     ]  # fmt: skip
     assert report["failover_ms"] == {"p50": 40.0, "p99": 40.0, "max": 40.0}
     assert report["faults"] == {"kill-leader": 1}
@@ -73,6 +80,28 @@ def test_a_protocol_by_which_nobody_trades_proves_nothing(protocol: str) -> None
     outcome = good()
     outcome.others[protocol]["acknowledged"] = 0
     assert outcome.proves_nothing() == [f"no order was acknowledged by {protocol.upper()}"]
+
+
+@pytest.mark.parametrize(
+    ("booked", "problem"),
+    [
+        ([(2, 50), (1, 100)], ""),
+        ([(1, 100)], "lacks 1 of"),
+        ([(1, 100), (2, 50), (2, 50)], "has 1 rows"),
+        ([(1, 100), (2, 51)], "(2, 51)"),
+    ],
+)
+def test_the_subscribers_table_must_equal_the_fills(booked, problem):
+    outcome = good()
+    outcome.booking.compare(booked=booked, fills=[(1, 100), (2, 50)])
+    assert bool(outcome.broken()) == bool(problem)
+    assert problem in " ".join(outcome.broken())
+
+
+def test_a_subscriber_without_fills_proves_nothing():
+    outcome = good()
+    outcome.booking.compare(booked=[], fills=[])
+    assert outcome.proves_nothing() == ["the subscriber's account had no fill"]
 
 
 def test_no_fault_proves_nothing() -> None:
