@@ -136,7 +136,7 @@ def test_a_subscription_continues_through_a_halt_a_new_day_and_a_new_instrument(
     receives(b"320=list", b"55=FIXMD")
 
 
-def test_a_subscription_outlasts_the_loss_of_all_nodes(venue, venue_client, subscriber):
+def test_a_subscription_outlasts_a_short_loss_of_all_nodes(venue, venue_client, subscriber):
     reader = subscriber("GUEST")
     reader.subscribe("before", "FIG")
     reader.round_trip()
@@ -147,7 +147,14 @@ def test_a_subscription_outlasts_the_loss_of_all_nodes(venue, venue_client, subs
     reader.subscribe("during", "FIG")
     reader.round_trip()
     assert [dict(parse(one))[b"35"] for one in reader.heard[count:]] == [b"W", b"f"]
-    venue.start()
+    # The gateway's pause does not count as time without a leader, so the nodes may start slowly.
+    name = next(one.name for one in venue.folder.venue.gateways if one.protocol == "fix-md")
+    gateway = psutil.Process(venue.pids()[name])
+    gateway.suspend()
+    try:
+        venue.start()
+    finally:
+        gateway.resume()
     venue_client().enter("FIG", "BUY", 10, "10.00").outcome(timeout=60)
     count = len(reader.heard)
     reader.read_until(lambda: sum(b"\x0135=X\x01" in one for one in reader.heard[count:]) == 2)

@@ -1,6 +1,7 @@
 """An HTTP or gRPC gateway without a leader ends its streams, and serves no stale data."""
 
 import asyncio
+from contextlib import suppress
 
 import grpc
 import pytest
@@ -110,9 +111,11 @@ def test_grpc_streams_end_as_unavailable_and_resume_later():
     subscription = [pb.Subscribe(channel="orders", account="A1")]
 
     async def assert_are_ended(watch, trading):
-        with pytest.raises(grpc.aio.AioRpcError, match=r"(?s)UNAVAILABLE.*no leader"):  # noqa: PT012
+        with suppress(grpc.aio.AioRpcError):
             while await watch.read() is not grpc.aio.EOF:
                 pass
+        assert await watch.code() == grpc.StatusCode.UNAVAILABLE
+        assert "no leader" in await watch.details()
         assert (await trading.ended()).startswith("UNAVAILABLE: this gateway has had no leader")
 
     async def scenario(served):
