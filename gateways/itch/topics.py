@@ -28,9 +28,16 @@ _KINDS: Final = {
 _encode = msgspec.msgpack.Encoder().encode
 
 
+class TradesAfterGap(Trades, frozen=True, gc=False):
+    """The response if the messages before `first_number` belong to days that are not kept."""
+
+    first_number: int
+
+
 def answer(market: Days, topic: str, number: int) -> Frames | None:
     """What is new since the message with this number, it included; None: nothing yet. For 0, or a
-    number of a day that is not kept: all of the present day. Raises: ValueError.
+    number of a day that is not kept: all of the present day. Trades continue with the oldest day
+    that is kept instead. Raises: ValueError.
     """
     session = market.newest
     last = session * PLACES + market.days[session].next_place - 1
@@ -41,12 +48,27 @@ def answer(market: Days, topic: str, number: int) -> Frames | None:
     kind, symbol = parse_book(topic)
     if number > last:
         return None
-    book = market.days[session].books.books.get(symbol) or ItchBook(symbol)
-    message = _message(kind, book, number if number > session * PLACES else 0, last)
+    message: BookMessage | None = None
+    if kind == "trades" and PLACES <= number < session * PLACES:
+        message = _earlier_trades(market, symbol, number)
+    if message is None:
+        book = market.days[session].books.books.get(symbol) or ItchBook(symbol)
+        message = _message(kind, book, number if number > session * PLACES else 0, last)
     if message is None:
         return None
     frame = frames.pack(_KINDS[kind], 0, message.number, 0, _encode(message))
     return Frames([frame], message.number, message.number == last)
+
+
+def _earlier_trades(market: Days, symbol: str, number: int) -> Trades | None:
+    """Continue from a number of an earlier day. Return None if that day has no further trades."""
+    session = min(kept for kept in market.days if kept >= number // PLACES)
+    day = market.days[session]
+    book = day.books.books.get(symbol) or ItchBook(symbol)
+    rest = _trades(book, number, session * PLACES + day.next_place - 1)
+    if session > number // PLACES:
+        return TradesAfterGap(symbol, rest.number, rest.trades, first_number=session * PLACES + 1)
+    return rest if rest.trades else None
 
 
 def _stream_since(market: Days, number: int, last: int) -> Frames | None:
@@ -78,18 +100,23 @@ def _message(kind: str, book: ItchBook, since: int, last: int) -> BookMessage | 
         is_news = bids or asks or not since
         return Depth(book.symbol, last, not since, bids, asks) if is_news else None
     if kind == "trades":
-        found = [
-            (*trade, side.rstrip(b"\0").decode())
-            for *trade, side in iter_unpack("<qqqqq8s", book.trades_since(since))
-        ]
-        if len(found) > TRADES_MAX:
-            found = found[:TRADES_MAX]
-            last = found[-1][0]
-        return Trades(book.symbol, last, found) if found or not since else None
+        trades = _trades(book, since, last)
+        return trades if trades.trades or not since else None
     if book.day_number < since:
         return None
     figures = (*book.prices, book.volume, book.value, *book.call)
     return Statistics(book.symbol, last, book.phase, *figures)
+
+
+def _trades(book: ItchBook, since: int, last: int) -> Trades:
+    found = [
+        (*trade, side.rstrip(b"\0").decode())
+        for *trade, side in iter_unpack("<qqqqq8s", book.trades_since(since))
+    ]
+    if len(found) > TRADES_MAX:
+        found = found[:TRADES_MAX]
+        last = found[-1][0]
+    return Trades(book.symbol, last, found)
 
 
 def _is_news(book: ItchBook, best: Best, since: int) -> bool:
