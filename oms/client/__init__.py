@@ -20,7 +20,9 @@ if TYPE_CHECKING:
         ClientError,
         ConnectionLost,
         EventsOverrun,
+        FeedForbidden,
         FeedLost,
+        FeedRestored,
         LoginRejected,
         LoginShared,
         OrderRejected,
@@ -59,7 +61,6 @@ if TYPE_CHECKING:
     from oms.client.prices import PriceUnits, price_units
     from oms.client.reject_codes import RejectCode
     from oms.client.terms import Terms
-    from oms.client.topic_requests import FeedForbidden
     from oms.messages.book_topics import Best, Depth, Statistics, Trades
     from oms.messages.enums import Side
     from oms.messages.executions import OrderEvent
@@ -78,12 +79,12 @@ __all__ = [
     "BlockingLink", "BlockingOrder", "Book", "BookTop", "CallState", "CallTrade", "CancelRejected",
     "Canceled", "Client", "ClientError", "ConnectionLost", "DayBegan", "Depth", "Disconnected",
     "Elected", "Event", "EventOfOrder", "EventsOverrun", "Executed", "FeedForbidden", "FeedLost",
-    "FeedReader", "Ignored", "ItchPackets", "Link", "LoggedIn", "LoginRejected", "LoginShared",
-    "MarketData", "Order", "OrderEvent", "OrderRejected", "OrderRequest", "OrderState",
-    "OrderStatusUnknown", "OtherMessage", "PhaseChange", "PriceUnits", "ProtocolError",
-    "QueryAnswered", "RejectCode", "Rejected", "Released", "Replaced", "Restated", "SessionClosed",
-    "Side", "Statistics", "SystemEvent", "Terms", "TooManyUnacknowledged", "Trade", "TradeBroken",
-    "TradeBust", "Trades", "Unresolved", "VenueRestored", "price_units",
+    "FeedReader", "FeedRestored", "Ignored", "ItchPackets", "Link", "LoggedIn", "LoginRejected",
+    "LoginShared", "MarketData", "Order", "OrderEvent", "OrderRejected", "OrderRequest",
+    "OrderState", "OrderStatusUnknown", "OtherMessage", "PhaseChange", "PriceUnits",
+    "ProtocolError", "QueryAnswered", "RejectCode", "Rejected", "Released", "Replaced", "Restated",
+    "SessionClosed", "Side", "Statistics", "SystemEvent", "Terms", "TooManyUnacknowledged", "Trade",
+    "TradeBroken", "TradeBust", "Trades", "Unresolved", "VenueRestored", "price_units",
 ]  # fmt: skip
 
 _NAMES_BY_MODULE = {
@@ -92,9 +93,9 @@ _NAMES_BY_MODULE = {
     "oms.client.async_order": ("AsyncLink",),
     "oms.client.blocking": ("BlockingLink", "BlockingOrder", "Client"),
     "oms.client.errors": (
-        "AccountUnavailable", "ClientError", "ConnectionLost", "EventsOverrun", "FeedLost",
-        "LoginRejected", "LoginShared", "OrderRejected", "OrderStatusUnknown", "SessionClosed",
-        "TooManyUnacknowledged", "VenueRestored",
+        "AccountUnavailable", "ClientError", "ConnectionLost", "EventsOverrun", "FeedForbidden",
+        "FeedLost", "FeedRestored", "LoginRejected", "LoginShared", "OrderRejected",
+        "OrderStatusUnknown", "SessionClosed", "TooManyUnacknowledged", "VenueRestored",
     ),
     "oms.client.feed": ("FeedReader", "ItchPackets"),
     "oms.client.links": ("Link", "OrderRequest"),
@@ -108,7 +109,6 @@ _NAMES_BY_MODULE = {
     "oms.client.prices": ("PriceUnits", "price_units"),
     "oms.client.reject_codes": ("RejectCode",),
     "oms.client.terms": ("Terms",),
-    "oms.client.topic_requests": ("FeedForbidden",),
     "oms.messages.book_topics": ("Best", "Depth", "Statistics", "Trades"),
     "oms.messages.enums": ("Side",),
     "oms.messages.executions": ("OrderEvent",),

@@ -158,3 +158,29 @@ class FeedLost(ClientError):
         self.topic = topic
         self.first = first
         self.last = last
+
+
+class FeedRestored(ClientError):
+    """A feed position is from before a restore of the venue, or belongs to another venue.
+
+    Messages that were received earlier may have been undone, and their sequence numbers are used
+    again. The next read continues with the oldest available message, so it can repeat messages.
+    """
+
+    def __init__(self) -> None:
+        super().__init__(
+            "the feed position is from before a restore, or belongs to another venue; the feed "
+            "restarts with its oldest available message, so reconcile it with your own records"
+        )
+
+
+class FeedForbidden(ClientError):
+    """The feed key does not permit reading a topic, or the key or permission was revoked.
+
+    Attributes:
+        topic: The topic that was denied.
+    """
+
+    def __init__(self, topic: str, reason: str) -> None:
+        super().__init__(f"access to topic {topic} is denied: {reason}")
+        self.topic = topic

@@ -205,13 +205,14 @@ class MarketData:
         return [f"best.{symbol}|" for symbol, book in self._all.books.items() if not book.number]
 
     def _take_or_fail(self, message: FeedMessage | None, timeout_s: float) -> None:
-        if message is None:
+        if message is not None:
+            self._update_books(message)
+        elif not self.is_current:
             msg = (
                 f"no market data gateway responded within {timeout_s} s; "
                 "`oms status` shows their addresses"
             )
             raise ConnectionLost(msg)
-        self._update_books(message)
 
     def __getitem__(self, symbol: str) -> Book:
         """The book of a symbol. Raises: KeyError if it was not requested or is not listed."""

@@ -8,12 +8,14 @@ from oms.wire.frames import FrameKind
 class TopicStream:
     """The numbers of one topic, and frames that arrived too early."""
 
-    def __init__(self, topic: bytes, from_seq: int | None) -> None:
+    def __init__(self, topic: bytes, from_seq: int | None, *, is_exact: bool = False) -> None:
+        """With `is_exact`, the number 1 is a stored position instead of the oldest message."""
         self.topic = topic
         self.next_seq = from_seq or 0  # 0: the first frame or heartbeat decides
         self.last_seq = 0  # the highest number known to exist
         # When everything kept was requested: the last number at the start; None: not known yet.
-        self.past_seq = None if from_seq == 1 else 0
+        self.past_seq = None if from_seq == 1 and not is_exact else 0
+        self._is_heard = False
         self._pending: dict[int, bytes] = {}
 
     @property
@@ -21,11 +23,11 @@ class TopicStream:
         return 0 < self.next_seq <= self.last_seq
 
     @property
-    def first_held(self) -> int:
-        """The lowest number among the early frames; there is one."""
-        return min(self._pending)
+    def is_at_end(self) -> bool:
+        return self._is_heard and self.next_seq == self.last_seq + 1
 
     def hear_of(self, last_seq: int) -> None:
+        self._is_heard = True
         if self.past_seq is None:
             self.past_seq = last_seq
         self.last_seq = max(self.last_seq, last_seq)

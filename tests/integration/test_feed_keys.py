@@ -142,7 +142,7 @@ def test_a_right_that_is_taken_away_ends_at_once(venue, config, folders, trading
 
 
 def test_a_new_key_takes_the_place_of_the_old_one(venue, config, tmp_path, trading):
-    """A connected reader with the old one gets an error; one that comes later gets nothing."""
+    """A reader with the old key gets an error, whether it is connected or starts later."""
     topic = own(config, "TAKE1")
     old, new = tmp_path / "old", tmp_path / "new"
     admin(venue, "feed-key", "TAKE1", "--out", str(old))
@@ -151,8 +151,11 @@ def test_a_new_key_takes_the_place_of_the_old_one(venue, config, tmp_path, tradi
         admin(venue, "feed-key", "TAKE1", "--out", str(new))
         with pytest.raises(FeedForbidden, match="no longer belongs to a user"):
             next_of_today(feed, ANSWER_S)
-    with FeedReader(venue.nodes, old, [topic], from_seq=1) as feed:
-        assert next_of_today(feed, 1) is None
+    with (
+        FeedReader(venue.nodes, old, [topic], from_seq=1) as feed,
+        pytest.raises(FeedForbidden, match="rejects this key"),
+    ):
+        feed.next(3 * ANSWER_S)
     with FeedReader(venue.nodes, new, [topic], from_seq=1) as feed:
         assert next_of_today(feed, ANSWER_S) is not None
 

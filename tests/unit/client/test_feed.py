@@ -10,13 +10,13 @@ import msgspec
 import pytest
 import zmq
 
-from oms.client import topic_requests
+from oms.client import feed_links, feed_requests
 from oms.client.errors import FeedLost
 from oms.client.feed import FeedReader, decode
 from oms.client.topic_requests import FeedForbidden
 from oms.config import NodeAddress
 from oms.messages.book_topics import Best, Depth, Statistics, Trades
-from oms.messages.link import FollowTopic, Frames, GetStatus, Refusal, ReplayTopic, Request
+from oms.messages.link import FollowTopic, GetStatus, Refusal, ReplayTopic, Request
 from oms.messages.market_data import Trade
 from oms.transport import feed_file, keys, sockets, topics
 from oms.wire import frames
@@ -52,6 +52,12 @@ class FakeNode:
         )
         self.has = has  # first and last number it can replay
         self.reports_leading = False
+        self.has_leader = True
+        self.history = None  # Like release 0.37.0, the node ignores the option by default.
+        self.is_busy = False
+        self.is_silent = False
+        self.sent = []  # The numbers of the frames in its responses.
+        self._parked = {}
         self.asked = 0
         self.forbids = False
         self.leads = False
@@ -105,6 +111,10 @@ class FakeNode:
                         self.feed.send_multipart([TOPIC, beat])
                 else:
                     self._answer()
+            for place, (request_id, request) in list(self._parked.items()):
+                if request.from_topic_seq <= self.has[1] and not self.is_silent:
+                    del self._parked[place]
+                    self._send_frames(place[0], request_id, request)
             with self._lock:
                 outbox, self._outbox = self._outbox, []
             for published in outbox:
@@ -121,26 +131,38 @@ class FakeNode:
     def _answer(self) -> None:
         identity, request_id, body = self.router.recv_multipart()
         request = msgspec.msgpack.decode(body, type=Request)
+        if self.is_silent:
+            return
         if isinstance(request, GetStatus):
             role = "leader" if self.reports_leading else "follower"
-            status = ["n", role, 1, None, True, 0, 0, 0, "", 0, 0, "disk", 0, 0, 0]
+            leader_id = "other" if self.has_leader else None
+            status = ["n", role, 1, leader_id, True, 0, 0, 0, "", 0, 0, "disk", 0, 0, 0]
             self._reply([identity, request_id, b"1", msgspec.msgpack.encode(status)])
             return
-        assert isinstance(request, FollowTopic if len(identity) == 16 else ReplayTopic)
+        assert isinstance(request, FollowTopic | ReplayTopic)
         self.asked += 1
         if self.forbids:
             refusal = msgspec.msgpack.encode(Refusal("no right"))
             self._reply([identity, request_id, b"F", refusal])
             return
+        if self.is_busy:
+            self._reply([identity, request_id, b"0", msgspec.msgpack.encode(Refusal("indexing"))])
+        elif isinstance(request, FollowTopic) and request.from_topic_seq > self.has[1]:
+            self.follower = identity  # it waits for news
+            self._parked[identity, request.topic] = request_id, request
+        else:
+            self._send_frames(identity, request_id, request)
+
+    def _send_frames(self, identity, request_id, request):
         first, last = self.has
         if request.from_topic_seq == 0:
             first = last + 1
-        if isinstance(request, FollowTopic) and request.from_topic_seq > last:
-            self.follower = identity  # it waits for news
-            return
         number = max(request.from_topic_seq, first)
         piece = [frame(one) for one in range(number, min(number + 10, last + 1))]
-        answer = Frames(piece, last, number + 10 > last)
+        self.sent += range(number, number + len(piece))
+        answer = [piece, last, number + 10 > last]
+        if request.with_history and self.history:
+            answer += [first if first > request.from_topic_seq > 0 else 0, self.history]
         self._reply([identity, request_id, b"1", msgspec.msgpack.encode(answer)])
 
 
@@ -161,8 +183,8 @@ def reader(nodes: list[FakeNode], folder: Path, from_seq: int | None) -> FeedRea
     feed = FeedReader([node.address for node in nodes], folder, [TOPIC], from_seq=from_seq)
     for node in nodes:
         assert node.subscribed.wait(WAIT_S)
-    for dealer in feed._requests._dealers:  # one that is not connected yet is not asked
-        assert dealer.poll(1_000 * WAIT_S, zmq.POLLOUT)
+    for link in feed._links.all:  # one that is not connected yet is not asked
+        assert link.dealer.poll(1_000 * WAIT_S, zmq.POLLOUT)
     return feed
 
 
@@ -176,7 +198,7 @@ def test_gaps_are_filled_from_a_node_that_has_the_frames(
     nodes: list[FakeNode], folder: Path
 ) -> None:
     """The first one asked has nothing: the next one is."""
-    nodes[1].has = (1, 31)
+    nodes[1].has, nodes[1].reports_leading = (1, 31), True
     with reader(nodes, folder, 1) as feed:
         nodes[0].publish(*(frame(number) for number in (1, 2, 30, 31)))
         assert take(feed, 31) == list(range(1, 32))
@@ -189,7 +211,8 @@ def test_a_new_leader_goes_on_and_its_repeats_are_dropped(
     nodes: list[FakeNode], folder: Path
 ) -> None:
     """Frames may come again after a change of leader."""
-    nodes[0].leads, nodes[0].has = True, (1, 4)
+    nodes[0].leads = True
+    nodes[0].has = nodes[1].has = (1, 4)
     with reader(nodes, folder, None) as feed:
         nodes[0].publish(*(frame(number) for number in (5, 6, 7)))
         assert take(feed, 3) == [5, 6, 7]
@@ -199,7 +222,9 @@ def test_a_new_leader_goes_on_and_its_repeats_are_dropped(
 
 def test_a_lost_tail_is_fetched_after_a_heartbeat(nodes: list[FakeNode], folder: Path) -> None:
     """No more frames are published: the heartbeat's number shows what is missing."""
+    nodes[1].has = (1, 0)
     with reader(nodes, folder, 1) as feed:
+        nodes[1].has = (1, 25)
         nodes[1].publish(frames.pack(FrameKind.HEARTBEAT, 3, 25, 0, b""))
         assert take(feed, 25) == list(range(1, 26))
 
@@ -288,7 +313,7 @@ def test_a_logins_reader_is_let_in_once_the_nodes_have_read_its_key(
     nodes: list[FakeNode], login: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A node that has just begun refuses it, and libzmq asks no second time."""
-    monkeypatch.setattr(topic_requests, "LET_IN_S", 0.5)
+    monkeypatch.setattr(feed_links, "LET_IN_S", 0.5)
     known = nodes[0].zap.login_of
     for node in nodes:
         node.has = (1, 5)
@@ -318,14 +343,14 @@ def test_a_logins_reader_is_told_when_every_node_forbids(
         feed.next(timeout=WAIT_S)
 
 
-def test_a_logins_reader_moves_to_each_new_leader(
+def test_a_reader_that_prefers_the_leader_moves_to_each_new_leader(
     nodes: list[FakeNode], login: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The other node holds the request without a response, and the request never times out."""
-    monkeypatch.setattr(topic_requests, "FOLLOWED_ANSWER_S", 1e6)
+    monkeypatch.setattr(feed_requests, "FOLLOWED_ANSWER_S", 1e6)
     nodes[0].has = nodes[1].has = (1, 1)
     feed_file.write(login, [node.address for node in nodes], {})
-    with FeedReader(None, login, [TOPIC], from_seq=1) as feed:
+    with FeedReader(None, login, [TOPIC], from_seq=1, prefer_leader=True) as feed:
         assert take(feed, 1) == [1]
         for last, leader in enumerate((nodes[1], nodes[0], nodes[1]), 2):
             leader.has = (1, last)

@@ -1,0 +1,101 @@
+"""Ranks the nodes for a feed reader by their statuses. It has no IO, and the time is an argument.
+
+feed_links.py calls it. A follower is preferred, because a node serves readers on the thread that
+matches orders. The leader does not even receive status requests while a follower can serve. The
+choice affects the latency and the load, and never the messages.
+"""
+
+import math
+from dataclasses import dataclass
+from typing import Final
+
+from oms.messages.link import Status
+
+ROUND_S: Final = 1.0  # The interval between status requests.
+SILENT_S: Final = 2.0  # A node is avoided if a status request has no response for this long.
+FIRST_CHOICE_S: Final = 0.3  # After the first status, a new reader waits this long for others.
+PREFERRED, USABLE, UNSOUND, SILENT = range(4)
+
+
+@dataclass(slots=True)
+class _Node:
+    status: Status | None = None
+    is_sound: bool = False
+    is_due: bool = True
+    asked_at: float = math.inf  # The time of the status request that has no response yet.
+    required_index: int = 0  # The node lags if that response has a lower applied index.
+
+
+class NodeChoice:
+    """The state of each node, by its index in the reader's list."""
+
+    def __init__(self, count: int, *, prefers_leader: bool) -> None:
+        self._nodes = [_Node() for _ in range(count)]
+        self._prefers_leader = prefers_leader
+        self._round_at = 0.0
+        self._committed_index = 0  # The highest commit index of the previous round.
+        self._decide_at = math.inf
+
+    def rank(self, number: int, now: float, *, is_replay: bool) -> int:
+        """Return the node's rank for a request. A lower rank is better."""
+        node = self._nodes[number]
+        if self.is_silent(number, now):
+            return SILENT
+        if node.status is None or not node.is_sound:
+            return UNSOUND
+        wanted = "leader" if self._prefers_leader and not is_replay else "follower"
+        return PREFERRED if node.status.role == wanted else USABLE
+
+    def is_silent(self, number: int, now: float) -> bool:
+        return now - self._nodes[number].asked_at > SILENT_S
+
+    def is_decided(self, now: float) -> bool:
+        """Whether the reader has enough statuses for its first request."""
+        return now >= self._decide_at
+
+    def due(self, now: float) -> list[int]:
+        """Return the nodes that need a status request. Call `asked` for each one that is sent."""
+        if now >= self._round_at:
+            self._round_at = now + ROUND_S
+            statuses = [one.status for one in self._nodes if one.status]
+            self._committed_index = max((one.commit_index for one in statuses), default=0)
+            spared = set() if self._prefers_leader else self._followed_leaders(now)
+            for node in self._nodes:
+                status = node.status if node.is_sound else None
+                is_spared = status and status.role == "leader" and status.node_id in spared
+                node.is_due = not is_spared and node.asked_at == math.inf
+        return [number for number, node in enumerate(self._nodes) if node.is_due]
+
+    def _followed_leaders(self, now: float) -> set[str | None]:
+        return {
+            node.status.leader_id
+            for number, node in enumerate(self._nodes)
+            if node.status and self.rank(number, now, is_replay=True) == PREFERRED
+        }
+
+    def asked(self, number: int, now: float) -> None:
+        node = self._nodes[number]
+        node.is_due, node.asked_at, node.required_index = False, now, self._committed_index
+
+    def extend_wait(self, number: int, now: float) -> None:
+        """Restart the wait for a status that is queued behind a large response."""
+        self._nodes[number].asked_at = now
+
+    def take(self, number: int, status: Status | None, now: float) -> None:
+        """Record the response to a status request. None stands for a rejection."""
+        node = self._nodes[number]
+        node.status, node.asked_at = status, math.inf
+        node.is_sound = (
+            status is not None
+            and status.leader_id is not None
+            and status.applied_index >= node.required_index
+            and not status.is_joining
+            and status.room != "low"
+        )
+        is_follower = self.rank(number, now, is_replay=True) == PREFERRED
+        is_enough = is_follower or all(one.status for one in self._nodes)
+        self._decide_at = min(self._decide_at, now if is_enough else now + FIRST_CHOICE_S)
+
+    def forget(self, number: int) -> None:
+        """Discard the status of a node whose connection has ended."""
+        self._nodes[number] = _Node()
