@@ -12,7 +12,7 @@ import logging
 import sqlite3
 from pathlib import Path
 
-from oms.client import FeedLost, FeedReader
+from oms.client import FeedLost, FeedReader, FeedRestored
 
 SCHEMA = """
 PRAGMA journal_mode = WAL;
@@ -37,7 +37,8 @@ def main():
     parser.add_argument("account")
     parser.add_argument("database")
     arguments = parser.parse_args()
-    accounts = json.loads((arguments.key_directory / "feed.json").read_text())["accounts"]
+    key_directory = arguments.key_directory
+    accounts = json.loads((key_directory / "feed.json").read_text())["accounts"]
     if arguments.account not in accounts:
         parser.error(f"feed.json does not list the account {arguments.account}")
     topic = f"exec.{accounts[arguments.account]}|"
@@ -45,26 +46,37 @@ def main():
     db = sqlite3.connect(arguments.database)
     db.executescript(SCHEMA)
     stored = db.execute("SELECT * FROM position").fetchone()
-    stored_topic, next_seq, _history = stored or (topic, 1, None)
+    stored_topic, next_seq, history = stored or (topic, 1, None)
     if stored_topic != topic:
         parser.error(f"{arguments.database} contains the fills of another account")
-    with FeedReader(None, arguments.key_directory, topic, from_seq=next_seq) as feed:
+    with FeedReader(None, key_directory, topic, from_seq=next_seq, history=history) as feed:
         follow(feed, topic, db)
 
 
 def follow(feed, topic, db):
+    is_restored = False
     while True:
+        event = gap = None
+        try:
+            event = feed.next(timeout=1)
+        except FeedLost as error:
+            log.warning("%s; take their fills from `oms report fills`", error)
+            gap = error.first, error.last
+        except FeedRestored as error:
+            log.warning("%s; the table undone_fills will list the lost fills", error)
+            is_restored = True
+        if not (event or gap or feed.is_current):
+            continue
         with db:  # This block is one transaction.
-            try:
-                event = feed.next()
-            except FeedLost as gap:
-                log.warning("%s; take their fills from `oms report fills`", gap)
-                db.execute("INSERT INTO gaps VALUES (?, ?)", (gap.first, gap.last))
-                next_seq = gap.last + 1
-            else:
+            if is_restored:
+                rewind(db, event.topic_seq if event else feed.next_seq(topic))
+                is_restored = False
+            if gap:
+                db.execute("INSERT INTO gaps VALUES (?, ?)", gap)
+            if event:
                 book(db, event)
-                next_seq = event.topic_seq + 1
-            db.execute("REPLACE INTO position VALUES (?, ?, NULL)", (topic, next_seq))
+            position = topic, feed.next_seq(topic), feed.history
+            db.execute("REPLACE INTO position VALUES (?, ?, ?)", position)
 
 
 def book(db, event):
@@ -77,6 +89,13 @@ def book(db, event):
     elif event.event == "TRADE_BUSTED":
         row = event.topic_seq, *key
         db.execute("UPDATE fills SET busted_seq = ? WHERE match_id = ? AND side = ?", row)
+
+
+def rewind(db, first_seq):
+    """Undo the events from `first_seq` on. The feed repeats those that survived the restore."""
+    db.execute("INSERT INTO undone_fills SELECT * FROM fills WHERE topic_seq >= ?", (first_seq,))
+    db.execute("DELETE FROM fills WHERE topic_seq >= ?", (first_seq,))
+    db.execute("UPDATE fills SET busted_seq = NULL WHERE busted_seq >= ?", (first_seq,))
 
 
 if __name__ == "__main__":

@@ -4,13 +4,14 @@
 //     npm ci
 //     node subscriber.js KEY_DIRECTORY ACCOUNT
 
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomInt } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { decode, encode } from "@msgpack/msgpack";
 import { Dealer } from "zeromq";
 
+const GET_STATUS = 1;
 const FOLLOW_ACCOUNT = 40;
 const [directory, account] = process.argv.slice(2);
 if (!account) throw new Error("usage: node subscriber.js KEY_DIRECTORY ACCOUNT");
@@ -57,8 +58,8 @@ function print() {
   console.log(JSON.stringify({ cash, positions, orders: open }, asText));
 }
 
-// Reads from one node until it fails, or until it names another leader. Returns that leader.
-async function follow(node, unusable) {
+// Reads from one node until it fails, or until it leads and a follower may be available.
+async function follow(node) {
   const socket = new Dealer({
     curveServerKey: read(`node-${node.node_id}.public`),
     curvePublicKey: read("login.public"),
@@ -71,29 +72,49 @@ async function follow(node, unusable) {
     receiveTimeout: 7000,
   });
   socket.events.on("disconnect", () => socket.close());
+  socket.events.on("handshake:error:auth", () => deny(node, "the venue rejects this key"));
   socket.connect(`tcp://${node.router}`);
+  const request = async (...fields) => {
+    await socket.send([randomBytes(8), encode(fields)]);
+    const [, code, body] = await socket.receive();
+    const response = decode(body, { useBigInt64: true });
+    if (String(code) === "F") deny(node, response[0]);
+    if (String(code) !== "1") throw new Error(response[0]);
+    return response;
+  };
   try {
+    let [, , , leaderId] = await request(GET_STATUS);
     for (;;) {
-      await socket.send([randomBytes(8), encode([FOLLOW_ACCOUNT, accounts[account], cursor])]);
-      const [, code, body] = await socket.receive();
-      const update = decode(body, { useBigInt64: true });
-      if (String(code) !== "1") throw new Error(update[0]);
+      if (!leaderId) throw new Error("the node has no leader");
+      const other = nodes.find((one) => one !== node && !(unusable.get(one) > Date.now()));
+      if (leaderId === node.node_id && other) return other;
+      const update = await request(FOLLOW_ACCOUNT, accounts[account], cursor);
+      deniedSince.clear();
       apply(update);
-      cursor = update.cursor;
+      ({ cursor, leader_id: leaderId } = update);
       if (update.is_end && (update.events.length || update.holdings)) print();
-      if (!update.leader_id) throw new Error("the node has no leader");
-      const leader = nodes.find((one) => one.node_id === update.leader_id);
-      if (leader && leader !== node && !(unusable.get(leader) > Date.now())) return leader;
     }
   } finally {
     socket.close();
   }
 }
 
+// A node that is starting also rejects keys, so only lasting denials of a majority are final.
+function deny(node, reason) {
+  if (!deniedSince.has(node)) deniedSince.set(node, Date.now());
+  const limit = cursor ? 60_000 : 8000;
+  const lasting = [...deniedSince.values()].filter((since) => Date.now() - since > limit);
+  if (lasting.length > nodes.length / 2) {
+    console.error(`access is denied: ${reason}`);
+    process.exit(1);
+  }
+}
+
+const deniedSince = new Map();
 const unusable = new Map(); // A node that has failed is not preferred until this time.
-for (let node = nodes[0]; ; ) {
+for (let node = nodes[randomInt(nodes.length)]; ; ) {
   try {
-    node = await follow(node, unusable);
+    node = await follow(node);
   } catch (error) {
     console.error(`${node.node_id}: ${error.message}`);
     unusable.set(node, Date.now() + 30_000);

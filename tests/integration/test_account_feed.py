@@ -6,13 +6,16 @@ The programs in examples/node trade and subscribe throughout. Other subscribers 
 import json
 import os
 import shutil
+import sqlite3
 import subprocess
-from contextlib import ExitStack, contextmanager
+import sys
+import time
+from contextlib import ExitStack, closing, contextmanager
 from copy import deepcopy
 
 import pytest
 
-from oms.client import Client, FeedLost, FeedReader, Terms
+from oms.client import Client, FeedLost, FeedReader, FeedRestored, MarketData, Terms
 from oms.local import LocalVenue, venue_config
 from tests.integration.test_backup import run
 from tests.support.account_copy import AccountCopy
@@ -23,6 +26,8 @@ from tests.support.fix_engine import fetched
 from tests.support.page_examples import ROOT
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
+WAIT_S = 60
+TRADES, EVENTS = "trades.OAK|", "exec.1|"
 MONEY = 10_000
 CONFIG = {
     "participants": ["P"],
@@ -211,3 +216,97 @@ def return_after_three_days(venue, key, record, daily, absent):
     assert ask(key, "n1", REPLAY_TOPIC, "exec.1|", last + 1) == (b"1", [[], last, True])
     with FeedReader(None, key, "exec.1|", from_seq=2) as feed, pytest.raises(FeedLost):
         feed.next(60)
+
+
+def test_returning_subscribers_receive_every_retained_fill(tmp_path):
+    """Each fill has its own quantity, and a busted one is shown as negative."""
+    key, backup, database = tmp_path / "key", tmp_path / "backup", tmp_path / "fills.db"
+    options = {"node_count": 1, "gateway_count": 1, "others": ["itch"]}
+    with LocalVenue.temporary(venue_config(CONFIG), **options) as venue:
+        admin(venue, "feed-key", "ANN", "--out", str(key))
+        trade(venue, 1, 2)
+        admin(venue, "bust", "2")
+        assert book(key, database) == {"fills": [1, -2], "undone": [], "gaps": 0}
+        first_day = read_trades(venue, key, 1, [1, 2, -2])
+        trade(venue, 3)
+        roll(venue)
+        trade(venue, 4)
+        read_trades(venue, key, first_day, [3, 4])
+        roll(venue)
+        trade(venue, 5)
+        read_trades(venue, key, first_day, [4, 5], FeedLost)
+        run("backup", str(backup), "--data", str(venue.folder.path))
+        admin(venue, "bust", "5")
+        trade(venue, 6)
+        assert book(key, database) == {"fills": [1, -2, 4, -5, 6], "undone": [], "gaps": 1}
+        last_day = read_trades(venue, key, 1, [5, -5, 6])
+    run("up", "--from", str(backup), "--data", str(tmp_path / "restored"))
+    with LocalVenue.open(tmp_path / "restored") as venue:
+        admin(venue, "feed-key", "ANN", "--out", str(key := tmp_path / "new"))
+        with MarketData.connect(venue.addresses_of("itch"), key) as market:
+            trade(venue, 7, 8, 9)
+            read_trades(venue, key, last_day, [5, 7, 8, 9], FeedRestored)
+            while market["OAK"].volume < 29:
+                time.sleep(0.1)
+                market.next(0)
+        [(_, next_seq, history)] = select(database, "* FROM position")
+        with (
+            FeedReader(venue.nodes, venue.keys, EVENTS, from_seq=next_seq, history=history) as feed,
+            pytest.raises(FeedRestored),
+        ):
+            feed.next(WAIT_S)
+        assert book(key, database) == {"fills": [1, -2, 4, 5, 7, 8, 9], "undone": [6], "gaps": 1}
+
+
+def trade(venue, *quantities):
+    for user, side in (("BEN", "SELL"), ("ANN", "BUY")):
+        with Client.connect(venue.gateway_addresses, user, "WORD") as client:
+            for qty in quantities:
+                client.enter("OAK", side, qty, "10.00").outcome(WAIT_S)
+
+
+def read_trades(venue, key, position, expected, error=None):
+    """Compare the quantities after a position, and return the next position."""
+    gateways = venue.addresses_of("itch")
+    with FeedReader(gateways, key, TRADES) as feed:  # The gateway must have the last trade first.
+        while expected[-1] not in [one[4] for one in feed.next(WAIT_S).trades]:
+            pass
+    with FeedReader(gateways, key, TRADES, from_seq=position) as feed:
+        if error:
+            with pytest.raises(error):
+                feed.next(WAIT_S)
+        found = []
+        while not feed.is_current:
+            found += [one[4] for one in feed.next(WAIT_S).trades]
+        assert found == expected
+        return feed.next_seq(TRADES)
+
+
+def book(key, database):
+    """Run the example to the end of the topic, kill it, and return its tables."""
+    with FeedReader(None, key, EVENTS) as feed:
+        end = [(EVENTS, feed.next_seq(EVENTS), feed.history)]
+    command = [sys.executable, ROOT / "examples/book_fills.py", key, "ANN", database]
+    with subprocess.Popen(command) as process:
+        try:
+            while not has_position(database, end):
+                assert process.poll() is None
+                time.sleep(0.05)
+        finally:
+            process.kill()
+    fills = select(database, "qty, busted_seq FROM fills ORDER BY topic_seq")
+    return {
+        "fills": [-qty if busted_seq else qty for qty, busted_seq in fills],
+        "undone": [qty for (qty,) in select(database, "qty FROM undone_fills")],
+        "gaps": len(select(database, "* FROM gaps")),
+    }
+
+
+def has_position(database, expected):
+    has_table = database.exists() and ("position",) in select(database, "name FROM sqlite_master")
+    return has_table and select(database, "* FROM position") == expected
+
+
+def select(database, query):
+    with closing(sqlite3.connect(database, timeout=WAIT_S)) as db:
+        return db.execute(f"SELECT {query}").fetchall()
