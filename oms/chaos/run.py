@@ -103,7 +103,7 @@ class Outcome:
                 f"no order was in flight at {idle} of the {len(self.done.in_flight)} "
                 "times at which processes were killed"
             )
-        if not self.booking.fills:
+        if not (self.booking.fills or self.not_whole):
             found.append("the subscriber's account had no fill")
         if not self.done.faults:
             found.append("no fault was injected")
@@ -229,7 +229,8 @@ class Run:
             for _, batch in log_source.entries(log):
                 file.write(batch)
         outcome.verdict = check([self._histories], log)
-        self._subscriber.compare(log_source.entries(log))
+        if not outcome.not_whole:  # Such a run has failed before the subscriber could catch up.
+            self._subscriber.compare(log_source.entries(log))
 
     def _give_key(self) -> None:
         [signer] = [one for one in self._crowd.others["http"] if one.name == SIGNS]

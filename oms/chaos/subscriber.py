@@ -21,7 +21,7 @@ from oms._core.engine import Engine
 from oms.admin.samples import MAKERS
 from oms.chaos.arena import READ, Arena
 from oms.chaos.fault_control import LOOK_S
-from oms.client import FeedReader
+from oms.client import ClientError, FeedReader
 from oms.config import VenueConfig
 from oms.datadir.guardian import marked
 from oms.local.venue import VenueError
@@ -149,8 +149,12 @@ class Subscriber:
 
     def _catch_up(self) -> None:
         venue, topic = self._arena.venue, topics.executions(self._account_id)
-        with FeedReader(venue.nodes, venue.keys, topic) as feed:
-            next_seq = feed.next_seq(topic)
+        try:
+            with FeedReader(venue.nodes, venue.keys, topic) as feed:
+                next_seq = feed.next_seq(topic)
+        except ClientError as error:
+            self.booking.problems.append(f"the end of the subscriber's topic is unknown: {error}")
+            return
         deadline = time.monotonic() + CATCH_UP_S
         while self._process and self._process.poll() is None and self._position() < next_seq:
             if time.monotonic() > deadline:
