@@ -1,6 +1,7 @@
 """Runs a build tool through the build cache (CONTRIBUTING.md, Build cache).
 
 python scripts/build_cache setup.py ARGUMENT...    Run the working directory's setup.py.
+python scripts/build_cache cython ARGUMENT...      Run Cython in the directory of setup.py.
 python scripts/build_cache cc COMPILER ARGUMENT... Run a C compiler.
 python scripts/build_cache mypy STATE ARGUMENT...  Run mypy with the cache directory STATE.
 """
@@ -23,6 +24,10 @@ def main() -> int:
             sys.path[:2] = [str(Path.cwd())]  # The tree that is built may not be this clone.
             extensions.enable()
             runpy.run_path("setup.py", run_name="__main__")
+            return 0
+        case ["cython", *arguments]:
+            sys.path[:2] = [str(Path.cwd())]  # Cython also searches this path for .pxd files.
+            extensions.run_cython(configured_store(), arguments)
             return 0
         case ["cc", program, *arguments]:
             return compiler.run_compiler(configured_store(), [program, *arguments])

@@ -18,6 +18,7 @@ BUILD_IN_PLACE: Final = (*CACHED, "setup.py", "-q", "build_ext", "--inplace")
 def unoptimized_compiler(directory: Path) -> str:
     """Write a wrapper that overrides setup.py's optimization level, and return a value for CC."""
     wrapper = directory / "cc"
-    wrapper.write_text(f'#!/bin/sh\nexec {configured_compiler()} "$@" -O0\n')
+    flags = "-O0 -Wno-misleading-indentation"  # Earlier releases do not disable this slow check.
+    wrapper.write_text(f'#!/bin/sh\nexec {configured_compiler()} "$@" {flags}\n')
     wrapper.chmod(0o755)
     return shlex.quote(str(wrapper))

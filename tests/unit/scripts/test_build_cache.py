@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from scripts.build_cache.compiler import run_compiler
+from scripts.build_cache.cython_inputs import inputs_of
 from scripts.build_cache.store import Entry, Store, configured_store
 from tests.support.building import CACHED, ROOT
 
@@ -189,6 +190,38 @@ def test_only_modules_whose_inputs_changed_are_translated(tmp_path: Path) -> Non
     assert translated("include", {"one/part.pxi": files["one/part.pxi"] + "x = 1\n"}) == ["one"]
     assert translated("directive", {}, "cdivision") == ["one", "two"]
     assert len({path.read_text() for path in tmp_path.glob("c*/two/main.c")}) == 1
+
+
+def test_cythons_command_caches_each_module_with_its_own_diagnostics(
+    store: Store, tmp_path: Path
+) -> None:
+    hinted = "cdef void f() nogil:\n    pass\nwith nogil:\n    f()\n"
+    files = {"setup.py": "", "plain.pyx": "", "hinted.pyx": hinted}
+    first, second = write(tmp_path / "first", files), write(tmp_path / "second", files)
+    cython = (*CACHED, "cython", "-3")
+    assert "performance hint" in run(first, *cython, "hinted.pyx", "plain.pyx")
+    entries = {path: path.stat().st_ino for path in store.directory.iterdir()}
+    assert run(second, *cython, "plain.pyx") == ""
+    assert "performance hint" in run(second, *cython, "hinted.pyx")
+    assert (second / "plain.c").read_text() == (first / "plain.c").read_text()
+    run(write(second, {"plain.pyx": "cdef ("}), *cython, "plain.pyx", status=1)
+    assert {path: path.stat().st_ino for path in store.directory.iterdir()} == entries
+
+
+def test_every_form_of_cimport_and_include_is_an_input(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    read = {
+        "a/b/main.pyx": "cimport c.one as x, c.two\ninclude 'parts/first.pxi'\n",
+        "a/b/main.pxd": "from ..upper cimport x\n",
+        "a/b/parts/first.pxi": 'include "second.pxi"\n',
+        "a/b/parts/second.pxi": "from .near \\\n    cimport y\n",
+        "c/one.pxd": "from d cimport (\n    module,\n)\n",
+    }
+    leaves = ("a/upper.pxd", "a/b/near.pxd", "c/__init__.pxd", "c/two.pxd", "d/module.pxd")
+    read |= dict.fromkeys(leaves, "")
+    monkeypatch.chdir(write(tmp_path, read | {"c/unused.pxd": ""}))
+    assert inputs_of(Path("a/b/main.pyx")) == sorted(map(Path, read))
 
 
 def test_mypy_finds_a_new_error_with_the_state_of_another_clone(tmp_path: Path) -> None:
