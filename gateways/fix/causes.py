@@ -8,7 +8,6 @@ sending. A released code or sentence must therefore never change.
 from enum import Enum
 from typing import Final
 
-RULES_OF_CAUSES: Final = 12  # The gateways of earlier rule versions cannot read the codes.
 CAUSE_MARK: Final = b"\x02"  # No note in plain text begins with this byte.
 
 
