@@ -1,6 +1,6 @@
 # The commands to learn. Each is a line or two over scripts/ and the tools of .venv.
 .DEFAULT_GOAL := help
-.PHONY: help build debug annotate fmt lint linters types test check bench benchmarks mutants sanitize replay docs reference lock release clean
+.PHONY: help build debug tools annotate fmt lint linters types test check bench benchmarks mutants sanitize replay docs reference lock release clean
 
 PY := .venv/bin/python
 BIN := .venv/bin
@@ -9,31 +9,34 @@ CYTHON_FILES = $(shell find oms gateways -name '*.pyx' -o -name '*.px[di]')
 help: ## List these commands
 	@sed -n 's/^\([a-z]*\):.*## /\1\t/p' Makefile | expand -t 12
 
-build: ## Run scripts/setup and install the development tools
-	@scripts/setup --dev
+build: ## Compile the release build, and install the development tools
+	@QUORATE_DEBUG=0 scripts/setup --dev
 
-debug: build ## Compile the engine with all checks (`make build` restores the release build)
-	QUORATE_DEBUG=1 $(PY) setup.py -q build_ext --inplace --force
-	@rm -f .venv/.setup-stamp.sources
+debug: ## Compile with all checks, for `make test` (`make build` restores the release build)
+	@QUORATE_DEBUG=1 scripts/setup --dev
 
-annotate: build ## Write Cython's report to build/annotate (yellow lines call Python)
+# This is the prerequisite of the commands that work with either build.
+tools:
+	@scripts/setup --dev --keep-debug
+
+annotate: tools ## Write Cython's report to build/annotate (yellow lines call Python)
 	@mkdir -p build/annotate
 	$(BIN)/cython -3 -X boundscheck=False,wraparound=False,cdivision=True,initializedcheck=False \
 	  -a -o build/annotate/engine.c oms/_core/engine.pyx
 
-fmt: build ## Format the code and apply safe lint fixes
+fmt: tools ## Format the code and apply safe lint fixes
 	$(BIN)/ruff format .
 	$(BIN)/ruff check --fix .
 
 lint: linters ## Run ruff, cython-lint and scripts/tidy.py
 	$(PY) scripts/tidy.py
 
-linters: build
+linters: tools
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	@if [ -n "$(CYTHON_FILES)" ]; then PATH="$(BIN):$$PATH" $(BIN)/cython-lint $(CYTHON_FILES); fi
 
-types: build ## Run mypy in strict mode, for Linux and macOS
+types: tools ## Run mypy in strict mode, for Linux and macOS
 	$(PY) scripts/build_cache mypy .mypy_cache/linux --platform linux
 	$(PY) scripts/build_cache mypy .mypy_cache/darwin --platform darwin oms pytest_quorate
 
@@ -50,24 +53,24 @@ bench: build ## Run the microbenchmarks
 benchmarks: build ## Measure the published figures (RECORDINGS=DIR, ONLY="latency failover")
 	$(PY) -m perf.run_benchmarks $(if $(RECORDINGS),--recordings "$(RECORDINGS)") $(ONLY)
 
-sanitize: build ## Test the engine with the compiler's sanitizers
+sanitize: tools ## Test the engine with the compiler's sanitizers
 	@scripts/sanitize
 
-mutants: build ## Run the mutation tests, which check that deliberate bugs are detected
+mutants: tools ## Run the mutation tests, which check that deliberate bugs are detected
 	$(PY) -m tests.mutants
 
 replay: ## Repeat a randomized test run: make replay SEED=123 [TESTS=tests/properties]
 	@QUORATE_SEED=$(or $(SEED),$(error SEED is required)) scripts/test $(or $(TESTS),tests/properties)
 
-docs: build ## Check the manual's links, and build it as a site in build/site
+docs: tools ## Check the manual's links, and build it as a site in build/site
 	$(PY) scripts/tidy.py --documents
 	$(BIN)/sphinx-build --quiet --fail-on-warning --fresh-env --conf-dir docs . build/site
 	@echo "Open build/site/docs/index.html in a browser."
 
-reference: build ## Regenerate the pages in docs/reference from the source
+reference: tools ## Regenerate the pages in docs/reference from the source
 	$(PY) -m scripts.reference
 
-lock: build ## Write the installed versions to requirements.lock
+lock: tools ## Write the installed versions to requirements.lock
 	@{ sed -n '/^#/p' requirements.lock; \
 	   $(PY) -m pip freeze --all --exclude-editable \
 	     | grep -viE '^(pip|wheel|quorate.venue)([ =@]|$$)'; } >requirements.lock.new
@@ -82,4 +85,4 @@ clean: ## Remove build output and caches, but keep .venv and the build cache
 	find oms gateways pytest_quorate tests scripts perf -name __pycache__ -type d -prune -exec rm -rf {} +
 	find oms gateways -name '*.so' -delete
 	rm -f oms/_core/*.c
-	@rm -f .venv/.setup-stamp.sources
+	@rm -f .venv/.setup-stamp.sources .venv/.setup-stamp.debug

@@ -4,6 +4,7 @@ import os
 import pty
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -25,10 +26,15 @@ class Clone:
         self.log = path / "calls"
         self.log.touch()
         (path / "scripts").mkdir()
-        for name in ("test", "system_packages.sh"):
+        for name in ("test", "system_packages.sh", "selection.py"):
             shutil.copy(ROOT / "scripts" / name, path / "scripts")
-        for name in ("scripts/setup", ".venv/bin/python", "bin/apt-get"):
-            self.add(name, f'echo "${{0##*/}} $*" >>{self.log}')
+        logs_its_call = f'echo "${{0##*/}} $*" >>{self.log}'
+        for name in ("scripts/setup", "bin/apt-get"):
+            self.add(name, logs_its_call)
+        selects = f'[ "$1" != scripts/selection.py ] || exec "{sys.executable}" -S "$@"'
+        self.add(".venv/bin/python", f"{selects}\n{logs_its_call}")
+        self.add("tests/quick.txt", "")
+        self.add("tests/integration/test_clocks.py", 'which("faketime")')
         self.add("bin/sudo", f'echo sudo >>{self.log}; shift; exec "$@"')
         self.add("bin/id", "echo 1000")
         for name in PRESENT:
@@ -122,8 +128,35 @@ def test_a_fix_engine_that_does_not_build_fails_only_a_strict_run(clone, is_stri
     assert clone.has_run_pytest != is_strict
 
 
+@pytest.fixture
+def without_servers(clone):
+    for name in ("promtool", "initdb", "nginx", "haproxy"):
+        (clone.path / "bin" / name).unlink()
+    for name in ("mkdir", "rm"):
+        (clone.path / "bin" / name).symlink_to(shutil.which(name))
+    clone.add("tests/unit/test_plain.py", "")
+    clone.add("tests/unit/test_alerts.py", "from tests.support.prometheus import program")
+    return clone
+
+
+def test_a_selection_gets_only_the_tools_that_it_uses(without_servers):
+    clone = without_servers
+    clone.run("--strict", "--install-system-packages", selection=["tests/unit/test_plain.py"])
+    assert [call.split()[:2] for call in clone.calls] == [["setup", "--quick"], ["python", "-m"]]
+    clone.run("--install-system-packages", selection=["tests/unit"])
+    downloads = [call for call in clone.calls if call.startswith("apt-get")]
+    assert downloads == ["apt-get -qq download prometheus"]
+
+
+@pytest.mark.parametrize("options", [[], ["--all"], ["--release"], ["--strict"]])
+def test_no_system_downloads_no_server(without_servers, options):
+    done = without_servers.run("--no-system", *options, selection=["tests/unit"])
+    assert "does not download Prometheus" in done.stdout
+    assert not [call for call in without_servers.calls if call.startswith("apt-get")]
+    assert done.returncode == (options == ["--strict"])
+
+
 def test_the_quick_list_runs_only_its_entries_and_needs_no_package(clone):
-    (clone.path / "tests").mkdir()
     (clone.path / "tests/quick.txt").write_text("# A comment.\ntests/a.py\n\ntests/b.py::test[1]\n")
     assert clone.run("--strict", "--install-system-packages", selection=()).returncode == 0
     assert [call.split()[0] for call in clone.calls] == ["setup", "python"]
@@ -140,14 +173,16 @@ def test_the_ci_list_continues_after_a_failure_in_the_quick_environment(clone):
     clone.add("build/quick-venv/bin/python", f'echo "quick $*" >>{clone.log}; exit 1')
     assert clone.run("--all", selection=()).returncode == 1
     setup, environment, quick, rest, budget = clone.calls
-    assert setup == "setup --test"
+    assert setup == "setup --test --keep-debug"
     assert environment.endswith("quick_environment build/quick-venv")
     assert quick.endswith("--strict-skips --write-costs=build/costs/quick.json tests/a.py")
     assert rest.endswith("--without-quick --without-release --write-costs=build/costs/rest.json")
     assert budget.endswith("budget check")
 
 
-@pytest.mark.parametrize("options", [("--all", "--release"), ("--release-status", "tests")])
+@pytest.mark.parametrize(
+    "options", [("--all", "--release"), ("--release", "--new-seeds"), ("--release-status", "tests")]
+)
 def test_options_that_would_have_no_effect_are_rejected(clone, options):
     assert clone.run(*options, selection=()).returncode == 2
     assert not clone.calls
