@@ -6,7 +6,8 @@ After every entry the events and the incremental digest are compared, and the wh
 entries, as often as --state-every sets it. Prints the seed, the rate and the mix of events, so
 that one can see that the sequence was not a trivial one; on failure the disagreement and a short
 sequence that shows it, as a scenario file. Every 2,000 commands a new venue is opened, so that
-capacities and limits vary.
+capacities and limits vary. The run also fails if an order type or time in force never trades,
+unless an option selects one kind of venue.
 """
 
 import argparse
@@ -17,16 +18,24 @@ import sys
 import time
 from typing import NamedTuple
 
-from tests.properties.comparison import Comparison, EngineDisagreement, EngineFactory, Mix
+from tests.properties.comparison import (
+    Comparison,
+    EngineDisagreement,
+    EngineFactory,
+    Mix,
+    never_traded,
+)
 from tests.properties.copying import CopyGenerator
 from tests.properties.generator import Generator, LinkGenerator
 from tests.properties.minimise import failure_of, minimise, scenario_of
 from tests.properties.plain_ids import PlainIdGenerator
 from tests.properties.short_sales import ShortSaleGenerator
 from tests.properties.steps import Step
+from tests.properties.trading import TradingGenerator
 from tests.scenarios.core_lacks import CORE_HAS
 
 COMMANDS_OF_ONE_VENUE = 2_000
+TRADING_EVERY = 4  # One of this many venues is made for trading, beginning with the first.
 CORE = "oms._core.engine"
 
 
@@ -126,7 +135,7 @@ def main() -> int:
             min(COMMANDS_OF_ONE_VENUE, asked.commands - number * COMMANDS_OF_ONE_VENUE),
             asked.engine,
             asked.state_every,
-            asked.generator or Generator,
+            asked.generator or (Generator if number % TRADING_EVERY else TradingGenerator),
         )
         for number in range(venues)
     ]
@@ -136,6 +145,10 @@ def main() -> int:
                 print(f"DIFFERENT: {outcome}")
                 return 1
             mix += outcome
+    if asked.generator is None and (missing := never_traded(mix)):
+        print(f"INCOMPLETE: No order traded with {', '.join(missing)}.")
+        print("Use more commands, or generate such orders in tests/properties/trading.py.")
+        return 1
     elapsed = time.perf_counter() - started
     print(f"equal: {venues} venues, {asked.commands / elapsed:,.0f} commands/s, {elapsed:.1f} s")
     for label, count in sorted(mix.items()):

@@ -12,8 +12,8 @@ import msgspec
 
 from oms.bounds import EVENT_BYTES
 from oms.messages import views
-from oms.messages.enums import EventFlag, EventKind, StatusFlag
-from oms.messages.event_records import unpack_event
+from oms.messages.enums import EventFlag, EventKind, OrdType, StatusFlag, TimeInForce
+from oms.messages.event_records import Event, unpack_event
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
 from oms.reference.engine import Engine
 from tests.properties.link_invariants import LinkInvariants
@@ -45,6 +45,7 @@ class Comparison:
         self._state_every = state_every
         self._log_index = 0
         self._links = LinkInvariants(self.mix)
+        self._unfilled: dict[int, Event] = {}  # The acceptance of each order, by order ID.
 
     def apply(self, step: Step) -> None:
         """One entry on both. Raises: EngineDisagreement."""
@@ -133,7 +134,29 @@ class Comparison:
         if self.oracle._venue.tasks:
             self.mix["entries that leave mass cancels to the next"] += 1
         for offset in range(0, len(events), EVENT_BYTES):
-            self.mix[_label(events, offset)] += 1
+            event = unpack_event(events, offset)
+            self.mix[_label(event)] += 1
+            self._count_first_fill(event)
+
+    def _count_first_fill(self, event: Event) -> None:
+        """An order counts with the terms of its acceptance, because a stop changes its type."""
+        if event.kind == EventKind.ORDER_ACCEPTED:
+            self._unfilled[event.order_id] = event
+        elif event.kind in (EventKind.ORDER_REPLACED, EventKind.ORDER_EXECUTED):
+            accepted = self._unfilled.pop(event.order_id, None)
+            if accepted and event.kind == EventKind.ORDER_EXECUTED:
+                for member in (OrdType(accepted.ord_type), TimeInForce(accepted.time_in_force)):
+                    self.mix[f"traded {_full_name(member)}"] += 1
+
+
+def never_traded(mix: Mix) -> list[str]:
+    """Return the order types and times in force of which no order has traded."""
+    names = map(_full_name, (*OrdType, *TimeInForce))
+    return [name for name in names if not mix[f"traded {name}"]]
+
+
+def _full_name(member: OrdType | TimeInForce) -> str:
+    return f"{type(member).__name__}.{member.name}"
 
 
 def _shared(directory: views.Directory) -> views.Directory:
@@ -149,8 +172,7 @@ def _shared(directory: views.Directory) -> views.Directory:
 _OF_LIVE_ORDERS = (EventKind.ORDER_EXECUTED, EventKind.ORDER_CANCELED)
 
 
-def _label(events: bytes, offset: int) -> str:
-    event = unpack_event(events, offset)
+def _label(event: Event) -> str:
     label = render.name_of(EventKind, event.kind)
     if event.kind in (EventKind.ORDER_REJECTED, EventKind.CANCEL_REJECTED):
         return f"{label} {render.refusal(event.reason)}"
