@@ -1,4 +1,4 @@
-"""The readers with seeds that follow from the run's seed, which is new in each release run.
+"""The readers with seeds that follow from the run's seed, which is new for each release.
 
 Add the minimized sequence of a seed that fails here to `test_findings.py`.
 """

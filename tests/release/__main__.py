@@ -21,6 +21,7 @@ from tests.release.record import (
     all_test_files,
     changes,
     current_commit,
+    release_seed,
 )
 
 WORKERS_MAX: Final = 3
@@ -42,21 +43,22 @@ def main() -> int:
         if not below:
             parser.error(f"{path} is not a committed test file, or a directory that contains one")
         chosen |= below
+    seed = release_seed(root)
     has_succeeded = True
     if not arguments.status:
         if not is_clean(root, record):
             return 1
-        has_succeeded = run(record, chosen)
-    has_passed = print_status(record, files)
+        has_succeeded = run(record, chosen, seed)
+    has_passed = print_status(record, files, seed)
     return 0 if is_clean(root, record) and has_passed and has_succeeded else 1
 
 
-def run(record: Record, files: set[str]) -> bool:
+def run(record: Record, files: set[str], seed: str) -> bool:
     """Run pytest in this process, so that its workers end if this process is killed."""
     import pytest  # noqa: PLC0415  # The status does not require pytest.
 
     if "QUORATE_SEED" in os.environ:
-        sys.exit("A release run chooses its own seed. Unset QUORATE_SEED.")
+        sys.exit("A release run derives its seed from the version. Unset QUORATE_SEED.")
     record.directory.mkdir(parents=True, exist_ok=True)
     with (record.directory / "lock").open("w") as lock:
         try:
@@ -67,7 +69,7 @@ def run(record: Record, files: set[str]) -> bool:
         pending = sorted(files - passed)
         if not pending:
             return True
-        os.environ["QUORATE_SEED"] = record.choose_seed()
+        os.environ["QUORATE_SEED"] = seed
         os.environ.pop("PYTEST_ADDOPTS", None)  # An option could select a part of a file.
         options = [
             "-p", "tests.release.plugin", f"--release-commit={record.commit}",
@@ -77,7 +79,7 @@ def run(record: Record, files: set[str]) -> bool:
         return pytest.main([*options, *pending]) == pytest.ExitCode.OK
 
 
-def print_status(record: Record, files: list[str]) -> bool:
+def print_status(record: Record, files: list[str], seed: str) -> bool:
     """List each file that has not passed, and return whether there is none."""
     latest = record.latest()
     results = [latest.get(file, Result(file, NOT_RUN)) for file in files]
@@ -89,7 +91,7 @@ def print_status(record: Record, files: list[str]) -> bool:
             print(f"passed after a failure: {result.file}")
     counts = Counter(result.state for result in results)
     summary = ", ".join(f"{count} {state}" for state, count in sorted(counts.items()))
-    print(f"Test files of commit {record.commit[:12]}, seed {record.seed() or 'none'}: {summary}")
+    print(f"Test files of commit {record.commit[:12]}, seed {seed}: {summary}")
     return counts.keys() == {PASSED}
 
 

@@ -1,12 +1,13 @@
-"""Stores the seed of a commit's release run and the result of each test file.
+"""Derives the seed of a release run, and stores each test file's result for a commit.
 
 Results are only appended, one line at a time, so a killed run loses no finished file. This module
 uses only the standard library, because the status must be available before `.venv` exists.
 """
 
 import json
-import random
 import subprocess
+import tomllib
+import zlib
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -31,17 +32,6 @@ class Record:
         self.commit = commit
         self.directory = root / RECORDS / commit
         self._results = self.directory / "results.jsonl"
-        self._seed = self.directory / "seed"
-
-    def seed(self) -> str:
-        """Return the seed of this commit's run, or an empty string before the first attempt."""
-        return self._seed.read_text("ascii").strip() if self._seed.exists() else ""
-
-    def choose_seed(self) -> str:
-        """A resumed run keeps its seed. Another seed could hide the failure of an attempt."""
-        if not self.seed():
-            self._seed.write_text(f"{random.SystemRandom().getrandbits(31)}\n", "ascii")
-        return self.seed()
 
     def append(self, result: Result) -> None:
         """The newline comes first, so that an incomplete line does not damage the next one."""
@@ -61,6 +51,12 @@ class Record:
 
     def latest(self) -> dict[str, Result]:
         return {result.file: result for result in self.results()}
+
+
+def release_seed(root: Path) -> str:
+    """All commits of a version share a seed, so that a fix faces the cases that found its fault."""
+    version = tomllib.loads((root / "pyproject.toml").read_text("utf-8"))["project"]["version"]
+    return str(zlib.crc32(version.encode()) >> 1)
 
 
 def current_commit(root: Path) -> str:

@@ -1,4 +1,4 @@
-"""The simulations with seeds that follow from the run's seed, which is new in each release run.
+"""The simulations with seeds that follow from the run's seed, which is new for each release.
 
 Add a seed of the whole venue that fails here to `once_failed.toml`, and a seed of the logs to
 `ONCE_FAILED` in `test_logs.py`.

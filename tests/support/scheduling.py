@@ -82,7 +82,11 @@ class FixedScheduling(LoadFileScheduling):
 
 
 class SharingScheduling(FixedScheduling):
-    """Lets a worker take the others' files after its own. A release run has no recorded times."""
+    """Lets a worker take the others' files after its own. A release run has no recorded times.
+
+    The files with new seeds come before all others, because they are the most likely to fail.
+    """
 
     def _files_left_for(self, node):
-        return list(dict.fromkeys([*super()._files_left_for(node), *self.workqueue]))
+        files = dict.fromkeys([*super()._files_left_for(node), *self.workqueue])
+        return sorted(files, key=lambda file: not file.endswith("/test_new_seeds.py"))

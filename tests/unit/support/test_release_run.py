@@ -34,6 +34,10 @@ class Clone:
         for name, text in tests.items():
             (path / f"tests/test_{name}.py").write_text(text)
         self.git("init")
+        self.commit_version("1.0.0")
+
+    def commit_version(self, version):
+        (self.path / "pyproject.toml").write_text(f'[project]\nversion = "{version}"\n')
         self.commit()
 
     def git(self, *words):
@@ -68,6 +72,27 @@ def test_a_killed_run_resumes_with_its_new_seed(tmp_path):
     assert names == ("test_a", "test_b", "test_b")
     [seed] = set(seeds)
     assert seed != FIXED_SEED
+
+
+def test_a_fix_faces_the_same_seed_and_the_next_version_another(tmp_path):
+    clone = Clone(tmp_path, a=LOGS_ITS_RUN + "    assert False\n")
+    assert clone.release().returncode == 1
+    (tmp_path / "tests/test_a.py").write_text(LOGS_ITS_RUN)
+    clone.commit()
+    assert clone.release().returncode == 0
+    clone.commit_version("1.0.1")
+    assert clone.release().returncode == 0
+    failed, fixed, following = (tmp_path / "build/runs").read_text().splitlines()
+    assert failed == fixed != following
+
+
+def test_a_worker_begins_with_the_new_seeds(tmp_path):
+    logs_its_worker = LOGS_ITS_RUN.replace("QUORATE_SEED", "PYTEST_XDIST_WORKER")
+    clone = Clone(tmp_path, **dict.fromkeys([*"abcdef", "new_seeds"], logs_its_worker))
+    assert clone.release().returncode == 0
+    runs = map(str.split, reversed((tmp_path / "build/runs").read_text().splitlines()))
+    first_files = {worker: name for name, worker in runs}
+    assert "test_new_seeds" in first_files.values()
 
 
 def test_a_file_with_a_failed_skipped_or_deselected_test_has_not_passed(tmp_path):
