@@ -9,6 +9,7 @@ from fractions import Fraction
 from math import ceil, trunc
 
 from oms.messages.enums import EventKind, OrdType, Side
+from oms.messages.links import Membership
 from tests.readers.truth import agree
 from tests.scenarios import world
 
@@ -69,6 +70,19 @@ class CorporateTruth:
             if before.side == Side.BUY and amount >= CENT:
                 price -= fall
                 price -= price % truth.tick_at(instrument, price)
-            expected = price, before.leaves_qty
+            expected = price, self._open_quantity(before)
             about = f"order {number}"
             agree(NAME, "a limit after a dividend", (now.price, now.leaves_qty), expected, about)
+
+    def _open_quantity(self, before):
+        """A dividend changes no quantity, but a link's entry can end in the same log entry.
+
+        It can expire, or be canceled because a leg has expired. The legs then keep at most the
+        quantity that the entry has filled (docs/rules/linked-orders.md).
+        """
+        for entry in self._live.values():
+            link = Membership(entry.link_id, entry.link_bits)
+            is_its_entry = link.link_id == before.link_id and link.has_entry and not link.is_leg
+            if is_its_entry and entry.order_id not in self._truth.live:
+                return min(before.leaves_qty, self._truth.kept_qty(entry))
+        return before.leaves_qty

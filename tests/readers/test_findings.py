@@ -6,6 +6,7 @@ from tests.readers.run import play_lines
 
 THREE_DAYS = "\n".join(f"admin ends day\nadmin starts day {20260106 + day}" for day in range(3))
 UNPROTECTED_LEG = "sell 30 AAPL @ 10.04 named c2 protects=0"
+EXPIRING_LEG = "buy 9 AAPL @ 10.06 #2 gtt for=3 stop=10.04"
 FINDINGS = {
     "a bot finds an order by its new ID three days after a replace": f"""
         carol buy 10 AAPL @ 9.90 gtc named c1 by=alpaca
@@ -364,6 +365,20 @@ FINDINGS = {
         admin pays MSFT 0.01 key=1
         admin phase MSFT OPENING_AUCTION
         carol repeats c1 as c2 by=rest
+    """,
+    "a leg expires together with a dividend, and the other leg keeps the filled quantity": f"""
+        bob links sell 9 AAPL @ 9.98 #1 then {EXPIRING_LEG} or buy 9 AAPL @ 9.95 #3
+        alice buy 5 AAPL @ 9.98 #4
+        admin phase AAPL HALTED
+        admin pays AAPL 0.01 key=1
+    """,
+    "an entry with a busted fill expires together with a dividend": """
+        bob links sell 9 AAPL @ 9.98 #1 gtt for=5 then buy 9 AAPL @ 9.95 #2
+        alice buy 2 AAPL @ 9.98 #3
+        alice buy 3 AAPL @ 9.98 #4
+        admin busts 1
+        admin phase AAPL HALTED
+        admin pays AAPL 0.01 key=1
     """,
 }
 

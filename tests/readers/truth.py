@@ -210,12 +210,17 @@ class Truth:
         """Whether the operator has changed a tick size or a lot size since the order's entry."""
         return self.steps_changed_seq > self.lives[order_id].first.event_seq
 
+    def kept_qty(self, view):
+        """The quantity that an order has traded, without its busted trades."""
+        life = self.lives[view.order_id]
+        return view.cum_qty - (0 if life.is_named else life.prevented + life.busted)
+
     def expected(self, view):
         """The fields of a live order that the engine's view determines."""
         life, of = self.lives[view.order_id], view.instrument_id
         # As OUCH requires, the total of a numbered order includes busts and prevented self-trades.
         filled = view.cum_qty - (0 if life.is_named else life.prevented)
-        kept = filled - (0 if life.is_named else life.busted)
+        kept = self.kept_qty(view)
         fields = {
             "symbol": self.instruments[of].symbol,
             "side": Side(view.side).name,
