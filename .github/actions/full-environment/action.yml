@@ -4,18 +4,18 @@ description: Installs the toolchains that are required to run all tests and that
 runs:
   using: composite
   steps:
-    - uses: actions/setup-python@v5
+    - uses: actions/setup-python@v7
       with:
         python-version: "3.11"
-    - uses: actions/setup-go@v5
+    - uses: actions/setup-go@v7
       with:
         go-version-file: tests/fix_peers/quickfixgo/go.mod
         cache-dependency-path: tests/**/go.sum
-    - uses: actions/setup-java@v4
+    - uses: actions/setup-java@v6
       with:
         distribution: temurin
         java-version: "17"
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
     # The tests run as root in a checkout that belongs to the runner's user.

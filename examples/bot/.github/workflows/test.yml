@@ -9,8 +9,8 @@ jobs:
       QUORATE_URL: ${{ vars.QUORATE_URL }}
       QUORATE_REF: ${{ vars.QUORATE_REF || 'HEAD' }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         id: python
         with:
           python-version: "3.12"
@@ -21,7 +21,7 @@ jobs:
           cd "$RUNNER_TEMP/quorate.git"
           git fetch --depth 1 "${QUORATE_URL:?set this repository variable}" "$QUORATE_REF"
           echo "commit=$(git rev-parse 'FETCH_HEAD^{commit}')" >> "$GITHUB_OUTPUT"
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v6
         id: wheel
         with:
           path: ~/wheels
@@ -30,7 +30,7 @@ jobs:
         if: steps.wheel.outputs.cache-hit != 'true'
         run: pip wheel --no-deps --wheel-dir ~/wheels "git+$QUORATE_URL@${{ steps.quorate.outputs.commit }}"
       # Saving here keeps the wheel even if a test fails.
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v6
         if: steps.wheel.outputs.cache-hit != 'true'
         with:
           path: ~/wheels
