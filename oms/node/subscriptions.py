@@ -6,19 +6,15 @@ number, and a subscription counts once for it however often it is sent. Promises
 no subscription changes nothing, nor does the end of one that never was.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
-from oms.bounds import EVENT_BYTES, FEED_SUBSCRIPTIONS_MAX
-from oms.messages.enums import EventKind
-from oms.messages.event_records import pick
+from oms.bounds import FEED_SUBSCRIPTIONS_MAX
 from oms.node.symbols import Symbols
 from oms.runtime.process_log import Log
 from oms.transport import topics
 from oms.transport.topics import Executions, MarketData
-from oms.wire.event_runs import next_topic
 
-_OF_TOPIC: Final = pick("kind", "account_id", "instrument_id")
 _EVERYTHING: Final = b""  # the prefix of all topics
 
 
@@ -32,15 +28,30 @@ class _Listeners:
         self.left = 0  # of these, connections that have ended; the library does not say which
 
 
+class _SubscribedTopics(dict[int, bytes | None]):
+    """Maps an account's ID, or an instrument's negated ID, to its topic if that is subscribed."""
+
+    def __init__(self, symbols: Symbols, is_subscribed: Callable[[bytes], bool]) -> None:
+        self._symbols = symbols
+        self._is_subscribed = is_subscribed
+
+    def __missing__(self, owner: int) -> bytes | None:
+        if owner < 0:
+            topic = topics.market_data(self._symbols.symbol(-owner))
+        else:
+            topic = topics.executions(owner)
+        found = self[owner] = topic if self._is_subscribed(topic) else None
+        return found
+
+
 class Subscriptions:
     """Every subscription that the library has reported and that has not ended."""
 
     def __init__(self, symbols: Symbols, log: Log) -> None:
-        self._symbols = symbols
         self._log = log
         self._listeners: dict[bytes, _Listeners] = {}
         self._prefixes: list[bytes] = []  # those that are no whole topic, b"md." for example
-        self._unheard = bytearray(), bytearray()  # marks of accounts and instruments
+        self.topic_of = _SubscribedTopics(symbols, self.has)
         self._is_overrun = False
 
     def __bool__(self) -> bool:
@@ -100,25 +111,7 @@ class Subscriptions:
     def _forget_unheard(self, topic: bytes) -> None:
         if not topic.endswith(b"|"):
             self._prefixes = [known for known in self._listeners if not known.endswith(b"|")]
-        self._unheard = bytearray(), bytearray()
-
-    # ---- events
-
-    def chosen(self, data: bytes) -> Iterator[tuple[int, bytes, str]]:
-        """Offset, topic and symbol of each event that somebody listens to, in order."""
-        at = next_topic(data, 0, *self._unheard)
-        while at >= 0:
-            kind, account_id, instrument_id = _OF_TOPIC.unpack_from(data, at)
-            symbol, is_public = self._symbols.symbol(instrument_id), kind >= EventKind.TRADE
-            topic = topics.market_data(symbol) if is_public else topics.executions(account_id)
-            if self.has(topic):
-                yield at, topic, symbol
-            else:
-                unheard = self._unheard[is_public]
-                number = instrument_id if is_public else account_id
-                unheard.extend(bytes(max(0, number + 1 - len(unheard))))
-                unheard[number] = True
-            at = next_topic(data, at + EVENT_BYTES, *self._unheard)
+        self.topic_of.clear()
 
 
 def parse(topic: bytes) -> Executions | MarketData | None:

@@ -14,7 +14,7 @@ class Symbols:
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
         self.aliases: dict[str, int] = {}  # further symbols, which only a recorded day has
-        self._symbols: dict[int, str] = {}
+        self.known: dict[int, str] = {}  # `symbol` adds the instruments that it lacks.
         self._ids: dict[str, int] = {}
         self._read_at = -1  # engine.applied_index at the last reading
 
@@ -23,9 +23,9 @@ class Symbols:
             return
         self._read_at = self._engine.applied_index
         count = counts_of(self._engine.directory_part(SETTINGS)).instruments
-        added = RowSelection(instrument_ids=tuple(range(len(self._symbols) + 1, count + 1)))
+        added = RowSelection(instrument_ids=tuple(range(len(self.known) + 1, count + 1)))
         for instrument in self._engine.directory_part(added).instruments:
-            self._symbols[instrument.instrument_id] = instrument.symbol
+            self.known[instrument.instrument_id] = instrument.symbol
             self._ids[instrument.symbol] = instrument.instrument_id
 
     def last_number(self, *, account_id: int = 0, instrument_id: int = 0) -> int:
@@ -34,10 +34,10 @@ class Symbols:
 
     def symbol(self, instrument_id: int) -> str:
         """An instrument's symbol; empty: there is no such instrument."""
-        symbol = self._symbols.get(instrument_id)
+        symbol = self.known.get(instrument_id)
         if symbol is None and instrument_id:
             self._refresh()
-            symbol = self._symbols.get(instrument_id)
+            symbol = self.known.get(instrument_id)
         return symbol or ""
 
     def instrument_id(self, symbol: str) -> int:

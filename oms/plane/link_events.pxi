@@ -7,7 +7,7 @@ from libc.stdint cimport int64_t, uint8_t
 
 from oms._core.layout.event_records cimport EventRecord
 from oms._core.layout.types cimport EVENT_BYTES, EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED
-from oms.plane.frame_header cimport FrameHeader
+from oms.wire.frame_header cimport FrameHeader
 from oms.plane.slices cimport part, rest
 
 from oms.bounds import ENGINE_FRAME_BYTES_MAX

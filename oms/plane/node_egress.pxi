@@ -1,4 +1,4 @@
-# The bases of EventLog, Feed and Egress: an entry's events are stored and published.
+# The bases of EventLog and Egress: an entry's events are stored and published.
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
 from libc.stdint cimport int64_t, uint8_t, uint32_t
@@ -6,7 +6,7 @@ from libc.string cimport memcpy
 
 from oms._core.layout.event_records cimport EventRecord
 from oms.plane.checksums cimport crc32
-from oms.plane.frame_header cimport FrameHeader
+from oms.wire.frame_header cimport FrameHeader
 from oms.plane.slices cimport part
 from oms.plane.zmq_socket cimport ZmqSocket
 
@@ -49,10 +49,6 @@ cdef class EventLogBase:
         # After a flush that failed, only the loop's periodic work tries again.
         if self._buffered_bytes >= self._flush_bytes and self._is_flushed:
             self.flush()
-
-
-cdef class FeedBase:
-    cdef public bint has_readers
 
 
 cdef class EgressBase:

@@ -10,6 +10,3 @@ def event_runs(data: bytes, start: int) -> list[tuple[int, int, int, int, int, i
 
 def numbered(data: bytes, start: int, end: int, session_id: int) -> list[tuple[int, int]]:
     """Offset and number of each event of a session's stream in a run."""
-
-def next_topic(data: bytes, start: int, accounts: bytearray, instruments: bytearray) -> int:
-    """Offset of the next numbered event whose account or instrument is not marked; -1: none."""

@@ -1,11 +1,10 @@
 """Sorts the events of a frame by session, before Python code handles them.
 
-Called by the link between gateways and nodes for every frame, and by topic for a node's feed.
+Called by the link between gateways and nodes for every frame.
 Promises: public events cost no call, and consecutive events of one session are handed on as one
 run. `event_runs.pyi` is the contract.
 """
 
-from cpython.bytearray cimport PyByteArray_AS_STRING, PyByteArray_GET_SIZE
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_GET_SIZE
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 
@@ -69,25 +68,3 @@ def numbered(bytes data not None, Py_ssize_t start, Py_ssize_t end, uint32_t ses
             found.append((start, event.out_seq))
         start += EVENT_BYTES
     return found
-
-
-def next_topic(
-    bytes data not None, Py_ssize_t start, bytearray accounts not None,
-    bytearray instruments not None,
-):
-    cdef const char* records = PyBytes_AS_STRING(data)
-    cdef const EventRecord* event
-    cdef Py_ssize_t size = PyBytes_GET_SIZE(data) - EVENT_BYTES + 1
-    while start < size:
-        event = <const EventRecord*> (records + start)
-        if event.topic_seq and not (
-            has_mark(accounts, event.account_id) if event.kind < EVENT_TRADE
-            else has_mark(instruments, event.instrument_id)
-        ):
-            return start
-        start += EVENT_BYTES
-    return -1
-
-
-cdef inline bint has_mark(bytearray marks, uint32_t number) noexcept:
-    return number < PyByteArray_GET_SIZE(marks) and PyByteArray_AS_STRING(marks)[number]

@@ -37,6 +37,8 @@ PLANE_TESTS: Final = (
     "tests/unit/replication/test_journal.py",
     "tests/unit/replication/test_raft_transport.py",
     "tests/unit/node/test_compiled_packing.py",
+    "tests/unit/node/test_compiled_frames.py",
+    "tests/unit/node/test_egress.py",
     "tests/unit/node/test_event_index.py",
     "tests/unit/node/test_poller.py",
     "tests/unit/node/test_standby_gateways.py",

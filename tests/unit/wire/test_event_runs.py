@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
-from oms.wire.event_runs import event_runs, next_topic, numbered
+from oms.wire.event_runs import event_runs, numbered
 
 HEAD = struct.Struct("<B3xI8xQ24xQI68x")  # kind, session_id, out_seq, client_seq, conn_epoch
 ALONE = {
@@ -75,29 +75,3 @@ def test_one_session_in_a_row_is_one_run() -> None:
     heads = [(accepted, 2, 1, 1, 1), (trade, 0, 0, 0, 0), (accepted, 2, 2, 2, 1)]
     data = b"".join([HEAD.pack(*head) for head in heads])
     assert event_runs(data, 0) == [(0, 2, 0, len(data), 2, 1)]
-
-
-TOPICS = struct.Struct("<B23xQ8xII80x")  # kind, topic_seq, account_id, instrument_id
-
-
-@given(
-    st.lists(st.tuples(st.integers(1, 41), st.integers(0, 1), *[st.integers(0, 5)] * 2)),
-    st.binary(max_size=5), st.binary(max_size=5),
-)  # fmt: skip
-def test_topics_without_a_mark_are_found_in_order(
-    heads: list[tuple[int, int, int, int]], accounts: bytes, instruments: bytes
-) -> None:
-    data, found, at = b"".join([TOPICS.pack(*head) for head in heads]), [], -EVENT_BYTES
-    marks = bytearray(accounts), bytearray(instruments)
-    while (at := next_topic(data, at + EVENT_BYTES, *marks)) >= 0:
-        found.append(at // EVENT_BYTES)
-    assert found == [
-        place
-        for place, (kind, number, account_id, instrument_id) in enumerate(heads)
-        if number
-        and not any(
-            instruments[instrument_id : instrument_id + 1]
-            if kind >= EventKind.TRADE
-            else accounts[account_id : account_id + 1]
-        )
-    ]
