@@ -16,7 +16,8 @@ from oms.messages.account_feed import AccountEvent, AccountUpdate, Holdings, Ope
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.views import AccountView, Directory, OrderView
 from oms.node.account_cursor import Cursor, checksum_after, checksum_of
-from oms.node.queries import FETCHING, CannotAnswer, Queries
+from oms.node.previous_day import StillIndexingError
+from oms.node.queries import FETCHING, INDEXING, CannotAnswer, Queries
 from oms.node.status import FENCED
 from oms.transport import topics
 from oms.wire import frames
@@ -136,7 +137,10 @@ class AccountFeed:
         return self._response(current, events, holdings if is_changed else None)
 
     def _causes(self, cursor: Cursor) -> set[str]:
-        causes = self._marks.causes(cursor.account_id, after_seq=cursor.checked_seq)
+        try:
+            causes = self._queries.index.causes(cursor.account_id, after_seq=cursor.checked_seq)
+        except StillIndexingError:
+            raise CannotAnswer(INDEXING) from None
         if cursor.trading_date != self._venue.trading_date:
             causes.add("NEW_DAY")
         return causes

@@ -16,9 +16,7 @@ from oms.messages.enums import EventKind
 from oms.messages.event_records import Event, lead_of, pick, pick_within, place_of, unpack_event
 from oms.node.event_file import EventFile
 from oms.node.event_log import EventLog
-from oms.wire.event_positions import add_positions
 
-CHUNK_RECORDS: Final = 1_024  # They are indexed in about 0.1 ms.
 EVENTS_MAX: Final = 256  # Each needs a system call or two.
 _STAND_INS_MAX: Final = 4_096
 _OUT_SEQ: Final = pick_within("out_seq", "out_seq")
@@ -109,17 +107,6 @@ class FileStreams:
 def _starts_stream(event: Event) -> bool:
     """Whether this is one of the events that precede DAY_STARTED in the new day's streams."""
     return event.kind == EventKind.SYSTEM_EVENT and event.out_seq == 1 and event.reason != ord("E")
-
-
-def index_file(file: EventFile) -> FileStreams | None:
-    """Index a whole file. Return None if a power cut has torn it."""
-    streams, position = FileStreams(file), 0
-    while data := file.read_intact(file.base + 1 + position, CHUNK_RECORDS):
-        for offset in add_positions(data, position, {}, {}, streams.current, {}, streams.ended):
-            if data[offset] == EventKind.DAY_STARTED:
-                streams.start_day(position + offset // EVENT_BYTES)
-        position += len(data) // EVENT_BYTES
-    return streams if file.base + position == file.event_seq else None
 
 
 def read_last_stream(runs: Iterable[Run], from_number: int) -> tuple[bytes, bool]:

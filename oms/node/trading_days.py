@@ -15,7 +15,7 @@ from oms.bounds import EVENT_BYTES
 from oms.messages.directory_parts import SETTINGS
 from oms.messages.enums import EventKind
 from oms.node.engine import Engine
-from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
+from oms.node.event_file import ARCHIVE, EVENTS, EventFile
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
 from oms.node.old_days import OldDays, archived_days
@@ -72,20 +72,6 @@ class TradingDays:
         self._is_archived = False
         self._kept_index = 0  # The last day-end snapshot that was put in the archive.
         self._fault = ""  # why the log could not be archived
-        self._recall_day_before(data)
-
-    def _recall_day_before(self, data: Path) -> None:
-        """Let readers ask for yesterday's events, also if another process has ended that day."""
-        try:
-            path = next(archived(data), None)
-            file = None if path is None else EventFile.open(path)
-        except OSError as error:
-            self._say.warning("day_before_not_read", reason=str(error))
-            return
-        if file is not None and file.event_seq == self._event_log.base:
-            self._index.recall(file)
-        elif file is not None:
-            file.close()
 
     def day_end(self) -> DayEnd | None:
         """The state before an entry that may start a day; None before the first day ever."""
@@ -126,7 +112,7 @@ class TradingDays:
             return
         try:
             self._index.roll(EventFile.open(archived))
-        except OSError as error:  # no file left: the day's last frames cannot be asked for
+        except OSError as error:  # The index opens the file again when a client needs it.
             self._say.warning("day_before_not_read", reason=str(error))
             self._index.roll(None)
 

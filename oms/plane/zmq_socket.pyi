@@ -26,6 +26,9 @@ class ZmqSocket:
     def receive_and_keep(self) -> bytes | None:
         """Like `receive`, but keep the frame's metadata until the next call of this method."""
 
+    def receive_message_and_keep(self) -> list[bytes] | None:
+        """Like `receive_message`, but keep the last frame's metadata."""
+
     def kept_property(self, name: str) -> str | None:
         """Return a property of the kept frame's connection, or None if there is none."""
 

@@ -111,6 +111,21 @@ cdef class ZmqSocket:
             return None
         return self.kept_frame.bytes
 
+    def receive_message_and_keep(self):
+        cdef list frames = []
+        if not self.is_native:
+            try:
+                frames = self.socket.recv_multipart(DONTWAIT, copy=False)
+            except zmq.Again:
+                return None
+            self.kept_frame = frames[len(frames) - 1]
+            return [frame.bytes for frame in frames]
+        while (data := self.receive_and_keep()) is not None:
+            frames.append(data)
+            if not (zmq_msg_more(&self.kept) if self.is_kept else self.kept_frame.more):
+                return frames
+        return None
+
     cdef void release(self) noexcept:
         self.kept_frame = None
         if self.is_kept:

@@ -6,6 +6,10 @@ own links always find room. Promises: a reader beyond the limit is asked to conn
 no reader loses its place to another one.
 """
 
+import contextlib
+import math
+import os
+import socket
 import time
 from collections import deque
 from collections.abc import Callable
@@ -13,6 +17,7 @@ from collections.abc import Callable
 import zmq
 
 from oms.transport.sockets import HANDSHAKE_MS, NOW, Socket
+from oms.transport.traffic import BORROWED_TYPE
 
 OnFull = Callable[[int], None]  # connections that there are
 
@@ -54,6 +59,26 @@ class Connections:
             self._on_full(len(self._open))
         self._is_full = is_full
         return not is_full
+
+    def disconnect(self, fd: int, *, admitted_at: float) -> None:
+        """End a reader's connection, unless it has ended. libzmq has no call for that.
+
+        The descriptor's number may have been reused since. libzmq reports a disconnection before
+        it closes the descriptor, so the events that are read after `dup` identify the copy.
+        """
+        with contextlib.suppress(OSError), contextlib.ExitStack() as stack:
+            if not self._is_open(fd, admitted_at):
+                return
+            copy = os.dup(fd)
+            stack.callback(os.close, copy)
+            if self._is_open(fd, admitted_at):
+                connection = socket.socket(type=BORROWED_TYPE, fileno=copy)
+                stack.callback(connection.detach)
+                connection.shutdown(socket.SHUT_RDWR)
+
+    def _is_open(self, fd: int, admitted_at: float) -> bool:
+        self.on_readable()
+        return self._open.get(fd, math.inf) <= admitted_at
 
     def on_readable(self) -> None:
         """Count connections that were opened and closed."""

@@ -33,6 +33,7 @@ import itertools
 import os
 import shutil
 import struct
+import time
 from base64 import urlsafe_b64encode
 from collections.abc import Callable, Mapping, Sequence
 from enum import StrEnum, unique
@@ -67,8 +68,9 @@ EARLIER_GATEWAY: Final = "gateway-earlier-"
 _RAW_KEY_BYTES: Final = 32
 _API_SECRETS_KEPT: Final = 1_024
 _READ: Final = "docs/protocols/nodes.md, Sockets of a node"
-_CONNECTION: Final = "X-Connection"  # RFC 27: names of one's own begin so
+CONNECTION_PROPERTY: Final = "X-Connection"  # RFC 27: names of one's own begin so
 KEY_PROPERTY: Final = "X-Key"
+ADMITTED_PROPERTY: Final = "X-Admitted"  # The monotonic time of the admission, in seconds.
 
 
 @unique
@@ -381,7 +383,7 @@ def key_of(message: zmq.Frame) -> bytes:
 def connection_of(message: zmq.Frame) -> str | None:
     """The number of a message's connection; None: libzmq made the message when that ended."""
     try:
-        return str(message.get(_CONNECTION))
+        return str(message.get(CONNECTION_PROPERTY))
     except zmq.ZMQError:
         return None
 
@@ -401,6 +403,7 @@ class ZapHandler:
         self._admitted: dict[bytes, str] = {}  # The nodes that have joined since the start.
         self.login_of: Callable[[bytes], str | None] = lambda _: None  # name of a key in the log
         self.places: dict[str, Connections] = {}  # by domain
+        self.must_wait: Callable[[str], bool] = lambda _: False  # It gets the name of a key.
         self._numbers = itertools.count(1)
         self.socket = sockets.zap(context)
         self.refused_count = 0
@@ -429,11 +432,13 @@ class ZapHandler:
             self.refused_count += 1
             return [version, request_id, b"400", b"not on the allow-list", b"", b""]
         places = self.places.get(domain)
-        if places is not None and role_of(name) in READERS and not places.has_room():
+        is_reader = role_of(name) in READERS
+        if places is not None and is_reader and (self.must_wait(name) or not places.has_room()):
             # "Temporary": no error is reported, and the other end tries again after `HANDSHAKE_MS`.
             return [version, request_id, b"300", b"no place for another reader", b"", b""]
-        properties = _zmtp_pair(_CONNECTION, str(next(self._numbers)))
+        properties = _zmtp_pair(CONNECTION_PROPERTY, str(next(self._numbers)))
         properties += _zmtp_pair(KEY_PROPERTY, key.hex())
+        properties += _zmtp_pair(ADMITTED_PROPERTY, repr(time.monotonic()))
         return [version, request_id, b"200", b"OK", name.encode(), properties]
 
     def close(self) -> None:

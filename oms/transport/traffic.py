@@ -21,7 +21,7 @@ _EVENT: Final = struct.Struct("=HI")  # The event and its descriptor.
 _TCP_INFO: Final = struct.Struct("=52xI72xQ12xI")
 _UNMEASURED_US: Final = 0xFFFF_FFFF
 # With this type, Python leaves a descriptor's flags alone even if there is a default timeout.
-_BORROWED_TYPE: Final[int] = socket.SOCK_STREAM | getattr(socket, "SOCK_NONBLOCK", 0)
+BORROWED_TYPE: Final[int] = socket.SOCK_STREAM | getattr(socket, "SOCK_NONBLOCK", 0)
 
 
 class Reading(NamedTuple):
@@ -66,7 +66,7 @@ class Traffic:
 def _read(fd: int) -> Reading | None:
     """Return None if libzmq has closed the descriptor in the meantime."""
     try:
-        borrowed = socket.socket(type=_BORROWED_TYPE, fileno=fd)
+        borrowed = socket.socket(type=BORROWED_TYPE, fileno=fd)
         try:
             return _measure(borrowed)
         finally:

@@ -13,7 +13,8 @@ from oms.cli.fix.messages import FixMessage, Speaker
 from oms.messages.delivery import FIRST_CARRIED
 from oms.messages.event_records import unpack_event
 from oms.node.event_file import EventFile, archived
-from oms.node.session_streams import FileStreams, Run, index_file, read_carried
+from oms.node.previous_day import index_day
+from oms.node.session_streams import FileStreams, Run, read_carried
 
 
 class CarriedMessages:
@@ -52,7 +53,7 @@ class CarriedMessages:
 
     @functools.cached_property
     def _today(self) -> FileStreams | None:
-        return index_file(self._file)
+        return _streams_of(self._file)
 
     def _index_previous(self, files: contextlib.ExitStack) -> FileStreams | None:
         for path in archived(self._node):
@@ -60,6 +61,11 @@ class CarriedMessages:
                 file = EventFile.open(path)
                 if file.base < file.event_seq == self._file.base:
                     files.callback(file.close)
-                    return index_file(file)
+                    return _streams_of(file)
                 file.close()
         return None
+
+
+def _streams_of(file: EventFile) -> FileStreams | None:
+    day = index_day(file)
+    return None if day is None else day.streams

@@ -105,11 +105,11 @@ def test_a_torn_day_is_not_recalled_for_the_topics(tmp_path: Path, *, is_torn: b
     trades = [event(EventKind.TRADE, seq, topic_seq=seq, instrument_id=1) for seq in (1, 2, 3)]
     if is_torn:
         trades[1] = bytes(EVENT_BYTES)
-    (tmp_path / "yesterday").write_bytes(b"".join(trades))
+    (tmp_path / "archive" / "20261120").mkdir(parents=True)
+    (tmp_path / "archive" / "20261120" / "events.log").write_bytes(b"".join(trades))
     log = EventLog(tmp_path / "events.log")
     log.begin_at(3)
     index = EventIndex(log)
-    index.recall(EventFile.open(tmp_path / "yesterday"))
     assert index.instruments.read(1, 2, 1) == (b"" if is_torn else trades[1])
     index.roll(None)
     log.close()

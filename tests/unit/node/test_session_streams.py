@@ -8,11 +8,11 @@ from oms.bounds import EVENT_BYTES
 from oms.messages.delivery import NEWS
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_stream
-from oms.node import previous_streams
+from oms.node import previous_day
 from oms.node.event_file import EventFile
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
-from oms.node.previous_streams import StillIndexingError
+from oms.node.previous_day import StillIndexingError
 from tests.support.node_parts import event
 
 K = EventKind
@@ -66,7 +66,7 @@ def carried(index):
 def test_carried_numbers_stand_for_the_last_original_events(node, process, monkeypatch):
     log, index, _ = node
     if "large" in process:
-        monkeypatch.setattr(previous_streams, "INLINE_RECORDS_MAX", 1)
+        monkeypatch.setattr(previous_day, "INLINE_RECORDS_MAX", 1)
     index = index if process == "same" else EventIndex(log)
     assert [one.event_seq for one in carried(index)] == [3, 4, 5, 7, 10]
     assert index.carried(1, 1) is None

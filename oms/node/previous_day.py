@@ -1,0 +1,142 @@
+"""Provides the index of the previous trading day's file: its topics and its sessions' streams.
+
+A process that has ended that day already has the index. Any other process builds it after it has
+rejoined the cluster, or when a client needs it. The file may still have to be fetched from another
+node. A large file is indexed on a thread, which releases the interpreter after every chunk.
+"""
+
+import contextlib
+import threading
+from dataclasses import dataclass, field
+from typing import Final
+
+from oms.bounds import EVENT_BYTES
+from oms.messages.enums import EventKind
+from oms.node import archive_fetch
+from oms.node.admin_marks import AdminMarks
+from oms.node.event_file import EventFile, archived
+from oms.node.event_log import EventLog
+from oms.node.session_streams import FileStreams, Table
+from oms.replication.errors import SCARCE
+from oms.runtime import affinity
+from oms.wire.event_positions import add_positions
+
+CHUNK_RECORDS: Final = 1_024  # They are indexed in about 0.1 ms.
+INLINE_RECORDS_MAX: Final = 1 << 15  # The node's loop indexes so many in a few milliseconds.
+
+
+class StillIndexingError(Exception):
+    """The request can be answered later."""
+
+
+@dataclass
+class DayIndex:
+    """The positions in one day's file, which is `streams.file`."""
+
+    streams: FileStreams
+    accounts: Table = field(default_factory=dict)
+    instruments: Table = field(default_factory=dict)
+    admin_marks: AdminMarks = field(default_factory=AdminMarks)
+
+
+def index_day(file: EventFile) -> DayIndex | None:
+    """Return None if a power cut has torn the file, because records are found by position."""
+    streams, position = FileStreams(file), 0
+    day = DayIndex(streams)
+    tables = day.accounts, day.instruments, streams.current
+    while data := file.read_intact(file.base + 1 + position, CHUNK_RECORDS):
+        day.admin_marks.note(data)
+        for offset in add_positions(data, position, *tables, {}, streams.ended):
+            if data[offset] == EventKind.DAY_STARTED:
+                streams.start_day(position + offset // EVENT_BYTES)
+        position += len(data) // EVENT_BYTES
+    return day if file.base + position == file.event_seq else None
+
+
+class _Indexing:
+    """Indexes one file, which it owns."""
+
+    def __init__(self, file: EventFile) -> None:
+        self.day: DayIndex | None = None
+        self.is_done = False
+        self._file = file
+        if file.event_seq - file.base <= INLINE_RECORDS_MAX:
+            self._index()
+            return
+        try:
+            threading.Thread(target=self._run, name="previous day", daemon=True).start()
+        except RuntimeError:  # The system has no thread left.
+            self._index()
+
+    def _run(self) -> None:
+        affinity.unpin()
+        self._index()
+
+    def _index(self) -> None:
+        try:
+            with contextlib.suppress(OSError):  # The day then counts as missing on this node.
+                self.day = index_day(self._file)
+        finally:
+            self.is_done = True
+
+    def __del__(self) -> None:
+        """The thread can outlive the day, so the last user closes the file."""
+        self._file.close()
+
+
+class PreviousDay:
+    """`known` is the index, if this process has built it while that day's events were written."""
+
+    def __init__(self, log: EventLog, known: DayIndex | None = None) -> None:
+        self._log = log
+        self._known = known
+        self._indexing: _Indexing | None = None
+        self._tried = (0, 0)  # A damaged file is read again only after it has been replaced.
+        self._is_prepared = False
+
+    def prepare(self) -> None:
+        """Begin to build the index, so that the first client does not have to wait for it."""
+        if not self._is_prepared:
+            self._is_prepared = True
+            with contextlib.suppress(StillIndexingError):
+                self.get()
+
+    @property
+    def ready(self) -> DayIndex | None:
+        """The index, if it is complete."""
+        return self._known if self._indexing is None else self._indexing.day
+
+    @property
+    def is_being_fetched(self) -> bool:
+        """Whether this node lacks the day, and may still get it from another node."""
+        is_missing = self._log.base > 0 and self.ready is None
+        return is_missing and (self._log.folder / archive_fetch.MARKER).exists()
+
+    def get(self) -> DayIndex | None:
+        """Return None if this node lacks the file. Raises: StillIndexingError."""
+        if self._known is not None or not self._log.base:
+            return self._known
+        if self._indexing is None or (self._indexing.is_done and self._indexing.day is None):
+            try:
+                self._begin()
+            except OSError as error:
+                if error.errno in SCARCE:
+                    raise StillIndexingError from error
+        if self._indexing is None:
+            return None
+        if not self._indexing.is_done:
+            raise StillIndexingError
+        return self._indexing.day
+
+    def _begin(self) -> None:
+        path = next(archived(self._log.folder), None)
+        if path is None:
+            return
+        status = path.stat()
+        if (version := (status.st_ino, status.st_mtime_ns)) == self._tried:
+            return
+        file = EventFile.open(path)
+        if file.event_seq == self._log.base:
+            self._indexing, self._tried = _Indexing(file), version
+        else:
+            file.close()
