@@ -1,24 +1,23 @@
 """Measures how soon a fill reaches a subscriber, and what subscribers add to the order latency.
 
-    python perf/bench_fills.py [--rounds 10] [--fills 50] [--json]
+    python perf/bench_fills.py [--rounds 10] [--parts delay firehose crowd] [--json]
 
+fills/costs.py describes the parts `firehose` and `crowd`. The rest of this file is `delay`:
 One OUCH session buys 50 times a second from a resting order, for ten accounts in turn or for one.
 Each round runs every case once, in a rotating order. A ratio is the median of the rounds' ratios of
-medians. The subscribers are plain sockets in one other process, connected to the leader.
+medians. The subscribers are plain sockets in one other process. Those with a feed key use a
+follower, except in the case `account_at_leader`.
 """
 
 import argparse
 import multiprocessing
 import os
-import socket
-import struct
 import sys
 import tempfile
 import time
 from multiprocessing.connection import Connection
 from pathlib import Path
 from statistics import median
-from subprocess import check_output
 from typing import NamedTuple
 
 import msgspec
@@ -27,15 +26,24 @@ import zmq
 sys.path.append(str(Path(__file__).resolve().parent.parent))
 
 from oms.config import NodeAddress
-from oms.local import LocalVenue, venue_config
+from oms.local import LocalVenue
 from oms.messages import link
 from oms.transport import keys, sockets, topics
 from oms.wire import frames
 from perf.figures import progress, show
+from perf.fills import costs
+from perf.fills.trader import Trader, make_feed_key, trader_config
 
 PERIOD_S = 0.02
 FIRMS = [f"A{number}" for number in range(1, 12)]  # The last account sells.
 DELAY_RATIO_MAX, ORDER_RATIO_MAX = 2.0, 1.1
+PARTS = ("delay", "firehose", "crowd")
+COST_RATIOS_MAX = {
+    ("firehose", "sub", "main_thread_us_ratio"): 1.5,
+    ("firehose", "sub", "leader_us_ratio"): 3.0,
+    ("crowd", "accounts", "main_thread_us_ratio"): 1.1,
+    ("crowd", "accounts", "order_p50_ms_ratio"): 1.3,
+}
 
 
 class Case(NamedTuple):
@@ -43,6 +51,7 @@ class Case(NamedTuple):
 
     kind: str
     accounts: tuple[int, ...]
+    prefers_leader: bool = False
 
 
 Job = tuple[Case, NodeAddress, Path, int]  # The last two are the keys and the number of fills.
@@ -53,6 +62,7 @@ CASES = {
     "sub": Case("sub", (1,)),
     "topic": Case("topic", (1,)),
     "account": Case("account", (1,)),
+    "account_at_leader": Case("account", (1,), prefers_leader=True),
     "ten_accounts": Case("account", tuple(range(1, 11))),
     "ten_on_one_account": Case("account", (1,) * 10),
     "ten_subs_on_one_account": Case("sub", (1,) * 10),
@@ -123,39 +133,6 @@ def subscribe(pipe: "Connection[Arrivals, Job]") -> None:
         pipe.send(arrived)
 
 
-class Trader:
-    """A blocking OUCH session with as little work of its own as possible."""
-
-    def __init__(self, address: tuple[str, int]) -> None:
-        self._socket = socket.create_connection(address)
-        self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self._responses, self._number = self._socket.makefile("rb"), 0
-        self._socket.sendall(f"\0\x2fL{'USER':6}{'WORD':10}{'':10}{0:20}".encode())
-
-    def enter(self, side: bytes, qty: int, firm: str) -> tuple[int, int]:
-        """Return the times of the order and of its acknowledgment."""
-        self._number += 1
-        packet = struct.pack(
-            ">H2sIcI8sQ19sHBB4s", 54, b"UO", self._number, side, qty, b"OAK     ", 10_000,
-            b"0YPNN".ljust(19), 6, 5, 2, firm.ljust(4).encode(),
-        )  # fmt: skip
-        sent_ns = time.monotonic_ns()
-        self._socket.sendall(packet)
-        self._next(b"SA")
-        return sent_ns, time.monotonic_ns()
-
-    def match_id(self) -> int:
-        return int.from_bytes(self._next(b"SE")[27:35])
-
-    def _next(self, kind: bytes) -> bytes:
-        while True:
-            packet = self._responses.read(int.from_bytes(self._responses.read(2)))
-            if packet.startswith(kind):
-                return packet
-            if not packet or packet.startswith(b"SJ"):
-                raise RuntimeError(f"the order was not accepted: {packet!r}")
-
-
 def run_case(
     trader: Trader, pipe: "Connection[Job, Arrivals]", case: Case, fills: int
 ) -> dict[str, float]:
@@ -174,55 +151,72 @@ def run_case(
 
 
 def measure(rounds: int, fills: int) -> dict[str, list[dict[str, float]]]:
-    funds = {"participant": "P", "cash": "1000000", "all_shares": 100_000}
-    config = {
-        "participants": ["P"],
-        "instruments": [{"symbol": "OAK", "reference_price": "1.00"}],
-        "accounts": [{"firm": firm, **funds} for firm in FIRMS],
-        "users": [{"name": "USER", "participant": "P", "password": "WORD", "accounts": FIRMS}],
-    }
     pipe, other_end = multiprocessing.Pipe()
     multiprocessing.Process(target=subscribe, args=(other_end,), daemon=True).start()
     other_end.close()
     results: dict[str, list[dict[str, float]]] = {name: [] for name in CASES}
-    with LocalVenue.temporary(venue_config(config)) as venue, tempfile.TemporaryDirectory() as top:
-        key, oms = Path(top) / "key", Path(sys.executable).with_name("oms")
-        check_output([oms, "admin", "feed-key", "USER", "--out", key, "--data", venue.folder.path])
+    with LocalVenue.temporary(trader_config(FIRMS)) as venue, tempfile.TemporaryDirectory() as top:
+        key = make_feed_key(venue, Path(top))
         trader, names = Trader(venue.gateway_addresses[0]), list(CASES)
         for number in range(rounds):
             leader = next(node for node in venue.nodes if node.node_id == venue.leader())
+            follower = next(node for node in venue.nodes if node != leader)
             trader.enter(b"S", fills * len(names), FIRMS[-1])
             names.append(names.pop(0))
             for name in names:
                 case = CASES[name]
-                pipe.send((case, leader, venue.keys if case.kind == "sub" else key, fills))
+                node = leader if case.kind == "sub" or case.prefers_leader else follower
+                pipe.send((case, node, venue.keys if case.kind == "sub" else key, fills))
                 results[name].append(run_case(trader, pipe, case, fills))
             progress(f"round {number + 1} of {rounds} is complete")
     return results
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else "")
-    parser.add_argument("--rounds", type=int, default=10)
-    parser.add_argument("--fills", type=int, default=50, help="for each case in each round")
-    parser.add_argument("--json", action="store_true")
-    options = parser.parse_args()
-    results = measure(options.rounds, options.fills)
+def delay_figures(rounds: int, fills: int) -> tuple[dict[str, object], bool]:
+    """Return the figures, and whether they miss a target."""
+    results = measure(rounds, fills)
 
     def ratio(figure: str, name: str, base: str) -> float:
         pairs = zip(results[name], results[base], strict=True)
         return round(median(one[figure] / other[figure] for one, other in pairs), 2)
 
-    delays = {name: ratio("order_to_fill", name, "sub") for name in ("topic", "account")}
-    costs = {name: ratio("order_to_ack", name, "none") for name in CASES if name != "none"}
+    keyed = ("topic", "account", "account_at_leader")
+    delays = {name: ratio("order_to_fill", name, "sub") for name in keyed}
+    added = {name: ratio("order_to_ack", name, "none") for name in CASES if name != "none"}
     medians = {
         name: {figure: round(median(one[figure] for one in found)) for figure in found[0]}
         for name, found in results.items()
     }
-    figures = {"us": medians, "order_to_fill_over_sub": delays, "order_to_ack_over_none": costs}
-    show(figures, as_json=options.json)
-    cost = max(costs["ten_accounts"], costs["ten_on_one_account"])
-    return int(max(delays.values()) > DELAY_RATIO_MAX or cost > ORDER_RATIO_MAX)
+    cost = max(added["ten_accounts"], added["ten_on_one_account"])
+    is_missed = delays["account_at_leader"] > DELAY_RATIO_MAX or cost > ORDER_RATIO_MAX
+    ratios = {"order_to_fill_over_sub": delays, "order_to_ack_over_none": added}
+    return {"us": medians, **ratios}, is_missed
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else "")
+    parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS)
+    parser.add_argument("--rounds", type=int, default=10)
+    parser.add_argument("--fills", type=int, default=50, help="in a round of `delay`")
+    parser.add_argument("--burst", type=int, default=16_000, help="orders in a round of `firehose`")
+    parser.add_argument("--orders", type=int, default=1_500, help="in a round of `crowd`")
+    parser.add_argument("--subscribers", type=int, default=200, help="of `crowd`")
+    parser.add_argument("--json", action="store_true")
+    options = parser.parse_args()
+    figures: dict[str, object] = {}
+    is_missed, measured = False, {}
+    if "delay" in options.parts:
+        figures, is_missed = delay_figures(options.rounds, options.fills)
+    if "firehose" in options.parts:
+        measured["firehose"] = costs.firehose(rounds=options.rounds, orders=options.burst)
+    if "crowd" in options.parts:
+        measured["crowd"] = costs.crowd(
+            rounds=options.rounds, subscribers=options.subscribers, orders=options.orders
+        )
+    show(figures | measured, as_json=options.json)
+    for (part, case, figure), limit in COST_RATIOS_MAX.items():
+        is_missed |= part in measured and measured[part][case][figure] > limit
+    return int(is_missed)
 
 
 if __name__ == "__main__":

@@ -82,11 +82,11 @@ class FlowVenue:
         paths_before = self._count_paths(gateway)
         self._wait_for_history()
         stolen, before_ns, began_s = StolenTime(), self._cpu_ns(), time.perf_counter()
-        _drive(messages, orders / rate if rate else 0)
+        drive(messages, orders / rate if rate else 0)
         ended_s = time.perf_counter()
         self._wait_for_history()
         used_ns, caught_up_s = self._cpu_ns() - before_ns, time.perf_counter()
-        _check_responses(name, sessions, expected)
+        check_responses(name, sessions, expected)
         if leader is None or leader != self._venue.leader():
             raise NoFigure(f"{name}: the leader changed during the round")
         return {
@@ -112,7 +112,7 @@ class FlowVenue:
 
     def _cpu_ns(self) -> Counter[str]:
         pids = self._venue.pids()
-        return Counter({name: _process_cpu_ns(pid) for name, pid in pids.items() if pid})
+        return Counter({name: process_cpu_ns(pid) for name, pid in pids.items() if pid})
 
     def _count_paths(self, gateway: str) -> Counter[tuple[str, str]]:
         """Return the orders so far by process and path. An older release has no such metrics."""
@@ -132,7 +132,9 @@ def _plans(name: str, orders: int) -> list[list[Request]]:
     return [plan_requests(percents, orders // SESSIONS, seed) for seed in range(SESSIONS)]
 
 
-def _drive(messages: Mapping[Session, Sequence[bytes]], duration_s: float) -> None:
+def drive(
+    messages: Mapping[Session, Sequence[bytes]], duration_s: float, *, window: int = WINDOW
+) -> None:
     """Send the messages evenly over the duration, or at once, as far as the window allows."""
     by_socket = {session.socket: session for session in messages}
     sent, answered = Counter[Session](), Counter[Session]()
@@ -140,7 +142,7 @@ def _drive(messages: Mapping[Session, Sequence[bytes]], duration_s: float) -> No
     while any(answered[session] < len(own) for session, own in messages.items()):
         due_share = min(1, (time.perf_counter() - began_s) / duration_s) if duration_s else 1
         for session, own in messages.items():
-            end = min(int(len(own) * due_share), answered[session] + WINDOW)
+            end = min(int(len(own) * due_share), answered[session] + window)
             if end > sent[session]:
                 session.socket.sendall(b"".join(own[sent[session] : end]))
                 sent[session] = end
@@ -155,7 +157,7 @@ def _drive(messages: Mapping[Session, Sequence[bytes]], duration_s: float) -> No
             raise NoFigure(f"{sent.total() - answered.total()} requests received no response")
 
 
-def _check_responses(name: str, sessions: Sequence[Session], expected: Counter[str]) -> None:
+def check_responses(name: str, sessions: Sequence[Session], expected: Counter[str]) -> None:
     for session in sessions:
         # The last executions can follow a session's last acknowledgment.
         if select.select([session.socket], (), (), 0)[0]:
@@ -173,6 +175,6 @@ def _compiled_percents(counts: Counter[tuple[str, str]]) -> Run:
     }
 
 
-def _process_cpu_ns(pid: int) -> int:
+def process_cpu_ns(pid: int) -> int:
     """Read the clock that clock_getcpuclockid(3) returns on Linux. /proc counts only in 10 ms."""
     return time.clock_gettime_ns(~pid << 3 | 2)

@@ -103,8 +103,15 @@ def test_restarts_say_how_far_the_snapshots_were_behind(tmp_path):
 
 
 def test_fills_are_timed_for_each_kind_of_subscriber(tmp_path):
-    figures = run(tmp_path, "bench_fills.py", "--rounds", "1", "--fills", "10")
-    assert set(table(figures, "order_to_fill_over_sub")) == {"topic", "account"}
+    sizes = ("--fills", "10", "--burst", "320", "--orders", "20", "--subscribers", "4")
+    figures = run(tmp_path, "bench_fills.py", "--rounds", "1", *sizes)
+    assert set(table(figures, "order_to_fill_over_sub")) == {
+        "topic",
+        "account",
+        "account_at_leader",
+    }
+    assert table(figures, "firehose")["sub"]["main_thread_us_ratio"]
+    assert table(figures, "crowd")["one_topic"]["fill_delay_ms"]
 
 
 def test_steady_load_counts_elections(tmp_path):
