@@ -18,7 +18,7 @@ from oms.transport.connections import Connections
 READS_PER_TURN: Final = 512
 REQUEST_ID_BYTES_MAX: Final = 255
 OVERHEAD_BYTES: Final = 512  # A request counts as its frames plus this estimate of its objects.
-USER_BYTES_MAX: Final = 512 << 10  # For one connection of a user, about 950 small requests.
+USER_BYTES_MAX: Final = 2 << 20  # For one connection of a user, about 3,700 small requests.
 VENUE_BYTES_MAX: Final = 64 << 20  # For one connection with a key of the venue.
 ALL_USERS_BYTES_MAX: Final = 32 << 20
 SETTLE_S: Final = 0.05  # A closed connection's last requests arrive within this time.

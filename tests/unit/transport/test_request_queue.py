@@ -88,7 +88,7 @@ def test_connections_are_served_in_turn_and_each_in_order(server):
     assert not server.queue
 
 
-@pytest.mark.parametrize(("count", "size"), [(3_000, 5), (20, 60_000)])
+@pytest.mark.parametrize(("count", "size"), [(5_000, 5), (50, 60_000)])
 def test_only_the_connection_above_the_limit_is_closed(server, count, size):
     busy, quiet = server.connect(), server.connect()
     send(busy, count, bytes(size))
