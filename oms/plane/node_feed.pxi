@@ -12,6 +12,9 @@ from oms.plane.zmq_socket cimport ZmqSocket
 
 from oms.wire.topic_frames import ordinary_frame
 
+cdef enum:
+    GENERAL_FRAME_COST = 8  # A frame that Python builds counts as this many compiled ones.
+
 
 cdef class FeedBase:
     cdef public ZmqSocket _publisher
@@ -19,12 +22,13 @@ cdef class FeedBase:
     cdef public int64_t sent_count
     cdef public bint has_readers
 
-    def send_run(self, bytes data not None, size_t offset, Py_ssize_t frames_max):
+    def send_run(self, bytes data not None, size_t offset, Py_ssize_t budget):
         cdef const EventRecord* event
         cdef int64_t owner
         cdef dict symbols = self._symbols.known
-        cdef list messages = []
-        while offset + EVENT_BYTES <= <size_t> len(data) and len(messages) < frames_max:
+        cdef list parts = []  # Topics and frames alternate.
+        cdef Py_ssize_t at
+        while offset + EVENT_BYTES <= <size_t> len(data) and budget > 0:
             event = <const EventRecord*> (PyBytes_AS_STRING(data) + offset)
             if event.topic_seq:
                 owner = event.account_id
@@ -36,11 +40,13 @@ cdef class FeedBase:
                     if symbol is None:
                         symbol = self._symbols.symbol(event.instrument_id)
                     frame = ordinary_frame(data, offset, symbol)
-                    messages.append((topic, frame or self._general_frame(data, offset, symbol)))
+                    budget -= GENERAL_FRAME_COST if frame is None else 1
+                    parts.append(topic)
+                    parts.append(frame or self._general_frame(data, offset, symbol))
             offset += EVENT_BYTES
-        for topic, frame in messages:
-            FeedBase.send(self, topic, frame)
-        return offset
+        for at in range(0, len(parts), 2):
+            FeedBase.send(self, parts[at], parts[at + 1])
+        return offset, budget
 
     cpdef object send(self, bytes topic, bytes frame):
         self.sent_count += 1
