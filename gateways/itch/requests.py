@@ -1,41 +1,51 @@
 """Reads the requests of ZeroMQ readers, each with the key of the connection that sent it.
 
-Called by `zmq_feed.py`. libzmq checks a key only when a connection is made, and cannot close a
-single connection, so a revoked key has to be recognized in each request. `oms.link.zmq_readable`
-does not provide a message's metadata; its header explains why `look` must follow every send.
+Called by `zmq_feed.py`. libzmq checks a key only when a connection is made, so a revoked key has to
+be recognized in each request. `oms.link.zmq_readable` does not provide a message's metadata; its
+header explains why `look` must follow every send.
 """
 
 import asyncio
 from collections.abc import Callable
-from typing import Final, NamedTuple
+from typing import Final
 
 import zmq
 
-from oms.transport import keys, sockets
+from oms.plane.zmq_socket import ZmqSocket
+from oms.runtime.process_log import Log
+from oms.transport import sockets
+from oms.transport.connections import Connections
+from oms.transport.keys import ZapHandler
+from oms.transport.process_start import open_files_max
+from oms.transport.request_queue import Request, RequestQueue
 
 REQUESTS_PER_TURN: Final = 128  # the rest is read in the next turn of the loop
-_FRAMES: Final = 3  # identity, request_id, body
-
-
-class Request(NamedTuple):
-    """A reader's request. `feed_key`: a user's public key; None for one of the venue's own keys."""
-
-    identity: bytes
-    request_id: bytes
-    body: bytes
-    feed_key: bytes | None
+USER_BYTES_MAX: Final = 5 << 20  # One reader can send all requests that may wait for news.
 
 
 class Requests:
     """Passes each request of a ROUTER socket to `take`."""
 
-    def __init__(self, socket: sockets.Socket, take: Callable[[Request], None]) -> None:
+    def __init__(
+        self, socket: sockets.Socket, take: Callable[[Request], None], zap: ZapHandler, log: Log
+    ) -> None:
         self._socket = socket
+        self._connections = zap.places[sockets.DOMAIN_ROUTER] = Connections(
+            monitor=sockets.monitor(socket.context, socket, sockets.DOMAIN_ROUTER),
+            most=open_files_max(),
+            on_full=lambda count: log.warning("readers_refused", connections=count),
+        )
+        self._queue = RequestQueue(
+            ZmqSocket(socket), self._connections, log, user_bytes_max=USER_BYTES_MAX
+        )
+        zap.must_wait = self._queue.is_discarding
         self._take = take
         self._loop = asyncio.get_running_loop()
         self._next_turn: asyncio.Handle | None = None
         self._fd = int(socket.getsockopt(zmq.FD))
         self._loop.add_reader(self._fd, self.look)
+        self._loop.add_reader(self._connections.monitor, self._connections.on_readable)
+        self._connections.on_readable()
         self.look()
 
     def look(self) -> None:
@@ -45,17 +55,10 @@ class Requests:
 
     def _read(self) -> None:
         self._next_turn = None
-        for _ in range(REQUESTS_PER_TURN):
-            try:
-                parts = self._socket.recv_multipart(sockets.NOW, copy=False)
-            except zmq.Again:
-                return
-            if len(parts) == _FRAMES:
-                identity, request_id, body = parts
-                is_user = keys.role_of(str(body.get("User-Id"))) is keys.Role.LOGIN
-                feed_key = keys.key_of(body) if is_user else None
-                self._take(Request(identity.bytes, request_id.bytes, body.bytes, feed_key))
-        self.look()
+        for request in self._queue.take(REQUESTS_PER_TURN):
+            self._take(request)
+        if self._queue:
+            self.look()
 
     def close(self) -> None:
         """Stop reading and close the socket."""
@@ -64,4 +67,6 @@ class Requests:
         if self._next_turn is not None:
             self._next_turn.cancel()
         self._loop.remove_reader(self._fd)
+        self._loop.remove_reader(self._connections.monitor)
         self._socket.close(0)
+        self._connections.monitor.close(0)

@@ -17,14 +17,16 @@ import zmq
 
 from oms.bounds import SYMBOL_BYTES_MAX
 from oms.gateways.itch.days import Days
-from oms.gateways.itch.requests import Request, Requests
+from oms.gateways.itch.requests import Requests
 from oms.gateways.itch.topics import answer
 from oms.link.cutoff import Cutoff
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
 from oms.link.standby import Standby
 from oms.messages.link import ANSWER, FORBIDDEN, REFUSAL, FollowTopic, Frames, Refusal
+from oms.runtime.process_log import Log
 from oms.transport import keys, sockets
+from oms.transport.request_queue import Request
 from oms.transport.topics import ITCH, parse_book
 
 QUESTIONS_MAX: Final = 8_192  # that wait; beyond: refused
@@ -88,9 +90,9 @@ class ZmqFeed:
     def _is_revoked(self, feed_key: bytes | None) -> bool:
         return feed_key is not None and feed_key not in self.directory.readers
 
-    def open(self, address: str) -> None:
+    def open(self, address: str, log: Log) -> None:
         self._socket = sockets.router(self._context, address, self._pair)
-        self._requests = Requests(self._socket, self._take_question)
+        self._requests = Requests(self._socket, self._take_question, self._zap, log)
         asyncio.get_running_loop().add_reader(self._zap.socket, self._zap.on_readable)
 
     def close(self) -> None:
@@ -101,7 +103,7 @@ class ZmqFeed:
         self._context.term()
 
     def _take_question(self, message: Request) -> None:
-        identity, request_id, body, feed_key = message
+        identity, request_id, body, _, feed_key = message
         if self._is_revoked(feed_key):
             self._forbid(identity, request_id, KEY_REVOKED)
             return

@@ -376,10 +376,6 @@ def _zmtp_pair(name: str, value: str) -> bytes:
     return b"%c%b%b%b" % (len(name), name.encode(), len(value).to_bytes(4, "big"), value.encode())
 
 
-def key_of(message: zmq.Frame) -> bytes:
-    return bytes.fromhex(str(message.get(KEY_PROPERTY)))
-
-
 def connection_of(message: zmq.Frame) -> str | None:
     """The number of a message's connection; None: libzmq made the message when that ended."""
     try:
@@ -392,7 +388,7 @@ class ZapHandler:
     """Tells libzmq which new connections to accept.
 
     Each message of an accepted peer carries its name as `User-Id`, its connection's number
-    (`connection_of`) and its key (`key_of`). Readers are accepted up to the limits in `places`.
+    (`connection_of`) and its key (KEY_PROPERTY). Readers are accepted up to the limits in `places`.
     A key is checked only when a connection is opened, against the files as they are then.
     Make the handler before the first server socket of the context.
     """

@@ -190,7 +190,7 @@ class Wire:
                 is_sent = True
             if self.router.poll(0):
                 message = self.router.recv_multipart(copy=False)[-1]
-                self.key = keys.key_of(message)
+                self.key = bytes.fromhex(message.get(keys.KEY_PROPERTY))
                 return str(message.get("User-Id"))
         return None
 
