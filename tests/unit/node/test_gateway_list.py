@@ -17,6 +17,12 @@ def announcement(gateway_id: int) -> link.AnnounceGateway:
     return link.AnnounceGateway(gateway_id, f"g{gateway_id}", "1.2.3", 12, key_name="gateway")
 
 
+def test_a_gateway_receives_the_lease(leader):
+    leader.leases.lease_ns = 20 * 10**9
+    ask(leader, announcement(1))
+    assert msgspec.msgpack.decode(answer(leader)[1], type=link.Announced).lease_ns == 20 * 10**9
+
+
 def test_the_leader_counts_a_gateway_without_an_announcement(leader: OneReplica) -> None:
     leader.leases.restart([1, 2], 0)
     ask(leader, announcement(1))
