@@ -2,23 +2,25 @@
 
 from bisect import bisect_right
 from collections import deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from operator import attrgetter
 from typing import Final, Self
 
 from oms.bounds import EVENT_BYTES, SYMBOL_BYTES_MAX
 from oms.client.feed import FeedMessage, decode, read_topics
+from oms.client.feed_arguments import read_starts
 from oms.client.market_data import Book, MarketData
 from oms.gateways.itch.days import TIME_AT, Days
 from oms.gateways.itch.topics import answer
 from oms.lab.venue import PLAYED_EACH, Venue
-from oms.messages.link import Frames
+from oms.messages.link import Frames, FramesAfterGap
 from oms.node.queries import FRAMES_MAX, CannotAnswer
 from oms.transport.topics import ITCH
 
 PATIENCE_NS: Final = 3_600_000_000_000  # moved at once without a timeout
 _NS: Final = 1_000_000_000
 _TIME, _NUMBER = attrgetter("timestamp_ns"), attrgetter("event_seq")
+_TOPIC_SEQ = attrgetter("topic_seq")
 
 
 class Feed:
@@ -33,18 +35,20 @@ class Feed:
         self,
         venue: Venue,
         topics: Sequence[str | bytes] | str | bytes,
-        from_seq: int | None,
+        from_seq: int | Mapping[str, int] | Mapping[bytes, int] | None,
         back_ns: int,
     ) -> None:
         # `back_ns` is the delay of each message. An unknown topic raises ValueError.
         self._venue = venue
         self._back_ns = back_ns
-        self._next_seqs = dict.fromkeys(read_topics(topics), from_seq or 0)
+        self._next_seqs = read_starts(from_seq, read_topics(topics))
         self._ready: deque[FeedMessage] = deque()
         self._seen_seq = 0  # of the venue's events
         for topic, next_seq in self._next_seqs.items():
             last_seq = self._ask_for_frames(topic, 1).topic_seq
             self._next_seqs[topic] = next_seq or last_seq + 1
+        self._positions = dict(self._next_seqs)  # They follow the messages that were returned.
+        self._ready_topics: deque[bytes] = deque()  # The topic of each numbered message.
 
     def next(self, timeout: float | None = None) -> FeedMessage | None:
         """Return the next message of any subscribed topic, advancing simulated time if necessary.
@@ -64,7 +68,10 @@ class Feed:
             if left_ns <= 0:
                 return None
             self._venue.wait(left_ns, self, stop_on=PLAYED_EACH)
-        return self._ready.popleft()
+        message = self._ready.popleft()
+        if self._ready_topics:
+            self._positions[self._ready_topics.popleft()] = _TOPIC_SEQ(message) + 1
+        return message
 
     def __iter__(self) -> Iterator[FeedMessage]:
         while (message := self.next()) is not None:
@@ -77,13 +84,12 @@ class Feed:
             topic: One of the subscribed topics.
 
         Returns:
-            The sequence number of the next message that the reader will fetch from the market.
-            Messages with lower numbers may still be waiting in the reader.
+            The position after the last returned message, from which `from_seq` resumes.
 
         Raises:
             KeyError: The topic is not subscribed.
         """
-        return self._next_seqs[topic.encode("ascii") if isinstance(topic, str) else topic]
+        return self._positions[topic.encode("ascii") if isinstance(topic, str) else topic]
 
     def close(self) -> None:
         """Do nothing. The method exists so that code written for `FeedReader` runs unchanged."""
@@ -106,15 +112,19 @@ class Feed:
         if last_seq == self._seen_seq:
             return
         self._seen_seq = last_seq
-        found: list[FeedMessage] = []
+        found: list[tuple[FeedMessage, bytes]] = []
         for topic in self._next_seqs:
             is_end = False
             while not is_end:
                 answer = self._ask_for_frames(topic, self._next_seqs[topic])
+                if isinstance(answer, FramesAfterGap):
+                    self._next_seqs[topic] = answer.first_seq
                 self._next_seqs[topic] += len(answer.frames)
-                found += map(decode, answer.frames)
+                found += [(decode(frame), topic) for frame in answer.frames]
                 is_end = answer.is_end
-        self._ready += sorted(found, key=_NUMBER)
+        for message, topic in sorted(found, key=lambda pair: _NUMBER(pair[0])):
+            self._ready.append(message)
+            self._ready_topics.append(topic)
 
     def _ask_for_frames(self, topic: bytes, from_seq: int) -> Frames:
         name = topic.decode("ascii")

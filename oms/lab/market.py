@@ -315,7 +315,10 @@ class Market(FaultInjection):
             return runner.run(main)
 
     def feed(
-        self, topics: Sequence[str | bytes] | str | bytes, *, from_seq: int | None = None
+        self,
+        topics: Sequence[str | bytes] | str | bytes,
+        *,
+        from_seq: int | Mapping[str, int] | Mapping[bytes, int] | None = None,
     ) -> Feed:
         """Subscribe to market data or executions, as `oms.client.FeedReader` does.
 
@@ -323,7 +326,8 @@ class Market(FaultInjection):
             topics: One topic or a list of topics. `md.SYMBOL|` has the market data of an
                 instrument, and `exec.ACCOUNT_ID|` has the executions of an account.
             from_seq: The sequence number of the first message to read on each topic. Use 1 to read
-                from the beginning. By default, only new messages are read.
+                from the beginning. By default, only new messages are read. A mapping has a number
+                for each topic.
 
         Returns:
             A reader of these topics.

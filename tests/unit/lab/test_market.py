@@ -230,3 +230,14 @@ def test_an_order_id_in_place_of_an_order_is_named_as_the_mistake():
     for request in (lambda: client.cancel(4), lambda: client.replace(4, 10, "90.00")):
         with pytest.raises(TypeError, match="must be an Order"):
             request()
+
+
+def test_a_feed_resumes_after_the_last_returned_message_of_each_topic():
+    market = Market()
+    topics = ["md.ALDER|", "md.BIRCH|"]
+    lab_program.play(market.client, market.config, 9, 60)
+    feed = market.feed(topics, from_seq=1)
+    assert all(feed.next(0) for _ in range(3))
+    resumed = market.feed(topics, from_seq={topic: feed.next_seq(topic) for topic in topics})
+    rest = list(iter(lambda: feed.next(0), None))
+    assert list(iter(lambda: resumed.next(0), None)) == rest != []
