@@ -1,7 +1,7 @@
 """Finds out whether a ZeroMQ server rejects a key, which only a socket's monitor reports.
 
 A feed reader calls it while it has no connection to any server. libzmq does not connect again after
-a rejection, so each attempt has its own socket. A node that is starting also rejects users' keys,
+a rejection, so each attempt has its own socket. A node that is behind may not know a new key yet,
 and the caller must therefore decide by the duration of the rejections.
 """
 

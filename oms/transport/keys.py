@@ -398,6 +398,7 @@ class ZapHandler:
         self._allowed = AllowedKeys(folder)
         self._admitted: dict[bytes, str] = {}  # The nodes that have joined since the start.
         self.login_of: Callable[[bytes], str | None] = lambda _: None  # name of a key in the log
+        self.knows_users = True  # Until it is true, an unknown key is asked to try again.
         self.places: dict[str, Connections] = {}  # by domain
         self.must_wait: Callable[[str], bool] = lambda _: False  # It gets the name of a key.
         self._numbers = itertools.count(1)
@@ -424,6 +425,8 @@ class ZapHandler:
         if key not in allowed and (login := self.login_of(key)) is not None:
             allowed = {key: login}
         name = decide(allowed, domain=domain, mechanism=mechanism.decode(errors="replace"), key=key)
+        if name is None and not self.knows_users and domain == sockets.DOMAIN_ROUTER:
+            return [version, request_id, b"300", b"the log is not applied yet", b"", b""]
         if name is None:
             self.refused_count += 1
             return [version, request_id, b"400", b"not on the allow-list", b"", b""]

@@ -348,3 +348,10 @@ def test_a_secret_that_systemd_hands_over_need_not_be_in_the_folder(
         (folder / name).rename(given / name)
     monkeypatch.setenv("CREDENTIALS_DIRECTORY", str(given))
     assert (keys.load(folder, "node-n1"), keys.KeyFolder(folder).cluster_key()) == wanted
+
+
+@pytest.mark.parametrize(("knows_users", "status"), [(False, b"300"), (True, b"400")])
+def test_an_unknown_key_may_retry_until_the_log_is_applied(wire, knows_users, status):
+    wire.zap.knows_users = knows_users
+    request = [b"1.0", b"1", b"router", b"127.0.0.1", b"", b"CURVE", bytes(32)]
+    assert wire.zap._answer_request(request)[2] == status
