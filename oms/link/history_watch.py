@@ -26,6 +26,10 @@ class HistoryWatch:
         if term < led.term and not _was_overtaken(status, by=led):
             return f"{name} leads in term {term}, but had already reached term {led.term}"
         known = self._leader or status
+        if status.founders != known.founders:  # A leader of an older release reports none.
+            for founder, disk in status.founders:
+                if dict(known.founders).get(founder, disk) != disk:
+                    return f"{founder} has founded the history of the leader {name} on another disk"
         # A deposed leader may not have noticed its successor yet.
         if term < known.term or _was_overtaken(status, by=known):
             return ""

@@ -96,6 +96,7 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
             commit yet. `is_joining` is then true as well.
         awaited: The nodes for which this node's admission waits.
         of_other_history: The nodes whose logs began separately from this node's log.
+        founders: On a leader, the name and disk ID of each known founder of its history.
     """
 
     node_id: str
@@ -144,3 +145,4 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
     needs_admission: bool = False
     awaited: tuple[str, ...] = ()
     of_other_history: tuple[str, ...] = ()
+    founders: tuple[tuple[str, str], ...] = ()

@@ -135,6 +135,7 @@ class StatusReader:
             needs_admission=log.needs_admission,
             awaited=log.awaited,
             of_other_history=log.of_other_history,
+            founders=log.founders if log.role == "leader" else (),
         )
         self.seen = Seen(status, monotonic_ns, engine.open_orders)
         return status

@@ -46,6 +46,7 @@ class LogStatus(msgspec.Struct, frozen=True):
     has_withdrawn_keys: bool = False  # The node is not admitted, and its owner must stop it.
     awaited: tuple[str, ...] = ()  # The members for which its admission waits.
     of_other_history: tuple[str, ...] = ()  # The members whose logs began separately from this one.
+    founders: tuple[tuple[str, str], ...] = ()  # Their names, and their disks' IDs in hexadecimal.
 
 
 @dataclass(frozen=True, slots=True)

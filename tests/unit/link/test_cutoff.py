@@ -116,3 +116,15 @@ def test_late_statuses_and_an_emptied_follower_are_no_second_history(venue):
     claim_lead(venue, "n3", term=3, ahead=5, pid=2)
     venue.link.tick()
     assert not venue.link.why_not_ready()
+
+
+@pytest.mark.parametrize(
+    ("founders", "is_ready"),
+    [((("n2", "0b"), ("n3", "0c")), True), ((), True), ((("n2", "ff"), ("n3", "0c")), False)],
+)
+def test_founders_reveal_a_history_that_has_overtaken_the_first(venue, founders, is_ready):
+    for node_id, term, known in (("n1", 2, (("n1", "0a"), ("n2", "0b"))), ("n2", 9, founders)):
+        role = {"role": "leader", "accepting": True, "leader_id": node_id}
+        publish_status(venue, node_id, term=term, commit_index=term * 99, founders=known, **role)
+    venue.link.tick()
+    assert ("another history" not in venue.link.why_not_ready()) == is_ready
