@@ -5,6 +5,7 @@ Python's ABI. Warnings are stored with the object file and printed again. Linkin
 compilations are never cached.
 """
 
+import contextlib
 import os
 import re
 import shlex
@@ -12,14 +13,15 @@ import shutil
 import subprocess
 import sys
 import sysconfig
+import time
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from scripts.build_cache.store import Entry, Store, key_of
 
 # These options depend on the processor, or use files that the preprocessor's output does not show.
 _UNCACHEABLE: Final = re.compile(
-    r"@|-B|-M|-Wp,-M|-m\w+=native|--?(coverage|specs|config|save-temps)|-gsplit-dwarf"
+    r"@|-B|-M|-P$|-Wp,-M|-m\w+=native|--?(coverage|specs|config|save-temps)|-gsplit-dwarf"
     r"|-f(auto-profile|profile|test-coverage|plugin|dump|stack-usage|sanitize-\w+list)"
 )
 _ENVIRONMENT: Final = (
@@ -28,6 +30,15 @@ _ENVIRONMENT: Final = (
 )  # fmt: skip
 # The absolute paths in line markers differ between clones, and do not affect the machine code.
 _MARKED_PATH: Final = re.compile(rb'(\n# \d+) "(?:/|\.\./)[^\n]*"')
+_ENTERED_FILE: Final = re.compile(rb'\n# \d+ "([^<\n][^\n]*)" 1')
+_TIMESTAMP_PRECISION_S: Final = 2  # The coarsest file systems round to this.
+
+
+class _Inputs(NamedTuple):
+    """The key of a compilation, and the files from which it was computed."""
+
+    key: str
+    files: set[str]
 
 
 def configured_compiler() -> str:
@@ -43,21 +54,31 @@ def through_cache(compiler: str) -> str:
 
 def run_compiler(store: Store | None, command: list[str]) -> int:
     """Run a compiler command, or reproduce its result. Return the exit status."""
-    if store is None or (key := _key(command)) is None:
+    started = time.time()
+    if store is None or (inputs := _inputs(command)) is None:
         return subprocess.call(command)  # noqa: S603
     output = Path(command[command.index("-o") + 1])
-    if entry := store.read(key):
+    if entry := store.read(inputs.key):
         output.write_bytes(entry.content)
         sys.stderr.buffer.write(entry.diagnostics)
         return 0
     done = subprocess.run(command, stderr=subprocess.PIPE, check=False)  # noqa: S603
     sys.stderr.buffer.write(done.stderr)
-    if done.returncode == 0 and _key(command) == key:  # A file may have been edited meanwhile.
-        store.write(key, Entry(output.read_bytes(), done.stderr))
+    if done.returncode == 0 and _is_unchanged(inputs, command, since=started):
+        store.write(inputs.key, Entry(output.read_bytes(), done.stderr))
     return done.returncode
 
 
-def _key(command: list[str]) -> str | None:
+def _is_unchanged(inputs: _Inputs, command: list[str], *, since: float) -> bool:
+    """Detect an edit during the compilation. Only a recent file requires preprocessing again."""
+    with contextlib.suppress(OSError):
+        changed = max(Path(file).stat().st_ctime for file in inputs.files)
+        if changed < since - _TIMESTAMP_PRECISION_S:
+            return True
+    return _inputs(command) == inputs
+
+
+def _inputs(command: list[str]) -> _Inputs | None:
     """Return None unless the command has the form `CC ... -c SOURCE -o OBJECT ...`."""
     program = shutil.which(command[0])
     if program is None or "-c" not in command[:-3] or any(map(_UNCACHEABLE.match, command)):
@@ -70,7 +91,7 @@ def _key(command: list[str]) -> str | None:
     preprocessed = _output([*command[:at], "-E", source, *last_options])
     if not version or not preprocessed:
         return None
-    return key_of(
+    key = key_of(
         "object",
         Path(program).read_bytes(),  # A wrapper script may add options.
         re.sub(rb"InstalledDir: .*", b"", version),
@@ -78,6 +99,8 @@ def _key(command: list[str]) -> str | None:
         *(os.environ.get(name, "") for name in _ENVIRONMENT),
         *(word for word in (*command[1:at], source, *last_options) if not word.startswith("-I")),
     )
+    headers = map(os.fsdecode, _ENTERED_FILE.findall(preprocessed))
+    return _Inputs(key, {program, source, *headers})
 
 
 def _output(command: list[str]) -> bytes:

@@ -192,6 +192,19 @@ def test_only_modules_whose_inputs_changed_are_translated(tmp_path: Path) -> Non
     assert len({path.read_text() for path in tmp_path.glob("c*/two/main.c")}) == 1
 
 
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_old_files_are_preprocessed_again_only_after_an_edit(
+    store: Store, c_project: Path, monkeypatch: pytest.MonkeyPatch, *, is_edited: bool
+) -> None:
+    monkeypatch.setattr("scripts.build_cache.compiler._TIMESTAMP_PRECISION_S", 0)
+    edit = "sleep 0.1; echo '#define VALUE 2' >value.h" if is_edited else ":"
+    wrapper = f'#!/bin/sh\necho "$2" >>calls\n[ "$2" != -c ] || {{ {edit}; }}\nexec cc "$@"\n'
+    write(c_project, {"wrapper": wrapper})
+    assert run_compiler(store, ["./wrapper", "-I.", "-c", "a.c", "-o", "a.o"]) == 0
+    assert (c_project / "calls").read_text().split().count("-E") == (2 if is_edited else 1)
+    assert len(list(store.directory.glob("*"))) == (0 if is_edited else 1)
+
+
 def test_cythons_command_caches_each_module_with_its_own_diagnostics(
     store: Store, tmp_path: Path
 ) -> None:
