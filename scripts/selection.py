@@ -43,6 +43,7 @@ OPTIONAL_PACKAGES: Final = (
 # The tests in these directories run programs whose packages their text does not show.
 WITH_OPTIONAL_PACKAGES: Final = ("tests/portability/", "tests/unit/lab/", "tests/unit/replay/")
 _IMPORT: Final = re.compile(r" (tests\.[\w.]+)(?: import (\([^)]*\)|.*))?")
+_TEST_ROOTS: Final = {("tests",), ("examples",)}
 _NO_TESTS_COLLECTED: Final = 5
 
 
@@ -51,7 +52,7 @@ def main() -> None:
     parser.add_argument("question", choices=["extra", "tools"])
     parser.add_argument("-k", dest="keywords")
     # The values of these options can look like paths, but select nothing.
-    parser.add_argument("-m", "-p", "--deselect", "--ignore", "--rootdir")
+    parser.add_argument("-m", "-p", "--deselect", "--ignore", "--ignore-glob", "--rootdir")
     options, words = parser.parse_known_args()
     files = selected_files(words)
     if options.question == "extra":
@@ -66,7 +67,9 @@ def main() -> None:
 def selected_files(words: list[str]) -> list[Path]:
     """Return the test files that pytest collects for its arguments."""
     names = [word.partition("::")[0] for word in words if not word.startswith("-")]
-    paths = [Path(os.path.relpath(name)) for name in names if "/" in name or name == "tests"]
+    paths = [Path(os.path.relpath(name)) for name in names if name]
+    # Any other word is the value of an option, such as the file of --junitxml.
+    paths = [path for path in paths if path.suffix == ".py" or path.parts[:1] in _TEST_ROOTS]
     files: set[Path] = set()
     for path in paths or [Path("tests")]:
         files.update([path] if path.is_file() else path.rglob("test_*.py"))

@@ -35,6 +35,7 @@ def test_the_needs_of_a_selection(needs, arguments, extra, tools):
     assert (needs("extra", arguments), needs("tools", arguments)) == (extra, tools)
 
 
-def test_a_selection_without_a_path_needs_everything(needs):
-    assert needs("extra", "-x") == "test"
-    assert needs("tools", "-x").split() == sorted(selection.TOOLS)
+@pytest.mark.parametrize("arguments", ["-x", "--junitxml build/a.xml --ignore-glob tests/h*"])
+def test_a_selection_without_a_path_needs_everything(needs, arguments):
+    assert needs("extra", arguments) == "test"
+    assert needs("tools", arguments).split() == sorted(selection.TOOLS)
