@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.lists import ROOT
 
-COPIED = ("Makefile", "scripts/setup", "scripts/test", "scripts/system_packages.sh")
+COPIED = ("Makefile", "scripts/setup", "scripts/test")
 EMPTY = ("setup.py", "pyproject.toml", "requirements.lock", "oms/engine.pyx", "gateways/a.py")
 PYTHON = """#!/bin/sh
 case "$*" in
@@ -32,6 +32,7 @@ def make(tmp_path):
         ".venv/bin/python": PYTHON.replace("$QUORATE_DEBUG", "${QUORATE_DEBUG:-0}"),
         ".venv/bin/pip": f"#!{python}\n",
         ".venv/bin/oms": "",
+        "scripts/system_packages.sh": "system_packages=no\nmay_install() { false; }\n",
         "tests/quick.txt": "tests/test_a.py\n",
     }
     for name, text in (files | {name: (ROOT / name).read_text() for name in COPIED}).items():
