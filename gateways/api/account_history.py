@@ -10,6 +10,7 @@ from fractions import Fraction
 from typing import Final, NamedTuple
 
 from oms.gateways.api.balance_changes import BalanceChanges
+from oms.gateways.api.cutoffs import NO_CUTOFF, Cutoff
 from oms.gateways.api.prevented_matches import PreventedMatches
 from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.gateways.api.storage.record_log import RecordLog
@@ -147,6 +148,10 @@ class AccountHistory:
         """An order's replacements on this and the previous trading day, the oldest first."""
         self.follow_day()
         return self._replacements.find(order_id)
+
+    def replacements_cutoff(self) -> Cutoff:
+        last = self._replacements.boundary()
+        return Cutoff(last.event_seq, last.time_ns) if last else NO_CUTOFF
 
     def _count(self, event: Event) -> None:
         self.follow_day()

@@ -157,11 +157,12 @@ class Link(msgspec.Struct, frozen=True, kw_only=True):
     is_open: bool
 
 
-class Orders(msgspec.Struct, frozen=True):
+class Orders(msgspec.Struct, frozen=True, omit_defaults=True):
     """One page of orders."""
 
     orders: list[Order]
     next: str | None  # the next page's cursor
+    may_be_incomplete: bool = False
 
 
 class Execution(msgspec.Struct, frozen=True, kw_only=True):
@@ -183,11 +184,12 @@ class Execution(msgspec.Struct, frozen=True, kw_only=True):
     is_busted: bool = False
 
 
-class Executions(msgspec.Struct, frozen=True):
+class Executions(msgspec.Struct, frozen=True, omit_defaults=True):
     """One page of executions."""
 
     executions: list[Execution]
     next: str | None
+    may_be_incomplete: bool = False
 
 
 class OrderEvent(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", tag="event"):

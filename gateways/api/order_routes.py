@@ -3,54 +3,27 @@
 Part of the table in `routes.py`. Requests name an order by its number or by one of the user's ids.
 """
 
-from collections.abc import Iterator
-from itertools import islice
-from typing import Annotated, Final, TypeVar
+from typing import Final, TypeVar
 
 import msgspec
-from msgspec import Meta
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import describe, link_members, links
-from oms.gateways.api.calls import (
-    Answer,
-    Call,
-    Limit,
-    NoParameters,
-    Route,
-    WithDeadline,
-    read_deadline,
-    since_ns,
-)
-from oms.gateways.api.fields import ClientOrderId, Name, Time, TradingDate
+from oms.gateways.api import link_members, links
+from oms.gateways.api.calls import Answer, Call, NoParameters, Route, WithDeadline, read_deadline
+from oms.gateways.api.fields import ClientOrderId
 from oms.gateways.api.final_lookup import find_or_rule_out
 from oms.gateways.api.idempotency import KEY_PARAMETER, default_id
 from oms.gateways.api.order_life import order_life
-from oms.gateways.api.past_days import DayQuery
+from oms.gateways.api.order_lists import (
+    ExecutionsWanted,
+    OrdersWanted,
+    list_executions,
+    list_orders,
+)
 from oms.gateways.api.problems import Refusal
 from oms.messages.enums import Entitlement
 
-Cursor = Annotated[int, Meta(ge=0, le=(1 << 62))]
-_T = TypeVar("_T")
 _R = TypeVar("_R", c.OrderEntry, c.OrderChange, c.LinkEntry)
-
-
-class ExecutionsWanted(NoParameters, frozen=True, kw_only=True):
-    """Which executions."""
-
-    account: Name | None = None
-    trading_date: TradingDate | None = None
-    symbol: Name | None = None
-    limit: Limit = c.PAGE_ROWS
-    cursor: Cursor = 0
-    newest_first: bool = False
-    since: Time | None = None  # entered or executed at that time or later
-
-
-class OrdersWanted(ExecutionsWanted, frozen=True, kw_only=True):
-    """Which orders."""
-
-    open: bool | None = None
 
 
 class NamedOrder(WithDeadline, frozen=True, kw_only=True):
@@ -175,88 +148,6 @@ async def _cancel_all(call: Call) -> Answer:
     return Answer(c.Canceled(await call.venue.cancel_all(call.asker, request, call.within_ms)))
 
 
-async def _orders(call: Call) -> Answer:
-    """List an account's orders.
-
-    Returns all open orders, and up to 10,000 orders that were closed on the current or previous
-    trading day. With `trading_date`, returns the orders that were entered on that day.
-    """
-    wanted, venue = call.expect(OrdersWanted), call.venue
-    past = _past(call, wanted)
-    states = await venue.states(call.asker, wanted.account)
-    if past is not None:
-        standings, is_last = await venue.past_days.orders(past)
-        rows = await venue.describe_past(states, standings)
-        return Answer(c.Orders(rows, None if is_last else rows[-1].order_id))
-    instrument_id, since_seq = venue.instrument_id(wanted.symbol), _since_seq(call, wanted)
-    from_ns = since_ns(wanted.since)
-    candidates = states.table.behind(
-        wanted.cursor, is_newest_first=wanted.newest_first, only_open=bool(wanted.open)
-    )
-    found = (
-        state
-        for state in candidates
-        if instrument_id in {0, state.instrument_id}
-        and state.first_seq >= since_seq
-        and state.created_ns >= from_ns
-        and wanted.open in {None, not state.is_over}
-    )
-    page, is_last = _page(found, wanted.limit)
-    rows = await venue.describe_orders(states, page)
-    return Answer(c.Orders(rows, None if is_last else rows[-1].order_id))
-
-
-async def _executions(call: Call) -> Answer:
-    """List an account's executions (fills).
-
-    Returns up to 10,000 executions of the current and previous trading days. With `trading_date`,
-    returns the executions of that day.
-    """
-    wanted, venue = call.expect(ExecutionsWanted), call.venue
-    past = _past(call, wanted)
-    if past is not None:
-        return Answer(await venue.past_days.executions(past))
-    states = await venue.states(call.asker, wanted.account)
-    instrument_id, since_seq = venue.instrument_id(wanted.symbol), _since_seq(call, wanted)
-    newest_first, cursor = wanted.newest_first, wanted.cursor
-    if cursor and not newest_first:
-        since_seq = max(since_seq, cursor + 1)
-    start = states.count_fills_before(since_seq, since_ns(wanted.since))
-    stop = states.count_fills_before(cursor) if cursor and newest_first else len(states.fills)
-    found = (
-        describe.execution(fill, states.account_id, venue.names)
-        for fill in states.fills.between(start, stop, is_newest_first=newest_first)
-        if instrument_id in {0, fill.event.instrument_id}
-    )
-    rows, is_last = _page(found, wanted.limit)
-    return Answer(c.Executions(rows, None if is_last else rows[-1].seq))
-
-
-def _since_seq(call: Call, wanted: ExecutionsWanted) -> int:
-    """The first event to answer with: today's first one, or 0 if the request names no date."""
-    return 0 if wanted.trading_date is None else call.venue.reader.day_seq
-
-
-def _page(found: Iterator[_T], limit: int) -> tuple[list[_T], bool]:
-    """At most `limit` rows, and whether they are the last."""
-    rows = list(islice(found, limit + 1))
-    return rows[:limit], len(rows) <= limit
-
-
-def _past(call: Call, wanted: ExecutionsWanted) -> DayQuery | None:
-    """The query of an earlier day; None: the request is about today."""
-    date, venue = wanted.trading_date, call.venue
-    if date is None or date == str(venue.trading_date):
-        return None
-    return DayQuery(
-        date=int(date), account_id=venue.account_id(call.asker, wanted.account),
-        instrument_id=venue.instrument_id(wanted.symbol), cursor=wanted.cursor, limit=wanted.limit,
-        is_newest_first=wanted.newest_first,
-        is_open=wanted.open if isinstance(wanted, OrdersWanted) else None,
-        since_ns=since_ns(wanted.since),
-    )  # fmt: skip
-
-
 ENTRY_PROBLEMS: Final = ("CLIENT_ORDER_ID_USED", "TOO_LATE", "OUTCOME_UNKNOWN", "UNAVAILABLE")
 CHANGE_PROBLEMS: Final = (*ENTRY_PROBLEMS, "NOT_FOUND", "ORDER_NOT_CANCELABLE")
 _BY_ID: Final = "/v1/orders/{order_id}"
@@ -286,7 +177,7 @@ ORDER_ROUTES: Final = (
         parameters=WithDeadline,
     ),
     Route(
-        "GET", "/v1/orders", _orders, c.Orders,
+        "GET", "/v1/orders", list_orders, c.Orders,
         parameters=OrdersWanted, needs=Entitlement.READ, problems=_OF_DAY,
     ),
     Route(
@@ -306,7 +197,7 @@ ORDER_ROUTES: Final = (
         needs=Entitlement.READ, problems=("NOT_FOUND", "NOT_OFFERED", "CAPACITY"),
     ),
     Route(
-        "GET", "/v1/executions", _executions, c.Executions,
+        "GET", "/v1/executions", list_executions, c.Executions,
         parameters=ExecutionsWanted, needs=Entitlement.READ, problems=_OF_DAY,
     ),
 )  # fmt: skip

@@ -14,6 +14,7 @@ from typing import Final
 import msgspec
 
 from oms.bounds import LINK_ORDERS_MAX
+from oms.gateways.api.cutoffs import NO_CUTOFF, Cutoff
 from oms.gateways.api.missed_entry import MissedEntry
 from oms.gateways.api.order_table import FormerIds, OrdersById, OrdersByRef
 from oms.gateways.api.storage.keyed_log import KeyedLog, SortedPairs
@@ -65,6 +66,7 @@ class OrderStates(Orders):
         super().__init__(self.table, apply_event)
         self.by_ref = OrdersByRef()
         self.fills = RecordLog(Fill, FILLS_MAX)
+        self.unseen = NO_CUTOFF  # The nodes no longer had the events up to this point.
         self._former_ids: FormerIds | None = None
         # The order as it was right after a request, by a hash of session ID and client order ID.
         self._requests = KeyedLog(OrderState, REQUESTS_MAX)
@@ -169,7 +171,20 @@ class OrderStates(Orders):
         self._renumbered.keep_values(self.table.__contains__)
         for order_id in [one for one in self.incomplete if one not in self.table]:
             del self.incomplete[order_id]
-        self.fills.drop_oldest(self.count_fills_before(before_seq))
+        self.fills.expire(self.count_fills_before(before_seq))
+
+    def orders_cutoff(self) -> Cutoff:
+        """Return the point by which every missing order had ended."""
+        order = self.table.closed.boundary()
+        if order is None:
+            return self.unseen
+        return self.unseen.including(order.event_seq, order.updated_ns)
+
+    def fills_cutoff(self) -> Cutoff:
+        fill = self.fills.boundary()
+        if fill is None:
+            return self.unseen
+        return self.unseen.including(fill.event.event_seq, fill.event.timestamp_ns)
 
     def count_fills_before(self, event_seq: int, time_ns: int = 0) -> int:
         """The number of fills that precede that event or that time."""

@@ -15,7 +15,7 @@ from typing import Final, NamedTuple, TypeVar
 from msgspec import json
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import describe, stored_trades
+from oms.gateways.api import day_queries, describe, stored_trades
 from oms.gateways.api.minutes import FOREVER, MINUTE_NS, MINUTES_MAX, Bar, TradeRange
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal, write_time
@@ -32,6 +32,7 @@ _E4: Final = 4  # digits of every amount in the tables
 _BUSY_S: Final = 1.0
 _CATCH_UP_S: Final = 20.0  # the longest wait for tables that are written on demand
 FRESH_WITHIN_S: Final = 2.0  # the longest wait for a writer that runs continuously
+TODAY_WITHIN_S: Final = 8.0  # A list of today waits this long, which is below common timeouts.
 RECHECK_S: Final = 1.0  # Tables without a writer are read for their last event this often.
 _POLL_S: Final = 0.05
 _T = TypeVar("_T")
@@ -40,36 +41,6 @@ SELECT trading_date > :date OR (trading_date = 0 AND :date <= (
   SELECT max(trading_date) FROM balances
 )) FROM progress
 """
-_WHICH: Final = """
-  {0}.account_id = :account_id AND {0}.trading_date = :date
-  AND (:instrument_id = 0 OR {0}.instrument_id = :instrument_id)
-  AND iif(:is_newest_first, NOT {2} OR {1} < {2}, {1} > {2})
-ORDER BY iif(:is_newest_first, -{1}, {1}) LIMIT :limit
-"""
-# A page has the same cursor as on the day itself, so that a client can go on reading the pages when
-# the day changes. 0 is the first page's cursor, and the number of every refused order.
-_BEHIND_ORDER: Final = """iif(:cursor, coalesce((
-  SELECT first_seq FROM order_events WHERE order_id = :cursor AND what IN ('ACCEPTED', 'REPLACED')
-  ORDER BY event_seq LIMIT 1
-), :cursor), 0)"""
-_EXECUTIONS: Final = f"""
-SELECT e.event_seq, e.match_id, e.side, o.order_id, o.client_order_id, a.account, i.symbol,
-  e.quantity_e4, e.price_e4, e.fee_e4, e.liquidity, e.time_ns, e.busted_seq
-FROM executions AS e JOIN order_rows AS o USING (first_seq)
-  JOIN accounts AS a ON a.account_id = e.account_id
-  JOIN instruments AS i ON i.instrument_id = e.instrument_id
-WHERE e.time_ns >= :since_ns AND {_WHICH.format("e", "e.event_seq", ":cursor")}
-"""  # noqa: S608 - no value is in it
-_ORDERS: Final = f"""
-SELECT {COLUMNS}
-FROM orders AS w JOIN order_rows AS o USING (first_seq) JOIN kinds AS k USING (kind)
-WHERE w.order_id > 0 AND w.status <> 'UNKNOWN'
-  AND (:is_open IS NULL OR :is_open = (w.open_e4 > 0))
-  AND (NOT :since_ns OR w.entered_ns >= :since_ns)
-  AND {_WHICH.format("w", "w.first_seq", _BEHIND_ORDER)}
-"""  # noqa: S608 - no value is in it
-
-
 _BY_NUMBER: Final = f"""
 WITH numbers AS (SELECT value AS order_id FROM json_each(?))
 SELECT {COLUMNS} FROM order_rows AS o JOIN kinds AS k USING (kind) WHERE first_seq IN (
@@ -96,6 +67,9 @@ class DayQuery(NamedTuple):
     is_newest_first: bool = False
     is_open: bool | None = None  # only open or only closed orders; None: both
     since_ns: int = 0
+    # Only a query for today's rows has the gateway's cutoff and its last event.
+    cutoff_seq: int = 0
+    gateway_seq: int = 0
 
 
 class PastDays:
@@ -114,14 +88,32 @@ class PastDays:
         self._minutes: dict[tuple[int, int], list[Bar]] = {}  # by date and instrument
 
     async def executions(self, wanted: DayQuery) -> c.Executions:
-        rows, is_last = await self.page(_EXECUTIONS, wanted)
-        found = [_describe_execution(row) for row in rows]
+        query = day_queries.executions(is_newest_first=wanted.is_newest_first)
+        rows, is_last = await self.page(query, wanted)
+        found = [describe_execution(row) for row in rows]
         return c.Executions(found, None if is_last else found[-1].seq)
 
     async def orders(self, wanted: DayQuery) -> tuple[list[StoredOrder], bool]:
         """One page of the orders of that day, and whether it is the last. Raises: Refusal."""
-        rows, is_last = await self.page(_ORDERS, wanted)
+        query = day_queries.past_orders(is_newest_first=wanted.is_newest_first)
+        rows, is_last = await self.page(query, wanted)
         return [standing_of(*row) for row in rows], is_last
+
+    async def todays_rows(
+        self, query: str, wanted: DayQuery, needed_seq: int
+    ) -> tuple[list[sqlite3.Row], bool]:
+        """Return the rows that exist, and whether the day is complete up to `needed_seq`."""
+
+        def read(db: sqlite3.Connection) -> tuple[list[sqlite3.Row], bool]:
+            has_gap = missing_days(db, wanted.date, wanted.date)
+            is_complete = stored_trades.last_event_seq(db) >= needed_seq and not has_gap
+            return db.execute(query, wanted._asdict()).fetchall(), is_complete
+
+        if self.is_offered and not unmet_requirement() and not await self.has_event(needed_seq):
+            is_started = await asyncio.to_thread(self.start_writer)
+            if is_started or not self.is_turned_off():
+                await self._seq_reached(needed_seq, _CATCH_UP_S if is_started else TODAY_WITHIN_S)
+        return await self.try_to_read(read) or ([], False)
 
     async def minutes(self, date: int, instrument_id: int) -> list[Bar]:
         """The bars of an instrument's day. Bots ask again and again, and a day that is over does
@@ -345,7 +337,7 @@ class PastDays:
             raise Refusal("UNAVAILABLE", f"cannot read the reporting database: {error}") from error
 
 
-def _describe_execution(row: sqlite3.Row) -> c.Execution:
+def describe_execution(row: sqlite3.Row) -> c.Execution:
     return c.Execution(
         exec_id=describe.exec_id(row["match_id"], _SIDE_CODES[row["side"]]),
         match_id=str(row["match_id"]), order_id=str(row["order_id"]),

@@ -131,7 +131,7 @@ class DialectEndpoint:
             who = who._replace(asker=who.asker.until(deadline_ns))
         result = await operation.answer(self.request(who, parameters, peer, signed))
         if isinstance(result, StreamedResponse):
-            return Response(200, OpenedResponse(result, who))
+            return Response(200, OpenedResponse(result, who), result.headers)
         return result if isinstance(result, Response) else Response(200, result)
 
     def count(self, who: Login, kind: str, peer: str, weight: int) -> tuple[Usage, Refusal | None]:

@@ -1,12 +1,17 @@
-"""Marks a list that may lack rows because the reporting database is missing or out of date.
+"""Marks a list that may lack rows because the gateway or the reporting database lacks them.
 
 The services' lists have no field for such a notice, so it is a header. A rejection would also stop
 bots whose lists are complete, because the gateway cannot find out whether the other rows exist.
 """
 
+from typing import Final
+
+from oms.gateways.api.cutoffs import Cutoff
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import history
 from oms.gateways.dialects.table import DialectRequest, Response
+
+HEADER: Final = b"quorate-incomplete"
 
 
 def marked(request: DialectRequest, body: object, missing: str) -> Response:
@@ -15,7 +20,20 @@ def marked(request: DialectRequest, body: object, missing: str) -> Response:
     is_behind = database.exists and not database.is_turned_off()
     cause = "which is behind" if is_behind else database.why_missing
     text = f"{missing} require the reporting database, {cause}"
-    return Response(200, body, [(b"quorate-incomplete", text.encode())])
+    return Response(200, body, [(HEADER, text.encode())])
+
+
+def account_list(
+    request: DialectRequest, body: object, kind: str, cutoff: Cutoff, *, since_ns: int
+) -> object:
+    """Return `orders` or `executions`, with the notice unless all from `since_ns` on are kept."""
+    if cutoff.time_ns < max(since_ns, request.call.venue.reset_ns() + 1):
+        return body
+    text = (
+        f"{kind} up to {write_time(cutoff.time_ns)} may be missing;"
+        f" use GET /v1/{kind} with trading_date"
+    )
+    return Response(200, body, [(HEADER, text.encode())])
 
 
 def marked_before(request: DialectRequest, body: object, available_ns: int) -> Response:

@@ -15,6 +15,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api.channels import AccountContent
 from oms.gateways.api.field_errors import wrong
 from oms.gateways.api.fields import Decimal as Amount
+from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_time, write_time
 from oms.gateways.dialects.table import DialectRequest
@@ -102,6 +103,11 @@ async def account_content(request: DialectRequest, account: str) -> AccountConte
     channel = await request.call.venue.account_channel(request.call.asker, account)
     assert isinstance(channel.content, AccountContent)
     return channel.content
+
+
+async def own_states(request: DialectRequest) -> OrderStates:
+    """The kept orders and fills of the login's account. Raises: Refusal."""
+    return await request.call.venue.states(request.call.asker, own_account(request))
 
 
 async def content_for(request: DialectRequest, order: c.Order) -> AccountContent:

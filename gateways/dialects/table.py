@@ -91,6 +91,7 @@ class StreamedResponse(NamedTuple):
 
     start: Callable[[Stream], Awaitable[AsyncIterator[bytes]]]
     content_type: bytes = b"text/event-stream"
+    headers: Sequence[Header] = ()
 
 
 # An operation's function returns a `Response`, a `StreamedResponse`, or the JSON for status 200.

@@ -71,6 +71,9 @@ class KeyedLog(Generic[_T]):
         is_kept = self._records.dropped_count in self.positions(self._keys[0])
         return self._records[0] if is_kept else None
 
+    def boundary(self) -> _T | None:
+        return self._records.boundary()
+
     def drop_oldest(self) -> None:
         self._index.discard(self._keys.pop(0), self._records.dropped_count)
         self._records.drop_oldest(1)
@@ -79,7 +82,7 @@ class KeyedLog(Generic[_T]):
         """Drop the records before the first recent one. All later ones must be recent too."""
         if self._records and not is_recent(self._records[0]):
             count = bisect_left(self._records, 1, key=is_recent)
-            self._records.drop_oldest(count)
+            self._records.expire(count)
             del self._keys[:count]
             first = self._records.dropped_count
             self._index.keep_values(lambda position: position >= first)

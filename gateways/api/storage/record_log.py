@@ -28,6 +28,7 @@ class RecordLog(Generic[_T]):
         self.dropped_count = 0  # A record's position is this number plus its index.
         self._end = 0  # The position of the next record.
         self._most = most
+        self._last_expired: tuple[int, _T | None] = 0, None  # It has the `dropped_count` of then.
         self._blocks: dict[int, Block] = {}  # The key is a position divided by BLOCK_RECORDS.
         self._tail: list[bytes] = []  # These records do not fill a block yet.
         self._decoder = cast("msgspec.msgpack.Decoder[_T]", _decoder_of(cast("Hashable", kind)))
@@ -90,6 +91,17 @@ class RecordLog(Generic[_T]):
         for number in range(first_number, self.dropped_count // BLOCK_RECORDS):
             if number in self._blocks:
                 BLOCKS.free(self._blocks.pop(number))
+
+    def expire(self, count: int) -> None:
+        """Drop the oldest records, and keep the last of them for `boundary`."""
+        if count:
+            self._last_expired = self.dropped_count + count, self[count - 1]
+            self.drop_oldest(count)
+
+    def boundary(self) -> _T | None:
+        """Return the last dropped record or else its successor, or None if none was dropped."""
+        dropped_count, record = self._last_expired
+        return record if dropped_count == self.dropped_count else self[0]
 
     def clear(self) -> None:
         if self._end > self.dropped_count:

@@ -148,11 +148,17 @@ async def _list_activities(request: DialectRequest) -> object:
     is_period_kept = oldest is not None and oldest.timestamp_ns < first_ns
     has_all_fills = is_period_kept or content.history.fill_count == len(states.fills)
     needs_stored = query.types & MOVEMENT_TYPES or (query.types & FILL_TYPES and not has_all_fills)
+    cutoff, is_behind = states.fills_cutoff(), False
     if needs_stored and venue.past_days.is_offered:
         before_seq = venue.seq + 1 if oldest is None else oldest.event_seq
         direction = 1 if query.is_ascending else -1
         wanted = activity_rows.StoredRange(account_id, first_ns, last_ns, direction, before_seq)
         await venue.past_days.catch_up(0, is_fresh=True)
+        if query.types & FILL_TYPES and first_ns <= cutoff.time_ns:
+            stored_ns = await venue.past_days.try_to_read(_stored_until_ns) or 0
+            is_behind = stored_ns < last_ns and not await venue.past_days.has_event(
+                cutoff.event_seq
+            )
         found += await asyncio.to_thread(_read_stored, venue.past_days, wanted, query)
     found.sort(key=lambda activity: activity.id, reverse=not query.is_ascending)
     rows = [activity.row for activity in found[: query.page_size]]
@@ -162,7 +168,7 @@ async def _list_activities(request: DialectRequest) -> object:
         last_ns = last_ns if oldest is None else min(last_ns, oldest.timestamp_ns)
     if needs_stored and not await venue.past_days.can_provide_until(last_ns, _stored_until_ns):
         return incomplete.marked(request, rows, missing)
-    return rows
+    return incomplete.marked(request, rows, "older fills") if is_behind else rows
 
 
 def _read_stored(

@@ -12,8 +12,8 @@ from typing import Final, NamedTuple
 from oms.gateways.api.channels import Channel
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.stream import End, Stream
-from oms.gateways.api.text import NS, read_time
-from oms.gateways.dialects import queries
+from oms.gateways.api.text import NS, read_time, write_time
+from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import parameters
 from oms.gateways.dialects.alpaca.trade_updates import TradeUpdates
 from oms.gateways.dialects.alpaca.words import account_uuid
@@ -176,9 +176,15 @@ class _EventSource:
 async def _stream_trade_events(request: DialectRequest) -> StreamedResponse:
     account = queries.own_account(request)
     channel = await request.call.venue.account_channel(request.call.asker, account)
-    return StreamedResponse(
-        _EventSource(request, channel, await _read_span(request, channel)).start
-    )
+    span = await _read_span(request, channel)
+    response = StreamedResponse(_EventSource(request, channel, span).start)
+    if "since" in request.parameters and channel.seq:
+        upcoming = channel.seq + 1, request.call.venue.requests.log_ns()
+        first_seq, first_ns = next(iter(await _numbers_and_times(channel, 1)), upcoming)
+        if first_seq > 1 and span.since_ns < first_ns:
+            text = f"events before {write_time(first_ns)} are no longer kept"
+            return response._replace(headers=[(incomplete.HEADER, text.encode())])
+    return response
 
 
 TRADE_EVENTS: Final = {

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.names import Names
-from oms.gateways.dialects import fees, queries
+from oms.gateways.dialects import fees, incomplete, queries
 from oms.gateways.dialects.binance import paging, reports
 from oms.gateways.dialects.binance.amounts import ZERO, write_amount
 from oms.gateways.dialects.binance.market import assets, refuse_combination
@@ -196,13 +196,17 @@ async def _trades(request: DialectRequest) -> object:
         for fill in page.executions
         if order_id in {None, fill.order_id} and not fill.is_busted
     ]
-    states = await request.call.venue.states(request.call.asker, queries.own_account(request))
+    states = await queries.own_states(request)
     trades = []
     for fill in paging.select(request, rows, "fromId"):
         order = states.by_id.get(int(fill.order_id))  # A replace over OUCH changes the ID.
         link_id = str(order.link_id) if order is not None and order.link_id else None
         trades.append(reports.trade_json(request, fill, link_id))
-    return trades
+    since_ns = paging.start_ns(request, rows, "fromId")
+    if order_id and (order := states.by_id.get(int(order_id))) and order.first_seq:
+        since_ns = max(since_ns, order.created_ns)
+    cutoff = states.fills_cutoff()
+    return incomplete.account_list(request, trades, "executions", cutoff, since_ns=since_ns)
 
 
 ACCOUNT: Final = {

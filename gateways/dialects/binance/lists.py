@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from oms.gateways.api import contract as c
 from oms.gateways.api.links import find_own
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects import linked, queries
+from oms.gateways.dialects import incomplete, linked, queries
 from oms.gateways.dialects.binance import client_ids, names, paging, reports, self_trade
 from oms.gateways.dialects.binance.market import WORDS, refuse_combination
 from oms.gateways.dialects.binance.order_terms import read_order
@@ -247,7 +247,10 @@ async def _all_lists(request: DialectRequest) -> object:
         async for link in _lists(request)
     ]
     rows.sort(key=lambda row: row[1])
-    return [reports.list_json(link) for link in paging.select(request, rows, "fromId")]
+    body = [reports.list_json(link) for link in paging.select(request, rows, "fromId")]
+    cutoff = (await queries.own_states(request)).orders_cutoff()
+    since_ns = paging.start_ns(request, rows, "fromId")
+    return incomplete.account_list(request, body, "orders", cutoff, since_ns=since_ns)
 
 
 def _entry(answer: Answers, needs: str, *slots: _Slot, without: str = "") -> Operation:

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects import linked, queries
+from oms.gateways.dialects import incomplete, linked, queries
 from oms.gateways.dialects.binance import (
     account,
     client_ids,
@@ -141,7 +141,10 @@ async def _all_orders(request: DialectRequest) -> object:
         for order in page.orders
         if not reports.was_rejected(order)
     ]
-    return await reports.orders_json(request, paging.select(request, rows, "orderId"))
+    body = await reports.orders_json(request, paging.select(request, rows, "orderId"))
+    cutoff = (await queries.own_states(request)).orders_cutoff()
+    since_ns = paging.start_ns(request, rows, "orderId")
+    return incomplete.account_list(request, body, "orders", cutoff, since_ns=since_ns)
 
 
 # ---- cancels

@@ -11,7 +11,7 @@ from itertools import count
 from typing import Final, NamedTuple
 
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects import queries
+from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.binance import weights
 from oms.gateways.dialects.binance.dialect import check_time
 from oms.gateways.dialects.binance.exchange_info import bucket_limit, weight_limit
@@ -63,6 +63,7 @@ class Session:
         """Carry out a request, and send its response."""
         parameters = _as_text(params) if isinstance(params, dict) else {}
         endpoint, usages = endpoint_of(method), list[Usage]()
+        notice = None
         try:
             if not endpoint:
                 self._count(method, usages)
@@ -71,13 +72,16 @@ class Session:
             if parameters.get(_EVERY_METHOD_TAKES, "true") not in _BOOLEANS:
                 raise wrong_field(_EVERY_METHOD_TAKES, "must be true or false")
             if endpoint:
-                status, body, _ = await self._trade(endpoint, parameters, usages)
+                status, body, headers = await self._trade(endpoint, parameters, usages)
+                notice = dict(headers).get(incomplete.HEADER)
             else:
                 status, body = HTTPStatus.OK, await self._execute(method, parameters)
         except Refusal as refusal:
             status, body = self._refuse(refusal, endpoint, parameters)
         field = "result" if status == HTTPStatus.OK else "error"
         response: JsonMessage = {"id": request_id, "status": status, field: body}
+        if notice:
+            response["quorateIncomplete"] = notice.decode()
         is_asked = _BOOLEANS.get(parameters.get(_EVERY_METHOD_TAKES, ""), self._returns_rate_limits)
         if is_asked and usages:  # As in the REST API, a request with an invalid key is not counted.
             response["rateLimits"] = self._rate_limits(usages[0])

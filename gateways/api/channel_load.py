@@ -1,0 +1,45 @@
+"""Loads a channel's past events in the background, for `channel_table.py`.
+
+The work grows with the trading day, so only a request's wait has a time limit. If no node responds,
+the waiting requests are rejected, and the load continues from the same event.
+"""
+
+import asyncio
+from typing import Final
+
+from oms.gateways.api.channels import Channel
+from oms.gateways.api.problems import SEE_LOG, Refusal
+
+LOADED_WITHIN_S: Final = 20.0  # A request waits this long for a load.
+
+
+class ChannelLoad:
+    """A channel with the task that loads it."""
+
+    def __init__(self, channel: Channel) -> None:
+        self.channel = channel
+        self._attempt = asyncio.ensure_future(self._continue())
+
+    async def wait(self) -> Channel:
+        """Return the channel when it has all past events. Raises: Refusal."""
+        attempt = self._attempt
+        if not attempt.done():
+            await asyncio.wait([attempt], timeout=LOADED_WITHIN_S)
+        if not attempt.done():
+            text = f"channel {self.channel.name} is still being loaded; repeat the request"
+            raise Refusal("UNAVAILABLE", text, retry_after_s=1)
+        if (refusal := attempt.result()) is not None:
+            raise refusal
+        if self.channel.is_over:
+            raise Refusal("INTERNAL", SEE_LOG)
+        return self.channel
+
+    async def _continue(self) -> Refusal | None:
+        try:
+            await self.channel.load()
+        except Refusal as refusal:  # A query has timed out, so no further pause is necessary.
+            self._attempt = asyncio.ensure_future(self._continue())
+            return refusal
+        except Exception as error:  # noqa: BLE001 - A fault ends only this channel.
+            self.channel.followed.fail(error)
+        return None

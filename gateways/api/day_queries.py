@@ -1,0 +1,77 @@
+"""The SQL for a page of an account's orders or executions on one trading day.
+
+`past_days.py` runs these queries. Each one follows an index from the cursor, so that a page does
+not sort the whole day. Cursors are the same as for the rows that a gateway keeps.
+"""
+
+from typing import Final
+
+from oms.history.standings import COLUMNS
+
+_DAY: Final = "(SELECT max(day) FROM days WHERE trading_date = :date)"
+_EXECUTIONS: Final = f"""
+SELECT f.event_seq, f.match_id, k.side, coalesce(former.order_id, o.order_id) AS order_id,
+  coalesce(former.client_order_id, o.client_order_id) AS client_order_id, a.account, i.symbol,
+  f.quantity_e4, f.price_e4, f.fee_e4, k.liquidity, e.time_ns, f.busted_seq
+FROM fill_rows AS f CROSS JOIN kinds AS k ON k.kind = f.kind
+  CROSS JOIN entries AS e ON e.event_seq = f.event_seq - f.place
+  CROSS JOIN order_rows AS o ON o.first_seq = f.first_seq
+  CROSS JOIN accounts AS a ON a.account_id = f.account_id
+  CROSS JOIN instruments AS i ON i.instrument_id = f.instrument_id
+  LEFT JOIN former_id_rows AS former ON :cutoff_seq AND former.first_seq = f.first_seq
+    AND former.event_seq = (
+      SELECT min(event_seq) FROM former_id_rows
+      WHERE first_seq = f.first_seq AND event_seq > f.event_seq
+    )
+WHERE f.account_id = :account_id AND f.day = {_DAY} AND e.time_ns >= :since_ns
+  AND :instrument_id IN (0, f.instrument_id) AND (NOT :cutoff_seq OR f.event_seq <= :cutoff_seq)
+"""  # noqa: S608 - The query contains no value.
+_ORDERS: Final = f"""
+SELECT {COLUMNS} FROM order_rows AS o INDEXED BY {{index}} CROSS JOIN kinds AS k USING (kind)
+WHERE o.account_id = :account_id AND o.day = {_DAY} AND +o.order_id > 0 AND k.status <> 'UNKNOWN'
+  AND :instrument_id IN (0, o.instrument_id) AND (:is_open IS NULL OR :is_open = (o.open_e4 > 0))
+  AND (NOT :since_ns OR :since_ns <= (
+    SELECT time_ns FROM entries WHERE event_seq = o.first_seq - o.place
+  ))
+"""  # noqa: S608 - The query contains no value.
+_ENTRY_OF_CURSOR: Final = """coalesce((
+  SELECT first_seq FROM order_events WHERE order_id = :cursor AND what IN ('ACCEPTED', 'REPLACED')
+  ORDER BY event_seq LIMIT 1
+), :cursor)"""
+# This is the ID before that with which the account's first order of the day was accepted.
+_ID_BEFORE_DAY: Final = f"""(
+  SELECT coalesce((
+    SELECT min(order_id) FROM event_rows WHERE first_seq = earliest.first_seq AND order_id > 0
+  ), order_id) - 1
+  FROM order_rows AS earliest WHERE account_id = :account_id AND day = {_DAY} AND +order_id > 0
+  ORDER BY first_seq LIMIT 1
+)"""  # noqa: S608 - The query contains no value.
+# The database can be ahead of the gateway, which still has the orders that ended in between.
+_IS_DROPPED: Final = """
+  AND o.open_e4 = 0 AND o.first_seq <= :cutoff_seq
+  AND (o.last_seq <= :gateway_seq OR o.busted_e4 > 0)
+"""
+
+
+def executions(*, is_newest_first: bool) -> str:
+    """With `cutoff_seq`, an execution has the IDs that its order had then, as in the gateway."""
+    return _EXECUTIONS + _page("f.event_seq", is_newest_first=is_newest_first)
+
+
+def past_orders(*, is_newest_first: bool) -> str:
+    page = _page("o.first_seq", cursor=_ENTRY_OF_CURSOR, is_newest_first=is_newest_first)
+    return _ORDERS.format(index="orders_of_account") + page
+
+
+def dropped_orders(*, is_newest_first: bool) -> str:
+    """Select today's closed orders by their IDs, which is the order of the gateway's list."""
+    page = _page("o.order_id", floor=_ID_BEFORE_DAY, is_newest_first=is_newest_first)
+    return _ORDERS.format(index="order_numbers") + _IS_DROPPED + page
+
+
+def _page(key: str, *, is_newest_first: bool, cursor: str = ":cursor", floor: str = "0") -> str:
+    """Return the end of a query. The first page has the cursor 0, and all keys exceed `floor`."""
+    if is_newest_first:
+        bounds = f"{key} > {floor} AND {key} < iif(:cursor, {cursor}, 1 << 62)"
+        return f"AND {bounds} ORDER BY {key} DESC LIMIT :limit"
+    return f"AND {key} > max({floor}, iif(:cursor, {cursor}, 0)) ORDER BY {key} LIMIT :limit"

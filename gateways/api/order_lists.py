@@ -1,0 +1,181 @@
+"""Lists an account's orders and executions, for the routes of `order_routes.py`.
+
+A past day comes from the reporting database. Today's list combines the rows that the gateway keeps
+with those that it has dropped, which the database provides. A list that may lack rows is marked.
+"""
+
+import sqlite3
+from itertools import islice
+from typing import Annotated, TypeVar
+
+from msgspec import Meta
+
+from oms.gateways.api import contract as c
+from oms.gateways.api import day_queries, describe
+from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, since_ns
+from oms.gateways.api.channels import AccountContent
+from oms.gateways.api.cutoffs import Cutoff
+from oms.gateways.api.fields import Name, Time, TradingDate
+from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.past_days import DayQuery, describe_execution
+from oms.gateways.api.venue import Venue
+from oms.history.standings import standing_of
+from oms.messages.order import OrderState
+
+Cursor = Annotated[int, Meta(ge=0, le=(1 << 62))]
+_T = TypeVar("_T")
+
+
+class ExecutionsWanted(NoParameters, frozen=True, kw_only=True):
+    """Which executions."""
+
+    account: Name | None = None
+    trading_date: TradingDate | None = None
+    symbol: Name | None = None
+    limit: Limit = c.PAGE_ROWS
+    cursor: Cursor = 0
+    newest_first: bool = False
+    since: Time | None = None  # entered or executed at that time or later
+
+
+class OrdersWanted(ExecutionsWanted, frozen=True, kw_only=True):
+    """Which orders."""
+
+    open: bool | None = None
+
+
+async def list_orders(call: Call) -> Answer:
+    """List an account's orders.
+
+    Returns all open orders, and up to 10,000 orders that were closed on the current or previous
+    trading day. With `trading_date`, returns all orders that were entered on that day. A list that
+    may lack orders has `may_be_incomplete`.
+    """
+    wanted, venue = call.expect(OrdersWanted), call.venue
+    query = _query(call, wanted)._replace(is_open=wanted.open)
+    states = await venue.states(call.asker, wanted.account)
+    if _is_past(venue, wanted):
+        standings, is_last = await venue.past_days.orders(query)
+        past = await venue.describe_past(states, standings)
+        return Answer(c.Orders(past, None if is_last else past[-1].order_id))
+    since_seq = venue.reader.day_seq if query.date else 0
+    kept = _kept_orders(states, query, since_seq)
+    cutoff = states.orders_cutoff()
+    query = query._replace(cutoff_seq=cutoff.event_seq, gateway_seq=venue.seq)
+    is_cut = not wanted.open and _is_cut(query, cutoff, since_seq)
+    rows = {int(one.order_id): one for one in await venue.describe_orders(states, kept)}
+    if is_cut and query.date:
+        oldest = states.by_id.get(_lowest_key(rows, query))
+        sql = day_queries.dropped_orders(is_newest_first=query.is_newest_first)
+        stored, is_cut = await _dropped_rows(call, sql, query, oldest.first_seq if oldest else 0)
+        for standing in (standing_of(*row) for row in stored):
+            rows.setdefault(standing.order.order_id, describe.past_order(standing, venue.names))
+    return Answer(c.Orders(*_page(rows, query), may_be_incomplete=is_cut))
+
+
+async def list_executions(call: Call) -> Answer:
+    """List an account's executions (fills).
+
+    Returns up to 10,000 executions of the current and previous trading days. With `trading_date`,
+    returns all executions of that day. A list that may lack executions has `may_be_incomplete`.
+    """
+    wanted, venue = call.expect(ExecutionsWanted), call.venue
+    query = _query(call, wanted)
+    states = None if _is_past(venue, wanted) else await venue.states(call.asker, wanted.account)
+    if states is None or _is_past(venue, wanted):  # The day can end while the account is loaded.
+        return Answer(await venue.past_days.executions(query))
+    since_seq = venue.reader.day_seq if query.date else 0
+    rows = _kept_executions(venue, states, query, since_seq)
+    cutoff = states.fills_cutoff()
+    is_cut = _is_cut(query, cutoff, since_seq)
+    if is_cut and query.date:
+        query = query._replace(cutoff_seq=cutoff.event_seq)
+        sql = day_queries.executions(is_newest_first=query.is_newest_first)
+        stored, is_cut = await _dropped_rows(call, sql, query, _lowest_key(rows, query))
+        rows = {row["event_seq"]: describe_execution(row) for row in stored} | rows
+    return Answer(c.Executions(*_page(rows, query), may_be_incomplete=is_cut))
+
+
+def _query(call: Call, wanted: ExecutionsWanted) -> DayQuery:
+    """Resolve the request's names. The date is 0 if the request has none. Raises: Refusal."""
+    return DayQuery(
+        date=int(wanted.trading_date or 0),
+        account_id=call.venue.account_id(call.asker, wanted.account),
+        instrument_id=call.venue.instrument_id(wanted.symbol),
+        cursor=wanted.cursor,
+        limit=wanted.limit,
+        is_newest_first=wanted.newest_first,
+        since_ns=since_ns(wanted.since),
+    )
+
+
+def _is_past(venue: Venue, wanted: ExecutionsWanted) -> bool:
+    return wanted.trading_date not in {None, str(venue.trading_date)}
+
+
+def _is_cut(query: DayQuery, cutoff: Cutoff, since_seq: int) -> bool:
+    return cutoff.event_seq >= since_seq and cutoff.time_ns >= query.since_ns
+
+
+def _kept_orders(states: OrderStates, query: DayQuery, since_seq: int) -> list[OrderState]:
+    """Return the gateway's orders for a page, and one more if there is one."""
+    candidates = states.table.behind(
+        query.cursor, is_newest_first=query.is_newest_first, only_open=bool(query.is_open)
+    )
+    found = (
+        state
+        for state in candidates
+        if query.instrument_id in {0, state.instrument_id}
+        and state.first_seq >= since_seq
+        and state.created_ns >= query.since_ns
+        and query.is_open in {None, not state.is_over}
+    )
+    return list(islice(found, query.limit + 1))
+
+
+def _kept_executions(
+    venue: Venue, states: OrderStates, query: DayQuery, since_seq: int
+) -> dict[int, c.Execution]:
+    """Return the gateway's executions for a page by their events, and one more if there is one."""
+    newest_first, cursor = query.is_newest_first, query.cursor
+    if cursor and not newest_first:
+        since_seq = max(since_seq, cursor + 1)
+    start = states.count_fills_before(since_seq, query.since_ns)
+    stop = states.count_fills_before(cursor) if cursor and newest_first else len(states.fills)
+    found = (
+        (fill.event.event_seq, describe.execution(fill, states.account_id, venue.names))
+        for fill in states.fills.between(start, stop, is_newest_first=newest_first)
+        if query.instrument_id in {0, fill.event.instrument_id}
+    )
+    return dict(islice(found, query.limit + 1))
+
+
+def _lowest_key(kept: dict[int, _T], query: DayQuery) -> int:
+    """Return a key below which no row can be on the page."""
+    if not query.is_newest_first:
+        return query.cursor
+    return min(kept) if len(kept) > query.limit else 0
+
+
+async def _dropped_rows(
+    call: Call, sql: str, query: DayQuery, oldest_seq: int
+) -> tuple[list[sqlite3.Row], bool]:
+    """Return the database's rows for a page, and whether the list may still lack rows.
+
+    The page starts at `oldest_seq`. A client that polls for new rows never waits for the database.
+    """
+    venue = call.venue
+    if oldest_seq > query.cutoff_seq:
+        return [], not await venue.past_days.can_provide(query.cutoff_seq)
+    channel = await venue.account_channel(call.asker, venue.names.accounts[query.account_id])
+    assert isinstance(channel.content, AccountContent)
+    needed_seq = max(query.cutoff_seq, channel.content.history.last_bust_seq)
+    longer = query._replace(limit=query.limit + 1)
+    rows, is_complete = await venue.past_days.todays_rows(sql, longer, needed_seq)
+    return rows, not is_complete
+
+
+def _page(rows: dict[int, _T], query: DayQuery) -> tuple[list[_T], str | None]:
+    """Return the first rows in the order of their keys, and the next page's cursor."""
+    keys = sorted(rows, reverse=query.is_newest_first)[: query.limit]
+    return [rows[key] for key in keys], str(keys[-1]) if len(rows) > len(keys) else None
