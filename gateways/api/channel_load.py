@@ -22,16 +22,7 @@ class ChannelLoad:
 
     async def wait(self) -> Channel:
         """Return the channel when it has all past events. Raises: Refusal."""
-        attempt = self._attempt
-        if not attempt.done():
-            await asyncio.wait([attempt], timeout=LOADED_WITHIN_S)
-        if not attempt.done():
-            text = f"channel {self.channel.name} is still being loaded; repeat the request"
-            raise Refusal("UNAVAILABLE", text, retry_after_s=1)
-        if (refusal := attempt.result()) is not None:
-            raise refusal
-        if self.channel.is_over:
-            raise Refusal("INTERNAL", SEE_LOG)
+        await wait_for_step(self._attempt, self.channel)
         return self.channel
 
     async def _continue(self) -> Refusal | None:
@@ -43,3 +34,16 @@ class ChannelLoad:
         except Exception as error:  # noqa: BLE001 - A fault ends only this channel.
             self.channel.followed.fail(error)
         return None
+
+
+async def wait_for_step(step: asyncio.Task[Refusal | None], channel: Channel) -> None:
+    """Wait for a part of a load, without ever canceling that part. Raises: Refusal."""
+    if not step.done():
+        await asyncio.wait([step], timeout=LOADED_WITHIN_S)
+    if not step.done():
+        text = f"channel {channel.name} is still being loaded; repeat the request"
+        raise Refusal("UNAVAILABLE", text, retry_after_s=1)
+    if (refusal := step.result()) is not None:
+        raise refusal
+    if channel.is_over:
+        raise Refusal("INTERNAL", SEE_LOG)

@@ -19,6 +19,7 @@ from oms.messages.link import GetDirectory, GetOpenOrders, Orders
 from oms.messages.order import OrderState
 from oms.messages.views import Directory
 
+LISTED_WITHIN_S: Final = 60.0  # A load waits this long, because one response has all open orders.
 _POLL_S: Final = 0.005
 
 
@@ -63,7 +64,9 @@ class LiveOrders:
     async def _adopt_orders(self, states: OrderStates, session_id: int) -> None:
         while True:
             async with self._turn:
-                found, seq = await self._questions.ask(GetOpenOrders(session_id), Orders)
+                found, seq = await self._questions.ask(
+                    GetOpenOrders(session_id), Orders, within_s=LISTED_WITHIN_S
+                )
             await self._wait_for_event(seq)
             orders = states.table.open_after(seq)
             if not any(one.event_seq > seq and not one.first_seq for one in orders):
@@ -88,11 +91,13 @@ class LiveOrders:
             seq = self._reader.event_seq
             async with self._turn:
                 if states.seen_seqs.get(session_id, -1) < seq:
-                    await self._read_live_orders(states, session_id)
+                    await self._read_live_orders(states, session_id, NODE_ANSWERS_S)
 
-    async def _read_live_orders(self, states: OrderStates, session_id: int) -> None:
+    async def _read_live_orders(
+        self, states: OrderStates, session_id: int, within_s: float = LISTED_WITHIN_S
+    ) -> None:
         seq = self._reader.event_seq
-        found, _ = await self._questions.ask(GetOpenOrders(session_id), Orders)
+        found, _ = await self._questions.ask(GetOpenOrders(session_id), Orders, within_s=within_s)
         for view in found.orders:
             states.see(view)
         states.seen_seqs[session_id] = seq
