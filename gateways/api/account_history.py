@@ -25,6 +25,7 @@ REPLACEMENTS_MAX: Final = 10_000  # The newest ones are kept.
 _RECENT_FILLS_MAX: Final = 10_000  # A node's answer is never older than so many fills.
 _BUY: Final = int(Side.BUY)
 _CANCELED: Final = int(EventKind.ORDER_CANCELED)
+_SELF_TRADE: Final = int(CancelReason.SELF_TRADE)
 _ENTRIES: Final = frozenset(
     (int(EventKind.ORDER_ACCEPTED), REPLACED, int(EventKind.ORDER_RESTATED))
 )
@@ -79,6 +80,7 @@ class AccountHistory:
         self._quantity_scale = quantity_scale
         self._day_seq = day_seq
         self.fill_count: int | None = None  # It is unknown unless the first event has been seen.
+        self.first_event: Event | None = None
         self.last_bust_seq = 0
         self.balance_changes = BalanceChanges()
         self.prevented = PreventedMatches()
@@ -91,25 +93,26 @@ class AccountHistory:
 
     def apply(self, orders: Orders, data: bytes, offset: int) -> Happened:
         """Apply the account's next event to its orders, and record it."""
-        before = None
-        if data[offset] == REPLACED:
+        before, kind = None, data[offset]
+        if kind == REPLACED:
             before = copy(orders.by_id.get(unpack_event(data, offset).order_id))
         happened = orders.apply(data, offset)
         event, order = happened.event, happened.order
         self.balance_changes.note(event)
-        if event.kind in _ENTRIES:
-            self.prevented.note_entry(event)
-        elif event.kind == _CANCELED and event.reason == CancelReason.SELF_TRADE:
-            self.prevented.note_cancel(event, unpack_prevented(data, offset))
-        elif event.kind == BUSTED:
-            self.last_bust_seq = event.event_seq
         if event.topic_seq == 1:
-            self.fill_count = 0
-        if event.kind == EXECUTED and self.fill_count is not None:
-            self.fill_count += 1
-        if event.kind in {EXECUTED, BUSTED}:
+            self.fill_count, self.first_event = 0, event
+        if kind in _ENTRIES:
+            self.prevented.note_entry(event)
+        elif kind == _CANCELED and event.reason == _SELF_TRADE:
+            self.prevented.note_cancel(event, unpack_prevented(data, offset))
+        elif kind == EXECUTED:
+            if self.fill_count is not None:
+                self.fill_count += 1
             self._count(event)
-        elif event.kind == REPLACED and order.note != (before.note if before else ""):
+        elif kind == BUSTED:
+            self.last_bust_seq = event.event_seq
+            self._count(event)
+        if kind == REPLACED and order.note != (before.note if before else ""):
             after = None if before else _with_former_id(order, data, offset)
             self._record(
                 Replacement(event.event_seq, event.timestamp_ns, order.note, before, after), order

@@ -17,7 +17,7 @@ from oms.bounds import LINK_ORDERS_MAX
 from oms.gateways.api.cutoffs import NO_CUTOFF, Cutoff
 from oms.gateways.api.missed_entry import MissedEntry
 from oms.gateways.api.order_table import FormerIds, OrdersById, OrdersByRef
-from oms.gateways.api.storage.keyed_log import KeyedLog, SortedPairs
+from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.gateways.api.storage.record_log import RecordLog
 from oms.messages.enums import EventFlag, OrdStatus
 from oms.messages.event_records import Event, OrderTerms, unpack_event
@@ -35,7 +35,8 @@ from oms.messages.order import (
 )
 from oms.messages.terms import NO_TERMS, TERMS
 from oms.messages.views import OrderView
-from oms.wire.order_events import apply_event
+from oms.runtime.sorted_tables import SortedPairs
+from oms.wire.order_events import apply_event, follow_open
 
 CLOSED_MAX: Final = 10_000
 FILLS_MAX: Final = 10_000
@@ -64,7 +65,7 @@ class OrderStates(Orders):
         self.account_id = account_id
         self.table = OrdersById()
         super().__init__(self.table, apply_event)
-        self.by_ref = OrdersByRef()
+        self.by_ref: OrdersByRef = OrdersByRef()
         self.fills = RecordLog(Fill, FILLS_MAX)
         self.unseen = NO_CUTOFF  # The nodes no longer had the events up to this point.
         self._former_ids: FormerIds | None = None
@@ -89,8 +90,8 @@ class OrderStates(Orders):
             self._restore_stop(unpack_event(data, offset))
         if self.incomplete and data[offset] == REPLACED:
             self._follow_new_id(unpack_event(data, offset))
-        happened = super().apply(data, offset)
-        event, order, has_ended, is_renamed = happened
+        of_open = follow_open(data, offset, self.table.open, self.by_ref.orders, self._apply_event)
+        event, order, has_ended, is_renamed = happened = of_open or super().apply(data, offset)
         is_incomplete = not order.first_seq or order.order_id in self.incomplete
         if is_incomplete and event.kind not in REFUSALS and order.order_id in self.by_id:
             missed = self.incomplete.setdefault(order.order_id, MissedEntry())
@@ -101,7 +102,7 @@ class OrderStates(Orders):
             self._mark_busted(event)
         if has_ended:
             self._note_closed(order)
-        elif event.kind not in REFUSALS:
+        elif (not of_open or order.terms is not NO_TERMS) and event.kind not in REFUSALS:
             self._store(order)
         if is_renamed and event.kind == REPLACED:
             self._forget_stem(order.order_id, previous_name(data, offset) or "")
@@ -361,7 +362,7 @@ class OrderStates(Orders):
         self._by_stem.discard(hash(stem), order_id)
 
     def _drop_oldest(self) -> None:
-        may_have_entries = self.incomplete or self._by_stem.keys or self._renumbered.keys
+        may_have_entries = self.incomplete or self._by_stem or self._renumbered
         if may_have_entries and (order := self.table.closed.oldest()):
             self.incomplete.pop(order.order_id, None)
             self._forget_stem(order.order_id, order.client_order_id)

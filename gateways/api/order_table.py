@@ -11,8 +11,8 @@ from operator import attrgetter
 from typing import Final, TypeVar, overload
 
 from oms.gateways.api.storage.keyed_log import KeyedLog
-from oms.gateways.api.storage.paged_map import PagedMap
 from oms.messages.order import OrderState
+from oms.runtime.sorted_tables import PagedMap
 
 _ABOVE_ALL_IDS: Final = 1 << 64
 _USER_REF_NUMS: Final = 1 << 32
@@ -26,7 +26,7 @@ class OrdersById(MutableMapping[int, OrderState]):
 
     def __init__(self) -> None:
         self.closed = KeyedLog(OrderState)
-        self._open: PagedMap[OrderState] = PagedMap()
+        self.open: PagedMap[OrderState] = PagedMap()
         self._newest_seq = 0  # This is the latest event of any closed order.
         self._sorted_from_seq = 0  # Orders that were closed after this event are last in `closed`.
 
@@ -36,7 +36,7 @@ class OrdersById(MutableMapping[int, OrderState]):
     def get(self, order_id: int, /, default: OrderState | _T) -> OrderState | _T: ...
     def get(self, order_id: int, /, default: object = None) -> object:
         """The inherited method would raise and catch an exception for every new order."""
-        order = self._open.get(order_id)
+        order = self.open.get(order_id)
         if order is not None:
             return order
         positions = self.closed.positions(order_id)
@@ -50,7 +50,7 @@ class OrdersById(MutableMapping[int, OrderState]):
 
     def __contains__(self, order_id: object) -> bool:
         assert isinstance(order_id, int)
-        return self._open.get(order_id) is not None or bool(self.closed.positions(order_id))
+        return self.open.get(order_id) is not None or bool(self.closed.positions(order_id))
 
     def __setitem__(self, order_id: int, order: OrderState) -> None:
         for position in self.closed.positions(order_id):
@@ -59,12 +59,12 @@ class OrdersById(MutableMapping[int, OrderState]):
                 self._note_seq(order)
                 return
             self.closed.remove(order_id, position)
-        self._open.put(order_id, order)
+        self.open.put(order_id, order)
 
     def __delitem__(self, order_id: int) -> None:
         if order_id not in self:
             raise KeyError(order_id)
-        self._open.pop(order_id)
+        self.open.pop(order_id)
         for position in self.closed.positions(order_id):
             self.closed.remove(order_id, position)
 
@@ -72,11 +72,11 @@ class OrdersById(MutableMapping[int, OrderState]):
         return map(_ORDER_ID, self.behind(0))
 
     def __len__(self) -> int:
-        return len(self._open) + len(self.closed)
+        return len(self.open) + len(self.closed)
 
     def close(self, order: OrderState) -> None:
         """Move an order that has just ended out of memory."""
-        self._open.pop(order.order_id)
+        self.open.pop(order.order_id)
         self.closed.append(order.order_id, order)
         self._note_seq(order)
 
@@ -89,7 +89,7 @@ class OrdersById(MutableMapping[int, OrderState]):
 
     def store(self, order: OrderState) -> None:
         """Keep the changes to an order, if it is one of the closed ones."""
-        if self._open.get(order.order_id) is None and self.closed.positions(order.order_id):
+        if self.open.get(order.order_id) is None and self.closed.positions(order.order_id):
             self[order.order_id] = order
 
     def behind(
@@ -98,7 +98,7 @@ class OrdersById(MutableMapping[int, OrderState]):
         """The orders after that ID in the chosen direction. The ID 0 selects all orders."""
         if is_newest_first and not order_id:
             order_id = _ABOVE_ALL_IDS
-        in_memory = self._open.beyond(order_id, is_descending=is_newest_first)
+        in_memory = self.open.beyond(order_id, is_descending=is_newest_first)
         if only_open:
             return (order for order in in_memory if not order.is_over)
         closed = self.closed.beyond(order_id, is_descending=is_newest_first)
@@ -122,26 +122,26 @@ class OrdersByRef(MutableMapping[tuple[int, int], OrderState]):
     """The open orders by their session IDs and UserRefNums, without a tuple for each of them."""
 
     def __init__(self) -> None:
-        self._orders: PagedMap[OrderState] = PagedMap()
+        self.orders: PagedMap[OrderState] = PagedMap()
 
     def __getitem__(self, ref: tuple[int, int]) -> OrderState:
-        order = self._orders.get(ref[0] * _USER_REF_NUMS + ref[1])
+        order = self.orders.get(ref[0] * _USER_REF_NUMS + ref[1])
         if order is None:
             raise KeyError(ref)
         return order
 
     def __setitem__(self, ref: tuple[int, int], order: OrderState) -> None:
-        self._orders.put(ref[0] * _USER_REF_NUMS + ref[1], order)
+        self.orders.put(ref[0] * _USER_REF_NUMS + ref[1], order)
 
     def __delitem__(self, ref: tuple[int, int]) -> None:
-        if self._orders.pop(ref[0] * _USER_REF_NUMS + ref[1]) is None:
+        if self.orders.pop(ref[0] * _USER_REF_NUMS + ref[1]) is None:
             raise KeyError(ref)
 
     def __iter__(self) -> Iterator[tuple[int, int]]:
-        return (divmod(key, _USER_REF_NUMS) for key in self._orders)
+        return (divmod(key, _USER_REF_NUMS) for key in self.orders)
 
     def __len__(self) -> int:
-        return len(self._orders)
+        return len(self.orders)
 
 
 class FormerIds:

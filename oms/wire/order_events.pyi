@@ -1,7 +1,20 @@
-"""Applies acceptances and executions to the state of an order that has a client order ID."""
+"""Applies acceptances, executions and cancels to the states of orders."""
 
 from oms.messages.event_records import Event
-from oms.messages.order import OrderState
+from oms.messages.order import ApplyEvent, Happened, OrderState
+from oms.runtime.sorted_tables import PagedMap
+
+def follow_open(
+    data: bytes,
+    offset: int,
+    by_id: PagedMap[OrderState],
+    by_ref: PagedMap[OrderState],
+    apply: ApplyEvent,
+) -> Happened | None:
+    """Like `Orders.apply`, for an acceptance, or for an execution or cancel of an open order.
+
+    Returns None for any other event. A key of `by_ref` is `session_id << 32 | user_ref_num`.
+    """
 
 def apply_event(order: OrderState, event: Event, data: bytes, offset: int) -> bool:
     """Like `oms.messages.order.apply_event`, but faster for the events of `apply_ordinary`."""

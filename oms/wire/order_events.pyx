@@ -1,4 +1,4 @@
-"""Applies acceptances and executions to the state of an order that has a client order ID.
+"""Applies acceptances, executions and cancels to the states of orders.
 
 The HTTP and gRPC gateways call it for every event of their orders. It has the same result as
 `apply_event` in `oms/messages/order.py`, to which it passes every other event, and also linked
@@ -10,33 +10,75 @@ from cpython.unicode cimport PyUnicode_DecodeLatin1
 
 from oms._core.layout.event_records cimport EventRecord, OrderNameEvent, TermsRecord
 from oms._core.layout.types cimport (
-    EVENT_BYTES, EVENT_ORDER_ACCEPTED, EVENT_ORDER_EXECUTED, EVENT_ORDER_NAME, FLAG_DORMANT,
-    FLAG_HAS_NAME, FLAG_HAS_TERMS, NAME_ROLE_ECHO, NAME_ROLE_ECHO_MORE, NAME_ROLE_OWN,
+    EVENT_BYTES, EVENT_ORDER_ACCEPTED, EVENT_ORDER_CANCELED, EVENT_ORDER_EXECUTED, EVENT_ORDER_NAME,
+    FLAG_DORMANT, FLAG_HAS_NAME, FLAG_HAS_TERMS, FLAG_LIVE, NAME_ROLE_ECHO, NAME_ROLE_ECHO_MORE,
+    NAME_ROLE_MEANT, NAME_ROLE_OWN, ORD_STATUS_CANCELED, ORD_STATUS_EXPIRED, ORD_STATUS_FILLED,
     ORD_STATUS_NEW, ORD_STATUS_PARTIALLY_FILLED, TIF_GTT, TYPE_MARKET_TO_LIMIT, TYPE_STOP,
-    TYPE_STOP_LIMIT, TYPE_TRAILING_STOP, TYPE_TRAILING_STOP_LIMIT, WORD_FEE, int64_t,
+    TYPE_STOP_LIMIT, TYPE_TRAILING_STOP, TYPE_TRAILING_STOP_LIMIT, WORD_FEE, int64_t, uint64_t,
 )
 
 from oms.messages import kept_terms
-from oms.messages.event_records import OrderTerms
+from oms.messages.event_records import EVENT, Event, OrderTerms
+from oms.messages.order import EXPIRED, OVER, Happened, OrderState
 from oms.messages.order import apply_event as apply_in_python
 from oms.messages.order import settle
 from oms.messages.terms import NO_TERMS, keeping
+from oms.messages.words import CANCELS
+
+
+def follow_open(bytes data not None, Py_ssize_t offset, by_id, by_ref, apply):
+    cdef const EventRecord* event = ordinary_event(data, offset)
+    if event == NULL:
+        return None
+    cdef bint is_entry = event.kind == EVENT_ORDER_ACCEPTED
+    order = by_id.get(event.order_id)
+    if is_entry and order is None:
+        order = OrderState(
+            event.order_id, event.session_id, event.user_ref_num, event.account_id,
+            event.instrument_id, event.side,
+        )
+        order.created_ns, order.first_seq = event.timestamp_ns, event.event_seq
+        by_id.put(order.order_id, order)
+    elif is_entry or order is None or order.status in OVER:
+        return None
+
+    unpacked = tuple.__new__(Event, EVENT.unpack_from(data, offset))
+    former_id = order.client_order_id
+    cdef bint has_name = apply(order, unpacked, data, offset)
+    cdef bint has_ended = order.status in OVER
+    cdef uint64_t ref = <uint64_t> order.session_id << 32 | <uint64_t> order.user_ref_num
+    if has_ended and by_ref.get(ref) is order:
+        by_ref.pop(ref)
+    elif is_entry and not has_ended:
+        by_ref.put(ref, order)
+    cdef bint is_renamed = has_name and order.client_order_id != former_id
+    return tuple.__new__(Happened, (unpacked, order, has_ended, is_renamed))
 
 
 def apply_event(order, event, bytes data not None, Py_ssize_t offset):
-    return apply_ordinary(order, data, offset) or apply_in_python(order, event, data, offset)
+    if apply_ordinary(order, data, offset):
+        return (ordinary_event(data, offset).flags & FLAG_HAS_NAME) != 0
+    return apply_in_python(order, event, data, offset)
 
 
 cpdef bint apply_ordinary(order, bytes data, Py_ssize_t offset) except -1:
-    if not 0 <= offset <= len(data) - EVENT_BYTES:
+    cdef const EventRecord* event = ordinary_event(data, offset)
+    if event == NULL:
         return False
-    cdef const EventRecord* event = <const EventRecord*> (PyBytes_AS_STRING(data) + offset)
+    if not event.flags & FLAG_HAS_NAME:
+        return apply_unnamed(order, event)
     cdef bint is_entry = event.kind == EVENT_ORDER_ACCEPTED
-    if not (is_entry or event.kind == EVENT_ORDER_EXECUTED) or not event.flags & FLAG_HAS_NAME:
-        return False
     if not 0 < event.lead_count <= offset // EVENT_BYTES:
         return False
-    cdef const OrderNameEvent* name = <const OrderNameEvent*> (event - event.lead_count)
+    cdef const OrderNameEvent* leads = <const OrderNameEvent*> (event - event.lead_count)
+    cdef const OrderNameEvent* name = leads
+    if leads.kind != EVENT_ORDER_NAME or leads.role != NAME_ROLE_OWN:  # They are sorted by role.
+        return False
+    if event.kind == EVENT_ORDER_CANCELED:
+        if not order.is_named:
+            return False
+        if leads[1].kind == EVENT_ORDER_NAME and leads[1].role == NAME_ROLE_MEANT:
+            name = leads + 1  # The first ID is that of the cancel request.
     cdef const TermsRecord* terms = NULL
     if event.flags & FLAG_HAS_TERMS:
         terms = <const TermsRecord*> (event - 1)
@@ -45,6 +87,8 @@ cpdef bint apply_ordinary(order, bytes data, Py_ssize_t offset) except -1:
 
     if is_entry:
         set_entry(order, event, terms)
+    elif event.kind == EVENT_ORDER_CANCELED:
+        set_cancel(order, event)
     else:
         order.fee += (<const int64_t*> event)[WORD_FEE]
         order.leaves = event.leaves_qty
@@ -52,7 +96,7 @@ cpdef bint apply_ordinary(order, bytes data, Py_ssize_t offset) except -1:
     if terms != NULL or event.lead_count > 1:
         if is_entry:
             terms = NULL  # The terms before an entry are those of the request.
-        recall_terms(order, name, echo_of(name, event.lead_count), terms)
+        recall_terms(order, name, echo_of(leads, event.lead_count), terms)
     order.is_dormant = (event.flags & FLAG_DORMANT) != 0
     if name.ord_status not in (ORD_STATUS_NEW, ORD_STATUS_PARTIALLY_FILLED):
         settle(order)
@@ -60,12 +104,61 @@ cpdef bint apply_ordinary(order, bytes data, Py_ssize_t offset) except -1:
     return True
 
 
+cdef const EventRecord* ordinary_event(bytes data, Py_ssize_t offset) except? NULL:
+    """Return the event if it is an acceptance, an execution or a cancel, and otherwise NULL."""
+    if not 0 <= offset <= len(data) - EVENT_BYTES:
+        return NULL
+    cdef const EventRecord* event = <const EventRecord*> (PyBytes_AS_STRING(data) + offset)
+    if event.kind in (EVENT_ORDER_ACCEPTED, EVENT_ORDER_EXECUTED, EVENT_ORDER_CANCELED):
+        return event
+    return NULL
+
+
+cdef bint apply_unnamed(order, const EventRecord* event) except -1:
+    """Apply an event of an OUCH order without further terms."""
+    if event.flags & FLAG_HAS_TERMS or order.terms is not NO_TERMS:
+        return False
+    if event.kind == EVENT_ORDER_ACCEPTED:
+        if not event.flags & FLAG_LIVE:
+            return False
+        set_entry(order, event, NULL)
+        order.ord_type, order.time_in_force = event.ord_type, event.time_in_force
+        order.order_qty = order.traded + event.qty
+        order.client_order_id = text_of(<const char*> event.cl_ord_id, sizeof(event.cl_ord_id))
+    elif event.kind == EVENT_ORDER_CANCELED:
+        set_cancel(order, event)
+    else:
+        order.traded += event.qty
+        order.value += <object> event.qty * event.price
+        order.fee += (<const int64_t*> event)[WORD_FEE]
+        order.leaves = event.leaves_qty
+        order.status = ORD_STATUS_PARTIALLY_FILLED if event.leaves_qty else ORD_STATUS_FILLED
+    order.is_dormant = (event.flags & FLAG_DORMANT) != 0
+    if order.status in OVER:
+        settle(order)
+    order.updated_ns, order.event_seq = event.timestamp_ns, event.event_seq
+    return True
+
+
+cdef int set_cancel(order, const EventRecord* event) except -1:
+    order.leaves = event.leaves_qty
+    if event.leaves_qty:
+        order.order_qty = order.traded + event.leaves_qty
+    else:
+        order.reason = CANCELS[event.reason]
+        order.status = ORD_STATUS_EXPIRED if event.reason in EXPIRED else ORD_STATUS_CANCELED
+    return 0
+
+
+cdef str text_of(const char* text, Py_ssize_t size):
+    while size and text[size - 1] in b"\0 ":
+        size -= 1
+    return PyUnicode_DecodeLatin1(text, size, NULL)
+
+
 cdef bint is_ordinary(const OrderNameEvent* name, const TermsRecord* terms) noexcept:
-    """The order's own ID is the first of the leading records, which are sorted by their roles."""
     return (
-        name.kind == EVENT_ORDER_NAME
-        and name.role == NAME_ROLE_OWN
-        and name.ord_type not in (TYPE_TRAILING_STOP, TYPE_TRAILING_STOP_LIMIT)
+        name.ord_type not in (TYPE_TRAILING_STOP, TYPE_TRAILING_STOP_LIMIT)
         and name.time_in_force != TIF_GTT
         and (terms == NULL or not terms.terms.link_bits)
     )
@@ -88,10 +181,7 @@ cdef int set_as_named(order, const OrderNameEvent* name) except -1:
         size -= 1
     if size:
         order.is_named = True
-    while size and text[size - 1] in b"\0 ":
-        size -= 1
-    if size:
-        order.client_order_id = PyUnicode_DecodeLatin1(text, size, NULL)
+    order.client_order_id = text_of(text, size) or order.client_order_id
     order.status, order.order_qty = name.ord_status, name.order_qty
     order.traded, order.value = name.traded, name.value
     if name.ord_type != TYPE_MARKET_TO_LIMIT:

@@ -5,12 +5,12 @@ garbage collector to visit, and are never rehashed.
 """
 
 from array import array
-from bisect import bisect_left, bisect_right
+from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
-from itertools import compress
 from typing import Final, Generic, TypeVar
 
 from oms.gateways.api.storage.record_log import RecordLog
+from oms.runtime.sorted_tables import SortedPairs
 
 # A removed record keeps its place until it is the oldest one, up to this multiple of `most`.
 _PLACES_PER_RECORD: Final = 4
@@ -28,7 +28,7 @@ class KeyedLog(Generic[_T]):
         self._index = SortedPairs()  # The keys and positions of the records that are not removed.
 
     def __len__(self) -> int:
-        return len(self._index.keys)
+        return len(self._index)
 
     def __getitem__(self, position: int) -> _T:
         return self._records[position - self._records.dropped_count]
@@ -45,10 +45,7 @@ class KeyedLog(Generic[_T]):
 
     def beyond(self, key: int, *, is_descending: bool) -> Iterator[_T]:
         """The records with higher keys, or with lower ones, in the order of their keys."""
-        keys, positions = self._index.keys, self._index.values
-        if is_descending:
-            return map(self.__getitem__, reversed(positions[: bisect_left(keys, key)]))
-        return map(self.__getitem__, positions[bisect_right(keys, key) :])
+        return map(self.__getitem__, self._index.values_beyond(key, is_descending=is_descending))
 
     def newest_first(self) -> Iterator[_T]:
         for index in reversed(range(len(self._keys))):
@@ -59,7 +56,7 @@ class KeyedLog(Generic[_T]):
         self._index.add(key, self._records.dropped_count + len(self._keys))
         self._keys.append(key)
         self._records.append(record)
-        most, kept = self._most, self._index.keys
+        most, kept = self._most, self._index
         while most and (len(kept) > most or len(self._keys) > most * _PLACES_PER_RECORD):
             self.drop_oldest()
 
@@ -86,46 +83,3 @@ class KeyedLog(Generic[_T]):
             del self._keys[:count]
             first = self._records.dropped_count
             self._index.keep_values(lambda position: position >= first)
-
-
-class SortedPairs:
-    """A set of pairs of a key and a value, which are integers of 64 bits."""
-
-    def __init__(self) -> None:
-        self.keys = array("q")
-        self.values = array("q")
-
-    def values_of(self, key: int) -> Sequence[int]:
-        """The values of this key in ascending order."""
-        keys = self.keys
-        if not keys or key > keys[-1]:
-            return ()
-        start = bisect_left(keys, key)
-        return self.values[start : bisect_right(keys, key, start)] if keys[start] == key else ()
-
-    def add(self, key: int, value: int) -> None:
-        place, is_there = self._locate(key, value)
-        if not is_there:
-            self.keys.insert(place, key)
-            self.values.insert(place, value)
-
-    def discard(self, key: int, value: int) -> None:
-        place, is_there = self._locate(key, value)
-        if is_there:
-            del self.keys[place], self.values[place]
-
-    def keep_values(self, is_kept: Callable[[int], bool]) -> None:
-        kept = [*map(is_kept, self.values)]
-        self.keys = array("q", compress(self.keys, kept))
-        self.values = array("q", compress(self.values, kept))
-
-    def _locate(self, key: int, value: int) -> tuple[int, bool]:
-        keys = self.keys
-        if not keys or key > keys[-1]:
-            return len(keys), False
-        start = bisect_left(keys, key)
-        if keys[start] != key:
-            return start, False
-        stop = bisect_right(keys, key, start)
-        place = bisect_left(self.values, value, start, stop)
-        return place, place < stop and self.values[place] == value

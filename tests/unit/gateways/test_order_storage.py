@@ -15,13 +15,14 @@ from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api import order_states
 from oms.gateways.api.order_states import Fill, OrderStates
-from oms.gateways.api.storage import paged_map, record_log
+from oms.gateways.api.storage import record_log
 from oms.gateways.api.storage.block_file import BlockFile
 from oms.gateways.api.storage.record_log import RecordLog
 from oms.messages import words
 from oms.messages.enums import EventKind, OrdStatus
 from oms.messages.event_records import unpack_event
 from oms.messages.order import BUSTED, EXECUTED, Orders, OrderState
+from oms.runtime import sorted_tables
 from oms.runtime.process_log import Log
 from tests.readers.run import play_seed
 from tests.readers.stage import OPENING, Stage
@@ -41,7 +42,7 @@ def dice():
 @pytest.fixture
 def tiny_blocks(monkeypatch):
     monkeypatch.setattr(record_log, "BLOCK_RECORDS", 2)
-    monkeypatch.setattr(paged_map, "PAGE_KEYS_MAX", 4)
+    monkeypatch.setattr(sorted_tables, "PAGE_KEYS_MAX", 4)
 
 
 @pytest.fixture

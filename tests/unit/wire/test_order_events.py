@@ -9,12 +9,13 @@ from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api import order_states, translate
-from oms.messages.enums import EventFlag, EventKind
+from oms.messages.enums import EventFlag, EventKind, Side, TimeInForce
 from oms.messages.event_records import lead_of, place_of, unpack_event
-from oms.messages.order import apply_event, new_state
+from oms.messages.order import Orders, apply_event, happened, new_state
 from oms.wire import order_events
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.served_api import order, play
+from tests.unit.gateways.traded_market import TradedMarket
 
 ACCEPTED, EXECUTED = EventKind.ORDER_ACCEPTED, EventKind.ORDER_EXECUTED
 ORDINARY_TERMS = [
@@ -100,6 +101,36 @@ def test_random_orders_have_the_same_states(monkeypatch, seed):
                 assert order_events.apply_event(state, event, data, offset) is has_name
                 assert repr(state) == repr(expected)  # This also tells True from 1.
     assert min(compiled_count[ACCEPTED], compiled_count[EXECUTED]) >= 50
+    assert compiled_count[EventKind.ORDER_CANCELED] >= 10
+
+
+def test_random_ouch_orders_have_the_same_states():
+    print("seed", seed_of_this_run())
+    draw, compiled_count = Random(seed_of_this_run()), Counter()
+    states, model = order_states.OrderStates(0), Orders({})
+
+    async def scenario(api):
+        market = TradedMarket(api)
+        for number in range(1, 400):
+            side, price = draw.choice((Side.BUY, Side.SELL)), draw.choice(("99", "100", "101"))
+            lifetime = draw.choice((TimeInForce.DAY, TimeInForce.GTC, TimeInForce.IOC))
+            market.enter("OAK", (side, draw.randint(2, 9), price), time_in_force=lifetime)
+            if draw.random() < 0.4:
+                market.reduce(draw.randint(max(1, number - 3), number), draw.randint(0, 1))
+        market.new_day()
+        data = bytes(api.venue.events)
+        for offset in range(0, len(data), EVENT_BYTES):
+            event = unpack_event(data, offset)
+            if event.topic_seq and event.kind < EventKind.TRADE:
+                assert repr(states.apply(data, offset)) == repr(model.apply(data, offset))
+                unseen = new_state(event)
+                if order_events.apply_ordinary(unseen, data, offset):
+                    compiled_count[event.kind] += 1
+                    assert repr(unseen) == repr(happened(data, offset).order)
+
+    play(scenario)
+    assert dict(states.by_ref) == model.by_ref
+    assert min(compiled_count[one] for one in (ACCEPTED, EXECUTED, EventKind.ORDER_CANCELED)) >= 20
 
 
 def ordinary_events(monkeypatch):
