@@ -35,8 +35,9 @@ WHERE o.account_id = :account_id AND o.day = {_DAY} AND +o.order_id > 0 AND k.st
   ))
 """  # noqa: S608 - The query contains no value.
 _ENTRY_OF_CURSOR: Final = """coalesce((
-  SELECT first_seq FROM order_events WHERE order_id = :cursor AND what IN ('ACCEPTED', 'REPLACED')
-  ORDER BY event_seq LIMIT 1
+  SELECT first_seq FROM order_rows WHERE order_id = :cursor
+), (
+  SELECT first_seq FROM event_rows WHERE order_id = :cursor AND what IN ('ACCEPTED', 'REPLACED')
 ), :cursor)"""
 # This is the ID before that with which the account's first order of the day was accepted.
 _ID_BEFORE_DAY: Final = f"""(
