@@ -35,8 +35,8 @@ from oms.messages.order import (
 )
 from oms.messages.terms import NO_TERMS, TERMS
 from oms.messages.views import OrderView
-from oms.runtime.sorted_tables import SortedPairs
 from oms.wire.order_events import apply_event, follow_open
+from oms.wire.sorted_tables import SortedPairs
 
 CLOSED_MAX: Final = 10_000
 FILLS_MAX: Final = 10_000

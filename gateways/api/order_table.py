@@ -12,7 +12,7 @@ from typing import Final, TypeVar, overload
 
 from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.messages.order import OrderState
-from oms.runtime.sorted_tables import PagedMap
+from oms.wire.sorted_tables import PagedMap
 
 _ABOVE_ALL_IDS: Final = 1 << 64
 _USER_REF_NUMS: Final = 1 << 32

@@ -2,7 +2,7 @@
 
 from oms.messages.event_records import Event
 from oms.messages.order import ApplyEvent, Happened, OrderState
-from oms.runtime.sorted_tables import PagedMap
+from oms.wire.sorted_tables import PagedMap
 
 def follow_open(
     data: bytes,

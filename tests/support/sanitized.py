@@ -49,7 +49,7 @@ PLANE_TESTS: Final = (
     "tests/unit/gateways/test_fix_plain.py",
     "tests/unit/gateways/test_fix_shapes.py",
     "tests/unit/gateways/test_order_storage.py",
-    "tests/unit/runtime/test_sorted_tables.py",
+    "tests/unit/wire/test_sorted_tables.py",
     "tests/unit/wire/test_followed_events.py",
     "tests/unit/wire/test_order_events.py",
     "tests/unit/wire/test_ouch_path.py",

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final, Generic, TypeVar
 
 from oms.gateways.api.storage.record_log import RecordLog
-from oms.runtime.sorted_tables import SortedPairs
+from oms.wire.sorted_tables import SortedPairs
 
 # A removed record keeps its place until it is the oldest one, up to this multiple of `most`.
 _PLACES_PER_RECORD: Final = 4

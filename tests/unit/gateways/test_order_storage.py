@@ -22,8 +22,8 @@ from oms.messages import words
 from oms.messages.enums import EventKind, OrdStatus
 from oms.messages.event_records import unpack_event
 from oms.messages.order import BUSTED, EXECUTED, Orders, OrderState
-from oms.runtime import sorted_tables
 from oms.runtime.process_log import Log
+from oms.wire import sorted_tables
 from tests.readers.run import play_seed
 from tests.readers.stage import OPENING, Stage
 from tests.scenarios.play import SCENARIOS, Player

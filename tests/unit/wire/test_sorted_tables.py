@@ -2,7 +2,7 @@
 
 from random import Random
 
-from oms.runtime.sorted_tables import SortedPairs
+from oms.wire.sorted_tables import SortedPairs
 from tests.support.seeds import seed_of_this_run
 
 NUMBERS = [-(2**63), *range(-4, 5), 2**63 - 1]
