@@ -12,7 +12,7 @@ import msgspec
 
 from oms.gateways.itch.days import PLACES, Days
 from oms.messages.book_topics import Best, BookMessage, Depth, Statistics, Trades
-from oms.messages.link import Frames
+from oms.messages.link import Frames, FramesAfterGap
 from oms.transport.topics import ITCH, parse_book
 from oms.wire import frames
 from oms.wire.frames import FrameKind
@@ -40,7 +40,7 @@ def answer(market: Days, topic: str, number: int) -> Frames | None:
     that is kept instead. Raises: ValueError.
     """
     session = market.newest
-    last = session * PLACES + market.days[session].next_place - 1
+    last = last_number(market)
     if number // PLACES % 100 != session % 100:  # The number belongs to another history.
         number = 0
     if topic == ITCH:
@@ -58,6 +58,18 @@ def answer(market: Days, topic: str, number: int) -> Frames | None:
         return None
     frame = frames.pack(_KINDS[kind], 0, message.number, 0, _encode(message))
     return Frames([frame], message.number, message.number == last)
+
+
+def last_number(market: Days) -> int:
+    return market.newest * PLACES + market.days[market.newest].next_place - 1
+
+
+def with_gap(market: Days, topic: str, number: int, found: Frames) -> FramesAfterGap:
+    """Add the first number of an ITCH response that has skipped a missing day, or else 0."""
+    is_missing = number >= PLACES and number // PLACES not in market.days
+    has_gap = topic == ITCH and is_missing and bool(found.frames)
+    first = market.newest * PLACES + 1 if has_gap else 0
+    return FramesAfterGap(found.frames, found.topic_seq, found.is_end, first)
 
 
 def _earlier_trades(market: Days, symbol: str, number: int) -> Trades | None:

@@ -18,7 +18,7 @@ import zmq
 from oms.bounds import SYMBOL_BYTES_MAX
 from oms.gateways.itch.days import Days
 from oms.gateways.itch.requests import Requests
-from oms.gateways.itch.topics import answer
+from oms.gateways.itch.topics import answer, last_number, with_gap
 from oms.link.cutoff import Cutoff
 from oms.link.directory import DirectoryIndex
 from oms.link.events import Clock
@@ -32,6 +32,7 @@ from oms.transport.topics import ITCH, parse_book
 QUESTIONS_MAX: Final = 8_192  # that wait; beyond: refused
 FOLLOW_WAIT_NS: Final = 5_000_000_000
 KEY_REVOKED: Final = "this feed key was revoked: ask the operator for a new one"
+BEHIND: Final = "this gateway has not reached the requested number; use another gateway"
 _encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.Decoder(FollowTopic).decode
 
@@ -43,6 +44,7 @@ class _Question(NamedTuple):
     number: int  # the first one that is new to the reader
     until_ns: int  # when it is answered without news
     feed_key: bytes | None  # see `Request`
+    wants_gap: bool
 
 
 class ZmqFeed:
@@ -68,7 +70,7 @@ class ZmqFeed:
         self._zap = keys.ZapHandler(self._context, folder)
         self._zap.login_of = self._login_of
         self._waiting: dict[tuple[bytes, str], _Question] = {}  # by reader and topic
-        self._answers: dict[tuple[str, int], bytes] = {}  # by topic and number, for all readers
+        self._answers: dict[tuple[str, int, bool], bytes] = {}  # by request, for all readers
         self._requests: Requests | None = None
 
     @property
@@ -122,7 +124,13 @@ class ZmqFeed:
             return
         until_ns = self._clock.monotonic_ns() + FOLLOW_WAIT_NS
         self._waiting.pop(place, None)  # The requests stay in the order of their deadlines.
-        self._waiting[place] = _Question(request_id, request.from_topic_seq, until_ns, feed_key)
+        self._waiting[place] = _Question(
+            request_id=request_id,
+            number=request.from_topic_seq,
+            until_ns=until_ns,
+            feed_key=feed_key,
+            wants_gap=request.with_history,
+        )
         if not self._standby.wake() and not self._is_catching_up:
             self._is_catching_up = True
             self._standby.when_current(self._caught_up)
@@ -161,16 +169,24 @@ class ZmqFeed:
             return
         if self._is_catching_up:
             return
-        asked = topic, question.number
+        asked = topic, question.number, question.wants_gap
         if asked not in self._answers:
-            found = answer(self._market, *asked)
-            self._answers[asked] = b"" if found is None else _encode(found)
-        body = self._answers[asked]
+            found = answer(self._market, topic, question.number)
+            self._answers[asked] = b"" if found is None else self._body(topic, question, found)
+        code, body = ANSWER, self._answers[asked]
         if not body and self._clock.monotonic_ns() >= question.until_ns:
-            body = _encode(Frames([], max(question.number - 1, 0), True))
+            if question.number > last_number(self._market) + 1:
+                code, body = REFUSAL, _encode(Refusal(BEHIND))
+            else:
+                body = self._body(topic, question, Frames([], max(question.number - 1, 0), True))
         if body:
             del self._waiting[place]
-            self._send(identity, question.request_id, ANSWER, body)
+            self._send(identity, question.request_id, code, body)
+
+    def _body(self, topic: str, question: _Question, found: Frames) -> bytes:
+        if question.wants_gap:
+            found = with_gap(self._market, topic, question.number, found)
+        return _encode(found)
 
     def _forbid(self, identity: bytes, request_id: bytes, reason: str) -> None:
         self._send(identity, request_id, FORBIDDEN, _encode(Refusal(reason)))

@@ -1,7 +1,7 @@
 """Turns a feed reader's responses and publications into one queue of frames and errors.
 
-`feed.py` calls it. Positions and the history change only when `pop` hands an item to the program,
-so they can be stored at any time. No frame enters the queue before a stored history is checked.
+`feed.py` calls it. Positions and the history change only when `pop` hands an item to the program.
+No frame enters the queue before a stored history is checked.
 """
 
 from collections import deque
@@ -141,13 +141,13 @@ class FeedInbox:
     ) -> None:
         stream = self.streams[topic]
         for frame in found.frames:
-            self._report_break(stream, frame)
+            self._report_break(stream, frame, found.first_seq)
             self.add(topic, frame)
         stream.next_seq = found.topic_seq + 1
         stream.last_seq = found.topic_seq + (not found.is_end)
         self._requests.accept(topic, is_end=found.is_end, arrived_after=arrived_after)
 
-    def _report_break(self, stream: TopicStream, frame: bytes) -> None:
+    def _report_break(self, stream: TopicStream, frame: bytes, first: int) -> None:
         """Only events can be lost, because the other topics replace their whole state."""
         header, body = frames.unpack(frame)
         if stream.next_seq < _PLACES or header.kind not in {FrameKind.ITCH, FrameKind.TRADES}:
@@ -155,6 +155,9 @@ class FeedInbox:
         if stream.next_seq // _PLACES % 100 != header.number // _PLACES % 100:
             self.add(stream.topic, FeedRestored())
             stream.next_seq = header.number // _PLACES * _PLACES + 1
-        elif header.kind == FrameKind.TRADES and (first := _decode_gap(body).first_number):
+            return
+        if header.kind == FrameKind.TRADES:
+            first = _decode_gap(body).first_number
+        if first:
             self.add(stream.topic, FeedLost(stream.topic.decode(), stream.next_seq, first - 1))
             stream.next_seq = first

@@ -5,6 +5,8 @@ and detects a rejected key. The caller must read all waiting responses before `r
 program that has paused would otherwise take its own delay for a server's silence.
 """
 
+import logging
+import math
 import os
 import random
 import time
@@ -28,10 +30,14 @@ LET_IN_S: Final = 3.0  # A socket that has no connection by then is replaced.
 ABSENT_S: Final = 2.0  # After this time without a connection, a server is considered down.
 REJECTED_S: Final = 7.0  # A key that is rejected for this long is invalid.
 REJECTED_AGAIN_S: Final = 60.0  # The same for a key that has worked, where a restart is likelier.
+PAUSE_S: Final = 1.0  # A longer time between two checks is a pause of the program.
+UNREACHED_S: Final = 15.0  # After this time without any connection, the reader logs a warning.
+WARN_AGAIN_S: Final = 60.0
 _ARRIVING_S: Final = 0.9  # A large response may pause for this long.
 _IDENTITY_BYTES: Final = 16  # They are random, because responses are addressed to the identity.
 _STATUS_ID: Final = b"status.."  # Numbered requests never reach this request ID.
 _GET_STATUS: Final = _STATUS_ID, msgspec.msgpack.encode(GetStatus())
+_log = logging.getLogger("oms.client.feed")
 _decode_status = msgspec.msgpack.Decoder(Status).decode
 
 
@@ -42,7 +48,7 @@ class Link:
         self._connect = partial(sockets.dealer, context, address, pair=pair, server_public=public)
         self.probe = KeyProbe(self._connect)
         self.watchdog = Watchdog()
-        self.connected_at = time.monotonic()  # The last time with a connection, or the start.
+        self.down_since = math.inf  # The first of the checks in a row without a connection.
         self.read_at = 0.0
         self.dial()
 
@@ -57,9 +63,8 @@ class Link:
         was_connected = self.is_connected
         events = cast("int", self.dealer.getsockopt(zmq.EVENTS))
         self.is_connected = bool(events & sockets.WRITABLE)
-        if self.is_connected:
-            self.connected_at = now
-        elif was_connected or now - self._dialed_at > LET_IN_S:
+        self.down_since = math.inf if self.is_connected else min(self.down_since, now)
+        if not self.is_connected and (was_connected or now - self._dialed_at > LET_IN_S):
             return False  # libzmq does not try again after a starting node has rejected the key.
         if not is_thorough and self.is_connected == was_connected:
             return True
@@ -98,7 +103,11 @@ class FeedLinks:
         self.has_nodes = choice is not None
         self._poller = poller
         self._choice = choice
-        self._look_at = time.monotonic() + LOOK_S
+        self._addresses = sorted(one.router for one, _ in servers)
+        self._warn_at = 0.0
+        self.resumed_at = -math.inf  # The time of the first check after the program's last pause.
+        self._checked_at = time.monotonic()
+        self._look_at = self._checked_at + LOOK_S
         for link in self.all:
             poller.register(link.dealer, zmq.POLLIN)
 
@@ -110,6 +119,9 @@ class FeedLinks:
 
     def run(self, now: float) -> None:
         """Replace broken sockets, and send the status requests that are due."""
+        if now - self._checked_at > PAUSE_S:
+            self.resumed_at = now
+        self._checked_at = now
         is_thorough = now >= self._look_at
         for number, link in enumerate(self.all):
             if not link.check(now, is_thorough=is_thorough):
@@ -122,8 +134,21 @@ class FeedLinks:
                     link.probe.reset()
                 else:
                     link.probe.run(now)
+            self._warn_if_unreached(now)
         if self._choice is not None:
             self._request_statuses(self._choice, now)
+
+    def _warn_if_unreached(self, now: float) -> None:
+        """A server with another key closes the connection without a reason, as a dead one does."""
+        unreached_s = now - max((link.down_since for link in self.all), default=now)
+        if unreached_s >= UNREACHED_S and now >= self._warn_at:
+            self._warn_at = now + WARN_AGAIN_S
+            _log.warning(
+                "the feed has had no connection to %s for %.0f seconds; if the venue is running, "
+                "request a new key directory, because a restore or a rotation changes its keys",
+                ", ".join(self._addresses),
+                unreached_s,
+            )
 
     def _request_statuses(self, choice: NodeChoice, now: float) -> None:
         due = choice.due(now)
@@ -176,9 +201,13 @@ class FeedLinks:
         rank = self._choice.rank(number, now, is_replay=True) if self._choice else PREFERRED
         return self.all[number].is_connected and rank <= USABLE
 
-    def is_absent(self, number: int, now: float) -> bool:
-        is_silent = self._choice is not None and self._choice.is_silent(number, now)
-        return is_silent or now - self.all[number].connected_at > ABSENT_S
+    def is_absent(self, number: int) -> bool:
+        """Whether the server was down at the last check. A pause since then proves nothing."""
+        is_silent = self._choice is not None and self._choice.is_silent(number, self._checked_at)
+        return is_silent or self._checked_at - self.all[number].down_since > ABSENT_S
+
+    def has_old_status(self, number: int, now: float) -> bool:
+        return self._choice is not None and self._choice.has_old_status(number, now)
 
     @property
     def is_key_rejected(self) -> bool:

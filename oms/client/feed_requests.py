@@ -31,6 +31,9 @@ ANSWER_S: Final = 2.0  # A request without a response is then sent to the next s
 FOLLOWED_ANSWER_S: Final = 7.0  # The same with long polls, where a server waits 5 s for news.
 CONNECT_S: Final = 0.02  # The interval at which a request checks for a first connection.
 RETURN_S: Final = 2.0  # After this time, a topic can return to a better server that has failed.
+# A server that keeps failing in one way for this long no longer holds back the others' verdict.
+SOUND_PATIENCE_S: Final = 60.0
+UNSOUND_PATIENCE_S: Final = 5.0
 FRESH_S: Final = 0.05  # An older response no longer shows that a topic has no further messages.
 CATCH_UP_S: Final = 0.5  # A call waits this long for a response that needs no news.
 # A gateway has only long polls. After a pause, its silence shows that it has no news if the
@@ -69,6 +72,8 @@ class _Request:
     failed_at: float = 0.0
     tried: set[int] = field(default_factory=set)
     obstacles: dict[int, Obstacle] = field(default_factory=dict)
+    # The first and the last time at which each server has had its obstacle.
+    failing: dict[int, tuple[float, float]] = field(default_factory=dict)
 
 
 class FeedRequests:
@@ -105,6 +110,7 @@ class FeedRequests:
     def _review(self, request: _Request, ranks: dict[int, int], now: float) -> None:
         """Abandon an open request that is lost or overdue, or that has a better server."""
         link = self._links.all[request.server]
+        is_waiting = request.is_long_poll and now - request.sent_at > ANSWER_S
         if link.dealer is not request.dealer:
             self._fail(request, Obstacle.BUSY, now)
         elif now >= request.due_at and link.may_be_arriving(now):
@@ -117,6 +123,8 @@ class FeedRequests:
                 request.awaited_until = now + CATCH_UP_S
         elif _best(request, ranks) != request.server:
             self._close(request)
+        elif is_waiting and self._links.has_old_status(request.server, now):
+            self._close(request)  # The next request needs a response even without news.
 
     def _send(
         self, stream: TopicStream, request: _Request, ranks: dict[int, int], now: float
@@ -129,13 +137,15 @@ class FeedRequests:
             request.is_stuck |= bool(ranks)
             request.tried.clear()
             request.due_at = now + (LOOK_S if ranks else CONNECT_S)
+            if not ranks:  # The connections may have ended during a pause, and be back soon.
+                request.awaited_until = self._links.resumed_at + CATCH_UP_S
             return
         dealer, has_nodes = self._links.all[server].dealer, self._links.has_nodes
         request.server, request.dealer, request.sent_at = server, dealer, now
         is_fresh = request.ended_at is not None and now - request.ended_at <= FRESH_S
         request.is_long_poll = not has_nodes or (self._follows and is_fresh)
         kind = FollowTopic if request.is_long_poll or not stream.next_seq else ReplayTopic
-        body = kind(stream.topic.decode("ascii"), stream.next_seq, with_history=has_nodes)
+        body = kind(stream.topic.decode("ascii"), stream.next_seq, with_history=True)
         frames = self._numbered.frames(body)
         if not requests.send(dealer, frames):
             self._fail(request, Obstacle.BUSY, now)
@@ -181,17 +191,29 @@ class FeedRequests:
 
     def decline(self, topic: bytes, obstacle: Obstacle, now: float) -> bool:
         """Continue at the next server. Return whether no server can do better."""
-        request, links = self._requests[topic], self._links
+        request = self._requests[topic]
         self._fail(request, obstacle, now)
         return all(
-            request.obstacles.get(one) is obstacle
-            or links.is_absent(one, now)
-            or (request.obstacles.get(one) is Obstacle.BEHIND and not links.is_sound(one, now))
-            for one in range(len(links.all))
+            request.obstacles.get(one) is obstacle or self._is_given_up(request, one, now)
+            for one in range(len(self._links.all))
         )
+
+    def _is_given_up(self, request: _Request, server: int, now: float) -> bool:
+        """Whether a server has had its chance to contradict the one that has just responded."""
+        links, obstacle = self._links, request.obstacles.get(server)
+        is_sound = links.is_sound(server, now)
+        if links.is_absent(server) or (obstacle is Obstacle.BEHIND and not is_sound):
+            return True
+        if obstacle is None or not links.is_sound(request.server, now):
+            return False
+        first_at, last_at = request.failing[server]
+        return last_at - first_at > (SOUND_PATIENCE_S if is_sound else UNSOUND_PATIENCE_S)
 
     def _fail(self, request: _Request, obstacle: Obstacle, now: float) -> None:
         self._close(request)
+        is_repeated = request.obstacles.get(request.server) is obstacle
+        first_at = request.failing[request.server][0] if is_repeated else now
+        request.failing[request.server] = first_at, now
         request.obstacles[request.server] = obstacle
         request.tried.add(request.server)
         request.failed_at, request.ended_at = now, None

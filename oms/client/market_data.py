@@ -184,8 +184,10 @@ class MarketData:
         stream = FeedReader(addresses, key_folder, ITCH, from_seq=1)
         market = cls(stream, symbols)
         with market._closing_on_error():
-            while not market.is_current:
-                market._take_or_fail(await stream.wait(timeout_s), timeout_s)
+            while not stream.was_current:
+                message = await stream.wait(0)
+                if message or not stream.was_current:
+                    market._take_or_fail(message or await stream.wait(timeout_s), timeout_s)
             for topic in market._unheard():
                 with FeedReader(addresses, key_folder, topic) as feed:
                     await feed.wait(timeout_s)
@@ -239,7 +241,10 @@ class MarketData:
             ProtocolError: A message could not be decoded.
         """
         while not self._changed:
-            message = self._feed.next(timeout)
+            try:
+                message = self._feed.next(timeout)
+            except FeedLost:
+                continue  # `_update_books` reports the gap, unless the books' day was complete.
             if message is None:
                 return None
             self._update_books(message)
@@ -262,7 +267,10 @@ class MarketData:
         """
         assert isinstance(self._feed, FeedReader), "use next() with an in-process market"
         while not self._changed:
-            message = await self._feed.wait(timeout)
+            try:
+                message = await self._feed.wait(timeout)
+            except FeedLost:
+                continue  # As in `next`.
             if message is None:
                 return None
             self._update_books(message)

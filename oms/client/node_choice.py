@@ -23,6 +23,7 @@ class _Node:
     is_sound: bool = False
     is_due: bool = True
     asked_at: float = math.inf  # The time of the status request that has no response yet.
+    status_at: float = math.inf  # The time at which `status` was requested.
     required_index: int = 0  # The node lags if that response has a lower applied index.
 
 
@@ -48,6 +49,10 @@ class NodeChoice:
 
     def is_silent(self, number: int, now: float) -> bool:
         return now - self._nodes[number].asked_at > SILENT_S
+
+    def has_old_status(self, number: int, now: float) -> bool:
+        """Whether the status no longer shows that the node works, as after a program's pause."""
+        return now - self._nodes[number].status_at > ROUND_S + SILENT_S
 
     def is_decided(self, now: float) -> bool:
         """Whether the reader has enough statuses for its first request."""
@@ -84,7 +89,7 @@ class NodeChoice:
     def take(self, number: int, status: Status | None, now: float) -> None:
         """Record the response to a status request. None stands for a rejection."""
         node = self._nodes[number]
-        node.status, node.asked_at = status, math.inf
+        node.status, node.status_at, node.asked_at = status, node.asked_at, math.inf
         node.is_sound = (
             status is not None
             and status.leader_id is not None

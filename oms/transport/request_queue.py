@@ -124,7 +124,8 @@ class RequestQueue:
         backlog.requests.append((self._parse(frames, key_name, is_user=backlog.is_user), size))
         self._resize(backlog, size)
         if backlog.size > (self._user_limit() if backlog.is_user else VENUE_BYTES_MAX):
-            self._warn("requests_overrun", key_name, requests=len(backlog.requests))
+            peer = self._source.kept_property("Peer-Address")
+            self._warn("requests_overrun", key_name, peer=peer, requests=len(backlog.requests))
             self._resize(backlog, -backlog.size)
             del self._backlogs[sender]
             if keys.role_of(key_name) in keys.READERS:
@@ -163,7 +164,7 @@ class RequestQueue:
         if self._closed and self._is_drained and time.monotonic() >= self._discarded_at + SETTLE_S:
             self._closed.clear()
 
-    def _warn(self, event: str, key_name: str, **values: int) -> None:
+    def _warn(self, event: str, key_name: str, **values: int | str | None) -> None:
         now = time.monotonic()
         if now >= self._log_due.get(event, 0.0):
             self._log_due[event] = now + LOG_PERIOD_S

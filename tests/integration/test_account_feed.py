@@ -235,6 +235,10 @@ def test_returning_subscribers_receive_every_retained_fill(tmp_path):
         roll(venue)
         trade(venue, 5)
         read_trades(venue, key, first_day, [4, 5], FeedLost)
+        with FeedReader(venue.addresses_of("itch"), key, "itch|", from_seq=first_day) as feed:
+            with pytest.raises(FeedLost) as lost:
+                feed.next(WAIT_S)
+            assert (lost.value.first, lost.value.last + 1) == (first_day, feed.next(WAIT_S).number)
         run("backup", str(backup), "--data", str(venue.folder.path))
         admin(venue, "bust", "5")
         trade(venue, 6)

@@ -268,3 +268,55 @@ def test_a_key_is_invalid_if_a_majority_rejects_it(nodes, connect, monkeypatch, 
         else:
             with pytest.raises(FeedForbidden, match="rejects this key"):
                 feed.next(WAIT_S)
+
+
+def test_a_pause_does_not_make_the_other_nodes_look_absent(nodes, connect, monkeypatch):
+    set_all(nodes, is_busy=True)
+    with connect(TOPIC, from_seq=2) as feed:
+        idle_until(feed, lambda: all(node.asked for node in nodes))
+        monkeypatch.setattr(feed_links, "ABSENT_S", 0.05)
+        later = time.monotonic() + 10
+        assert not feed._requests.decline(TOPIC, feed_requests.Obstacle.EXPIRED, later)
+
+
+@pytest.mark.parametrize("fault", ["is_busy", "forbids"])
+@pytest.mark.parametrize("has_leader", [False, True])
+def test_a_node_that_keeps_failing_does_not_stall_a_reader(
+    nodes, connect, monkeypatch, fault, has_leader
+):
+    patience = "SOUND_PATIENCE_S" if has_leader else "UNSOUND_PATIENCE_S"
+    monkeypatch.setattr(feed_requests, patience, 0.1)
+    set_all(nodes, has=(11, 35))
+    set_all(nodes[2:], has_leader=has_leader, **{fault: True})
+    with connect(TOPIC, from_seq=2) as feed:
+        with pytest.raises(FeedLost, match="2 to 10"):
+            feed.next(WAIT_S)
+        assert take(feed, 25) == list(range(11, 36))
+
+
+def test_a_long_poll_from_before_a_pause_is_no_sign_of_life(nodes, connect):
+    with connect(TOPIC) as feed:
+        idle_until(feed, lambda: any(node.follower for node in nodes) and feed.is_current)
+        set_all(nodes, is_silent=True)
+        time.sleep(node_choice.ROUND_S + node_choice.SILENT_S + 0.1)
+        assert not feed.is_current
+
+
+def test_the_first_poll_after_a_pause_waits_for_new_connections(nodes, connect, monkeypatch):
+    monkeypatch.setattr("oms.client.feed.CATCH_UP_S", WAIT_S)
+    monkeypatch.setattr(feed_requests, "CATCH_UP_S", WAIT_S)
+    with connect(TOPIC) as feed:
+        idle_until(feed, lambda: feed.is_current)
+        time.sleep(feed_links.PAUSE_S + 0.1)
+        for number in range(len(nodes)):
+            feed._links.redial(number)
+        set_all(nodes, has=(1, 36))
+        assert feed.next(0).topic_seq == 36
+
+
+def test_outdated_server_keys_cause_a_warning(connect, tmp_path, monkeypatch, caplog):
+    monkeypatch.setattr(feed_links, "UNREACHED_S", 0.1)
+    for path in (tmp_path / "login").glob("node-*.public"):
+        path.write_bytes((tmp_path / "login" / "login.public").read_bytes())
+    with connect(TOPIC, from_seq=1) as feed:
+        idle_until(feed, lambda: "request a new key directory" in caplog.text)
