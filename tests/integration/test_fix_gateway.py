@@ -69,7 +69,7 @@ def told(message):
     return {tag: value for tag, value in message.items() if tag not in header}
 
 
-def open_reader(venue, trader):
+def open_reader(venue, trader, name=READER):
     """One more session of the trader's, which reads copies."""
     admin = AdminSession(venue.requests())
     directory = admin.read(GetDirectory(), Directory)
@@ -79,7 +79,7 @@ def open_reader(venue, trader):
         ac.OpenSession(
             0, 0, 0, 0, len(directory.sessions) + 1, user_id, len(directory.accounts),
             Protocol.FIX, options,
-            name=READER.encode(),
+            name=name.encode(),
         )
     )  # fmt: skip
 
@@ -120,5 +120,25 @@ def test_copies_outlive_leader_and_gateway(venue, new_user):
     assert [message[b"34"] for message in again] == [b"2", b"3", b"4", b"5"]
     assert told(again[1]) == told(by_ouch)
     assert [told(message) for message in (again[0], *again[2:])] == reports
+    for line in (reader, trader):
+        line.close()
+
+
+def test_copies_equal_the_reports_through_a_failover_under_load(venue, new_user):
+    user, password, _ = new_user()
+    open_reader(venue, user, "LOADED")
+    address, leader, count = venue.addresses_of("fix")[0], venue.leader(), 2_000
+    reader, trader = FixClient(address, "LOADED", password), FixClient(address, user, password)
+    reader.log_on()
+    trader.log_on()
+    for number in range(count):
+        if number == count // 2:
+            venue.kill(leader)
+        enter(trader, b"%d" % number)
+    reports = [told(trader.next()) | {b"797": b"Y", b"115": user.encode()} for _ in range(count)]
+    assert [int(report[b"11"]) for report in reports] == list(range(count))
+    assert [told(reader.next()) for _ in range(count)] == reports
+    reader.send(b"2", (b"7", b"2"), (b"16", b"0"))
+    assert [told(reader.next()) for _ in range(count)] == reports
     for line in (reader, trader):
         line.close()

@@ -45,6 +45,7 @@ PLANE_TESTS: Final = (
     "tests/unit/node/loop",
     "tests/unit/link",
     "tests/unit/gateways/test_compiled_session.py",
+    "tests/unit/gateways/test_fix_compiled_copies.py",
     "tests/unit/gateways/test_fix_compiled_flow.py",
     "tests/unit/gateways/test_fix_plain.py",
     "tests/unit/gateways/test_fix_shapes.py",

@@ -1,0 +1,60 @@
+# Describes an order without a ClOrdID, such as an OUCH order, by its number in its session.
+
+from oms._core.layout.types cimport (
+    ORD_STATUS_CANCELED, ORD_STATUS_EXPIRED, ORD_STATUS_FILLED, ORD_STATUS_NEW,
+    ORD_STATUS_PARTIALLY_FILLED,
+)
+
+
+cdef void name_by_number(
+    Names* names, const EventRecord* event, const OrderNameEvent* sums, bint is_expired
+) noexcept nogil:
+    """Make the names of an OUCH order, as `_unnamed_subject` and `with_sums` do."""
+    cdef OrderNameEvent* own = <OrderNameEvent*> memset(names.made, 0, sizeof(names.made))
+    names.own, names.before = own, own + 1
+    write_name(own, event.user_ref_num)
+    write_name(own + 1, event.orig_user_ref_num)
+    own.ord_type, own.time_in_force = event.ord_type, event.time_in_force
+    if event.flags & FLAG_HAS_TERMS and not is_entry(event):
+        own.ord_type = (<const TermsRecord*> (event - 1)).terms.ord_type
+        own.time_in_force = (<const TermsRecord*> (event - 1)).terms.time_in_force
+    if event.kind == EVENT_ORDER_EXECUTED:
+        own.traded, own.value = event.qty, <uint64_t> event.price * event.qty
+    else:
+        own.price = <uint32_t> event.price
+    own.order_qty = own.traded + event.leaves_qty or event.qty
+    own.ord_status = ORD_STATUS_FILLED
+    if event.leaves_qty:
+        own.ord_status = ORD_STATUS_PARTIALLY_FILLED if own.traded else ORD_STATUS_NEW
+    elif event.kind == EVENT_ORDER_CANCELED:
+        own.ord_status = ORD_STATUS_EXPIRED if is_expired else ORD_STATUS_CANCELED
+    if sums != NULL:  # These fields have the same places in both kinds of record.
+        own.ord_status, own.value = sums.ord_status, sums.value
+        own.traded, own.order_qty = sums.traded, sums.order_qty
+        names.order_id = (<const EventRecord*> sums).order_id
+
+
+cdef inline bint is_entry(const EventRecord* event) noexcept nogil:
+    return event.kind in (EVENT_ORDER_ACCEPTED, EVENT_ORDER_REPLACED)
+
+
+cdef void write_name(OrderNameEvent* name, uint32_t number) noexcept nogil:
+    cdef Text text
+    text.size = 0
+    if number:
+        put_number(&text, number)
+        memcpy(name.client_order_id, text.at, text.size)
+
+
+cdef void put_token(Text* text, const EventRecord* event) noexcept nogil:
+    """SecondaryClOrdID (526) has the OUCH ClOrdID, if that is text."""
+    cdef const uint8_t* token = <const uint8_t*> event.cl_ord_id
+    cdef size_t size = sizeof(event.cl_ord_id), at
+    while size and token[size - 1] in (0, c' '):
+        size -= 1
+    for at in range(size):
+        if token[at] < c' ':
+            return
+    if size:
+        put(text, b"\x01526=")
+        put_chars(text, <const char*> token, size)
