@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Nanoseconds per operation of the engine on a workload file, everything switched on.
+"""Nanoseconds per operation of the engine on a workload file, without fees or further limits.
 
     python perf/bench_engine.py --workload FILE [--rounds N] [--beside far|peg|shown-peg] [--json]
 
@@ -7,7 +7,7 @@ Every operation of the file becomes a command record of a session: admission and
 entitlements, lot, tick, price collar, order and value limits, position limit, share and cash
 holds are checked, accounts and positions move with every trade, and every event record is written
 and taken into the digest, as in the node. Entries hold `--batch` commands. The commands have no
-client order IDs, like those of OUCH. bench_ids.py measures those of FIX, REST and gRPC.
+client order IDs, like those of OUCH. bench_ids.py adds IDs and the production rules.
 
 A first, untimed pass applies one command per entry, learns what was executed (a replace names the
 chain's total) and compares trades, volume, notional and the order-sensitive trade hash with the
@@ -80,7 +80,6 @@ MEANS: Final = {  # each operation's command, and its first event unless it is r
 }
 COMPANY: Final = ("far", "peg", "shown-peg")  # of the orders, see `company`
 ACCOUNTS: Final = 8
-GATEWAY_SESSION: Final = ACCOUNTS + 1  # It sends for the others if commands have client order IDs.
 TICK: Final = 100  # 0.01, where the file's prices leave room for it
 COLLAR_BPS: Final = 10_000  # checked for every order, and wide enough never to refuse one
 START_NS: Final = 1_700_000_000_000_000_000
@@ -108,6 +107,7 @@ class Workload(NamedTuple):
     notional: int
     trade_hash: int
     records: npt.NDArray[np.void]
+    accounts: int = ACCOUNTS  # The operations are spread over this many accounts.
 
 
 class Measured(NamedTuple):
@@ -149,14 +149,18 @@ def tick_of(workload: Workload) -> int:
 
 
 def opening(
-    workload: Workload, *, has_ids: bool = False, more: Sequence[c.Command] = ()
+    workload: Workload,
+    *,
+    has_ids: bool = False,
+    more: Sequence[c.Command] = (),
+    trades_max: int = 0,
 ) -> list[bytes]:
     """Genesis and logins: one session for each account, rich accounts, wide limits."""
     tick = tick_of(workload)
     price, symbol = workload.records["price"], workload.records["symbol"]
     highest = np.ones(workload.symbols, np.int64)
     np.maximum.at(highest, symbol, price)
-    parties = range(1, ACCOUNTS + 2)  # one more, for orders far away
+    parties = range(1, workload.accounts + 2)  # one more, for orders far away
     made: list[c.Command] = [
         ac.AddInstrument(
             *FREE, n + 1, b"S%d" % n, 1, tick, (int(highest[n]) // 2 + 1) * tick, COLLAR_BPS, 500,
@@ -168,21 +172,24 @@ def opening(
     made += [ac.AddAccount(*FREE, n, n, b"A%d" % n, 1 << 40, 1 << 62, 1 << 60, 0) for n in parties]
     made += [ac.AddUser(*FREE, n, n, b"U%d" % n, b"", b"") for n in parties]
     protocol = Protocol.FIX if has_ids else Protocol.OUCH
-    options = {GATEWAY_SESSION: SessionOption.ASKS_FOR_OTHERS} if has_ids else {}
+    # With client order IDs, the last session can send for the others, as a gateway does.
+    options = {parties[-1]: SessionOption.ASKS_FOR_OTHERS} if has_ids else {}
     made += [ac.OpenSession(*FREE, n, n, n, protocol, options.get(n, 0)) for n in parties]
     made += [ac.Grant(*FREE, n, n, Entitlement.ENTER) for n in parties]
-    made += [ac.DepositCash(*FREE, n, MONEY_MAX // (ACCOUNTS + 1)) for n in parties]
+    made += [ac.DepositCash(*FREE, n, MONEY_MAX // len(parties)) for n in parties]
     made += [
         ac.DepositShares(*FREE, n, symbol_id + 1, 1 << 50)
         for n in parties
         for symbol_id in range(workload.symbols)
     ]
     made += [*more, ac.StartDay(*FREE, 20240102, START_NS)]
+    sessions = sum(isinstance(command, ac.OpenSession) for command in made)
     genesis = c.Genesis(
         1, RULE_VERSION, len(made), max(1024, workload.max_live * 2 + 2 * workload.symbols),
-        workload.symbols, len(parties), len(parties), len(parties), len(parties),
+        workload.symbols, len(parties), len(parties), len(parties), sessions,
         len(parties) * workload.symbols,
         client_order_ids_max=2 * len(workload.records) if has_ids else 0,  # A user may use half.
+        trades_max=trades_max,
     )  # fmt: skip
     every = [genesis, *made, *[c.Login(n, n, 1) for n in parties]]
     return [pack_batch(START_NS, every[n : n + 1000]) for n in range(0, len(every), 1000)]
@@ -206,20 +213,21 @@ def entry_header(count: int) -> bytes:
 class Translator:
     """Operations of the file -> command records, one at a time."""
 
-    def __init__(self, tick: int) -> None:
+    def __init__(self, tick: int, accounts: int = ACCOUNTS) -> None:
         self.tick = tick
-        self.client_seq = [0] * (ACCOUNTS + 1)
-        self.last_urn = [0] * (ACCOUNTS + 1)
+        self.accounts = accounts
+        self.client_seq = [0] * (accounts + 1)
+        self.last_urn = [0] * (accounts + 1)
         self.urn_of: dict[int, int] = {}  # file id -> its user_ref_num as it stands
         self.total: dict[int, int] = {}  # file id -> executed and open quantity of the chain
         self.executed: dict[int, int] = {}
         self.answer = EventKind.ORDER_ACCEPTED  # the first event the last record must lead to
-        self.id_of: list[dict[int, int]] = [{} for _ in range(ACCOUNTS + 1)]
+        self.id_of: list[dict[int, int]] = [{} for _ in range(accounts + 1)]
 
     def record(self, op: int, side: int, ioc: int, symbol: int, file_id: int, price: int,
                qty: int) -> bytes:  # fmt: skip
         """The command for one operation; the counters move."""
-        party = file_id % ACCOUNTS + 1
+        party = file_id % self.accounts + 1
         self.client_seq[party] += 1
         urn = orig = self.urn_of.get(file_id, 0)
         order_qty = 0
@@ -258,7 +266,7 @@ class Translator:
 def first_pass(workload: Workload, entries: list[bytes]) -> Measured:
     """Apply one command per entry; learn executions, add up the trades."""
     engine = start_engine(entries)
-    translator = Translator(tick_of(workload))
+    translator = Translator(tick_of(workload), workload.accounts)
     trades = volume = notional = trade_hash = refused = 0
     commands = bytearray()
     columns = [workload.records[name].tolist() for name in COLUMNS]

@@ -18,7 +18,7 @@ from oms.messages.enums import CommandKind, NameOption, Side, TimeInForce
 from oms.messages.packing import pack_batch
 from oms.messages.records import BATCH_HEADER, ORDER
 from oms.messages.views import Directory
-from perf.bench_engine import ACCOUNTS, GATEWAY_SESSION, NEVER
+from perf.bench_engine import NEVER
 
 DAY: Final = b"0"  # These are values of TimeInForce (59).
 GOOD_TILL_CANCEL: Final = b"1"
@@ -41,7 +41,7 @@ def fix_commands(records: bytes, directory: Directory, time_in_force: bytes) -> 
     names = DirectoryIndex(directory)
     translators = {
         number: Translator(session_id=number, conn_epoch=1, default_account_id=number, names=names)
-        for number in range(1, ACCOUNTS + 1)
+        for number in range(1, len(directory.accounts))
     }
     return [
         translators[session_id].request(msg_type, fields, NEVER)
@@ -49,14 +49,14 @@ def fix_commands(records: bytes, directory: Directory, time_in_force: bytes) -> 
     ]
 
 
-def for_other_sessions(commands: list[c.Named]) -> list[c.Named]:
+def for_other_sessions(commands: list[c.Named], gateway_session: int) -> list[c.Named]:
     """Return the commands as REST and gRPC send them, from the gateway's session and with a
     deadline.
     """
     return [
         replace(
             command,
-            session_id=GATEWAY_SESSION,
+            session_id=gateway_session,
             client_seq=number,
             msg_seq=0,
             options=int(NameOption.ANSWERS_REPEAT),

@@ -1,6 +1,6 @@
-"""Random requests with client order IDs, most of which qualify for the engine's fast path.
+"""Random requests with client order IDs, most of which are for plain limit orders.
 
-The general generator rarely reaches that path, because its venues have limits, fees and auctions.
+The general generator rarely makes these, because its venues have limits, fees and auctions.
 Here, a request is an ordinary FIX order, replace or cancel, and some have exactly one deviation.
 Entries are long enough to cross the blocks in which the engine hashes IDs.
 """
