@@ -14,7 +14,7 @@ from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.cli.main import app
 from oms.cli.report import tables as report_tables
 from oms.config import SettingsError
-from oms.history import projector
+from oms.history import stored_state
 from oms.history.following import Keeper, open_projector
 from oms.history.store import FILE, Store
 from oms.messages.enums import PostOnly
@@ -134,7 +134,7 @@ def test_current_balances_without_a_state_are_a_complete_update(tmp_path, days, 
     def note():
         return CliRunner().invoke(app, ["report", "fills", "--store", str(tmp_path)]).stderr
 
-    monkeypatch.setattr(projector, "SMALL_STATE_BYTES", 0)
+    monkeypatch.setattr(stored_state, "SMALL_STATE_BYTES", 0)
     with closing(Keeper(tmp_path / FILE, CLUSTER_ID, days.read)) as keeper:
         keeper.turn(lambda: 0.0)
         days.order("EAST", BUY, 10, "9.00")

@@ -4,7 +4,7 @@ import itertools
 import sqlite3
 from contextlib import closing
 
-from oms.history import pacing, projector
+from oms.history import pacing, stored_state
 from oms.history.following import Keeper
 from oms.history.store import FILE
 from tests.unit.history.days_by_hand import BUY, DaysByHand
@@ -25,7 +25,7 @@ def test_work_rests_after_each_slice_until_the_turn_is_late():
 
 
 def test_a_large_state_is_stored_only_after_many_events_or_a_change_of_day(tmp_path, monkeypatch):
-    monkeypatch.setattr(projector, "SMALL_STATE_BYTES", 0)
+    monkeypatch.setattr(stored_state, "SMALL_STATE_BYTES", 0)
     days, times = DaysByHand("2026-03-02 14:00:00"), itertools.count(step=10)
     query = "SELECT p.log_index, s.log_index = p.log_index FROM progress AS p, state AS s"
 
@@ -44,8 +44,23 @@ def test_a_large_state_is_stored_only_after_many_events_or_a_change_of_day(tmp_p
         assert keeper.turn(lambda: next(times)) is None  # A quiet venue causes no further work.
         days.order("NRTH", BUY, 10, "10.00")
         with monkeypatch.context() as patch:
-            patch.setattr(projector, "STATE_BYTES_PER_EVENT", 1 << 30)
+            patch.setattr(stored_state, "STATE_BYTES_PER_EVENT", 1 << 30)
             assert stores_state()
         days.end_day()
         days.start_day(20260303, "2026-03-03 00:00:00")
         assert stores_state()
+
+
+def test_a_backlog_does_not_force_a_large_state_to_be_stored(tmp_path, monkeypatch):
+    monkeypatch.setattr(stored_state, "SMALL_STATE_BYTES", 0)
+    monkeypatch.setattr(stored_state, "STATE_EVERY_EVENTS", 1)
+    days = DaysByHand("2026-03-02 14:00:00")
+    with closing(Keeper(tmp_path / FILE, f"{1:016x}", days.read)) as keeper:
+        first = keeper.turn(lambda: 0).log_index
+        days.order("NRTH", BUY, 10, "10.00")
+        keeper.turn(lambda: 0)
+        assert keeper._store.state_index == first < keeper._store.progress().log_index
+        monkeypatch.setattr(stored_state, "STATE_BYTES_PER_EVENT", 1 << 30)
+        days.order("NRTH", BUY, 10, "10.00")
+        keeper.turn(lambda: 0)
+        assert keeper._store.state_index == len(days.entries)
