@@ -29,6 +29,7 @@ RECORDINGS: Final = {
 }
 
 BENCHMARKS: Final = {
+    "production": [Command("bench_production.py", has_target=True, limit_s=900)],
     "latency": [
         Command("bench_full.py --rounds 6 --seconds 4"),
         Command("bench_full.py --idle-clients --rounds 3 --seconds 4"),
@@ -72,12 +73,8 @@ BENCHMARKS: Final = {
         Command("bench_engine.py --workload $WORK/sparse.bin --rounds 10"),
     ],
     "engine-ids": [
-        Command("workload.py exch $WORK/exch.bin --ops 200000"),
-        Command("bench_ids.py --workload $WORK/exch.bin --target 6.5", has_target=True),
-        Command("workload.py equity $WORK/equity.bin --ops 200000"),
-        Command("bench_ids.py --workload $WORK/equity.bin --target 5.3", has_target=True),
-        Command("workload.py sparse $WORK/sparse.bin --ops 200000"),
-        Command("bench_ids.py --workload $WORK/sparse.bin --target 4.3", has_target=True),
+        Command("workload.py equity $WORK/wide.bin --ops 100000 --symbols 100 --live 5000"),
+        Command("bench_ids.py --workload $WORK/wide.bin --target 3.5", has_target=True),
     ],
     "width": [Command("bench_width.py --rounds 3", has_target=True, modules=("grpc",))],
     "engine-apple": [

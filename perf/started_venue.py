@@ -57,10 +57,10 @@ def run_oms(build: Path, data: Path, *words: str) -> None:
 
 
 def _as_toml(config: VenueConfig) -> str:
-    """Write only the keys that `load_config` sets, so that older releases accept the file."""
+    """Write only the keys that the benchmarks set, so that older releases accept the file."""
     parts = [f"participants = {json.dumps(config.participants)}\n"]
     parts.append(f"[capacity]\n{to_toml(config.capacity)}")
-    for name in ("instruments", "accounts", "users"):
+    for name in ("fees", "instruments", "accounts", "users"):
         for table in msgspec.to_builtins(getattr(config, name)):
             parts.append(f"[[{name}]]")
             parts += [f"{key} = {json.dumps(value)}" for key, value in table.items() if value]

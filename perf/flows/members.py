@@ -20,24 +20,30 @@ _MIDDLE_PRICE: Final = 100_0000
 _RESTING_MAX: Final = 50
 
 
+def bare_config() -> VenueConfig:
+    return _config(account_rules={}, fees=[])
+
+
 def production_config() -> VenueConfig:
     """Return the configuration, which `set_production_limits` completes in the running venue."""
-    instrument = {"reference_price": "100.00", "price_collar_bps": 1_000}
-    account = {
-        "participant": "M",
-        "cash": "10000000000",
-        "all_shares": 10_000_000,
+    rules = {
         "fee_schedule": 1,
         "self_trade": "newest",
         "short_collateral": True,
         "max_day_loss": "1000000000",
     }
-    user = {"participant": "M", "password": "WORD"}
-    accounts = [{"firm": name, **account} for name in MEMBERS]
+    return _config(account_rules=rules, fees=[{"to": "FEES", "maker": "0.1", "taker": "0.3"}])
+
+
+def _config(*, account_rules: dict[str, object], fees: list[dict[str, str]]) -> VenueConfig:
+    instrument = {"reference_price": "100.00", "price_collar_bps": 1_000}
+    funds = {"participant": "M", "cash": "10000000000", "all_shares": 10_000_000}
+    user = {"participant": "M", "password": "secret123"}
+    accounts = [{"firm": name, **funds, **account_rules} for name in MEMBERS]
     return venue_config(
         {
             "participants": ["M"],
-            "fees": [{"to": "FEES", "maker": "0.1", "taker": "0.3"}],
+            "fees": fees,
             "instruments": [{"symbol": symbol, **instrument} for symbol in SYMBOLS],
             "accounts": [*accounts, {"firm": "FEES", "participant": "VENUE"}],
             "users": [{"name": name, "accounts": [name], **user} for name in MEMBERS],

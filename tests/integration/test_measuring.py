@@ -78,6 +78,13 @@ def test_each_flow_receives_the_responses_of_its_plan(tmp_path):
     assert table(figures, "history_lag")["venue"]["orders_per_s"]
 
 
+def test_every_reader_of_the_production_venue_receives_its_messages(tmp_path):
+    sizes = ("--rounds", "1", "--orders", "320", "--seconds", "0.1")
+    figures = run(tmp_path, "bench_production.py", *sizes)
+    assert all(table(figures, "ratios").values())
+    assert table(figures, "cases")["ouch_websocket"]["http_us"]
+
+
 def test_a_venue_at_rest_is_measured_by_process(tmp_path):
     """The figures are by process, so that they show which one keeps a laptop warm."""
     figures = run(tmp_path, "bench_rest.py", "--seconds", "1")
