@@ -49,6 +49,7 @@ class Link:
         self.probe = KeyProbe(self._connect)
         self.watchdog = Watchdog()
         self.down_since = math.inf  # The first of the checks in a row without a connection.
+        self.down_s = 0.0  # The part of that time in which the program was watching.
         self.read_at = 0.0
         self.dial()
 
@@ -121,11 +122,12 @@ class FeedLinks:
         """Replace broken sockets, and send the status requests that are due."""
         if now - self._checked_at > PAUSE_S:
             self.resumed_at = now
-        self._checked_at = now
+        watched_s, self._checked_at = min(now - self._checked_at, 2 * LOOK_S), now
         is_thorough = now >= self._look_at
         for number, link in enumerate(self.all):
             if not link.check(now, is_thorough=is_thorough):
                 self.redial(number)
+            link.down_s = 0.0 if link.is_connected else link.down_s + watched_s
         if is_thorough:
             self._look_at = now + LOOK_S
             has_connection = any(link.is_connected for link in self.all)
@@ -204,7 +206,7 @@ class FeedLinks:
     def is_absent(self, number: int) -> bool:
         """Whether the server was down at the last check. A pause since then proves nothing."""
         is_silent = self._choice is not None and self._choice.is_silent(number, self._checked_at)
-        return is_silent or self._checked_at - self.all[number].down_since > ABSENT_S
+        return is_silent or self.all[number].down_s > ABSENT_S
 
     def has_old_status(self, number: int, now: float) -> bool:
         return self._choice is not None and self._choice.has_old_status(number, now)

@@ -14,7 +14,7 @@ from typing import Final
 import msgspec
 
 from oms.client.errors import FeedForbidden
-from oms.client.feed_links import LOOK_S, FeedLinks
+from oms.client.feed_links import LOOK_S, PAUSE_S, FeedLinks
 from oms.client.topic_stream import TopicStream
 from oms.messages.link import (
     ANSWER,
@@ -31,7 +31,7 @@ ANSWER_S: Final = 2.0  # A request without a response is then sent to the next s
 FOLLOWED_ANSWER_S: Final = 7.0  # The same with long polls, where a server waits 5 s for news.
 CONNECT_S: Final = 0.02  # The interval at which a request checks for a first connection.
 RETURN_S: Final = 2.0  # After this time, a topic can return to a better server that has failed.
-# A server that keeps failing in one way for this long no longer holds back the others' verdict.
+# A server that keeps failing for this long no longer holds back the others' verdict.
 SOUND_PATIENCE_S: Final = 60.0
 UNSOUND_PATIENCE_S: Final = 5.0
 FRESH_S: Final = 0.05  # An older response no longer shows that a topic has no further messages.
@@ -72,7 +72,7 @@ class _Request:
     failed_at: float = 0.0
     tried: set[int] = field(default_factory=set)
     obstacles: dict[int, Obstacle] = field(default_factory=dict)
-    # The first and the last time at which each server has had its obstacle.
+    # For each server with an obstacle, the observed duration of its failures, and the last time.
     failing: dict[int, tuple[float, float]] = field(default_factory=dict)
 
 
@@ -206,14 +206,17 @@ class FeedRequests:
             return True
         if obstacle is None or not links.is_sound(request.server, now):
             return False
-        first_at, last_at = request.failing[server]
-        return last_at - first_at > (SOUND_PATIENCE_S if is_sound else UNSOUND_PATIENCE_S)
+        failing_s, _ = request.failing[server]
+        return failing_s > (SOUND_PATIENCE_S if is_sound else UNSOUND_PATIENCE_S)
 
     def _fail(self, request: _Request, obstacle: Obstacle, now: float) -> None:
         self._close(request)
-        is_repeated = request.obstacles.get(request.server) is obstacle
-        first_at = request.failing[request.server][0] if is_repeated else now
-        request.failing[request.server] = first_at, now
+        former = request.obstacles.get(request.server)
+        is_new = former is None or (former is Obstacle.BEHIND and obstacle is not former)
+        failing_s, last_at = (0.0, now) if is_new else request.failing[request.server]
+        has_paused = last_at < self._links.resumed_at or now - last_at > 2 * FOLLOWED_ANSWER_S
+        step_s = min(now - last_at, PAUSE_S) if has_paused else now - last_at
+        request.failing[request.server] = failing_s + step_s, now
         request.obstacles[request.server] = obstacle
         request.tried.add(request.server)
         request.failed_at, request.ended_at = now, None
