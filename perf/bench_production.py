@@ -3,7 +3,7 @@
     python perf/bench_production.py [--rounds 5] [--orders 16000] [--seconds 3] [--json]
 
 flows/members.py defines the configuration. In the cases `production`, each member's FIX drop copy
-is connected, and in the cases `rules`, none is. Both venues are those of `oms up`. The cases take
+is connected, and in the cases `rules`, none is. Both venues are those of `oms up`. Most cases take
 turns, and each ratio is the median of the rounds' ratios. CPU times are per new order, which has
 about 0.9 cancels and replaces, or per resent copy. The exit code is 1 if a target is missed.
 """

@@ -45,7 +45,8 @@ class DropCopy:
             self._logon_number = logon.partition(b"\x0134=")[2].partition(b"\x01")[0]
             yield self.connection
             self._send(b"5", [])
-            _read_until(self.connection, b"\x0135=5\x01")
+            if REPORT in _read_until(self.connection, b"\x0135=5\x01"):
+                raise NoFigure("a drop copy has received too many reports")
 
     def request_resend(self) -> None:
         """Request everything since the Logon."""
@@ -105,6 +106,8 @@ def _count(left: dict[socket.socket, int], marker: bytes) -> None:
         for reader in ready:
             data = tails[reader] + _receive(reader)
             left[reader] -= data.count(marker)
+            if left[reader] < 0:
+                raise ValueError("a reader has received too many messages")
             tails[reader] = data[1 - len(marker) :]
 
 
