@@ -110,3 +110,17 @@ def test_a_resuming_stream_outlasts_a_failover(nodes):
         assert not nodes.interruptions
 
     play(scenario)
+
+
+def test_a_list_is_marked_if_a_node_skips_events_without_reporting_it(monkeypatch):
+    past = Questions.past
+
+    async def skip_a_piece(questions, topic, from_seq):
+        return await past(questions, topic, PIECES[2] if from_seq == PIECES[1] else from_seq)
+
+    async def scenario(api):
+        await busy_market(api)
+        assert (await api.call("GET", LIST)).body["may_be_incomplete"]
+
+    monkeypatch.setattr(Questions, "past", skip_a_piece)
+    play(scenario)
