@@ -11,15 +11,14 @@ from typing import Final
 
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.questions import NODE_ANSWERS_S, Questions
+from oms.gateways.api.questions import LISTED_WITHIN_S, NODE_ANSWERS_S, Questions
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.recovery import Recovery
 from oms.messages.directory_parts import Also, RowSelection
-from oms.messages.link import GetDirectory, GetOpenOrders, Orders
+from oms.messages.link import GetDirectory
 from oms.messages.order import OrderState
 from oms.messages.views import Directory
 
-LISTED_WITHIN_S: Final = 60.0  # A load waits this long, because one response has all open orders.
 _POLL_S: Final = 0.005
 
 
@@ -64,9 +63,7 @@ class LiveOrders:
     async def _adopt_orders(self, states: OrderStates, session_id: int) -> None:
         while True:
             async with self._turn:
-                found, seq = await self._questions.ask(
-                    GetOpenOrders(session_id), Orders, within_s=LISTED_WITHIN_S
-                )
+                found, seq = await self._questions.open_orders(session_id)
             await self._wait_for_event(seq)
             orders = states.table.open_after(seq)
             if not any(one.event_seq > seq and not one.first_seq for one in orders):
@@ -84,20 +81,28 @@ class LiveOrders:
                 raise Refusal("UNAVAILABLE", text, retry_after_s=1)
             await asyncio.sleep(_POLL_S)
 
-    async def follow(self, states: OrderStates, orders: Iterable[OrderState]) -> None:
-        """Update the prices of the trailing stops among these orders. Raises: Refusal."""
+    async def follow(
+        self, states: OrderStates, orders: Iterable[OrderState], within_s: float = LISTED_WITHIN_S
+    ) -> None:
+        """Update the prices of the trailing stops among these orders. Raises: Refusal.
+
+        The time limit includes the wait behind other requests, so that these do not pile up.
+        """
         sessions = [one.session_id for one in orders if one.is_trailing]
         for session_id in filter(None, dict.fromkeys(sessions)):
             seq = self._reader.event_seq
-            async with self._turn:
-                if states.seen_seqs.get(session_id, -1) < seq:
-                    await self._read_live_orders(states, session_id, NODE_ANSWERS_S)
+            if states.seen_seqs.get(session_id, -1) >= seq:
+                continue
+            try:
+                async with asyncio.timeout(within_s), self._turn:
+                    if states.seen_seqs.get(session_id, -1) < seq:
+                        await self._read_live_orders(states, session_id)
+            except TimeoutError:
+                raise Refusal("UNAVAILABLE", "no node responded in time", retry_after_s=1) from None
 
-    async def _read_live_orders(
-        self, states: OrderStates, session_id: int, within_s: float = LISTED_WITHIN_S
-    ) -> None:
+    async def _read_live_orders(self, states: OrderStates, session_id: int) -> None:
         seq = self._reader.event_seq
-        found, _ = await self._questions.ask(GetOpenOrders(session_id), Orders, within_s=within_s)
+        found, _ = await self._questions.open_orders(session_id)
         for view in found.orders:
             states.see(view)
         states.seen_seqs[session_id] = seq

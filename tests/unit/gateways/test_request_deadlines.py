@@ -147,7 +147,7 @@ def test_an_absence_is_final_only_while_the_log_proves_it():
 
 
 def test_a_placed_link_that_cannot_be_described_is_not_reported_as_rejected(monkeypatch):
-    async def fail(*_):
+    async def fail(*_, **__):
         raise Refusal("UNAVAILABLE", "no node responded in time")
 
     async def scenario(api):
