@@ -1,13 +1,14 @@
 """The SQL for a page of an account's orders or executions on one trading day.
 
-`past_days.py` runs these queries. Each one follows an index from the cursor, so that a page does
-not sort the whole day. Cursors are the same as for the rows that a gateway keeps.
+`past_days.py` runs these queries. Most follow an index from the cursor, so that a page does not
+sort the whole day. The order and the cursors are the same as for the rows that a gateway keeps.
 """
 
 from typing import Final
 
 from oms.history.standings import COLUMNS
 
+_NEARBY_IDS: Final = 64  # `nearby_orders` examines this many order IDs for each row of a page.
 _DAY: Final = "(SELECT max(day) FROM days WHERE trading_date = :date)"
 _EXECUTIONS: Final = f"""
 SELECT f.event_seq, f.match_id, k.side, coalesce(former.order_id, o.order_id) AS order_id,
@@ -27,18 +28,17 @@ WHERE f.account_id = :account_id AND f.day = {_DAY} AND e.time_ns >= :since_ns
   AND :instrument_id IN (0, f.instrument_id) AND (NOT :cutoff_seq OR f.event_seq <= :cutoff_seq)
 """  # noqa: S608 - The query contains no value.
 _ORDERS: Final = f"""
-SELECT {COLUMNS} FROM order_rows AS o INDEXED BY {{index}} CROSS JOIN kinds AS k USING (kind)
+SELECT {{columns}} FROM order_rows AS o INDEXED BY {{index}} CROSS JOIN kinds AS k USING (kind)
 WHERE o.account_id = :account_id AND o.day = {_DAY} AND +o.order_id > 0 AND k.status <> 'UNKNOWN'
   AND :instrument_id IN (0, o.instrument_id) AND (:is_open IS NULL OR :is_open = (o.open_e4 > 0))
   AND (NOT :since_ns OR :since_ns <= (
     SELECT time_ns FROM entries WHERE event_seq = o.first_seq - o.place
   ))
 """  # noqa: S608 - The query contains no value.
-_ENTRY_OF_CURSOR: Final = """coalesce((
-  SELECT first_seq FROM order_rows WHERE order_id = :cursor
-), (
-  SELECT first_seq FROM event_rows WHERE order_id = :cursor AND what IN ('ACCEPTED', 'REPLACED')
-), :cursor)"""
+_SELECTED_ORDERS: Final = f"""
+SELECT {COLUMNS} FROM order_rows AS o CROSS JOIN kinds AS k USING (kind)
+WHERE o.first_seq IN ({{selection}}) ORDER BY +o.order_id {{direction}}
+"""  # noqa: S608 - The query contains no value.
 # This is the ID before that with which the account's first order of the day was accepted.
 _ID_BEFORE_DAY: Final = f"""(
   SELECT coalesce((
@@ -60,19 +60,33 @@ def executions(*, is_newest_first: bool) -> str:
 
 
 def past_orders(*, is_newest_first: bool) -> str:
-    page = _page("o.first_seq", cursor=_ENTRY_OF_CURSOR, is_newest_first=is_newest_first)
-    return _ORDERS.format(index="orders_of_account") + page
+    """Sort the account's day, because a replace over OUCH can give an order any later ID."""
+    page = _page("o.order_id", is_newest_first=is_newest_first)
+    selection = _ORDERS.format(columns="o.first_seq", index="orders_of_account") + page
+    direction = "DESC" if is_newest_first else "ASC"
+    return _SELECTED_ORDERS.format(selection=selection, direction=direction)
+
+
+def nearby_orders(*, is_newest_first: bool) -> str:
+    """Select the first rows of `past_orders` without sorting, from the IDs next to the cursor."""
+    reach = f"{_NEARBY_IDS} * :limit"
+    if is_newest_first:
+        page = f"BETWEEN :cursor - {reach} AND :cursor - 1 ORDER BY o.order_id DESC"
+    else:
+        page = f"BETWEEN :cursor + 1 AND :cursor + {reach} ORDER BY o.order_id"
+    orders = _ORDERS.format(columns=COLUMNS, index="order_numbers")
+    return f"{orders} AND o.order_id {page} LIMIT :limit"
 
 
 def dropped_orders(*, is_newest_first: bool) -> str:
     """Select today's closed orders by their IDs, which is the order of the gateway's list."""
     page = _page("o.order_id", floor=_ID_BEFORE_DAY, is_newest_first=is_newest_first)
-    return _ORDERS.format(index="order_numbers") + _IS_DROPPED + page
+    return _ORDERS.format(columns=COLUMNS, index="order_numbers") + _IS_DROPPED + page
 
 
-def _page(key: str, *, is_newest_first: bool, cursor: str = ":cursor", floor: str = "0") -> str:
+def _page(key: str, *, is_newest_first: bool, floor: str = "0") -> str:
     """Return the end of a query. The first page has the cursor 0, and all keys exceed `floor`."""
     if is_newest_first:
-        bounds = f"{key} > {floor} AND {key} < iif(:cursor, {cursor}, 1 << 62)"
+        bounds = f"{key} > {floor} AND {key} < iif(:cursor, :cursor, 1 << 62)"
         return f"AND {bounds} ORDER BY {key} DESC LIMIT :limit"
-    return f"AND {key} > max({floor}, iif(:cursor, {cursor}, 0)) ORDER BY {key} LIMIT :limit"
+    return f"AND {key} > max({floor}, :cursor) ORDER BY {key} LIMIT :limit"

@@ -57,13 +57,14 @@ async def list_orders(call: Call) -> Answer:
     if _is_past(venue, wanted):
         standings, is_last = await venue.past_days.orders(query)
         past = await venue.describe_past(states, standings)
-        return Answer(c.Orders(past, None if is_last else past[-1].order_id))
+        return Answer(c.Orders(past, None if is_last else str(standings[-1].order.order_id)))
     since_seq = venue.reader.day_seq if query.date else 0
     kept = _kept_orders(states, query, since_seq)
     cutoff = states.orders_cutoff()
     query = query._replace(cutoff_seq=cutoff.event_seq, gateway_seq=venue.seq)
     is_cut = not wanted.open and _is_cut(query, cutoff, since_seq)
-    rows = {int(one.order_id): one for one in await venue.describe_orders(states, kept)}
+    order_ids = [one.order_id for one in kept]  # A replace during the wait can change an ID.
+    rows = dict(zip(order_ids, await venue.describe_orders(states, kept), strict=True))
     if is_cut and query.date:
         oldest = states.by_id.get(_lowest_key(rows, query))
         sql = day_queries.dropped_orders(is_newest_first=query.is_newest_first)

@@ -15,11 +15,11 @@ from typing import Final, NamedTuple, TypeVar
 from msgspec import json
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import day_queries, describe, stored_trades
+from oms.gateways.api import day_queries, describe, stored_gaps, stored_trades
 from oms.gateways.api.minutes import FOREVER, MINUTE_NS, MINUTES_MAX, Bar, TradeRange
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import write_decimal, write_time
-from oms.history.gaps import missing_days
+from oms.history.gaps import MissingDays, missing_days
 from oms.history.sqlite_library import unmet_requirement
 from oms.history.standings import COLUMNS, standing_of
 from oms.messages import words
@@ -95,8 +95,11 @@ class PastDays:
 
     async def orders(self, wanted: DayQuery) -> tuple[list[StoredOrder], bool]:
         """One page of the orders of that day, and whether it is the last. Raises: Refusal."""
-        query = day_queries.past_orders(is_newest_first=wanted.is_newest_first)
+        query = day_queries.nearby_orders(is_newest_first=wanted.is_newest_first)
         rows, is_last = await self.page(query, wanted)
+        if is_last:  # Further orders can have more distant IDs.
+            query = day_queries.past_orders(is_newest_first=wanted.is_newest_first)
+            rows, is_last = await self.page(query, wanted)
         return [standing_of(*row) for row in rows], is_last
 
     async def todays_rows(
@@ -237,6 +240,15 @@ class PastDays:
         if self.is_turned_off() and self.exists:
             return await asyncio.to_thread(is_stored)
         return self.is_offered
+
+    async def first_gap(self, first_ns: int, last_ns: int) -> MissingDays | None:
+        """Return the days of the first gap between these inclusive times. Raises: Refusal."""
+
+        def read() -> MissingDays | None:
+            with self._reading() as db:
+                return stored_gaps.first_gap(db, first_ns, last_ns)
+
+        return await asyncio.to_thread(read)
 
     async def catch_up(self, min_seq: int, *, is_fresh: bool) -> None:
         """Wait until the tables contain the event `min_seq`. With `is_fresh`, also wait a moment

@@ -10,6 +10,7 @@ from oms.gateways.api.cutoffs import Cutoff
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import history
 from oms.gateways.dialects.table import DialectRequest, Response
+from oms.history.gaps import MissingDays
 
 HEADER: Final = b"quorate-incomplete"
 
@@ -20,6 +21,11 @@ def marked(request: DialectRequest, body: object, missing: str) -> Response:
     is_behind = database.exists and not database.is_turned_off()
     cause = "which is behind" if is_behind else database.why_missing
     text = f"{missing} require the reporting database, {cause}"
+    return Response(200, body, [(HEADER, text.encode())])
+
+
+def marked_for_gap(body: object, missing: str, gap: MissingDays) -> Response:
+    text = f"{missing} require the reporting database, in which {gap.sentence()}"
     return Response(200, body, [(HEADER, text.encode())])
 
 

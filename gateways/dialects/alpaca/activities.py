@@ -68,6 +68,15 @@ class _Query(NamedTuple):
             last_ns = min(last_ns, _time_of_token(self.page_token) + NS_PER_MS)
         return min(first_ns, _UNBOUNDED), min(max(last_ns, 0), _UNBOUNDED)
 
+    def covered_ns(self, found: list[Activity], first_ns: int, last_ns: int) -> tuple[int, int]:
+        """Shorten a period to the last row of a full page. The next page covers the rest."""
+        if len(found) < self.page_size:
+            return first_ns, last_ns
+        end_ns = _time_of_token(found[self.page_size - 1].id)
+        if self.is_ascending:
+            return first_ns, min(last_ns, end_ns + NS_PER_MS)
+        return max(first_ns, end_ns), last_ns
+
 
 def _millisecond(activity: Activity) -> str:
     return activity.id.partition("::")[0]
@@ -168,6 +177,9 @@ async def _list_activities(request: DialectRequest) -> object:
         last_ns = last_ns if oldest is None else min(last_ns, oldest.timestamp_ns)
     if needs_stored and not await venue.past_days.can_provide_until(last_ns, _stored_until_ns):
         return incomplete.marked(request, rows, missing)
+    period_ns = query.covered_ns(found, first_ns, last_ns)
+    if needs_stored and (gap := await venue.past_days.first_gap(*period_ns)):
+        return incomplete.marked_for_gap(rows, missing, gap)
     return incomplete.marked(request, rows, "older fills") if is_behind else rows
 
 

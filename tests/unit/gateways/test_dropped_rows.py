@@ -2,12 +2,16 @@
 
 import itertools
 import random
+from contextlib import closing
 
 import pytest
 
-from oms.gateways.api import contract, order_states, past_days
+from oms.gateways.api import contract, day_queries, order_states, past_days
+from oms.gateways.api.live_orders import LiveOrders
 from oms.gateways.grpc.messages import to_message
+from oms.history.store import FILE, Store
 from oms.messages.enums import Side
+from tests.properties.test_history_gaps import log_without, update
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways import binance_client
 from tests.unit.gateways.alpaca_trader import AlpacaTrader
@@ -185,5 +189,77 @@ def test_activities_are_marked_while_the_database_lacks_dropped_fills(tmp_path, 
         market.write_database()
         response = await get(api, "/account/activities/FILL")
         assert (len(response.body), response.headers.get(HEADER)) == (KEPT + 1, None)
+
+    play(scenario)
+
+
+def test_a_page_of_activities_is_marked_if_it_spans_a_gap(tmp_path, monkeypatch):
+    keep_few(monkeypatch)
+
+    async def scenario(api):
+        market, entries = AlpacaTrader(api).market, api.venue.entries
+        trade(market, 3)
+        first_missing = len(entries) + 1
+        trade(market, 2)
+        log = log_without(entries, first_missing, len(entries))
+        trade(market, KEPT + 2)
+        api.venue.tables = tmp_path / FILE
+        with closing(Store(api.venue.tables)) as store:
+            update(store, log)
+        await api.restart()
+        for query, count, is_marked in (
+            ("", KEPT + 5, True),
+            (f"page_size={KEPT + 2}", KEPT + 2, False),
+            (f"page_size={KEPT + 3}", KEPT + 3, True),
+            ("direction=asc&page_size=2", 2, False),
+            ("direction=asc&page_size=4", 4, True),
+        ):
+            response = await get(api, f"/account/activities/FILL?{query}")
+            assert (len(response.body), HEADER in response.headers) == (count, is_marked), query
+        deposits = await get(api, "/account/activities/CSD")
+        assert "missing or incomplete" in deposits.headers[HEADER]
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("newest_first", ["true", "false"])
+def test_every_cursor_of_today_continues_on_the_next_day(tmp_path, monkeypatch, newest_first):
+    async def scenario(api):
+        async def order_ids(query):
+            page = (await api.call("GET", f"{path}&{query}")).body
+            return [one["order_id"] for one in page["orders"]]
+
+        market = TradedMarket(api)
+        market.enter("OAK", *[(Side.BUY, 9, "99")] * 4)
+        market.replace(2, 12, "97")
+        trade(market, 2)
+        await market.use_database(tmp_path)
+        await api.log_in()
+        path = f"/v1/orders?account=A1&{today(api)}&newest_first={newest_first}"
+        expected = await order_ids("limit=9")
+        assert (len(expected), "2" in expected) == (6, False)
+        market.new_day()
+        api.venue.run()
+        market.write_database()
+        for reach, (place, cursor) in itertools.product((1, 64), enumerate(["0", *expected])):
+            monkeypatch.setattr(day_queries, "_NEARBY_IDS", reach)
+            assert await order_ids(f"limit=2&cursor={cursor}") == expected[place : place + 2]
+
+    play(scenario)
+
+
+def test_replaces_during_a_request_do_not_move_its_cursor_past_other_orders(monkeypatch):
+    async def scenario(api):
+        async def replace_meanwhile(*_):
+            for user_ref_num in to_replace:
+                market.replace(user_ref_num, 12, "97")
+            api.venue.run()
+
+        market, to_replace = TradedMarket(api), iter((1, 2))
+        market.enter("OAK", *[(Side.BUY, 9, "99")] * 4)
+        await api.log_in()
+        monkeypatch.setattr(LiveOrders, "follow", replace_meanwhile)
+        rows, _ = await read_all(api, "orders", "limit=1")
+        assert {one["order_id"] for one in rows} == {"3", "4", "5", "6"}
 
     play(scenario)
