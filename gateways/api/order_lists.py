@@ -18,6 +18,7 @@ from oms.gateways.api.cutoffs import Cutoff
 from oms.gateways.api.fields import Name, Time, TradingDate
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import DayQuery, describe_execution
+from oms.gateways.api.problems import Refusal
 from oms.gateways.api.venue import Venue
 from oms.history.standings import standing_of
 from oms.messages.order import OrderState
@@ -58,7 +59,7 @@ async def list_orders(call: Call) -> Answer:
         standings, is_last = await venue.past_days.orders(query)
         past = await venue.describe_past(states, standings)
         return Answer(c.Orders(past, None if is_last else str(standings[-1].order.order_id)))
-    since_seq = venue.reader.day_seq if query.date else 0
+    since_seq = _day_seq(venue) if query.date else 0
     kept = _kept_orders(states, query, since_seq)
     cutoff = states.orders_cutoff()
     query = query._replace(cutoff_seq=cutoff.event_seq, gateway_seq=venue.seq)
@@ -85,7 +86,7 @@ async def list_executions(call: Call) -> Answer:
     states = None if _is_past(venue, wanted) else await venue.states(call.asker, wanted.account)
     if states is None or _is_past(venue, wanted):  # The day can end while the account is loaded.
         return Answer(await venue.past_days.executions(query))
-    since_seq = venue.reader.day_seq if query.date else 0
+    since_seq = _day_seq(venue) if query.date else 0
     rows = _kept_executions(venue, states, query, since_seq)
     cutoff = states.fills_cutoff()
     is_cut = _is_cut(query, cutoff, since_seq)
@@ -112,6 +113,13 @@ def _query(call: Call, wanted: ExecutionsWanted) -> DayQuery:
 
 def _is_past(venue: Venue, wanted: ExecutionsWanted) -> bool:
     return wanted.trading_date not in {None, str(venue.trading_date)}
+
+
+def _day_seq(venue: Venue) -> int:
+    """Return today's first event. A node can report a new day before this gateway has read it."""
+    if venue.reader.day_seq > venue.seq:
+        raise Refusal("UNAVAILABLE", "the trading day is changing", retry_after_s=1)
+    return venue.reader.day_seq
 
 
 def _is_cut(query: DayQuery, cutoff: Cutoff, since_seq: int) -> bool:

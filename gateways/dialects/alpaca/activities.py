@@ -162,12 +162,12 @@ async def _list_activities(request: DialectRequest) -> object:
         before_seq = venue.seq + 1 if oldest is None else oldest.event_seq
         direction = 1 if query.is_ascending else -1
         wanted = activity_rows.StoredRange(account_id, first_ns, last_ns, direction, before_seq)
+        has_movements = bool(query.types & MOVEMENT_TYPES)
+        needed_seq = venue.seq if has_movements else cutoff.event_seq
         await venue.past_days.catch_up(0, is_fresh=True)
-        if query.types & FILL_TYPES and first_ns <= cutoff.time_ns:
+        if has_movements or first_ns <= cutoff.time_ns:
             stored_ns = await venue.past_days.try_to_read(_stored_until_ns) or 0
-            is_behind = stored_ns < last_ns and not await venue.past_days.has_event(
-                cutoff.event_seq
-            )
+            is_behind = stored_ns < last_ns and not await venue.past_days.has_event(needed_seq)
         found += await asyncio.to_thread(_read_stored, venue.past_days, wanted, query)
     found.sort(key=lambda activity: activity.id, reverse=not query.is_ascending)
     rows = [activity.row for activity in found[: query.page_size]]
@@ -180,7 +180,7 @@ async def _list_activities(request: DialectRequest) -> object:
     period_ns = query.covered_ns(found, first_ns, last_ns)
     if needs_stored and (gap := await venue.past_days.first_gap(*period_ns)):
         return incomplete.marked_for_gap(rows, missing, gap)
-    return incomplete.marked(request, rows, "older fills") if is_behind else rows
+    return incomplete.marked(request, rows, missing) if is_behind else rows
 
 
 def _read_stored(

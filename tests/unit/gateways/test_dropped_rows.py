@@ -263,3 +263,29 @@ def test_replaces_during_a_request_do_not_move_its_cursor_past_other_orders(monk
         assert {one["order_id"] for one in rows} == {"3", "4", "5", "6"}
 
     play(scenario)
+
+
+def test_movements_are_marked_while_the_database_is_behind(tmp_path, monkeypatch):
+    keep_few(monkeypatch)
+
+    async def scenario(api):
+        market = AlpacaTrader(api).market
+        await market.use_database(tmp_path)
+        trade(market, 1)
+        assert "which is behind" in (await get(api, "/account/activities/CSD")).headers[HEADER]
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_list_is_not_empty_because_a_node_has_begun_the_next_day(kind, monkeypatch):
+    def know_later_day(reader, _day_seq):
+        reader.day_seq = reader.event_seq + 1_000
+
+    async def scenario(api):
+        trade(TradedMarket(api), 1)
+        await api.log_in()
+        monkeypatch.setattr("oms.gateways.api.reader.EventReader.know_day", know_later_day)
+        assert (await api.call("GET", f"/v1/{kind}?account=A1&{today(api)}")).status == 503
+
+    play(scenario)
