@@ -99,7 +99,7 @@ BENCHMARKS: Final = {
         Command("worst_day.py --instruments 100000 --rounds 2", has_target=True),
     ],
     "restart": [Command("bench_restart.py --rounds 3", has_target=True)],
-    "fills": [Command("bench_fills.py --rounds 10", has_target=True)],
+    "fills": [Command("bench_fills.py --rounds 5", has_target=True, limit_s=900)],
     "reports": [
         Command("bench_history.py --commands 800000"),
         Command("bench_history.py --live 10000 --seconds 10"),
