@@ -14,6 +14,7 @@ from oms.wire.sorted_tables import SortedPairs
 
 # A removed record keeps its place until it is the oldest one, up to this multiple of `most`.
 _PLACES_PER_RECORD: Final = 4
+_KEYS_DROPPED_AT_ONCE: Final = 64  # Each removal from the front of an array moves all other keys.
 
 _T = TypeVar("_T")
 
@@ -24,7 +25,8 @@ class KeyedLog(Generic[_T]):
     def __init__(self, kind: type[_T], most: int | None = None) -> None:
         self._most = most
         self._records = RecordLog(kind)
-        self._keys = array("q")  # The key of each of the records.
+        self._keys = array("q")  # The key of each record from the position `_keys_from` on.
+        self._keys_from = 0
         self._index = SortedPairs()  # The keys and positions of the records that are not removed.
 
     def __len__(self) -> int:
@@ -48,16 +50,17 @@ class KeyedLog(Generic[_T]):
         return map(self.__getitem__, self._index.values_beyond(key, is_descending=is_descending))
 
     def newest_first(self) -> Iterator[_T]:
-        for index in reversed(range(len(self._keys))):
-            if index + self._records.dropped_count in self.positions(self._keys[index]):
-                yield self._records[index]
+        end = self._keys_from + len(self._keys)
+        for position in reversed(range(self._records.dropped_count, end)):
+            if self._is_kept(position):
+                yield self[position]
 
     def append(self, key: int, record: _T) -> None:
-        self._index.add(key, self._records.dropped_count + len(self._keys))
+        self._index.add(key, self._keys_from + len(self._keys))
         self._keys.append(key)
         self._records.append(record)
         most, kept = self._most, self._index
-        while most and (len(kept) > most or len(self._keys) > most * _PLACES_PER_RECORD):
+        while most and (len(kept) > most or len(self._records) > most * _PLACES_PER_RECORD):
             self.drop_oldest()
 
     def remove(self, key: int, position: int) -> None:
@@ -65,21 +68,30 @@ class KeyedLog(Generic[_T]):
 
     def oldest(self) -> _T | None:
         """The record in the oldest place, or None if it has been removed."""
-        is_kept = self._records.dropped_count in self.positions(self._keys[0])
-        return self._records[0] if is_kept else None
+        return self._records[0] if self._is_kept(self._records.dropped_count) else None
+
+    def _is_kept(self, position: int) -> bool:
+        return position in self.positions(self._keys[position - self._keys_from])
 
     def boundary(self) -> _T | None:
         return self._records.boundary()
 
     def drop_oldest(self) -> None:
-        self._index.discard(self._keys.pop(0), self._records.dropped_count)
+        position = self._records.dropped_count
+        self._index.discard(self._keys[position - self._keys_from], position)
         self._records.drop_oldest(1)
+        if position - self._keys_from >= _KEYS_DROPPED_AT_ONCE:
+            self._drop_keys()
+
+    def _drop_keys(self) -> None:
+        del self._keys[: self._records.dropped_count - self._keys_from]
+        self._keys_from = self._records.dropped_count
 
     def drop_until(self, is_recent: Callable[[_T], bool]) -> None:
         """Drop the records before the first recent one. All later ones must be recent too."""
         if self._records and not is_recent(self._records[0]):
             count = bisect_left(self._records, 1, key=is_recent)
             self._records.expire(count)
-            del self._keys[:count]
+            self._drop_keys()
             first = self._records.dropped_count
             self._index.keep_values(lambda position: position >= first)
