@@ -108,11 +108,21 @@ def compare_job(job: Job) -> Mix | str:
 
 def main() -> int:
     """Run the comparison that the command line asks for."""
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--commands", type=int, default=20_000)
-    parser.add_argument("--seed", default=str(random.SystemRandom().getrandbits(32)))
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument(
+        "--commands", type=int, default=20_000, help="how many to generate (default: 20000)"
+    )
+    parser.add_argument(
+        "--seed",
+        default=str(random.SystemRandom().getrandbits(32)),
+        help="the seed of the commands (default: random)",
+    )
     parser.add_argument("--engine", default=CORE, help="module with the engine under test")
-    parser.add_argument("--processes", type=int, default=1)
+    parser.add_argument(
+        "--processes", type=int, default=1, help="how many run at once (default: 1)"
+    )
     parser.add_argument("--state-every", type=int, default=0, metavar="ENTRIES")
     kinds = parser.add_mutually_exclusive_group()
     for option, generator, text in (
