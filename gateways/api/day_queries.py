@@ -19,7 +19,7 @@ FROM fill_rows AS f CROSS JOIN kinds AS k ON k.kind = f.kind
   CROSS JOIN order_rows AS o ON o.first_seq = f.first_seq
   CROSS JOIN accounts AS a ON a.account_id = f.account_id
   CROSS JOIN instruments AS i ON i.instrument_id = f.instrument_id
-  LEFT JOIN former_id_rows AS former ON :cutoff_seq AND former.first_seq = f.first_seq
+  LEFT JOIN former_id_rows AS former ON former.first_seq = f.first_seq
     AND former.event_seq = (
       SELECT min(event_seq) FROM former_id_rows
       WHERE first_seq = f.first_seq AND event_seq > f.event_seq
@@ -55,7 +55,7 @@ _IS_DROPPED: Final = """
 
 
 def executions(*, is_newest_first: bool) -> str:
-    """With `cutoff_seq`, an execution has the IDs that its order had then, as in the gateway."""
+    """An execution has the IDs that its order had then, as in the gateway."""
     return _EXECUTIONS + _page("f.event_seq", is_newest_first=is_newest_first)
 
 

@@ -29,6 +29,12 @@ def marked_for_gap(body: object, missing: str, gap: MissingDays) -> Response:
     return Response(200, body, [(HEADER, text.encode())])
 
 
+def marked_for_tie(body: object, time: str) -> Response:
+    """Mark a page whose successor would skip orders, if its bound were the last row's time."""
+    text = f"more orders have the time {time}; overlap the next page by a microsecond"
+    return Response(200, body, [(HEADER, text.encode())])
+
+
 def account_list(
     request: DialectRequest, body: object, kind: str, cutoff: Cutoff, *, since_ns: int
 ) -> object:
@@ -39,6 +45,8 @@ def account_list(
         f"{kind} up to {write_time(cutoff.time_ns)} may be missing;"
         f" use GET /v1/{kind} with trading_date"
     )
+    if isinstance(body, Response):  # It already has another notice.
+        body, text = body.body, f"{text}; {dict(body.headers)[HEADER].decode()}"
     return Response(200, body, [(HEADER, text.encode())])
 
 

@@ -149,8 +149,10 @@ async def _list_activities(request: DialectRequest) -> object:
     await _require_named_types(request, query, last_ns)
     content = await queries.account_content(request, queries.own_account(request))
     states, account_id = content.states, content.states.account_id
-    recent = activity_rows.recent_fills(states, content.history, venue.names)
-    found = query.candidates(reversed(list(recent)) if query.is_ascending else recent)
+    recent = activity_rows.recent_fills(
+        states, content.history, venue.names, first_ns=first_ns, is_ascending=query.is_ascending
+    )
+    found = query.candidates(recent)
     oldest = states.fills[0].event if states.fills else None
     if not query.is_ascending and len(found) >= query.page_size:  # Older rows are not needed.
         first_ns = _time_of_token(found[-1].id)

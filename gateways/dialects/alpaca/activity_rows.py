@@ -28,7 +28,8 @@ from oms.gateways.dialects.alpaca.words import (
 )
 from oms.history import payments
 from oms.messages import words
-from oms.messages.order import read_standing
+from oms.messages.event_records import Event
+from oms.messages.order import OrderState, read_standing
 
 _E4: Final = 4  # The reporting database has every amount with so many decimals.
 _SIDE_CODES: Final = words.SIDES.codes()
@@ -106,16 +107,12 @@ class _Fill(NamedTuple):
     fee: str
 
 
-def recent_fills(states: OrderStates, history: AccountHistory, names: Names) -> Iterator[Activity]:
-    """The activities of the fills that the gateway keeps, the newest first."""
-    traded: dict[int, int] = {}  # What each order had traded after its next older fill.
-    for fill in reversed(states.fills):
-        event = fill.event
-        if fill.is_busted:
-            continue
-        order = states.by_id.get(event.order_id)
-        cum_qty = max(traded.get(event.order_id, order.traded if order else 0), event.qty)
-        traded[event.order_id] = cum_qty - event.qty
+def recent_fills(
+    states: OrderStates, history: AccountHistory, names: Names, *, first_ns: int, is_ascending: bool
+) -> Iterator[Activity]:
+    """The activities of the fills that the gateway keeps, from a time on."""
+    fills = _newest_fills(states, first_ns)
+    for event, order, cum_qty in reversed(list(fills)) if is_ascending else fills:
         revision = read_note(order.note if order else None).revision
         for replacement in history.replacements(event.order_id) if revision else ():
             if replacement.event_seq > event.event_seq:
@@ -137,6 +134,22 @@ def recent_fills(states: OrderStates, history: AccountHistory, names: Names) -> 
             fee=write_decimal(event.fee, words.MONEY_DIGITS),
         )
         yield from _fill_activities(states.account_id, described)
+
+
+def _newest_fills(
+    states: OrderStates, first_ns: int
+) -> Iterator[tuple[Event, OrderState | None, int]]:
+    """Yield each fill with its order and the order's filled quantity, the newest first."""
+    traded: dict[int, int] = {}  # What each order had traded after its next older fill.
+    for fill in reversed(states.fills):
+        event = fill.event
+        if event.timestamp_ns < first_ns:
+            return
+        if not fill.is_busted:
+            order = states.by_id.get(event.order_id)
+            cum_qty = max(traded.get(event.order_id, order.traded if order else 0), event.qty)
+            traded[event.order_id] = cum_qty - event.qty
+            yield event, order, cum_qty
 
 
 def stored_fills(db: sqlite3.Connection, wanted: StoredRange) -> Iterator[Activity]:

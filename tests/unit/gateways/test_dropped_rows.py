@@ -88,6 +88,31 @@ def test_todays_lists_equal_those_of_a_gateway_that_keeps_everything(tmp_path, m
         await market.use_database(tmp_path)
         for query, rows in zip(queries, expected, strict=True):
             assert await read_all(api, *query) == (rows, False), query
+        market.new_day()
+        await market.use_database(tmp_path)
+        await api.log_in()
+        for query, rows in zip(queries, expected, strict=True):
+            if query[0] == "executions":
+                assert await read_all(api, *query) == (rows, False), query
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("status", ["open", "all"])
+def test_a_page_that_ends_among_orders_of_one_time_is_marked(monkeypatch, status):
+    keep_few(monkeypatch)
+
+    async def scenario(api):
+        market = AlpacaTrader(api).market
+        trade(market, KEPT + 1)
+        market.pass_time(1)
+        market.enter("OAK", *[(Side.SELL, 1, "104")] * 3)
+        before = KEPT if status == "all" else 0
+        for count in (2, 3):
+            page = await get(api, f"/orders?status={status}&direction=asc&limit={before + count}")
+            notice = page.headers.get(HEADER, "")
+            assert len(page.body) == before + count
+            assert ("overlap" in notice, "missing" in notice) == (count == 2, status == "all")
 
     play(scenario)
 
