@@ -13,7 +13,7 @@ from oms.messages.event_records import PLACES, unpack_events
 from oms.messages.terms import TERMS
 from oms.node.feed_frames import to_frame
 from oms.wire.topic_frames import ordinary_frame
-from tests.properties.test_history_fast_path import shallow_log
+from tests.properties.test_history import random_log
 from tests.support.seeds import seed_of_this_run
 
 ORDINARY = (
@@ -74,7 +74,7 @@ def test_the_events_of_random_logs():
     compiled = Counter()
     for number in range(3):
         engine = Engine()
-        for log_index, entry in enumerate(shallow_log(f"{seed_of_this_run()}.{number}"), 1):
+        for log_index, entry in enumerate(random_log(f"{seed_of_this_run()}.{number}", 400), 1):
             engine.apply(log_index, entry)
             data = bytes(engine.events())
             for place, event in enumerate(unpack_events(data)):
