@@ -46,7 +46,8 @@ def account_list(
         f" use GET /v1/{kind} with trading_date"
     )
     if isinstance(body, Response):  # It already has another notice.
-        body, text = body.body, f"{text}; {dict(body.headers)[HEADER].decode()}"
+        text = f"{text}; {dict(body.headers)[HEADER].decode()}"
+        body = body.body
     return Response(200, body, [(HEADER, text.encode())])
 
 
