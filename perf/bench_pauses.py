@@ -26,11 +26,17 @@ from perf.figures import Figures, quantiles, show
 from perf.started_venue import load_config, started_venue
 
 
-def measure(build: Path, folder: Path, *, sessions: int, rate: int, seconds: int) -> Figures:
+def preload_turn_timer(folder: Path) -> Path:
+    """Make the processes that start from now on log their long turns, and return the log."""
     library, log = folder / "turn_timer.so", folder / "turns"
     source = Path(__file__).with_name("turn_timer.c")
     subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", library, source, "-ldl"], check=True)
     os.environ.update(LD_PRELOAD=str(library), TURN_LOG=str(log))
+    return log
+
+
+def measure(build: Path, folder: Path, *, sessions: int, rate: int, seconds: int) -> Figures:
+    log = preload_turn_timer(folder)
     config = load_config(sessions)
     with (
         started_venue(build, config) as venue,

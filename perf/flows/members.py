@@ -51,11 +51,11 @@ def _config(*, account_rules: dict[str, object], fees: list[dict[str, str]]) -> 
     )
 
 
-def set_production_limits(venue: LocalVenue) -> None:
+def set_production_limits(venue: LocalVenue, *, max_open_orders: int = 10_000) -> None:
     for name in MEMBERS:
         venue.administrator.set_risk(
             account=name,
-            max_open_orders=10_000,
+            max_open_orders=max_open_orders,
             max_exposure="5000000000",
             order_rate=1_000_000,
             rate_window_ms=1_000,

@@ -95,6 +95,13 @@ class FixClient:
             messages.append(encode(BEGIN_STRING, header + body))
         return messages
 
+    def send(self, msg_type: bytes, body: list[Field]) -> None:
+        """Send a message that belongs to no plan."""
+        header = [(b"35", msg_type), (b"34", b"%d" % self._next_number), (b"49", self._sender)]
+        header += [(b"52", write_time(time.time_ns())), (b"56", VENUE)]
+        self._next_number += 1
+        self.socket.sendall(encode(BEGIN_STRING, header + body))
+
     def receive(self, data: bytes) -> int:
         self._received.append(data)
         data = self._partial_field + data

@@ -78,6 +78,14 @@ def test_each_flow_receives_the_responses_of_its_plan(tmp_path):
     assert table(figures, "history_lag")["venue"]["orders_per_s"]
 
 
+def test_each_large_request_is_measured_beside_other_members_orders(tmp_path):
+    sizes = ("--orders", "100", "--seconds", "0.1", "--rate", "100")
+    figures = run(tmp_path, "bench_stalls.py", *sizes)
+    events = table(figures, "events")
+    assert len(events) == 11, figures["missed"]
+    assert all(event["p50_ratio"] and event["longest_order_ms"] for event in events.values())
+
+
 def test_every_reader_of_the_production_venue_receives_its_messages(tmp_path):
     sizes = ("--rounds", "1", "--orders", "320", "--seconds", "0.1")
     figures = run(tmp_path, "bench_production.py", *sizes)
