@@ -15,7 +15,6 @@ from oms.messages import link
 from oms.messages.capacities import raises_only_client_order_ids
 
 ANSWER_S: Final = 5.0
-PATIENCE_S: Final = 120.0
 POLL_S: Final = 0.02
 
 Ask = Callable[[str, link.RehearseCapacity, type[link.Rehearsal], float], link.Rehearsal]
@@ -25,9 +24,9 @@ def rehearse(ask: Ask, node_ids: Sequence[str], command: ac.SetCapacity) -> list
     """Return a sentence for each node that has not shown that it can apply the command.
 
     This waits in real time also for a market in memory, whose clock must stay reproducible.
+    A rehearsal's duration grows with the state, so only each response has a time limit.
     """
     request = link.RehearseCapacity(command, nonce=SystemRandom().getrandbits(63))
-    deadline = time.monotonic() + PATIENCE_S
     waiting = list(node_ids)
     while True:
         results = {node_id: _progress(ask, node_id, request) for node_id in waiting}
@@ -35,10 +34,6 @@ def rehearse(ask: Ask, node_ids: Sequence[str], command: ac.SetCapacity) -> list
         obstacles = [f"{name} {one.obstacle}" for name, one in results.items() if one.obstacle]
         if obstacles or not waiting:
             return obstacles
-        if time.monotonic() > deadline:
-            return [
-                f"{name} did not finish its rehearsal in {PATIENCE_S:.0f} s" for name in waiting
-            ]
         time.sleep(POLL_S)
 
 

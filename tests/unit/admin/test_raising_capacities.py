@@ -1,6 +1,7 @@
 """`oms admin capacity` shows the usage of the tables, and raises them after a rehearsal."""
 
 import json
+from types import SimpleNamespace
 
 import pytest
 
@@ -146,6 +147,14 @@ def test_every_node_must_pass_its_rehearsal():
     assert rehearse(ask, list(responses), RAISE) == [
         "n2 is small", "n3 does not respond", "n4 rejected the rehearsal (fenced)",
     ]  # fmt: skip
+
+
+def test_a_rehearsal_may_take_as_long_as_its_node_responds(monkeypatch):
+    minutes = []
+    clock = SimpleNamespace(sleep=minutes.append, monotonic=lambda: 60 * len(minutes))
+    monkeypatch.setattr("oms.admin.rehearsal.time", clock)
+    assert rehearse(lambda *_: link.Rehearsal(is_done=len(minutes) == 60), ["n1"], RAISE) == []
+    assert len(minutes) == 60
 
 
 def test_client_order_ids_are_rehearsed_by_the_nodes_that_can():
