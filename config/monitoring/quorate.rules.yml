@@ -155,11 +155,11 @@ groups:
           summary: The clock of {{ $labels.process }} is {{ $value | humanizeDuration }} off.
           do: docs/trouble.md, A clock is wrong
 
-      # A snapshot is due every 50,000 entries, so an idle venue needs no new one.
+      # An idle venue needs no new snapshot (docs/operating.md, Create and verify a snapshot).
       - alert: OldSnapshot
         expr: |
           time() - quorate_snapshot_timestamp_seconds > 86400
-            and delta(quorate_node_applied_index[1d]) > 50000
+            and delta(quorate_node_applied_index[1d]) > 100000 + quorate_snapshot_bytes / 128
         labels: {severity: warning}
         annotations:
           summary: The last snapshot of {{ $labels.process }} is {{ $value | humanizeDuration }} old.

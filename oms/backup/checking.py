@@ -1,6 +1,7 @@
 """Checks a backup: its files against their checksums, and its log against the venue's digest."""
 
 import os
+import time
 from collections.abc import Callable, Collection
 from contextlib import closing
 from pathlib import Path
@@ -143,7 +144,7 @@ def complete(copy: NodeFolder, log_index: int, digest: str, on_progress: OnProgr
         replay = _replay(copy, log_index, digest, on_progress, write_missing)
     if (snapshot := replay.snapshot(copy.cluster_id)) is not None:
         copy.snapshots.mkdir(mode=0o700, exist_ok=True)
-        snapshot_file.write(copy.snapshots, snapshot)
+        snapshot_file.write(copy.snapshots, snapshot, time.sleep)
 
 
 def _replay(

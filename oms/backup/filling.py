@@ -7,6 +7,7 @@ interrupted call can therefore be repeated, also with another source.
 import contextlib
 import errno
 import shutil
+import time
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final
@@ -29,9 +30,9 @@ from oms.replication.stored_log import (
     days_of,
 )
 from oms.runtime import system
+from oms.runtime.paced_writer import STEP_BYTES, PacedWriter
 
 FREE_BYTES_MIN: Final = 8 * JOURNAL_SEGMENT_BYTES  # This space is left for the node's journal.
-_SYNC_BYTES: Final = 1 << 18  # A larger write would delay the journal's syncs.
 _STAGING: Final = "fetching/incomplete"  # Readers of the archive look only one level deep.
 
 
@@ -126,8 +127,8 @@ class IncompleteDay(OSError):
 def _store_excerpt(node: Path, target: Path, data: bytes) -> None:
     with _staging(node) as staging:
         plain = staging / target.stem
-        _write(plain, (data[at : at + _SYNC_BYTES] for at in range(0, len(data), _SYNC_BYTES)))
-        for _ in pack_in_steps(plain, width=1):
+        _write(plain, (data[at : at + STEP_BYTES] for at in range(0, len(data), STEP_BYTES)))
+        for _ in pack_in_steps(plain, width=1, rest=time.sleep):
             pass
         _publish(staging / target.name, target)
 
@@ -145,16 +146,12 @@ def _staging(node: Path) -> Iterator[Path]:
 
 def _write(path: Path, pieces: Iterable[bytes]) -> None:
     with path.open("wb") as file:
-        synced = 0
+        writer = PacedWriter(file.fileno(), time.sleep)
         for piece in pieces:
             if shutil.disk_usage(path).free < FREE_BYTES_MIN:
                 reason = f"Less than {FREE_BYTES_MIN >> 20} MiB are free"
                 raise OSError(errno.ENOSPC, reason, str(path))
-            file.write(piece)
-            file.flush()
-            if file.tell() - synced >= _SYNC_BYTES:
-                system.sync_data(file.fileno())
-                synced = file.tell()
+            writer.write(piece)
         system.sync_data(file.fileno())
 
 

@@ -18,12 +18,8 @@ from oms.node.event_file import ARCHIVE, EVENTS
 from oms.node.stored_files import is_stored, node_files
 from oms.replication.packed_file import PACKED
 from oms.replication.stored_log import SEGMENT
-from oms.runtime import system
+from oms.runtime.paced_writer import STEP_BYTES, PacedWriter
 
-PIECE_BYTES: Final = 1 << 20
-REST: Final = (
-    1  # The pause after each piece, in multiples of its duration. The node needs the disk.
-)
 _ARCHIVED: Final = f"{NODE}/{ARCHIVE}/"
 _CURRENT_EVENTS: Final = f"{NODE}/{EVENTS}"
 
@@ -138,14 +134,9 @@ def _files_of(kept: Backup, content: Path) -> dict[str, KeptFile]:
 def _copy(source: Path, target: Path) -> None:
     target.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     with source.open("rb") as old, open(target, "xb", opener=_open_privately) as new:
-        began = time.monotonic()
-        while piece := old.read(PIECE_BYTES):
-            new.write(piece)
-            if len(piece) == PIECE_BYTES:
-                new.flush()
-                system.sync_data(new.fileno())
-                time.sleep(REST * (time.monotonic() - began))
-                began = time.monotonic()
+        writer = PacedWriter(new.fileno(), time.sleep)
+        while piece := old.read(STEP_BYTES):
+            writer.write(piece)
 
 
 def _open_privately(path: str, flags: int) -> int:

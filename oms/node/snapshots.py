@@ -12,9 +12,10 @@ import threading
 import time
 from dataclasses import dataclass, replace
 from pathlib import Path
+from threading import Event
 from typing import Final
 
-from oms.bounds import SNAPSHOT_EVERY_ENTRIES, SNAPSHOTS_KEPT
+from oms.bounds import EVENT_BYTES, SNAPSHOT_EVERY_ENTRIES, SNAPSHOT_LARGE_BYTES, SNAPSHOTS_KEPT
 from oms.messages import link
 from oms.node.engine import Engine
 from oms.node.event_file import EventFile
@@ -24,6 +25,7 @@ from oms.replication import snapshot_file
 from oms.replication.port import SnapshotOffer
 from oms.replication.snapshot_file import Snapshot
 from oms.runtime import affinity
+from oms.runtime.paced_writer import Rest, no_rest
 from oms.runtime.process_log import Log
 
 GROWTH_BYTES_PER_EVENT: Final = 64  # Trades, outcomes and names enlarge the state, as orders do.
@@ -97,6 +99,8 @@ class Snapshots:
         self._say = say
         self._work: _Work | None = None
         self._thread: threading.Thread | None = None
+        self._stopping = Event()  # It ends the helper thread's rests.
+        self._covered_records = engine.applied_index + engine.event_seq  # A restart skips these.
         self._wakeup_fd = -1
         self._events_base = events_base
         self._day_end: Taken | None = None  # waits to be written
@@ -140,7 +144,20 @@ class Snapshots:
         if needed and not self.has_spare(needed):
             return self._engine.applied_index > max(self._spare_from, *self._kept, 0)
         patience = SNAPSHOT_EVERY_ENTRIES if is_leading else 0
-        return self._engine.applied_index >= self._next + patience
+        if self._engine.applied_index < self._next + patience:
+            return False
+        if self._is_worth_writing():
+            return True
+        # The node skips its whole turn. Otherwise all nodes could become due at the same entry.
+        self._next = _next_after(self._engine.applied_index, self._offset)
+        return False
+
+    def _is_worth_writing(self) -> bool:
+        """A large state waits until the entries and events since its snapshot are as large."""
+        if self._newest is None or self._newest.file_bytes <= SNAPSHOT_LARGE_BYTES:
+            return True
+        records = self._engine.applied_index + self._engine.event_seq - self._covered_records
+        return records * EVENT_BYTES >= self._newest.file_bytes
 
     def start(self) -> None:
         """Copy the state (or take that of the day's end) and hand it to the helper thread."""
@@ -165,7 +182,7 @@ class Snapshots:
         try:
             thread.start()
         except RuntimeError:  # the system has no thread left: clients wait for the disk, this once
-            self._write(work)
+            self._write(work, no_rest)
         else:
             self._thread = thread
 
@@ -202,9 +219,9 @@ class Snapshots:
 
     def _write_on_thread(self, work: _Work) -> None:
         affinity.unpin()
-        self._write(work)
+        self._write(work, self._stopping.wait)
 
-    def _write(self, work: _Work) -> None:
+    def _write(self, work: _Work, rest: Rest) -> None:
         """Put the outputs on disk that the snapshot needs, then the snapshot."""
         try:
             snapshot = work.taken.complete()
@@ -214,7 +231,7 @@ class Snapshots:
                 raise outputs
             outputs.sync()
             if outputs.has(snapshot.event_seq):
-                snapshot_file.write(self._folder, snapshot)
+                snapshot_file.write(self._folder, snapshot, rest)
                 is_day_end = snapshot.event_seq == snapshot.events_base
                 spared = snapshot.log_index if is_day_end else self.day_end_index
                 snapshot_file.prune(self._folder, SNAPSHOTS_KEPT, spared)
@@ -250,6 +267,7 @@ class Snapshots:
             return link.Refusal(f"the snapshot could not be written: {work.error}")
         if is_day_end:
             self.day_end_index = snapshot.log_index
+        self._covered_records = snapshot.log_index + snapshot.event_seq
         self._damaged.discard(snapshot.log_index)
         self._look_for_newest()
         self._say.info(
@@ -294,6 +312,7 @@ class Snapshots:
 
     def stop(self, *, is_last_wanted: bool = True) -> None:
         """At the end: wait for the write in progress, then write the last state if wanted."""
+        self._stopping.set()
         self._join_thread()
         if self._event_log.missing:
             return

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.replication.segment_maker import sync_folder
+from oms.runtime.paced_writer import PacedWriter, Rest, no_rest
 
 PACKED: Final = ".packed"  # behind the plain file's name
 PIECE_BYTES: Final = 1 << 17
@@ -29,7 +30,7 @@ def is_packed(path: Path) -> bool:
     return path.suffix == PACKED
 
 
-def pack_in_steps(path: Path, *, width: int) -> Iterator[None]:
+def pack_in_steps(path: Path, *, width: int, rest: Rest = no_rest) -> Iterator[None]:
     """Replace a plain file with a compressed one, and yield after each operation on the disk.
 
     The caller may pause or stop at any step. Raises: OSError, and then the plain file still exists.
@@ -41,13 +42,13 @@ def pack_in_steps(path: Path, *, width: int) -> Iterator[None]:
         try:
             yield
             ends: list[int] = []
-            end = 0
+            writer = PacedWriter(fd, rest)
             while data := plain.read(PIECE_BYTES):
-                end = _write(fd, zlib.compress(_columns(data, width), _LEVEL), end)
-                ends.append(end)
+                writer.write(zlib.compress(_columns(data, width), _LEVEL))
+                ends.append(writer.size)
                 yield
             places = struct.pack(f"<{len(ends)}Q", *ends)
-            _write(fd, places + _TAIL.pack(plain.tell(), width, zlib.crc32(places), _MAGIC), end)
+            writer.write(places + _TAIL.pack(plain.tell(), width, zlib.crc32(places), _MAGIC))
             yield
             os.fsync(fd)
         finally:
@@ -59,14 +60,6 @@ def pack_in_steps(path: Path, *, width: int) -> Iterator[None]:
     yield
     path.unlink()
     yield
-
-
-def _write(fd: int, data: bytes, offset: int) -> int:
-    """Write all of `data` at `offset`, and return the offset of its end."""
-    written = 0
-    while written < len(data):
-        written += os.pwrite(fd, data[written:], offset + written)
-    return offset + written
 
 
 def _columns(data: bytes, width: int) -> bytes:

@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.replication.segment_maker import sync_folder
+from oms.runtime.paced_writer import PacedWriter, Rest, no_rest
 
 __all__ = ["Snapshot", "SnapshotDamaged", "sync_folder"]
 
@@ -52,7 +53,7 @@ def path_of(folder: Path, log_index: int) -> Path:
     return folder / f"{log_index:016x}{SUFFIX}"
 
 
-def write(folder: Path, snapshot: Snapshot) -> Path:
+def write(folder: Path, snapshot: Snapshot, rest: Rest = no_rest) -> Path:
     """Make the snapshot durable; returns its path. Raises: OSError, and then nothing changed."""
     body = _BODY.pack(
         snapshot.cluster_id,
@@ -68,10 +69,9 @@ def write(folder: Path, snapshot: Snapshot) -> Path:
     aside = path.with_suffix(".aside")
     try:
         with aside.open("wb") as file:
-            file.write(_HEAD.pack(MAGIC, VERSION, zlib.crc32(body)))
-            file.write(body)
-            file.write(snapshot.state)
-            file.flush()
+            writer = PacedWriter(file.fileno(), rest)
+            writer.write(_HEAD.pack(MAGIC, VERSION, zlib.crc32(body)) + body)
+            writer.write(snapshot.state)
             os.fsync(file.fileno())
     except OSError:
         aside.unlink(missing_ok=True)  # on a full disk its blocks are the log's

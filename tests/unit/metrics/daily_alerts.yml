@@ -10,6 +10,12 @@ tests:
       - {series: 'quorate_node_applied_index{cluster="c", process="n1"}', values: "0+1000x200"}
       - {series: 'quorate_snapshot_timestamp_seconds{cluster="c", process="n2"}', values: "0+0x200"}
       - {series: 'quorate_node_applied_index{cluster="c", process="n2"}', values: "0+1x200"}
+      - {series: 'quorate_snapshot_bytes{cluster="c", process="n1"}', values: "1000000+0x200"}
+      - {series: 'quorate_snapshot_bytes{cluster="c", process="n2"}', values: "1000000+0x200"}
+      # The state of n3 is so large that no snapshot is due yet.
+      - {series: 'quorate_snapshot_timestamp_seconds{cluster="c", process="n3"}', values: "0+0x200"}
+      - {series: 'quorate_node_applied_index{cluster="c", process="n3"}', values: "0+1000x200"}
+      - {series: 'quorate_snapshot_bytes{cluster="c", process="n3"}', values: "150000000+0x200"}
     alert_rule_test:
       - eval_time: 25h
         alertname: OldSnapshot

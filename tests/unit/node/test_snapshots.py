@@ -1,8 +1,11 @@
 """Snapshots: the newest that can be trusted and whose outputs are there; else an older, or none."""
 
+import itertools
 import os
 import select
+import threading
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -14,6 +17,7 @@ from oms.node.snapshots import Snapshots
 from oms.node.wakeup import Wakeup
 from oms.reference.engine import Engine
 from oms.replication import snapshot_file
+from oms.runtime import paced_writer
 from tests.support.node_on_disk import flip
 from tests.support.node_parts import CLUSTER_ID, login, order, silent_log
 from tests.support.node_replica import OneReplica
@@ -217,7 +221,7 @@ def first_due(
 def test_a_failed_write_is_reported_and_tried_again(
     one: OneReplica, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def refuse(_folder: Path, _snapshot: snapshot_file.Snapshot) -> Path:
+    def refuse(_folder: Path, _snapshot: snapshot_file.Snapshot, _rest) -> Path:
         raise OSError(28, "No space left on device")
 
     made = snapshots_of(one, folder)
@@ -244,3 +248,55 @@ def test_a_damaged_snapshot_that_a_follower_refuses_is_not_offered_again(tmp_pat
     made.on_refused(newer.log_index)
     assert made.newest() == older
     assert made.is_due(is_leading=True, base_index=older.log_index)
+
+
+@pytest.mark.parametrize(
+    ("file_bytes", "turn", "is_leading", "expected"),
+    [
+        (4 << 20, 0, False, 50_000),
+        (150_000_000, 0, False, 300_000),  # 1.17 million records are 293,000 entries with events.
+        (150_000_000, 1, False, 317_000),
+        (150_000_000, 2, False, 334_000),
+        (150_000_000, 1, True, 367_000),
+    ],
+)
+def test_a_large_state_waits_for_as_much_log_and_then_for_its_turn(
+    one, folder, monkeypatch, *, file_bytes, turn, is_leading, expected
+):
+    with snapshot_file.path_of(folder, one.engine.applied_index).open("wb") as file:
+        file.truncate(file_bytes)
+    made = snapshots_of(one, folder, turn)
+    for log_index in range(1_000, 1_000_000, 1_000):
+        monkeypatch.setattr(Engine, "applied_index", log_index)
+        monkeypatch.setattr(Engine, "event_seq", 3 * log_index)
+        if made.is_due(is_leading=is_leading):
+            break
+    assert log_index == expected
+
+
+def test_a_written_snapshot_restarts_the_count_of_a_large_state(one, folder, monkeypatch):
+    monkeypatch.setattr("oms.node.snapshots.SNAPSHOT_LARGE_BYTES", 0)
+    monkeypatch.setattr("oms.node.snapshots.SNAPSHOT_EVERY_ENTRIES", 1)
+    made = snapshots_of(one, folder)
+    for _ in range(2):
+        made.stop()
+        newest = made.newest()
+        while not made.is_due(is_leading=False):
+            one.engine.skip_to(one.engine.applied_index + 1)
+        assert one.engine.applied_index - newest.log_index == -(-newest.file_bytes // 128)
+
+
+def test_a_snapshot_rests_until_the_node_stops(one, folder, monkeypatch):
+    hours = SimpleNamespace(monotonic=itertools.count(step=3600).__next__)
+    monkeypatch.setattr(paced_writer, "time", hours)
+    monkeypatch.setattr(paced_writer, "REST_MAX_S", 3600)
+    monkeypatch.setattr(paced_writer, "STEP_BYTES", 256)
+    steps = threading.Semaphore(0)
+    disk = SimpleNamespace(sync_data=lambda _fd: steps.release())
+    monkeypatch.setattr(paced_writer, "system", disk)
+    made = snapshots_of(one, folder)
+    made.start()
+    assert steps.acquire(timeout=30)
+    assert not steps.acquire(timeout=0.05)
+    made.stop()
+    assert snapshot_file.read(made.newest().path).state == one.engine.snapshot()
