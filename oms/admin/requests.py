@@ -10,7 +10,7 @@ import os
 import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Final, Self, TypeVar
+from typing import Final, Protocol, Self, TypeVar
 
 import msgspec
 import zmq
@@ -46,6 +46,17 @@ class RequestRefused(Exception):
 
 class RequestForbidden(RequestRefused):
     """The key does not permit the request, and no other node would accept it either."""
+
+
+class Asks(Protocol):
+    """The part of `NodeRequests` that a session uses."""
+
+    @property
+    def node_ids(self) -> list[str]:
+        """The names of all nodes."""
+
+    def ask(self, node_id: str, request: link.Request, answer: type[_T], timeout_s: float) -> _T:
+        """Send one request to one node and return its answer."""
 
 
 class NodeRequests:

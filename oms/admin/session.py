@@ -15,6 +15,7 @@ from typing import Final, Protocol, TypeVar, runtime_checkable
 
 import msgspec
 
+from oms.admin.follower_reads import FollowerReads
 from oms.admin.genesis import ADMIN_SESSION_ID
 from oms.admin.invalid import InvalidField
 from oms.admin.refused_commands import (
@@ -27,15 +28,16 @@ from oms.admin.refused_commands import (
     unfit,
 )
 from oms.admin.rehearsal import rehearse
-from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
+from oms.admin.requests import Asks, NoAnswer, NotTheLeader, RequestRefused
 from oms.bounds import COMMAND_TTL_NS, REPLIES_HWM
 from oms.errors import CommandRejected, OutcomeUnknown
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand, SetCapacity
 from oms.messages.commands import Login
-from oms.messages.directory_parts import RowSelection
+from oms.messages.directory_parts import SETTINGS, RowSelection
 from oms.messages.enums import EventKind
 from oms.messages.event_records import Event, unpack_event, unpack_stream
+from oms.messages.large_reads import is_large
 from oms.messages.reasons import RejectReason
 from oms.messages.records import field_at
 
@@ -64,17 +66,6 @@ class AdminRejected(CommandRejected):
 
 class AdminUnavailable(OutcomeUnknown):
     """No node answered in time: the command's outcome is unknown."""
-
-
-class Asks(Protocol):
-    """The part of `NodeRequests` that is used here."""
-
-    @property
-    def node_ids(self) -> list[str]:
-        """The names of all nodes."""
-
-    def ask(self, node_id: str, request: link.Request, answer: type[_T], timeout_s: float) -> _T:
-        """Send one request to one node and return its answer."""
 
 
 @runtime_checkable
@@ -111,6 +102,7 @@ class AdminSession:
         sleep: Callable[[float], None] = time.sleep,
     ) -> None:
         self._asks = asks
+        self._followers = FollowerReads(asks, monotonic_ns)
         self._timeout_s = timeout_s
         self._monotonic_ns = monotonic_ns
         self._sleep = sleep
@@ -187,10 +179,10 @@ class AdminSession:
         return self.execute(command)
 
     def read(self, request: link.Request, answer: type[_T]) -> _T:
-        """Ask the leader. Raises: AdminRejected (it cannot answer), AdminUnavailable."""
+        """Read the leader's state or a later one. Raises: AdminRejected, AdminUnavailable."""
         for attempt_s in self._attempt_limits_s():
             try:
-                found = self._ask_leader(request, answer, attempt_s)
+                found = self._read_once(request, answer, attempt_s)
             except RequestRefused as error:
                 raise AdminRejected(
                     what=f"the venue rejected the query {type(request).__name__}",
@@ -275,6 +267,27 @@ class AdminSession:
             yield attempt_s
             self._sleep(attempt_s * PAUSE_OF_ATTEMPT)
             attempt_s = min(2 * attempt_s, ATTEMPT_MAX_S)
+
+    def _read_once(self, request: link.Request, answer: type[_T], timeout_s: float) -> _T | None:
+        """Like `_ask_leader`, but a follower serves a large read if one is available."""
+        if not is_large(request) or len(self._asks.node_ids) == 1:
+            return self._ask_leader(request, answer, timeout_s)
+        for_follower = request
+        if isinstance(request, link.Read) and request.linearizable:
+            confirmation = link.GetDirectory(request.min_index, linearizable=True, wanted=SETTINGS)
+            confirmed = self._ask_leader(confirmation, views.Directory, timeout_s)
+            if confirmed is None:
+                return None
+            for_follower = msgspec.structs.replace(
+                request, min_index=confirmed.applied_index, linearizable=False
+            )
+        leader = self._ask_leader(link.GetStatus(), link.Status, timeout_s)
+        if leader is None:
+            return None
+        if not leader.accepting and (successor := leading(self._asks)) is not None:
+            leader, self._leader = successor, successor.node_id
+        found = self._followers.read(for_follower, answer, leader)
+        return self._ask_leader(request, answer, timeout_s) if found is None else found
 
     def _ask_leader(self, request: link.Request, answer: type[_T], timeout_s: float) -> _T | None:
         """Send a request to the leader; None: there is none now. Raises: RequestRefused."""
@@ -395,10 +408,8 @@ class AdminSession:
         if self._leader is not None:
             with contextlib.suppress(NoAnswer, NotTheLeader, RequestRefused):
                 node_id = self._leader
-                directory = self._asks.ask(
-                    node_id, link.GetDirectory(), views.Directory, ATTEMPT_MAX_S
-                )
-                if reason is RejectReason.AMOUNT_UNAVAILABLE:
+                directory = self._read_once(link.GetDirectory(), views.Directory, ATTEMPT_MAX_S)
+                if directory is not None and reason is RejectReason.AMOUNT_UNAVAILABLE:
                     request = link.GetAccount(payer(command))
                     account = self._asks.ask(node_id, request, views.AccountView, ATTEMPT_MAX_S)
         return explain(command, reason, directory, account, field)

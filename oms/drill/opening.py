@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from oms.admin import reserved_account
 from oms.admin.instruments import UNSIGNED
-from oms.admin.session import Asks
+from oms.admin.requests import Asks
 from oms.messages import link, views
 from oms.messages.admin_commands import DepositCash, DepositShares
 from oms.messages.commands import NewOrder

@@ -11,7 +11,8 @@ from contextlib import AbstractContextManager
 from functools import partial
 from typing import Protocol
 
-from oms.admin.session import AdminSession, Asks
+from oms.admin.requests import Asks
+from oms.admin.session import AdminSession
 from oms.config.standing_rules import CounterpartyRule
 from oms.errors import CommandRejected, QuorateError
 from oms.lab.administrator import InMemory, MarketHost

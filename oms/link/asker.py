@@ -7,15 +7,20 @@ while its response may be arriving. Asking twice is harmless, because requests o
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
 
-from oms.messages.link import ANSWER, Request
-from oms.transport.requests import Requests, parse
+import msgspec
+
+from oms.link.followers import Followers
+from oms.messages.large_reads import is_large
+from oms.messages.link import ANSWER, GetStatus, Read, Request, Status
+from oms.transport.requests import Reply, Requests, parse
 
 ATTEMPT_NS: Final = 500_000_000  # no answer for so long: ask the next node
 RETRY_NS: Final = 30_000_000  # refused, or not usable yet: ask again after so long
 LATE_MAX: Final = 120  # So many overdue attempts can still be answered, which covers a minute.
 UNAVAILABLE_NS: Final = 2_000_000_000  # After one node's rejection, the others have so long.
+FOLLOWER_ATTEMPTS: Final = 2  # After these, a read for followers goes to the leader.
 
 
 class Wires(Protocol):
@@ -56,6 +61,15 @@ class Question:
     is_retried: bool = True
     on_unavailable: Callable[[], None] | None = None
     rejected_ns: dict[str, int] = field(default_factory=dict)  # Each node's first rejection.
+    tried: set[str] = field(default_factory=set)  # The nodes of this round of attempts.
+    awaits_status: bool = False  # The open request is for the leader's status.
+
+
+class _Attempt(NamedTuple):
+    node_id: str
+    request: Request
+    event_seq: int  # The response includes at least the events up to this one.
+    is_for_status: bool = False
 
 
 class Asker:
@@ -67,11 +81,13 @@ class Asker:
         node_ids: list[str],
         first_choice: Callable[[], str | None],
         event_seqs: dict[str, int],
+        followers: Followers | None = None,
     ) -> None:
         self._wires = wires
         self.node_ids = node_ids
         self._first_choice = first_choice
         self._event_seqs = event_seqs
+        self._followers = followers
         self._requests = Requests()
         self._open: dict[bytes, Question] = {}
         self._waiting: list[Question] = []
@@ -98,7 +114,7 @@ class Asker:
     ) -> Question:
         """Ask until answered or canceled. The leader is asked first, or last where the question is
         for followers: it has the most to do. Before them all comes who is known to have the event
-        `min_seq`.
+        `min_seq`. A large read of the state instead waits at a follower for that event.
 
         With `on_unavailable`, the question also ends when every node has rejected it, or when the
         others have had UNAVAILABLE_NS to respond. Only nodes that have `min_seq` count.
@@ -125,27 +141,70 @@ class Asker:
         self._waiting = [waiting for waiting in self._waiting if waiting is not question]
         self._late = {key: late for key, late in self._late.items() if late[0] is not question}
 
-    def _send(self, question: Question, now_ns: int) -> None:
-        node_id = self._next_node(question)
-        question.attempts += 1
+    def _send(self, question: Question, now_ns: int, leader: Status | None = None) -> None:
+        """`leader` is a status that was requested for this question."""
+        attempt = self._large_read(question, leader)
+        if attempt is None:
+            node_id = self._next_node(question)
+            attempt = _Attempt(node_id, question.request, self._event_seqs.get(node_id, 0))
+        if leader is None:
+            question.attempts += 1
         question.asked_ns = now_ns
-        question.node_id = node_id
-        question.event_seq = self._event_seqs.get(node_id, 0)
-        request_id, body = self._requests.frames(question.request)
-        if self._wires.ask(node_id, request_id, body):
+        question.node_id = attempt.node_id
+        question.event_seq = attempt.event_seq
+        question.awaits_status = attempt.is_for_status
+        if not attempt.is_for_status:
+            question.tried.add(attempt.node_id)
+        request_id, body = self._requests.frames(attempt.request)
+        if self._wires.ask(attempt.node_id, request_id, body):
             self._open[request_id] = question
         else:
             self._ask_later(question, now_ns)
 
+    def _large_read(self, question: Question, requested: Status | None) -> _Attempt | None:
+        """Plan a large read at a follower that is not yet known to have the event `min_seq`.
+
+        A node can wait only for a log index. A status of the leader gives an index for the event.
+        """
+        request, followers = question.request, self._followers
+        if followers is None or not question.is_for_followers:
+            return None
+        if not isinstance(request, Read) or not is_large(request):
+            return None
+        leader = requested or followers.leader
+        if leader is None or (requested is None and question.attempts >= FOLLOWER_ATTEMPTS):
+            return None
+        nodes = [one for one in self.node_ids if one not in question.tried]
+        nodes = list(filter(followers.is_available, nodes))
+        if not nodes or any(self._event_seqs[one] >= question.min_seq for one in nodes):
+            return None
+        if leader.event_seq >= question.min_seq:
+            min_index = max(request.min_index, leader.applied_index)
+            waiting = msgspec.structs.replace(request, min_index=min_index)
+            return _Attempt(nodes[0], waiting, leader.event_seq)
+        if requested is None:
+            return _Attempt(leader.node_id, GetStatus(), 0, is_for_status=True)
+        return None
+
     def _next_node(self, question: Question) -> str:
         """Each attempt asks another one."""
-        first, nodes = self._first_choice(), self.node_ids
+        first, nodes, followers = self._first_choice(), self.node_ids, self._followers
         if first is not None:
             start = nodes.index(first) + question.is_for_followers
             nodes = nodes[start:] + nodes[:start]
+        if question.is_for_followers and followers is not None:
+            nodes = sorted(nodes, key=lambda one: one != first and not followers.is_available(one))
         known = self._event_seqs
         nodes = sorted(nodes, key=lambda node_id: known.get(node_id, 0) < question.min_seq)
-        return nodes[question.attempts % len(nodes)]
+        if not question.is_for_followers:
+            return nodes[question.attempts % len(nodes)]
+        # A failed attempt changes the order of the followers, so a position would skip nodes.
+        if question.tried.issuperset(nodes):
+            question.tried.clear()
+        is_leader_next = len(question.tried) >= FOLLOWER_ATTEMPTS and first not in question.tried
+        if first is not None and is_leader_next:
+            return first
+        return next(node_id for node_id in nodes if node_id not in question.tried)
 
     def _ask_later(self, question: Question, now_ns: int) -> None:
         question.retry_ns = now_ns + RETRY_NS
@@ -163,6 +222,9 @@ class Asker:
         if reply is None or question is None:
             return
         self._answered_ns[question.node_id] = question.asked_ns
+        if question.awaits_status:
+            self._continue_with_status(question, reply, now_ns)
+            return
         if reply.code != ANSWER and question.node_id == self._first_choice():
             question.rejections += 1
         if self._end_if_unavailable(question, now_ns, is_rejected=reply.code != ANSWER):
@@ -175,6 +237,14 @@ class Asker:
                 self._ask_later(question, now_ns)
         if is_used and question.attempts > 1:
             self.cancel(question)
+
+    def _continue_with_status(self, question: Question, reply: Reply, now_ns: int) -> None:
+        status = None
+        try:
+            if reply.code == ANSWER:
+                status = msgspec.msgpack.decode(reply.body, type=Status)
+        finally:  # The caller logs an unreadable response, which counts as a failed attempt.
+            self._send(question, now_ns, status)
 
     def _end_if_unavailable(self, question: Question, now_ns: int, *, is_rejected: bool) -> bool:
         """Count a reply, and return whether it has ended the question."""
@@ -203,7 +273,10 @@ class Asker:
             is_overdue = question.asked_ns <= late and question.is_retried
             if is_overdue and not self._may_be_arriving(question):
                 del self._open[request_id]
-                self._late[request_id] = question, question.event_seq
+                if self._followers is not None:
+                    self._followers.avoid(question.node_id)
+                if not question.awaits_status:
+                    self._late[request_id] = question, question.event_seq
                 if len(self._late) > LATE_MAX:
                     del self._late[next(iter(self._late))]
                 self._send(question, now_ns)

@@ -11,6 +11,7 @@ from oms.link.leader_view import LeaderView
 from oms.messages.link import Status
 
 WAIT_MAX_NS: Final = 1_000_000_000  # After this time, the status of any voting node is enough.
+FOLLOWER_WAIT_NS: Final = 150_000_000  # A running follower sends a status within this time.
 FIRST_WARNING_NS: Final = 3_000_000_000  # The nodes of a new venue are admitted before this time.
 WARNING_EVERY_NS: Final = 60_000_000_000
 
@@ -22,7 +23,7 @@ class StartingPoint:
         self._view = view
         self._node_ids = node_ids
         self._majority = len(node_ids) // 2 + 1
-        self._wait_until_ns: int | None = None
+        self._first_voter_ns: int | None = None
         self._warn_at_ns: int | None = None
 
     def choose(self, now_ns: int) -> Status | None:
@@ -30,13 +31,16 @@ class StartingPoint:
         voters = [status for status in self._view.statuses.values() if not status.is_joining]
         if not voters:
             return None
-        if self._wait_until_ns is None:
-            self._wait_until_ns = now_ns + WAIT_MAX_NS
+        if self._first_voter_ns is None:
+            self._first_voter_ns = now_ns
+        waited_ns = now_ns - self._first_voter_ns
+        if len(self._view.statuses) == 1 < len(self._node_ids) and waited_ns < FOLLOWER_WAIT_NS:
+            return None  # The gateway's first read is large, so it should go to a follower.
         statuses = self._view.statuses
         misses_leader = any(one.leader_id and one.leader_id not in statuses for one in voters)
         has_majority = len(voters) >= self._majority and not misses_leader
         is_current = self._view.leader_id is not None or has_majority
-        if is_current or now_ns >= self._wait_until_ns:
+        if is_current or waited_ns >= WAIT_MAX_NS:
             return max(voters, key=lambda status: status.event_seq)
         return None
 

@@ -15,7 +15,8 @@ from typing import Final
 import msgspec
 
 from oms.admin.default_limits import ALL_SIZES, SIZES, UNSET_SIZES, default_sizes
-from oms.admin.session import AdminRejected, AdminSession, Asks
+from oms.admin.requests import Asks
+from oms.admin.session import AdminRejected, AdminSession
 from oms.admin.trading_day import next_trading_day
 from oms.errors import CommandRejected, VenueUnavailable
 from oms.messages import admin_commands as ac

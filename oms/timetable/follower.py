@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final, NamedTuple, NoReturn
 
-from oms.admin.requests import NoAnswer, RequestRefused
-from oms.admin.session import Asks, leading
+from oms.admin.requests import Asks, NoAnswer, RequestRefused
+from oms.admin.session import leading
 from oms.admin.trading_day import NS
 from oms.config import SettingsError
 from oms.messages import link, views

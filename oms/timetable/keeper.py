@@ -9,7 +9,8 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from oms.admin.genesis import ADMIN_SESSION_ID
-from oms.admin.session import AdminSession, Asks
+from oms.admin.requests import Asks
+from oms.admin.session import AdminSession
 from oms.messages import link, views
 from oms.messages.admin_commands import SetPhase
 from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionOption

@@ -19,6 +19,7 @@ class MemoryLink(Member):
 
     def __init__(self, stage):
         self.events = self
+        self.events_base = 0
         self.gateway = None
         self._stage = stage
         self._read = self._asking = self._session_id = None

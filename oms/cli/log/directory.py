@@ -1,8 +1,10 @@
 """Reads a node's log, and the names for its numbers, also of a stopped venue."""
 
+import time
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from oms.admin.follower_reads import FollowerReads
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.bounds import EVENT_BYTES
 from oms.cli.progress import progress
@@ -41,6 +43,11 @@ def directory_of(data: Path, folder: NodeFolder) -> views.Directory:
     with NodeRequests(venue.nodes, venue.keys) as requests:
         for node_id in venue.asked():
             try:
+                status = requests.ask(node_id, link.GetStatus(), link.Status, ANSWER_S)
+                if status.accepting:
+                    followers = FollowerReads(requests, time.monotonic_ns)
+                    if found := followers.read(link.GetDirectory(), views.Directory, status):
+                        return found
                 return requests.ask(node_id, link.GetDirectory(), views.Directory, ANSWER_S)
             except (NoAnswer, RequestRefused):
                 continue

@@ -15,7 +15,8 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
 
-from oms.admin.session import AdminSession, Asks
+from oms.admin.requests import Asks
+from oms.admin.session import AdminSession
 from oms.datadir import control_on_demand
 from oms.errors import CommandRejected, VenueUnavailable
 from oms.local.venue_host import check_majority

@@ -17,8 +17,8 @@ from oms.admin.capacity import check_capacity
 from oms.admin.instruments import UNSIGNED
 from oms.admin.names import Names
 from oms.admin.operation import Facts
-from oms.admin.requests import RequestRefused
-from oms.admin.session import AdminRejected, AdminSession, Asks
+from oms.admin.requests import Asks, RequestRefused
+from oms.admin.session import AdminRejected, AdminSession
 from oms.admin.wanted import rows_named_by
 from oms.bounds import EVENT_BYTES
 from oms.errors import CommandRejected, OutcomeUnknown

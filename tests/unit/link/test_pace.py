@@ -44,11 +44,6 @@ class TimedVenue(BusyVenue):
         assert (node_id in self.sparse_ids) != is_sparse, "ZeroMQ counts subscriptions"
         self.sparse_ids ^= {node_id}
 
-    def _answer(self, node_id, request):
-        if isinstance(request, link.GetStatus):
-            return [link.ANSWER, msgspec.msgpack.encode(self.status_of(node_id))]
-        return super()._answer(node_id, request)
-
     def publish_status(self, node_id):
         if node_id == self.leader:
             for held in self.egress.held.values():

@@ -49,9 +49,12 @@ def test_a_reader_of_the_whole_day_reads_no_earlier_day(venue):
     assert reader.told.data == venue.events[today["events_base"] * EVENT_BYTES :]
 
 
-def test_the_leader_alone_opens_the_gateway_at_once(venue):
+def test_the_leader_alone_opens_the_gateway_after_a_short_wait_for_a_follower(venue):
     venue.down = {"n2", "n3"}
     reader = start_reader(venue)
+    venue.statuses()
+    assert not venue.requests
+    venue.pass_time(0.2)
     venue.statuses()
     assert reader.told.directories
 

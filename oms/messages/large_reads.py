@@ -1,0 +1,46 @@
+"""Defines which reads are large, and which nodes can serve them in the leader's place.
+
+A node serves a read in one turn of its loop, so orders wait while the leader serves a large one.
+The administrator's session and the gateways' link both apply these rules. This module is pure.
+"""
+
+from typing import Final
+
+from oms.messages import link
+from oms.messages.directory_parts import Also
+
+_MANY_ROWS: Final = (
+    Also.ALL_INSTRUMENTS
+    | Also.ALL_PARTICIPANTS
+    | Also.ALL_ACCOUNTS
+    | Also.ALL_USERS
+    | Also.ALL_SESSIONS
+    | Also.HOLDERS
+    | Also.MEMBERS
+    | Also.ACTIVE_SESSIONS
+)
+
+
+def is_large(request: link.Request) -> bool:
+    """Return whether the node's work for a request grows with the venue or with its day."""
+    match request:
+        case link.GetDirectory(wanted=wanted):
+            if wanted is None:
+                return request.changed_after_seq is None
+            return bool(wanted.also & _MANY_ROWS)
+        case link.GetTotals():
+            return request.issued_of is None
+        case link.GetOpenOrders() | link.ReplaySession() | link.ReplayTopic():
+            return True
+    return False
+
+
+def can_serve(node: link.Status, *, leader: link.Status) -> bool:
+    """Return whether a node follows this leader and has all of its own events. It may still lag."""
+    return (
+        node.role == "follower"
+        and (node.leader_id, node.term) == (leader.node_id, leader.term)
+        and node.node_id not in leader.unreachable
+        and not node.is_joining
+        and not node.outputs_missing
+    )
