@@ -8,6 +8,7 @@ import contextlib
 import gc
 import itertools
 import json
+import math
 import multiprocessing
 import select
 import socket
@@ -33,6 +34,7 @@ from perf.flows.sessions import FixClient
 SYMBOL: Final = b"S0"
 PRICE: Final = 100_0000
 REST_PER_S: Final = 40  # This is below a user's default rate limit.
+REST_CONNECTIONS: Final = 8  # A connection serves one request at a time.
 
 Latencies = dict[str, list[float]]  # They are in milliseconds, by protocol.
 Address = tuple[str, int]
@@ -54,14 +56,19 @@ def bystanders(
     """Provide a function that returns the latencies of the orders due since a monotonic time."""
     by_ouch = _ouch_trader(venue.addresses_of("binary")[0], users[0])
     by_fix = _fix_trader(venue.addresses_of("fix")[0], users[1])
-    by_rest = _rest_trader(venue.addresses_of("http")[0], users[2])
-    turns = [by_ouch, by_fix] * max(1, rate // REST_PER_S // 2) + [by_rest]
+    [address] = venue.addresses_of("http")
+    token = token_of(address, users[2])
+    turns: list[Trader] = []
+    for _ in range(REST_CONNECTIONS):
+        turns += [by_ouch, by_fix] * math.ceil((rate / REST_PER_S - 1) / 2)
+        turns.append(_rest_trader(address, token))
     here, there = multiprocessing.Pipe()
     fork = multiprocessing.get_context("fork")
     process = fork.Process(target=_trade, args=(turns, rate, there), daemon=True)
     process.start()
-    for own in (there, by_ouch.connection, by_fix.connection, by_rest.connection):
-        own.close()
+    there.close()
+    for trader in turns:
+        trader.connection.close()
 
     def since(began_s: float) -> Latencies:
         try:
@@ -81,7 +88,7 @@ def bystanders(
 def _trade(turns: Sequence[Trader], rate: int, pipe: Connection) -> None:
     gc.disable()
     traders = {one.connection.fileno(): one for one in turns}
-    waiting = {one.protocol: deque[float]() for one in turns}
+    waiting = {one.connection: deque[float]() for one in turns}
     answered: list[tuple[str, float, float]] = []
     period: tuple[float, float] | None = None
     due_s = time.monotonic()
@@ -94,15 +101,15 @@ def _trade(turns: Sequence[Trader], rate: int, pipe: Connection) -> None:
                 protocol, connection, _, count_responses = traders[ready]
                 data, now_s = receive(connection), time.monotonic()
                 responses = range(count_responses(data))
-                answered += [(protocol, waiting[protocol].popleft(), now_s) for _ in responses]
+                answered += [(protocol, waiting[connection].popleft(), now_s) for _ in responses]
         trader.connection.sendall(trader.next_order())
-        waiting[trader.protocol].append(due_s)
+        waiting[trader.connection].append(due_s)
         due_s += 1 / rate
         oldest_s = min(times[0] for times in waiting.values() if times)
         if due_s - oldest_s > 3 * ANSWER_S:
             raise TimeoutError("an order has received no response")
         if period is not None and oldest_s > period[1]:
-            latencies: Latencies = {protocol: [] for protocol in waiting}
+            latencies: Latencies = {one.protocol: [] for one in turns}
             for protocol, from_s, until_s in answered:
                 if period[0] <= from_s <= period[1]:
                     latencies[protocol].append(1_000 * (until_s - from_s))
@@ -141,10 +148,10 @@ def _fix_trader(address: Address, user: UserConfig) -> Trader:
     return Trader("fix", client.socket, lambda: client.prepare([request])[0], count_responses)
 
 
-def _rest_trader(address: Address, user: UserConfig) -> Trader:
+def _rest_trader(address: Address, token: str) -> Trader:
     order = {"symbol": SYMBOL.decode(), "side": "BUY", "price": "99", "order_qty": "1"}
     body = json.dumps(order | {"time_in_force": "IOC"}).encode()
-    request = write_request("POST", "/v1/orders", body, [bearer(token_of(address, user))])
+    request = write_request("POST", "/v1/orders", body, [bearer(token)])
     connection, reader = socket.create_connection(address, ANSWER_S), AnswerReader()
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
