@@ -30,7 +30,7 @@ from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.translate import Fields, Translator
 from oms.gateways.fix.versions import SUPPORTED
 from oms.gateways.hooks import NO_HOOKS, Hooks
-from oms.gateways.session_stream import BrokenStream
+from oms.gateways.session_stream import BrokenStream, SessionStream
 from oms.gateways.tcp import actions as tcp
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, ResumeReading, StartLogin
 from oms.gateways.tcp.held import Held
@@ -38,6 +38,7 @@ from oms.link.directory import NOBODY, DirectoryIndex
 from oms.link.window import UNUSED_LOGIN, Farewell, LoggedIn
 from oms.messages.enums import LogoutOption
 from oms.messages.link import Orders
+from oms.messages.views import OrderView
 from oms.wire.errors import ProtocolError
 from oms.wire.fix import Field, Framer, parse
 
@@ -80,6 +81,7 @@ class Session(tcp.Session):
         self._pulse = Pulse(0, now_ns)
         self._terms = Terms()
         self._hooks = NO_HOOKS
+        self._linked_orders: list[OrderView] = []  # They are from a list that is arriving.
         self._awaited: AwaitedLogout | None = None
         self._return_by_ns = 0  # After the daily logout, cancel on disconnect waits until then.
         self.conversation: Conversation | None = None  # from the login on
@@ -325,6 +327,9 @@ class Session(tcp.Session):
         self._resume(conversation, actions)
         return actions
 
+    def current_stream(self) -> SessionStream | None:
+        return None if self.conversation is None else self.conversation.outbound.stream
+
     def replayed(self, records: bytes) -> list[Action]:
         conversation = self.conversation
         if conversation is None or self.is_closed or self._return_by_ns:
@@ -336,17 +341,22 @@ class Session(tcp.Session):
             self._close(actions, str(error), is_fault=True)
             return actions
         conversation.fetch_events(actions)
-        if self.state is State.LIVE and self._terms.repeats_reports:
+        is_complete = conversation.outbound.stream.is_live
+        if is_complete and self.state is State.LIVE and self._terms.repeats_reports:
             self._ask_for_confirmation(conversation, self._now.now_ns, actions)
         if conversation.is_over:
             self._close(actions, "logged out")
         self._resume(conversation, actions)
         return actions
 
+    def take_listed(self, orders: list[OrderView]) -> None:
+        self._linked_orders += [order for order in orders if order.link_id]
+
     def orders_listed(self, found: Orders) -> list[Action]:
         actions: list[Action] = []
+        orders, self._linked_orders = self._linked_orders + found.orders, []
         if self.conversation is not None and self.state is State.LIVE:
-            self.conversation.orders_listed(found.orders, actions)
+            self.conversation.orders_listed(orders, actions)
             self._resume(self.conversation, actions)
         return actions
 

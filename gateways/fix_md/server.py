@@ -6,7 +6,7 @@ of a turn of the event loop, so a large response or a slow client does not hold 
 """
 
 import asyncio
-from typing import cast
+from typing import Final, cast
 
 from oms.gateways.fix.wire_log import LoggedConnection
 from oms.gateways.fix_md.market import Market
@@ -14,6 +14,8 @@ from oms.gateways.fix_md.session import Session
 from oms.gateways.tcp.connection import Connection
 from oms.gateways.tcp.listener import TcpListener
 from oms.link.directory import DirectoryIndex
+
+SHARE_NS: Final = 1_000_000  # After this time in one turn, a client begins no further message.
 
 
 class Subscriber(Connection):
@@ -44,8 +46,10 @@ class Subscriber(Connection):
                 "logged_in", peer=self._peer, user=session.user, session_id=session.session_id
             )
         if session.has_work and not self._is_write_paused:
+            monotonic_ns = self._clock.monotonic_ns
+            until_ns = monotonic_ns() + SHARE_NS
             with self._edge():
-                self._carry_out(session.publish(now_ns))
+                self._carry_out(session.publish(now_ns, lambda: monotonic_ns() >= until_ns))
             self.write(now_ns)
         return session.has_work and not self._is_write_paused
 

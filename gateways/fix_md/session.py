@@ -193,7 +193,7 @@ class Session(tcp.Session):
         self._directory = directory
         self.mark([""])
 
-    def publish(self, now_ns: int) -> list[Action]:
+    def publish(self, now_ns: int, is_time_up: Callable[[], bool] = bool) -> list[Action]:
         """Continue with the responses to the client's messages, and then with the updates."""
         actions: list[Action] = []
         conversation, written = self._conversation, 0
@@ -209,6 +209,8 @@ class Session(tcp.Session):
                 written += len(message)
             if conversation.logout_reason is not None:
                 self._close(actions, conversation.logout_reason or "logged out")
+            if is_time_up():
+                break
         if conversation.heartbeat_s != heartbeat_s:  # A Logon has reset the session.
             self._pulse = Pulse(conversation.heartbeat_s, now_ns)
         self._update_reading(actions)

@@ -74,13 +74,13 @@ class Day:
                 del self._firsts[0], self._starts[0]
             self.books.take(packets)
 
-    def read(self, place: int) -> tuple[bytes, int]:
+    def read(self, place: int, size: int = PIECE_BYTES) -> tuple[bytes, int]:
         """Packets from that place to the end of an entry, if there are any, and the next place."""
         if place >= self.next_place:
             return b"", place
         piece = bisect_right(self._firsts, place) - 1
         start = self._starts[piece]
-        last = max(piece + 1, bisect_right(self._starts, start + PIECE_BYTES) - 1)
+        last = max(piece + 1, bisect_right(self._starts, start + size) - 1)
         packets, at = os.pread(self._fd, self._starts[last] - start, start), 0
         for _ in range(place - self._firsts[piece]):
             at += 2 + int.from_bytes(packets[at : at + 2], "big")

@@ -4,13 +4,16 @@ Called by the gateway's process, its connections and `zmq_feed.py`. It sends no 
 """
 
 from collections.abc import Callable
-from typing import ClassVar
+from typing import ClassVar, Final
 
-from oms.gateways.itch.days import Days
+from oms.gateways.itch.days import PIECE_BYTES, Days
 from oms.link.asker import Question
 from oms.link.commands import Gateway, VenueLink
 from oms.link.directory import DirectoryIndex
+from oms.link.steps import Job
 from oms.messages.link import Interests, ReplaySession
+
+PART_BYTES: Final = 16 << 10  # A session counts these packets in a fraction of a step.
 
 
 class PublisherLink(VenueLink):
@@ -25,6 +28,7 @@ class PublisherLink(VenueLink):
         self.on_tick: Callable[[], None] = lambda: None
         self.has_clients: Callable[[], bool] = lambda: True
         self._readers: dict[Question, Callable[[bytes], None]] = {}
+        self._late_readers: dict[Question, Job] = {}  # Their packets already exist.
         self._is_known = False
         self.events.reads_whole_day = True
         super().open(gateway)
@@ -63,22 +67,49 @@ class PublisherLink(VenueLink):
         self.on_tick()
 
     def replay_session(
-        self, session_id: int, from_out_seq: int, trading_date: int, use: Callable[[bytes], None],
-        *, began_ns: int = 0,
-    ) -> Question:  # fmt: skip
+        self,
+        session_id: int,
+        from_out_seq: int,
+        trading_date: int,
+        use: Callable[[bytes], None],
+        *,
+        began_ns: int = 0,
+        is_long: bool = False,
+    ) -> Question:
         """Packets of a day from that place on, once there are any; `trading_date`: its session."""
+        del is_long
         request = ReplaySession(session_id, from_out_seq, trading_date, began_ns)
         question = Question(request, lambda *_: True, is_for_followers=False, min_seq=0)
-        self._readers[question] = use
-        self._call_soon(lambda: self._answer_reader(question))
+        if self._has_packets(request):
+            self._late_readers[question] = job = self._catch_up(question, request, use)
+            self.steps.add(job)
+        else:
+            self._readers[question] = use
         return question
 
     def cancel(self, question: Question) -> None:
         self._readers.pop(question, None)
+        if (job := self._late_readers.pop(question, None)) is not None:
+            self.steps.remove(job)
+
+    def _catch_up(
+        self, question: Question, request: ReplaySession, use: Callable[[bytes], None]
+    ) -> Job:
+        del self._late_readers[question]
+        use(self._packets(request, PART_BYTES))
+        yield
 
     def _answer_reader(self, question: Question) -> None:
         request = question.request
         assert isinstance(request, ReplaySession), "there is no other"
-        day, place = self.market.days.get(request.trading_date), request.from_out_seq
-        if question in self._readers and (day is None or day.is_over or day.next_place > place):
-            self._readers.pop(question)(b"" if day is None else day.read(place)[0])
+        if question in self._readers and self._has_packets(request):
+            self._readers.pop(question)(self._packets(request, PIECE_BYTES))
+
+    def _has_packets(self, request: ReplaySession) -> bool:
+        """Whether the request can be served now, if only with the end of its day."""
+        day = self.market.days.get(request.trading_date)
+        return day is None or day.is_over or day.next_place > request.from_out_seq
+
+    def _packets(self, request: ReplaySession, size: int) -> bytes:
+        day = self.market.days.get(request.trading_date)
+        return b"" if day is None else day.read(request.from_out_seq, size)[0]

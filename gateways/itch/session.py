@@ -15,7 +15,7 @@ from oms.gateways.tcp.actions import Action, Replay
 from oms.link.directory import DirectoryIndex
 from oms.wire import soupbin
 
-TAKEN_WITHIN_NS: Final = 15_000_000_000  # to read a piece (`days.PIECE_BYTES`); beyond: closed
+TAKEN_WITHIN_NS: Final = 15_000_000_000  # to read a piece of the stream; beyond: closed
 
 
 class Session(session.Session):

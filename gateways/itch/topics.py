@@ -5,7 +5,8 @@ reads. Promises: any publisher can continue for another one, because a reader's 
 number of a message and nothing else; a late reader gets all changes in one answer.
 """
 
-from struct import iter_unpack
+from bisect import bisect_left
+from struct import Struct, iter_unpack
 from typing import Final
 
 import msgspec
@@ -25,6 +26,7 @@ _KINDS: Final = {
     "trades": FrameKind.TRADES,
     "statistics": FrameKind.STATISTICS,
 }
+_TRADE: Final = Struct("<qqqqq8s")
 _encode = msgspec.msgpack.Encoder().encode
 
 
@@ -121,10 +123,12 @@ def _message(kind: str, book: ItchBook, since: int, last: int) -> BookMessage | 
 
 
 def _trades(book: ItchBook, since: int, last: int) -> Trades:
-    found = [
-        (*trade, side.rstrip(b"\0").decode())
-        for *trade, side in iter_unpack("<qqqqq8s", book.trades_since(since))
-    ]
+    """Decode only the trades of one response, because a reader can be a whole day behind."""
+    with book.trades_view() as trades:
+        offsets = range(0, len(trades), _TRADE.size)
+        first = bisect_left(offsets, since, key=lambda at: _TRADE.unpack_from(trades, at)[0])
+        wanted = bytes(trades[first * _TRADE.size : (first + TRADES_MAX + 1) * _TRADE.size])
+    found = [(*trade, side.rstrip(b"\0").decode()) for *trade, side in _TRADE.iter_unpack(wanted)]
     if len(found) > TRADES_MAX:
         found = found[:TRADES_MAX]
         last = found[-1][0]

@@ -10,11 +10,12 @@ from typing import Protocol
 import msgspec
 
 from oms.gateways.hooks import Hooks
+from oms.gateways.session_stream import SessionStream
 from oms.link.directory import Credentials, DirectoryIndex
 from oms.link.window import Farewell, LoggedIn
 from oms.messages.commands import OrderCommand
 from oms.messages.link import Orders, Records
-from oms.messages.views import AccountView
+from oms.messages.views import AccountView, OrderView
 
 
 class CheckPassword(msgspec.Struct, frozen=True, gc=False):
@@ -128,13 +129,21 @@ class Session(Protocol):
     def replayed(self, records: bytes) -> list[Action]:
         """The answer to Replay: at least one record, from the requested number on."""
 
+    def current_stream(self) -> SessionStream | None:
+        """Return the login's stream. Without one, a response reaches `replayed` undivided."""
+        return None
+
     def previous_day_replayed(self, piece: Records | None) -> list[Action]:
         """The answer to ReplayPreviousDay. It is None if no reachable node serves that day."""
         del piece
         return []
 
+    def take_listed(self, orders: list[OrderView]) -> None:
+        """Take the next orders of the response to ListOrders."""
+        del orders
+
     def orders_listed(self, found: Orders) -> list[Action]:
-        """The answer to ListOrders, which most protocols never return."""
+        """Complete the response to ListOrders. `found` omits what `take_listed` has received."""
         del found
         return []
 

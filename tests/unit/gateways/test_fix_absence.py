@@ -91,6 +91,20 @@ def at_desk(scenario, *, settings=0, options=0):
     play(run, FIX)
 
 
+def test_consecutive_carried_session_messages_share_one_gap_fill():
+    async def scenario(desk):
+        for _ in range(20):
+            await desk.expect()
+        await desk.drop()
+        await desk.sell(10)
+        desk.night()
+        await desk.log_on("150=0 97=Y", "150=F")
+        types = b"".join(one[b"35"] for one in desk.trader.line.messages)
+        assert b"848" in types
+
+    at_desk(scenario, settings=COMPLETE)
+
+
 @pytest.mark.parametrize("more", [(), RESET])
 @pytest.mark.parametrize("settings", [0, COMPLETE])
 def test_missed_reports_arrive_once_and_in_order(settings, more):

@@ -150,6 +150,15 @@ def test_requests_wait_for_a_client_that_does_not_read_and_then_stop_being_read(
     assert client.other_actions == [PauseReading(), ResumeReading()]
 
 
+def test_a_response_continues_after_its_time_is_up(rig):
+    client = rig.client()
+    client.send(client.message("V", book_request("both", "OAK", "ELM", kind=0)))
+    turn = client.session.publish(0, is_time_up=lambda: True)
+    assert len(turn) == 1
+    client.carry_out(turn)
+    assert [dict(fields)["55"] for fields in client.read()] == ["OAK", "ELM"]
+
+
 def test_any_sequence_of_fields_receives_valid_messages(rig):
     seed = seed_of_this_run()
     dice, served = random.Random(seed), 0

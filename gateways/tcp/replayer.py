@@ -1,0 +1,135 @@
+"""Fetches the past events that a session requests, and passes them to the session in small parts.
+
+`connection.py` has one replayer for each client. A session takes a part like a short response of a
+node, and requests the next number. That request is served from the rest of the response, so the
+parts cost no round trips. Nothing is fetched or passed on while the client does not read.
+"""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Final
+
+from msgspec.structs import replace
+
+from oms.gateways.session_stream import end_of_part
+from oms.gateways.tcp.actions import Action, Replay, ReplayPreviousDay, Session
+from oms.link.asker import Question
+from oms.link.commands import VenueLink
+from oms.link.events import Clock
+from oms.link.steps import STEP_NS, Job
+from oms.messages.link import Records, ReplaySession
+
+# Some messages cost far more than others, so the size of a part follows its measured time.
+PART_RECORDS_MIN: Final = 4
+PART_RECORDS_MAX: Final = 64
+LONG_REPLAY_MIN: Final = 256  # A follower may not yet have the first of fewer messages.
+
+Wanted = Replay | ReplayPreviousDay
+Take = Callable[[bytes], list[Action]]
+
+
+class Replayer:
+    """`run` calls the session and carries out its actions. It raises no exception."""
+
+    def __init__(
+        self,
+        session: Session,
+        link: VenueLink,
+        clock: Clock,
+        run: Callable[[Callable[[], list[Action]]], None],
+    ) -> None:
+        self._session = session
+        self._link = link
+        self._clock = clock
+        self._run = run
+        self._wanted: Wanted | None = None  # This request has not been started.
+        self._question: Question | None = None
+        self._job: Job | None = None
+        self._is_paused = False
+
+    def request(self, wanted: Wanted) -> None:
+        self._wanted = wanted
+        if self._job is None:
+            self._start()
+
+    def pause(self) -> None:
+        self._is_paused = True
+        if self._job is not None:
+            self._link.steps.remove(self._job)
+
+    def resume(self) -> None:
+        self._is_paused = False
+        if self._job is None:
+            self._start()
+        else:
+            self._link.steps.add(self._job)
+
+    def cancel(self) -> None:
+        if self._question is not None:
+            self._link.cancel(self._question)
+        if self._job is not None:
+            self._link.steps.remove(self._job)
+        self._wanted = self._question = self._job = None
+
+    def _start(self) -> None:
+        wanted = self._wanted
+        if wanted is None or self._is_paused:
+            return
+        self._wanted = None
+        stream = self._session.current_stream()
+        if isinstance(wanted, ReplayPreviousDay):
+            request = ReplaySession(wanted.session_id, wanted.from_out_seq, wanted.trading_date)
+            use = partial(self._use_previous_day, wanted)
+            self._question = self._link.events.replay_previous_day(request, use)
+        elif stream is not None and (backlog := stream.take_backlog()):
+            self._use(wanted, backlog)
+        else:
+            self._question = self._link.replay_session(
+                wanted.session_id,
+                wanted.from_out_seq,
+                wanted.trading_date,
+                partial(self._use, wanted),
+                began_ns=wanted.began_ns,
+                is_long=stream is not None and stream.left_to_replay >= LONG_REPLAY_MIN,
+            )
+
+    def _use(self, wanted: Replay, records: bytes) -> None:
+        self._question = None
+        if self._session.current_stream() is None:
+            self._run(partial(self._session.replayed, records))
+        else:
+            self._begin(self._pass_on(wanted, records, self._session.replayed))
+
+    def _use_previous_day(self, wanted: ReplayPreviousDay, piece: Records | None) -> None:
+        self._question = None
+        take = self._session.previous_day_replayed
+        if piece is None or not piece.data:
+            self._run(partial(take, piece))
+        else:
+            job = self._pass_on(wanted, piece.data, lambda part: take(replace(piece, data=part)))
+            self._begin(job)
+
+    def _begin(self, job: Job) -> None:
+        self._job = job
+        if not self._is_paused:
+            self._link.steps.add(job)
+
+    def _pass_on(self, wanted: Wanted, records: bytes, take: Take) -> Job:
+        """Pass on parts for as long as the session requests the number that follows them."""
+        start, count = 0, PART_RECORDS_MIN
+        while True:
+            began_ns = self._clock.monotonic_ns()
+            end, last_out_seq = end_of_part(records, start, count)
+            self._wanted = None
+            self._run(partial(take, records[start:end]))
+            following = replace(wanted, from_out_seq=max(wanted.from_out_seq, last_out_seq + 1))
+            if end == len(records) or self._wanted != following:
+                break
+            if self._clock.monotonic_ns() - began_ns < STEP_NS // 2:
+                count = min(2 * count, PART_RECORDS_MAX)
+            else:
+                count = max(count // 2, PART_RECORDS_MIN)
+            start = end
+            yield
+        self._job = None
+        self._start()

@@ -1,0 +1,67 @@
+"""Runs long work for single clients in short steps, between which the gateway serves orders.
+
+A job is an iterator that does a small part of its work for each item. All jobs of a gateway share
+one step in each turn of the loop, so that many replays delay an order no more than one does. Only a
+loop that is continuously busy gets longer steps, because its replays would otherwise never end.
+"""
+
+from collections import OrderedDict, deque
+from collections.abc import Callable, Iterator
+from typing import Final
+
+STEP_NS: Final = 250_000  # An order can wait for one step when it arrives, and for one at its end.
+BUSY_STEP_NS_MAX: Final = 5_000_000
+BUSY_TURNS: Final = 3  # A loop is busy if its other work was long in so many consecutive turns.
+
+Job = Iterator[None]
+
+
+class Steps:
+    """`flush` writes the output of a step. A job must handle its own exceptions."""
+
+    def __init__(
+        self,
+        *,
+        call_soon: Callable[[Callable[[], None]], object],
+        monotonic_ns: Callable[[], int],
+        flush: Callable[[], object],
+    ) -> None:
+        self._call_soon = call_soon
+        self._monotonic_ns = monotonic_ns
+        self._flush = flush
+        self._jobs: OrderedDict[Job, None] = OrderedDict()
+        self._is_scheduled = False
+        self._paused_at_ns = 0
+        self._pauses_ns = deque([0], maxlen=BUSY_TURNS)
+
+    def add(self, job: Job) -> None:
+        self._jobs[job] = None
+        if not self._is_scheduled:
+            self._schedule()
+
+    def remove(self, job: Job) -> None:
+        """Suspend a job until it is added again. A job may remove itself."""
+        self._jobs.pop(job, None)
+
+    def _schedule(self) -> None:
+        self._is_scheduled = True
+        self._paused_at_ns = self._monotonic_ns()
+        self._call_soon(self._step)
+
+    def _step(self) -> None:
+        began_ns = self._monotonic_ns()
+        self._pauses_ns.append(began_ns - self._paused_at_ns)
+        until_ns = began_ns + min(max(STEP_NS, 2 * min(self._pauses_ns)), BUSY_STEP_NS_MAX)
+        while self._jobs:
+            job = next(iter(self._jobs))
+            self._jobs.move_to_end(job)
+            try:
+                next(job)
+            except StopIteration:
+                self.remove(job)
+            if self._monotonic_ns() >= until_ns:
+                break
+        self._flush()
+        self._is_scheduled = False
+        if self._jobs:
+            self._schedule()
