@@ -31,7 +31,7 @@ import msgspec
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms._core import Engine
-from oms.bounds import BATCH_COMMANDS_MAX, PIPELINE_ENTRIES_MAX
+from oms.bounds import BATCH_COMMANDS_MAX
 from oms.node.event_log import EventLog
 from oms.replication.port import OnCommit, OnSkip
 from oms.replication.raft_log import RaftLog
@@ -333,7 +333,7 @@ def main() -> int:
         parser.add_argument(hidden, help=argparse.SUPPRESS)
     parser.add_argument("--openings", type=int, default=0, help=argparse.SUPPRESS)
     options = parser.parse_args()
-    options.pipeline = options.pipeline or (PIPELINE_ENTRIES_MAX if options.engine else 8)
+    options.pipeline = options.pipeline or (1 if options.engine else 8)
     if options.node:
         run = run_engine_node if options.engine else run_commit_node
         run(options)

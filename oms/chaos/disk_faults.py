@@ -17,6 +17,8 @@ from oms.chaos.switch import Place
 IO_ERROR_ATTEMPTS: Final = 6
 SLOW_SYNC_MS: Final = (20, 60, 150, 400)
 SYNCING_MS: Final = 150
+LAGGING_MS: Final = 50
+LAGGING_SYNCS: Final = 4  # The first slow sync moves the later ones to the leader's thread.
 DAMAGED: Final = "journal damaged at log index"
 
 
@@ -31,6 +33,13 @@ async def cut_power_syncing(due: DueFault) -> str:
     for name in names:
         due.arena.disks[name].slow_syncs(SYNCING_MS)
     return await cut_power(due, *names)
+
+
+async def cut_power_lagging(due: DueFault) -> str:
+    """Cut the leader's power while its followers commit entries that its own disk lacks."""
+    due.arena.disks[due.leader].slow_syncs(LAGGING_MS)
+    await asyncio.sleep(LAGGING_SYNCS * LAGGING_MS / 1_000)
+    return await cut_power(due, due.leader)
 
 
 async def fill(due: DueFault, *names: str) -> str:

@@ -66,11 +66,9 @@ class FaultPoints:
     def install(self) -> None:
         watch = self._watch
         watch(RaftLog, "propose", behind=lambda is_taken, *_: is_taken and Place.PROPOSED)
-        watch(
-            JournalWriter, "sync",
-            before=lambda writer: writer.is_dirty and Place.APPENDED,
-            behind=lambda *_: Place.SYNCED,
-        )  # fmt: skip
+        for name in ("sync", "start_sync"):
+            watch(JournalWriter, name, before=lambda writer: writer.is_dirty and Place.APPENDED)
+        watch(JournalWriter, "_note_synced", behind=lambda *_: Place.SYNCED)
         watch(JournalWriter, "write", before=self._hurry)
         watch(JournalWriter, "_next_segment", before=self._note_full, behind=self._note_ready)
         watch(

@@ -56,7 +56,7 @@ KINDS: Final[dict[str, Kind]] = {
     "kill-at-midnight": Kind(_PROCESS, "SIGKILL of the leader during a change of day"),
     "miss-midnight": Kind(_PROCESS, "change of day while a node is down"),
     "change-keys": Kind(_PROCESS, "key rotation, which restarts every process"),
-    "cut-power-leader": Kind(_POWER, "power cut of the leader"),
+    "cut-power-leader": Kind(_POWER, "power cut of the leader during slow syncs"),
     "cut-power-follower": Kind(_POWER, "power cut of a follower"),
     "cut-power-all": Kind(_POWER, "power cut of all nodes at once"),
     "cut-power-appended": Kind(_POWER, "power cut: entries written, not synced"),

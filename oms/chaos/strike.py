@@ -41,7 +41,7 @@ STRIKES: Final[dict[str, Callable[[DueFault], Awaitable[str]]]] = {
     "kill-at-midnight": process.kill_at_midnight,
     "miss-midnight": process.miss_midnight,
     "change-keys": other.change_keys,
-    "cut-power-leader": lambda s: disk.cut_power(s, s.leader),
+    "cut-power-leader": disk.cut_power_lagging,
     "cut-power-follower": lambda s: disk.cut_power(s, s.follower),
     "cut-power-all": lambda s: disk.cut_power(s, *s.arena.node_ids),
     "cut-power-appended": lambda s: cut_power_at(s, s.either, Place.APPENDED),

@@ -264,7 +264,8 @@ class LogReplay:
         if kept > self.engine.event_seq:
             text = (
                 f"replaying the log generates {self.engine.event_seq} events, but the file "
-                f"has {kept}"
+                f"has {kept}; a leader that lost power receives its missing entries from the other"
+                " nodes when it starts"
             )
             differences.append(Difference("events", f"event {self.engine.event_seq + 1}", text))
         relying = [item for item in self._snapshots.values() if item.events_base < item.event_seq]

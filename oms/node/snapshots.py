@@ -10,6 +10,7 @@ because a snapshot has a checksum of them.
 import os
 import threading
 import time
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 from threading import Event
@@ -102,6 +103,7 @@ class Snapshots:
         self._stopping = Event()  # It ends the helper thread's rests.
         self._covered_records = engine.applied_index + engine.event_seq  # A restart skips these.
         self._wakeup_fd = -1
+        self.sync_log: Callable[[], None] = lambda: None  # It is set once the log exists.
         self._events_base = events_base
         self._day_end: Taken | None = None  # waits to be written
         self._state_bytes = self._state_seq = 0  # The size and the last event of the last one.
@@ -194,6 +196,7 @@ class Snapshots:
 
     def copy(self) -> Taken:
         """Copy the state in memory, or begin to."""
+        self.sync_log()  # A node cannot start from a snapshot that is ahead of its journal.
         engine = self._engine
         snapshot = Snapshot(
             cluster_id=self._cluster_id,

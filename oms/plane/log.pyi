@@ -18,6 +18,14 @@ _Entry: TypeAlias = tuple[bytes, int, int]
 HAS_SODIUM: Final[bool]
 SYNCS: Final[Histogram]  # The duration of each sync. A process has one journal.
 
+# ---- log_system.pxi and log_sync_thread.pxi
+
+def is_sync_native() -> bool:
+    """Whether the system has `fdatasync`, and no test has replaced it."""
+
+def serve_syncs(channel: int) -> None:
+    """Perform the syncs that are requested on a socket, until its other end is shut down."""
+
 # ---- log_records.pxi
 
 def record_bytes(length: int) -> int:
@@ -44,13 +52,18 @@ class WriterBase:
     capacity: int
     chain: int
     records: int
-    is_dirty: bool
+    is_dirty: bool  # Records were written after the last call of `sync` or `start_sync`.
+    _syncing_records: int
     def write(self, payload: bytes, log_index: int, term: int, kind: int) -> int:
         """Append a record and return its offset in segment `number`. Raises: JournalFullError."""
 
     def sync(self) -> None:
         """Put all records on disk, and then write the mark."""
 
+    def start_sync(self) -> None:
+        """Like `sync`, but leave the wait to the sync thread if the disk was recently slow."""
+
+    def _note_synced(self, records: int, took_ns: int) -> None: ...
     def _write_mark(self) -> None: ...
 
 class MapBase:
@@ -74,6 +87,9 @@ class CacheBase:
 class JournalBase:
     last_index: int
     base_index: int
+    def synced_index(self) -> int:
+        """The last entry on disk. The result is too low while a truncation is unsynced."""
+
     def add(self, command: bytes, idx: int, term: int) -> None:
         """Append one entry. It is durable only after `sync`. Raises: JournalFullError."""
 
@@ -155,11 +171,11 @@ class CoreBase:
     def _hand_out_committed(self) -> None:
         """Count confirmations if this node leads, and apply what is committed.
 
-        Nothing happens while the journal has unsynced entries, because a leader counts itself.
+        Nothing happens while the journal is dirty, so that new entries are sent and synced first.
         """
 
     def _count(self) -> None:
-        """Commit the highest entry that a majority holds, if it is of the current term.
+        """Commit the highest entry that a majority has synced, if it is of the current term.
 
         This replaces the library's loop, which reads every entry after the commit index. After a
         restart that is the whole log, and takes seconds without a heartbeat.

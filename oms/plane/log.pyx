@@ -6,6 +6,7 @@ Each included file has one job. README.md explains the design, and log.pyi is th
 include "log_system.pxi"
 include "log_records.pxi"
 include "log_journal.pxi"
+include "log_sync_thread.pxi"
 include "log_cipher.pxi"
 include "log_links.pxi"
 include "log_core.pxi"

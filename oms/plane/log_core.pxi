@@ -76,7 +76,7 @@ cdef class CoreBase:
         if self.is_held_by_majority(journal.last_index):
             agreed = journal.last_index
         else:
-            for index in self._matched.values():
+            for index in (journal.synced_index(), *self._matched.values()):
                 if index > agreed and self.is_held_by_majority(index):
                     agreed = index
         if agreed <= self.commit_index:
@@ -90,7 +90,7 @@ cdef class CoreBase:
             self._notice_at_s = min(self._notice_at_s, seconds_of(self._clock) + commit_notice_s)
 
     cdef bint is_held_by_majority(self, int64_t log_index) except -1:
-        cdef Py_ssize_t holders = self._journal.last_index >= log_index
+        cdef Py_ssize_t holders = self._journal.synced_index() >= log_index
         cdef int64_t matched
         for matched in self._matched.values():
             holders += matched >= log_index

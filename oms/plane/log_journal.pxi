@@ -7,14 +7,17 @@ from cpython cimport array
 from libc.stdint cimport int64_t, uint32_t, uint64_t
 
 from oms.plane.checksums cimport crc32
-from oms.plane.clocks cimport system_monotonic_ns
 from oms.plane.histogram cimport Histogram
 
-from oms.plane.log_constants import ENTRY_OVERHEAD_BYTES, KIND_BASE, KIND_ENTRY, MARGIN_BYTES
+from oms.plane.log_constants import (
+    ENTRY_OVERHEAD_BYTES, KIND_BASE, KIND_ENTRY, MARGIN_BYTES, SLOW_SYNC_NS, SYNC_DELAY_SHARE_NS,
+)
 
 cdef Histogram syncs = Histogram()
 SYNCS = syncs
 cdef int entry_kind = KIND_ENTRY
+cdef int64_t slow_sync_ns = SLOW_SYNC_NS
+cdef int64_t sync_delay_share_ns = SYNC_DELAY_SHARE_NS
 cdef int64_t margin_bytes = MARGIN_BYTES
 cdef int64_t entry_overhead_bytes = ENTRY_OVERHEAD_BYTES
 
@@ -35,6 +38,9 @@ cdef class WriterBase:
     cdef public int64_t _hurry_at
     cdef public int64_t _notify_at  # A write beyond this offset notifies the segment maker.
     cdef public bint is_dirty
+    cdef public object _thread, _clock
+    cdef public int64_t _thread_syncs  # How many more syncs a leader leaves to its thread.
+    cdef public int64_t _syncing_records  # What the thread's running sync covers, or 0.
 
     cpdef int64_t write(self, bytes payload, uint64_t log_index, uint64_t term, int kind) except -1:
         cdef int64_t offset, size = record_bytes(len(payload)), written = 0
@@ -64,16 +70,36 @@ cdef class WriterBase:
         return offset
 
     cpdef object sync(self):
-        if not self.is_dirty:
-            return
-        cdef int64_t began_ns = system_monotonic_ns()
+        if self._syncing_records:  # The kernel may report an error to only one of two syncs.
+            self._collect_sync(wait=True)
+        if self._synced_records < self.records:
+            self.sync_on_loop()
+        self.is_dirty = False
+
+    cdef object sync_on_loop(self):
+        cdef double began_s = seconds_of(self._clock)
         try:
             sync_data(self.fd)
         except OSError as error:
             self._on_fatal("journal_io_error", str(error))
-        syncs.note(system_monotonic_ns() - began_ns)
-        self.is_dirty = False
-        self._synced_records = self.records
+        self._note_synced(self.records, <int64_t> ((seconds_of(self._clock) - began_s) * 1e9))
+
+    cpdef object start_sync(self):
+        if not self.is_dirty:
+            return
+        if self._syncing_records:
+            self.is_dirty = False  # `finish_sync` starts the next sync.
+        elif self._thread_syncs and self._thread is not None:
+            self.is_dirty = False
+            self._request_sync()
+        else:
+            self.sync()
+
+    cpdef object _note_synced(self, int64_t records, int64_t took_ns):
+        cdef int64_t thread_syncs = max(0, took_ns - slow_sync_ns) // sync_delay_share_ns
+        self._thread_syncs = max(self._thread_syncs - 1, thread_syncs)
+        syncs.note(took_ns)
+        self._synced_records = records
         self._write_mark()
 
     cpdef object _write_mark(self):
@@ -146,6 +172,9 @@ cdef class JournalBase:
     cdef public MapBase _map
     cdef public CacheBase _cache
     cdef public object _last, _on_fatal
+
+    cpdef int64_t synced_index(self) except? -1:
+        return self.last_index - (self._writer.records - self._writer._synced_records)
 
     cpdef object add(self, bytes command, int64_t idx, uint64_t term):
         if idx != self.last_index + 1:

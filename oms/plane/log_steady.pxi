@@ -40,6 +40,7 @@ cdef class SteadyLog(SteadyPort):
     cdef public JournalBase _journal
     cdef public TransportBase _transport
     cdef public object _clock
+    cdef public int _sync_fd  # The descriptor of the journal's sync thread, or -1.
     cdef readonly int64_t steady_entries
     # The following fields are valid only in the steady state.
     cdef readonly list steady_fds
@@ -88,6 +89,11 @@ cdef class SteadyLog(SteadyPort):
         cdef Peer peer
         if not self.is_steady:
             return False
+        if <int> fd == self._sync_fd:
+            self._journal._writer.finish_sync()
+            if self._core.role == leader_role:
+                self.apply_committed()
+            return True
         for peer in self.peers:
             if peer.fd == <int> fd:
                 self._transport.read(peer.link, self)
@@ -202,7 +208,7 @@ cdef class SteadyLog(SteadyPort):
         cdef Peer peer
         if self.unsent is not None:
             self.send_entry(now)
-        self._journal._writer.sync()
+        self._journal._writer.start_sync()
         if may_be_answered:
             for peer in self.peers:
                 if not peer.link.is_closed:

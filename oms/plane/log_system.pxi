@@ -62,11 +62,15 @@ cdef Py_ssize_t write_at(int fd, const void* data, size_t size, int64_t offset) 
         PyErr_CheckSignals()
 
 
+cpdef bint is_sync_native() except -1:
+    call = os_names.get("fdatasync")
+    return call is not None and call is system_fdatasync
+
+
 cdef int sync_data(int fd) except -1:
     """Like `system.sync_data`."""
     cdef int result
-    call = os_names.get("fdatasync")
-    if call is None or call is not system_fdatasync:
+    if not is_sync_native():
         system.sync_data(fd)
         return 0
     while True:

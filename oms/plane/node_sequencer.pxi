@@ -2,13 +2,28 @@
 
 from libc.stdint cimport int64_t
 
-from oms.bounds import BATCH_COMMANDS_MAX
+from oms.bounds import BATCH_COMMANDS_MAX, PIPELINE_ENTRIES_MAX, PIPELINE_WAIT_NS
+
+cdef int64_t pipeline_entries_max = PIPELINE_ENTRIES_MAX
+cdef int64_t pipeline_wait_ns = PIPELINE_WAIT_NS
+cdef int64_t until_commit_ns = 1 << 62
 
 
 cdef class SequencerBase:
     cdef public object _engine, _queue, _tokens, _flying, _proof_token
     cdef public int64_t _queue_start, _last_timestamp_ns
     cdef public bint is_squeezed
+    cdef public bint _must_drain  # The next entry waits until all earlier ones are committed.
+    cdef int64_t proposed_ns
+
+    cpdef int64_t _wait_ns(self, int64_t pending, int64_t now_ns) except -1:
+        if not pending:
+            return 0
+        if self._must_drain or pending >= pipeline_entries_max:
+            return until_commit_ns
+        if now_ns < self.proposed_ns:  # The clock was set back.
+            return 0
+        return max(0, self.proposed_ns + pipeline_wait_ns - now_ns)
 
     cpdef bint _propose_batch(self, log, int64_t now_ns) except -1:
         cdef list commands = self.take_batch()
@@ -16,9 +31,13 @@ cdef class SequencerBase:
         # An entry's time is the clock's, but always later than any that was stamped or applied.
         cdef int64_t applied_ns = self._engine.last_timestamp_ns
         self._last_timestamp_ns = max(self._last_timestamp_ns + 1, applied_ns + 1, now_ns)
-        if not log.propose(pack_entry(self._last_timestamp_ns, packed)):
+        cdef bytes entry = pack_entry(self._last_timestamp_ns, packed)
+        # The start of a day waits for the engine's pending work, which an entry in flight may add.
+        self._must_drain = may_start_day(entry) and log.pending() > 0
+        if self._must_drain or not log.propose(entry):
             self._queue.extendleft(reversed(commands))
             return False
+        self.proposed_ns = now_ns
         self._queue_start += len(commands)
         if self._tokens or self._proof_token:
             self._note_tokens(self._last_timestamp_ns)

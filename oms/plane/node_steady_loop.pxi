@@ -6,7 +6,7 @@
 # another source is ready, or when an entry has a rare effect. A general turn always follows.
 
 cimport cython
-from libc.stdint cimport int64_t
+from libc.stdint cimport INT64_MAX, int64_t
 from libc.stdlib cimport llabs
 
 from oms.plane.clocks cimport Clocks
@@ -92,11 +92,13 @@ cdef class SteadyLoop:
 
     cpdef int sleep_ms(self) except -1:
         cdef double due_ns
-        if not self.log.is_steady or self.can_propose():
+        cdef int64_t wait_ns = self.proposal_wait_ns()
+        if not self.log.is_steady or not wait_ns:
             return 0
         due_ns = min(<double> self.until_ns, self.log.steady_deadline_s() * 1e9)
+        wait_ns = min(wait_ns - 1, <int64_t> due_ns - self.clocks.monotonic_ns())
         # The time is rounded up, because waking too early means waking twice.
-        return max(0, (<int64_t> due_ns - self.clocks.monotonic_ns()) // NS_PER_MS + 1)
+        return max(0, wait_ns // NS_PER_MS + 1)
 
     cdef object serve(self, list ready, list unhandled):
         """Read replies, which may commit an entry; publish its events; propose the next entry."""
@@ -119,7 +121,7 @@ cdef class SteadyLoop:
         self.publish()
         if has_pushes and self.ingress.drain(self.clocks.monotonic_ns()):
             self.note_drained()
-        if self.can_propose():
+        if not self.proposal_wait_ns():
             self.propose()
         self.log.tick_steady()
         self.publish()
@@ -135,14 +137,18 @@ cdef class SteadyLoop:
         if self.egress._pending:
             self.egress.publish_events(self.clocks.wall_ns())
 
-    cdef bint can_propose(self) except -1:
-        return self.is_leading and len(self.sequencer._queue) and not self.log.pending()
+    cdef int64_t proposal_wait_ns(self) except -1:
+        if not self.is_leading or not len(self.sequencer._queue):
+            return INT64_MAX
+        return self.sequencer._wait_ns(self.log.pending(), self.clocks.wall_ns())
 
     cdef object propose(self):
         cdef int64_t now_ns = self.clocks.wall_ns()
         cdef int64_t offset_ns = now_ns - self.clocks.monotonic_ns()
         if llabs(offset_ns - self.clock_offset_ns) > clock_step_ns:
             self.log.end_steady()  # The clock was set, so the clock watch must check it first.
+        elif self.replica.engine.is_work_pending:
+            self.log.end_steady()  # The general rules hold back the start of a day.
         else:
             self.sequencer._propose_batch(self.log, now_ns)
 

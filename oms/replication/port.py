@@ -121,7 +121,7 @@ class ReplicatedLog(Protocol):
 
     @property
     def steady_fds(self) -> list[int]:
-        """The descriptors that `read_steady` handles."""
+        """The descriptors of the links that `read_steady` handles."""
 
     @property
     def steady_entries(self) -> int:

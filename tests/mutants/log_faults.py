@@ -64,6 +64,8 @@ class LogFault(NamedTuple):
 
 
 _look = Members.look
+_note_synced = JournalWriter._note_synced
+_sync = JournalWriter.sync
 _on_append = RaftRules._on_append
 _library_vote = RaftCore._library_vote
 _replayed = Joiner.replayed
@@ -101,11 +103,20 @@ def count_any_term(self: RaftCore) -> None:
     self._note_committed(held[(len(held) - 1) // 2])
 
 
-def count_unsynced(self: RaftCore) -> None:
+def count_unsynced(self: DiskJournal) -> int:
     """A leader counts itself for what is not on its disk."""
-    if self.role == LEADER:
-        self._count()
-    self._apply_committed()
+    return self.last_index
+
+
+def cover_later_records(self: JournalWriter, _records: int, took_ns: int) -> None:
+    """A sync counts for the records that were written while it ran."""
+    _note_synced(self, self.records, took_ns)
+
+
+def sync_only_if_dirty(self: JournalWriter) -> None:
+    """A blocking sync does not wait for the thread."""
+    if self.is_dirty:
+        _sync(self)
 
 
 def confirm_early(self: RaftRules, node: RankedNode, m: AppendEntries) -> None:
@@ -316,9 +327,28 @@ LOG_FAULTS: Final = [
     ),
     LogFault(
         "leader unsynced", "a leader counts itself for an entry before its own sync",
-        [(RaftCore, "_hand_out_committed", count_unsynced)],
-        test="tests/unit/replication/test_raft_answers.py::"
-             "test_an_entry_counts_for_its_leader_only_when_it_is_synced",
+        [(DiskJournal, "synced_index", count_unsynced)],
+        kinds=("slow disk",),
+    ),
+    LogFault(
+        "library counts", "the library's commit rule counts a leader that has not synced",
+        [(RaftCore, "_SyncObj__getCurrentLogIndex", lambda core: core._journal.last_index)],
+        test="tests/unit/replication/test_any_majority.py",
+    ),
+    LogFault(
+        "sync covers too much", "a sync counts for records that were written while it ran",
+        [(JournalWriter, "_note_synced", cover_later_records)],
+        kinds=("slow disk",),
+    ),
+    LogFault(
+        "thread not awaited", "a blocking sync returns while the thread's sync runs",
+        [(JournalWriter, "sync", sync_only_if_dirty)],
+        kinds=("slow disk",),
+    ),
+    LogFault(
+        "snapshot before sync", "a leader's snapshot has entries that its journal can lose",
+        [(RaftCore, "sync_applied", nothing)],
+        kinds=("slow disk",),
     ),
     LogFault(
         "older term counted", "an entry of an older term is committed by counting",

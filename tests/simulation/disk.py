@@ -18,6 +18,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import IO, Final, NamedTuple, Protocol, cast
 
+from tests.simulation.synced_entries import SyncedEntries
 from tests.simulation.world import US, Died, Process, World
 
 
@@ -91,6 +92,7 @@ class Disk:
         self.full: dict[str, None] = {}  # no space for anything new
         self.broken: dict[str, None] = {}  # the next sync is the last: EIO
         self.calls: dict[str, int] = {}  # that change something, by node
+        self.entries = SyncedEntries()
         self.real: dict[str, AnyCall] = {}
         self._open_file = cast("AnyCall", Path.open)
 
@@ -192,6 +194,7 @@ class Disk:
 
         def write() -> None:
             self._keep(fd, path, offset, size)
+            self.entries.note_write(path, parts[0])
             self.real["pwritev"](fd, parts, offset)
 
         self._change(path, file.owner, "pwrite", write)
@@ -254,20 +257,36 @@ class Disk:
                 self._names = [one for one in self._names if not _is_settled_by(one, path)]
             else:
                 self._unsynced.pop(os.fstat(fd).st_ino, None)
+                self.entries.note_sync(path, owner, self.entries.unsynced(path))
 
-        self._spend(owner)
+        if self.world.current is not None:
+            self.world.current.spent_ns += self._sync_ns(owner)
+        self._end_sync(path, owner, sync)
+
+    def begin_sync(self, fd: int) -> tuple[int, Callable[[], None]]:
+        """Return a sync's duration and the call that ends it. It covers no later write."""
+        path, owner, *_ = self._fds[fd]
+        unsynced = self._unsynced.get(os.fstat(fd).st_ino)
+        pieces = [] if unsynced is None else unsynced.pieces
+        count, entries = len(pieces), self.entries.unsynced(path)
+
+        def sync() -> None:
+            assert self._fds[fd].path == path, "the file was closed during its sync"
+            del pieces[:count]
+            self.entries.note_sync(path, owner, entries)
+
+        return self._sync_ns(owner), lambda: self._end_sync(path, owner, sync)
+
+    def _end_sync(self, path: Path, owner: str, sync: Callable[[], None]) -> None:
         if owner in self.broken:
             del self.broken[owner]
             self.world.seen["EIO"] += 1
             raise OSError(errno.EIO, os.strerror(errno.EIO))
         self._change(path, owner, "sync", sync)
 
-    def _spend(self, owner: str) -> None:
-        process = self.world.current
-        if process is not None:
-            tail = 40 if self._draw.random() < 0.01 else 1
-            taken_ns = int((100 + 500 * self._draw.random()) * US) * tail
-            process.spent_ns += taken_ns + self.slow.get(owner, 0)
+    def _sync_ns(self, owner: str) -> int:
+        tail = 40 if self._draw.random() < 0.01 else 1
+        return int((100 + 500 * self._draw.random()) * US) * tail + self.slow.get(owner, 0)
 
     def rename(self, source: Path, target: Path) -> None:
         """As os.rename."""

@@ -130,6 +130,7 @@ class LogNode(Member):
         except OSError as error:
             self.refuse(str(error))
             return
+        self._log.start_sync_thread()
         self._turns = SteadyTurns(self._log, self.seams.tcp, self.world.monotonic_s)
 
     def died(self, *, is_power_lost: bool) -> None:
@@ -195,6 +196,7 @@ class LogNode(Member):
         self._is_snapshot_due = False
         if self._is_installed or self._applied <= self.snapshot_index():
             return
+        self._log.sync_applied()
         state = self._state.to_bytes(8, "little") + bytes(self.draw.randrange(30_000))
         image = snapshot_file.Snapshot(CLUSTER_ID, self._applied, 0, 0, state)
         try:

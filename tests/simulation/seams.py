@@ -36,6 +36,7 @@ import oms.node.snapshots
 import oms.node.state_copy
 import oms.node.trading_days
 import oms.replication.journal
+import oms.replication.journal_writer
 import oms.replication.raft_sockets
 import oms.replication.segment_maker
 import oms.runtime.system
@@ -52,6 +53,7 @@ from oms.runtime.process_log import Log
 from oms.transport.sockets import READABLE, WRITABLE
 from tests.simulation.disk import AnyCall, Disk
 from tests.simulation.network import Network
+from tests.simulation.sync_thread import SimulatedSyncThread
 from tests.simulation.tcp import TcpModule
 from tests.simulation.world import MS, NEVER, SECOND, Died, Process, World
 from tests.simulation.zmq_sockets import Fabric, MemorySocket, NoContext
@@ -360,7 +362,7 @@ class Seams:
         return owner, name, forbidden
 
     def _all(self) -> Iterator[tuple[object, str, object]]:
-        for kind in (Poller, Wakeup, Thread, Maker, SteppedOldDays):
+        for kind in (Poller, Wakeup, Thread, Maker, SteppedOldDays, SimulatedSyncThread):
             kind.seams = self
         yield self._forbid(threading.Thread, "start", "a real thread")
         yield self._forbid(_thread, "start_new_thread", "a real thread")
@@ -378,8 +380,9 @@ class Seams:
         yield hashlib, "scrypt", cheap_hash
         yield oms.node.polling, "Poller", Poller
         yield oms.node.main, "Wakeup", Wakeup
-        yield oms.node.main, "SYNCS", Histogram()  # The journal measures syncs in real time.
+        yield oms.node.main, "SYNCS", Histogram()  # All nodes would share the journal's.
         yield oms.replication.journal, "SegmentMaker", Maker
+        yield oms.replication.journal_writer, "SyncThread", SimulatedSyncThread
         yield oms.node.trading_days, "OldDays", SteppedOldDays
         yield oms.replication.raft_sockets, "socket", self.tcp
         threads = SimpleNamespace(Thread=Thread)

@@ -18,6 +18,7 @@ pytestmark = pytest.mark.property
 COMMON = (
     "died at an IO", "joined", "replaced", "segments archived", "steady confirmation",
     "steady proposal", "volume emptied", "admitted", "long delay", "narrow link",
+    "applied before the own sync",
 )  # fmt: skip
 
 ONCE_FAILED = (

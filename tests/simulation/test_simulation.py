@@ -17,6 +17,7 @@ EVERYDAY = range(1, 17)
 THOROUGH = range(17, 61)
 WITH_FIVE_NODES = range(2, 6)  # The plan of each has a fault that hits several nodes.
 RARE = (
+    "applied before the own sync",
     "capacity raised",
     "compressed file checked",
     "day_removed",
@@ -27,6 +28,7 @@ RARE = (
     "gateway_lost",
     "message overtaken",
     "message repeated",
+    "several entries in flight",
     "snapshot_restored",
     "volume emptied",
 )

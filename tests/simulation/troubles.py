@@ -120,14 +120,25 @@ def slow_way(venue: Venue, draw: random.Random) -> None:
 
 
 def slow_disk(venue: Venue, draw: random.Random) -> None:
-    """Every sync takes long."""
-    name, slow = some_node(venue, draw).name, venue.seams.disk.slow
+    """Every sync takes long. The power may fail meanwhile, also just after a snapshot."""
+    node = some_node(venue, draw)
+    name, slow = node.name, venue.seams.disk.slow
     slow[name] = draw.choice((10, 60, 400)) * MS
 
     def end() -> None:
         slow.pop(name, None)
 
-    venue.later(draw.randrange(100, 3_000) * MS, end)
+    def cut() -> None:
+        node.kill(is_power_lost=True)
+        start_later(node, pause_ns(draw))
+
+    lasts_ms = draw.randrange(100, 3_000)
+    venue.later(lasts_ms * MS, end)
+    if draw.random() < 0.5:
+        cut_ms = draw.randrange(lasts_ms)
+        venue.later(cut_ms * MS, cut)
+        if draw.random() < 0.5:
+            venue.later(max(0, cut_ms - draw.randrange(300)) * MS, node.want_snapshot)
 
 
 def stop_node(venue: Venue, draw: random.Random) -> None:

@@ -81,10 +81,18 @@ class TurnedLogs:
     """n1, n2, ...; a context in which the simulation's seams are in place."""
 
     def __init__(
-        self, folder, count=3, memory_bytes_max=1 << 20, segment_bytes=SEGMENT_BYTES, *, steady=True
+        self,
+        folder,
+        count=3,
+        memory_bytes_max=1 << 20,
+        segment_bytes=SEGMENT_BYTES,
+        *,
+        steady=True,
+        has_sync_threads=False,
     ):
         self.folder = folder
         self.steady = steady  # Whether the logs enter the steady state when they can.
+        self.has_sync_threads = has_sync_threads
         self.turns = {}
         self.segment_bytes = segment_bytes
         self.memory_bytes_max = memory_bytes_max
@@ -98,6 +106,7 @@ class TurnedLogs:
         self.world = World(1, str(folder))
         self.clock = self.world.monotonic_s
         self._seams = Seams(self.world, folder)
+        self.disk = self._seams.disk
         self._machines = {}
         self._to_restart = []
         self._stack = contextlib.ExitStack()
@@ -144,6 +153,8 @@ class TurnedLogs:
                     snapshot_folder=shelf.folder,
                     on_installed=lambda log_index, _: self._on_installed(name, log_index),
                 )  # fmt: skip
+                if self.has_sync_threads:
+                    self.logs[name].start_sync_thread()
         except BaseException:
             machine.kill()
             raise

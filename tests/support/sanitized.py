@@ -35,6 +35,7 @@ PLANE_TESTS: Final = (
     "tests/unit/replication/test_compiled_links.py",
     "tests/unit/replication/test_compiled_records.py",
     "tests/unit/replication/test_journal.py",
+    "tests/unit/replication/test_sync_thread.py",
     "tests/unit/replication/test_raft_transport.py",
     "tests/unit/node/test_compiled_packing.py",
     "tests/unit/node/test_compiled_frames.py",

@@ -69,6 +69,17 @@ def test_a_node_that_is_behind_is_not_chosen(stopped):
     assert most_advanced([stopped.node("n1"), stopped.node("n2")]) == (stopped.node("n2"), 1)
 
 
+def test_an_offline_backup_omits_the_events_of_entries_that_a_leader_lost(stopped, out, tmp_path):
+    journal = stopped.journal()
+    journal.truncate_from(stopped.last_index)
+    journal.close()
+    data = "--data", stopped.folder.path, "--node", "n1"
+    checked = oms_here("log", "verify", *map(str, data), environment={})
+    assert "a leader that lost power" in checked.stdout
+    run("backup", out, "--offline", *data)
+    assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index - 1
+
+
 def test_an_offline_backup_refuses_a_running_node_and_a_damaged_journal(stopped, out):
     words = "backup", out, "--offline", "--data", stopped.folder.path, "--node", "n1"
     with snapshot_shelf.stopped(stopped.node()):

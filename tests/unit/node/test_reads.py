@@ -45,7 +45,7 @@ def applied_index(body: bytes, kind: type[msgspec.Struct]) -> int:
 
 def is_ready(one: OneReplica) -> bool:
     """Whether the loop would propose something at once."""
-    return one.sequencer.is_ready(one.log, NOW_NS)
+    return one.sequencer.wait_ns(one.log, NOW_NS) == 0
 
 
 @pytest.mark.parametrize(("read", "kind"), READS)

@@ -35,6 +35,7 @@ from tests.support.node_parts import (
 )
 
 FAR_NS = 1 << 62
+MS = 1_000_000
 
 
 def ignore(log_index: int, term: int, entry: bytes) -> None:
@@ -103,11 +104,34 @@ def test_nothing_is_proposed_while_the_pipeline_is_full() -> None:
     log, sequencer = held_log(), Sequencer(started_engine(), [])
     for number in range(1, PIPELINE_ENTRIES_MAX + 3):
         sequencer.offer([order(number)])
-        sequencer.run(log, NOW_NS)
+        sequencer.run(log, NOW_NS + number * MS)
     assert len(log.entries) == PIPELINE_ENTRIES_MAX
     log.committed += 1
-    sequencer.run(log, NOW_NS)
+    sequencer.run(log, NOW_NS + 100 * MS)
     assert [count_of(entry) for entry in log.entries[-2:]] == [1, 2]
+
+
+def test_an_entry_waits_a_millisecond_for_the_previous_one() -> None:
+    log, sequencer = held_log(), Sequencer(started_engine(), [])
+    for number, after_ns in enumerate((0, 1, MS - 1), start=1):
+        sequencer.offer([order(number)])
+        sequencer.run(log, NOW_NS + after_ns)
+    assert sequencer.wait_ns(log, NOW_NS + MS - 1) == 1
+    sequencer.run(log, NOW_NS + MS)
+    assert [count_of(entry) for entry in log.entries] == [1, 2]
+
+
+def test_the_start_of_a_day_waits_for_all_entries_in_flight() -> None:
+    log, sequencer = held_log(), Sequencer(started_engine(), [])
+    sequencer.offer([order(1)])
+    sequencer.run(log, NOW_NS)
+    commands = [order(2), StartDay(ADMIN_SESSION, 1, 1, FAR_NS, 20270104, NOW_NS), order(3)]
+    sequencer.offer(commands)
+    for after_ms in (1, 2, 500):
+        assert not sequencer.run(log, NOW_NS + after_ms * MS)
+        assert sequencer.wait_ns(log, NOW_NS + after_ms * MS) != 0
+    run_out(sequencer, log, NOW_NS + 501 * MS)
+    assert log.entries[1:] == [pack_batch(NOW_NS + 501 * MS, commands)]
 
 
 def test_time_only_grows() -> None:
@@ -168,7 +192,7 @@ def test_an_unfinished_sweep_gets_empty_entries_one_at_a_time(
     engine = started_engine()
     log, sequencer = held_log(), Sequencer(engine, [])
     monkeypatch.setattr(Engine, "is_work_pending", property(lambda _self: True))
-    assert sequencer.is_ready(log, NOW_NS), "the loop must not sleep over it"
+    assert sequencer.wait_ns(log, NOW_NS) == 0, "the loop must not sleep over it"
     assert sequencer.run(log, NOW_NS) == 1
     assert sequencer.run(log, NOW_NS) == 0
     assert count_of(log.entries[0]) == 0
@@ -184,8 +208,8 @@ def test_an_order_that_expires_gets_an_empty_entry_when_its_time_has_come(
     monkeypatch.setattr(Engine, "next_due_ns", property(lambda _self: NOW_NS + 5))
     assert sequencer.next_due_ns == NOW_NS + 5
     assert sequencer.run(log, NOW_NS + 4) == 0
-    assert not sequencer.is_ready(log, NOW_NS + 4)
-    assert sequencer.is_ready(log, NOW_NS + 5)
+    assert sequencer.wait_ns(log, NOW_NS + 4) is None
+    assert sequencer.wait_ns(log, NOW_NS + 5) == 0
     assert sequencer.run(log, NOW_NS + 5) == 1
     assert sequencer.run(log, NOW_NS + 6) == 0, "one on its way is enough"
     assert time_of(log.entries[0]) == NOW_NS + 5
