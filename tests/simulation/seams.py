@@ -31,6 +31,7 @@ import oms.local.process_folders
 import oms.node.event_log
 import oms.node.main
 import oms.node.polling
+import oms.node.previous_day
 import oms.node.replica
 import oms.node.snapshots
 import oms.node.state_copy
@@ -271,6 +272,13 @@ class SteppedOldDays(OldDays):
                 seams.on_old_days_step.remove(strike)
 
 
+class Indexing(oms.node.previous_day._Indexing):
+    """Leaves its file to the simulated disk, which closes it when the process ends."""
+
+    def __del__(self) -> None:
+        """By the time of a garbage collection, the descriptor may be another file's."""
+
+
 class Seams:
     """What all of them need."""
 
@@ -384,6 +392,7 @@ class Seams:
         yield oms.replication.journal, "SegmentMaker", Maker
         yield oms.replication.journal_writer, "SyncThread", SimulatedSyncThread
         yield oms.node.trading_days, "OldDays", SteppedOldDays
+        yield oms.node.previous_day, "_Indexing", Indexing
         yield oms.replication.raft_sockets, "socket", self.tcp
         threads = SimpleNamespace(Thread=Thread)
         clock = SimpleNamespace(monotonic_ns=self.world.monotonic_ns, time_ns=self.world.wall_ns)
