@@ -348,7 +348,7 @@ LOG_FAULTS: Final = [
     LogFault(
         "snapshot before sync", "a leader's snapshot has entries that its journal can lose",
         [(RaftCore, "sync_applied", nothing)],
-        kinds=("slow disk",),
+        kinds=("power cut after a lagging snapshot",),
     ),
     LogFault(
         "older term counted", "an entry of an older term is committed by counting",

@@ -77,7 +77,34 @@ def empty_witness(venue: Venue, _draw: Random) -> None:
     real_hosts.empty_witness(venue, LastChoice())
 
 
+def cut_power_after_snapshot(venue: Venue, draw: Random) -> None:
+    """A leader whose disk is far behind writes a snapshot, and loses its power at once."""
+    leader, slow = venue.leader(), venue.seams.disk.slow
+    if leader is None or slow:
+        return
+
+    def strike() -> None:
+        venue.world.seen["power cut after a lagging snapshot"] += 1
+        slow.clear()
+        troubles.cut_all_power(venue, draw)
+
+    def watch(name: str, event: str) -> bool:
+        is_due = (name, event) == (leader.name, "snapshot_written")
+        if is_due:
+            venue.later(0, strike)
+        return is_due
+
+    def take_snapshot() -> None:
+        venue.world.on_said.append(watch)
+        leader.want_snapshot()
+
+    slow[leader.name] = 50 * MS
+    venue.later(SECOND, lambda: slow.update({leader.name: 2 * SECOND}))
+    venue.later(1_600 * MS, take_snapshot)
+
+
 RARE_STATES: Final = {
+    "power cut after a lagging snapshot": cut_power_after_snapshot,
     "volume emptied": empty_witness,
     "archive_not_tidied": fill_disk_in_compression,
     "power cut in compression": cut_power_in_compression,

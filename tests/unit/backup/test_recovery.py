@@ -6,7 +6,7 @@ import shutil
 import msgspec
 import pytest
 
-from oms.backup.checking import verify
+from oms.backup.checking import open_journal, verify
 from oms.backup.new_history import restore_command
 from oms.backup.source import most_advanced
 from oms.config import SettingsError
@@ -17,6 +17,7 @@ from oms.messages.enums import Phase
 from oms.messages.link import Replaced
 from oms.node import snapshot_shelf
 from oms.node.engine import make_engine
+from oms.node.log_replay import LogReplay
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication import members
 from oms.replication.journal_reader import no_progress
@@ -70,6 +71,9 @@ def test_a_node_that_is_behind_is_not_chosen(stopped):
 
 
 def test_an_offline_backup_omits_the_events_of_entries_that_a_leader_lost(stopped, out, tmp_path):
+    engine = make_engine(stopped.node().engine)
+    with open_journal(stopped.node()) as log, stopped.node().events.open("wb") as events:
+        LogReplay(engine, on_events=events.write).run(log)
     journal = stopped.journal()
     journal.truncate_from(stopped.last_index)
     journal.close()
