@@ -1,8 +1,12 @@
 """The administrator moves the leadership, and what a leader answers is not out of date."""
 
+import signal
+from types import SimpleNamespace
+
 import pytest
 
 from oms.admin.requests import NotTheLeader, RequestRefused
+from oms.admin.session import AdminSession
 from oms.messages import link, views
 from tests.support.operated_venue import wait_for
 
@@ -30,6 +34,30 @@ def test_leadership_goes_where_the_administrator_says(venue):
     with pytest.raises(NotTheLeader):
         transfer(others[0], None)
     assert transfer(leader, None).leader_id in others
+
+
+def test_a_follower_serves_fresh_large_reads_while_the_other_is_frozen(venue, monkeypatch):
+    monkeypatch.setattr("oms.admin.follower_reads.READY_S", 2.0)  # The host may be overloaded.
+    requests, leader, served = venue.requests(), venue.leader(), []
+    frozen, running = (node_id for node_id in requests.node_ids if node_id != leader)
+
+    def ask(node_id, request, *rest):
+        if isinstance(request, link.GetTotals):
+            served.append(node_id)
+        return requests.ask(node_id, request, *rest)
+
+    session = AdminSession(SimpleNamespace(ask=ask, node_ids=requests.node_ids))
+    venue.wait_equal()
+    venue.kill(frozen, signal.SIGSTOP)
+    try:
+        for linearizable in (False, True) * 5:
+            written = session.read(link.GetUsage(linearizable=True), link.Usage).applied_index
+            totals = session.read(link.GetTotals(linearizable=linearizable), views.Totals)
+            assert totals.applied_index >= written + linearizable
+    finally:
+        venue.kill(frozen, signal.SIGCONT)
+    venue.wait_equal()
+    assert running in served
 
 
 def test_linearizable_reads_over_a_change_of_leader(venue):
