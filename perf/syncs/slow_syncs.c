@@ -1,4 +1,4 @@
-// Delays the syncs of the nodes n1 to n3. disks.py preloads it, and sets the delays in a shared file.
+// Delays the syncs of the nodes n1 to n3. disks.py preloads it, and sets the delays in a file.
 
 #define _GNU_SOURCE
 #include <errno.h>
