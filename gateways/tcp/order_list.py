@@ -11,7 +11,7 @@ import msgspec
 
 from oms.messages.views import OrderView, SessionView
 
-PART_ORDERS: Final = 8
+PART_ORDERS: Final = 16
 _ORDER_DECODER: Final = msgspec.msgpack.Decoder(OrderView)
 
 

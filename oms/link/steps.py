@@ -9,7 +9,7 @@ from collections import OrderedDict, deque
 from collections.abc import Callable, Iterator
 from typing import Final
 
-STEP_NS: Final = 250_000  # An order can wait for one step when it arrives, and for one at its end.
+STEP_NS: Final = 400_000  # An order can wait for one step when it arrives, and for one at its end.
 BUSY_STEP_NS_MAX: Final = 5_000_000
 BUSY_TURNS: Final = 3  # A loop is busy if its other work was long in so many consecutive turns.
 
@@ -17,7 +17,7 @@ Job = Iterator[None]
 
 
 class Steps:
-    """`flush` writes the output of a step. A job must handle its own exceptions."""
+    """`flush` writes the output of a step. Jobs and calls must handle their own exceptions."""
 
     def __init__(
         self,
@@ -30,6 +30,8 @@ class Steps:
         self._monotonic_ns = monotonic_ns
         self._flush = flush
         self._jobs: OrderedDict[Job, None] = OrderedDict()
+        self._calls: deque[Callable[[], None]] = deque()
+        self._called_ns = 0  # Immediate calls have taken this time since the last step.
         self._is_scheduled = False
         self._paused_at_ns = 0
         self._pauses_ns = deque([0], maxlen=BUSY_TURNS)
@@ -43,6 +45,24 @@ class Steps:
         """Suspend a job until it is added again. A job may remove itself."""
         self._jobs.pop(job, None)
 
+    def call(self, call: Callable[[], None]) -> None:
+        """Run a short call now, or in order in later steps if this turn has had many of them."""
+        if self._calls or self._called_ns >= STEP_NS:
+            if not self._calls:
+                self.add(self._run_calls())
+            self._calls.append(call)
+            return
+        began_ns = self._monotonic_ns()
+        call()
+        self._called_ns += self._monotonic_ns() - began_ns
+        if not self._is_scheduled:
+            self._schedule()
+
+    def _run_calls(self) -> Job:
+        while self._calls:
+            self._calls.popleft()()
+            yield
+
     def _schedule(self) -> None:
         self._is_scheduled = True
         self._paused_at_ns = self._monotonic_ns()
@@ -50,6 +70,7 @@ class Steps:
 
     def _step(self) -> None:
         began_ns = self._monotonic_ns()
+        self._called_ns = 0
         self._pauses_ns.append(began_ns - self._paused_at_ns)
         until_ns = began_ns + min(max(STEP_NS, 2 * min(self._pauses_ns)), BUSY_STEP_NS_MAX)
         while self._jobs:

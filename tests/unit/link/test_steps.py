@@ -1,5 +1,7 @@
 """Long jobs share one short step in each turn of a gateway's loop."""
 
+from functools import partial
+
 from oms.link.steps import BUSY_STEP_NS_MAX, BUSY_TURNS, STEP_NS, Steps
 
 PART_NS = STEP_NS // 5
@@ -51,10 +53,28 @@ def test_a_removed_job_continues_where_it_was():
     assert loop.turn() == "aa"
 
 
+def test_a_burst_of_calls_is_spread_over_steps_in_order():
+    loop, called = Loop(), []
+
+    def call(number):
+        loop.now_ns += PART_NS
+        called.append(number)
+
+    for number in range(12):
+        loop.steps.call(partial(call, number))
+    assert len(called) == 5
+    loop.turn()
+    loop.steps.call(partial(call, 12))
+    assert len(called) == 10
+    loop.turn()
+    loop.steps.call(partial(call, 13))
+    assert called == list(range(14))
+
+
 def test_only_a_continuously_busy_loop_has_longer_steps():
     loop = Loop()
     loop.add("a", 10_000)
     assert [len(loop.turn(10 * PART_NS)) for _ in range(BUSY_TURNS)] == [5, 5, 20]
     longest = max(len(loop.turn(10**9)) for _ in range(BUSY_TURNS))
-    assert longest * PART_NS == BUSY_STEP_NS_MAX
+    assert (longest - 1) * PART_NS < BUSY_STEP_NS_MAX <= longest * PART_NS
     assert len(loop.turn()) == 5
