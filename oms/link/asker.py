@@ -13,7 +13,7 @@ import msgspec
 
 from oms.link.followers import Followers
 from oms.messages.large_reads import is_large
-from oms.messages.link import ANSWER, GetStatus, Read, Request, Status
+from oms.messages.link import ANSWER, GetStatus, Read, ReplayEvents, ReplaySession, Request, Status
 from oms.transport.requests import Reply, Requests, parse
 
 ATTEMPT_NS: Final = 500_000_000  # no answer for so long: ask the next node
@@ -21,6 +21,7 @@ RETRY_NS: Final = 30_000_000  # refused, or not usable yet: ask again after so l
 LATE_MAX: Final = 120  # So many overdue attempts can still be answered, which covers a minute.
 UNAVAILABLE_NS: Final = 2_000_000_000  # After one node's rejection, the others have so long.
 FOLLOWER_ATTEMPTS: Final = 2  # After these, a read for followers goes to the leader.
+DETOUR_NS_MAX: Final = 3_000_000  # A gateway needs several times as long for a replay's response.
 
 
 class Wires(Protocol):
@@ -95,6 +96,7 @@ class Asker:
         self.on_asked: Callable[[], None] = lambda: None
         # Whether bytes of a response have arrived from a node within so many nanoseconds.
         self.is_receiving: Callable[[str, int], bool] = lambda _node_id, _within_ns: False
+        self.round_trip_ns: Callable[[str], int] = lambda _node_id: 0
         self._answered_ns: dict[str, int] = {}  # When each node's last answered request was sent.
 
     @property
@@ -192,6 +194,10 @@ class Asker:
         if first is not None:
             start = nodes.index(first) + question.is_for_followers
             nodes = nodes[start:] + nodes[:start]
+            is_replay = isinstance(question.request, ReplaySession | ReplayEvents)
+            if is_replay and question.is_for_followers:  # Each response costs a round trip.
+                near_ns = self.round_trip_ns(first) * 5 // 4 + DETOUR_NS_MAX
+                nodes.sort(key=lambda one: self.round_trip_ns(one) > near_ns)
         if question.is_for_followers and followers is not None:
             nodes = sorted(nodes, key=lambda one: one != first and not followers.is_available(one))
         known = self._event_seqs

@@ -22,7 +22,7 @@ from oms.messages.enums import SessionOption
 from oms.messages.link import ReplayEvents, ReplaySession
 from oms.runtime.process_log import Log
 from oms.wire import open_orders
-from tests.support.link_venue import LinkVenue
+from tests.support.link_venue import NODES, SESSION, LinkVenue
 from tests.unit.gateways.fix_agreement import agree
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.lines import OUCH
@@ -234,6 +234,17 @@ def test_a_follower_serves_a_long_replay(work):
     client, _ = in_mid_step(work)
     client.gateway.settle()
     assert set(client.gateway.replaying_nodes()) == {"n2"}
+
+
+@pytest.mark.parametrize(
+    ("round_trips_ms", "node_id"),
+    [((0, 1, 1), "n2"), ((0, 60, 1), "n3"), ((0, 60, 60), "n1"), ((60, 70, 70), "n2")],
+)
+def test_a_long_replay_avoids_a_distant_follower(round_trips_ms, node_id):
+    gateway = Gateway(OUCH)
+    gateway.link.events.asker.round_trip_ns = lambda one: round_trips_ms[NODES.index(one)] * 10**6
+    gateway.link.replay_session(SESSION, 1, 0, print, is_long=True)
+    assert gateway.replaying_nodes() == [node_id]
 
 
 def test_the_leader_serves_a_short_replay_and_replaces_the_followers():
