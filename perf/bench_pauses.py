@@ -26,11 +26,12 @@ from perf.figures import Figures, quantiles, show
 from perf.started_venue import load_config, started_venue
 
 
-def preload_turn_timer(folder: Path) -> Path:
+def preload_turn_timer(folder: Path, *, logged_us: int = 500) -> Path:
     """Make the processes that start from now on log their long turns, and return the log."""
     library, log = folder / "turn_timer.so", folder / "turns"
     source = Path(__file__).with_name("turn_timer.c")
-    subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", library, source, "-ldl"], check=True)
+    flags = ["-O2", "-shared", "-fPIC", f"-DLOGGED_US={logged_us}"]
+    subprocess.run(["cc", *flags, "-o", library, source, "-ldl"], check=True)
     os.environ.update(LD_PRELOAD=str(library), TURN_LOG=str(log))
     return log
 

@@ -5,7 +5,7 @@
 The venue has the production configuration, and four members have each sent `--orders` orders. Three
 others trade during each event, and during an undisturbed period before it. `p50_ratio` compares the
 two periods for the protocol that suffers most. A turn's time is CPU time (turn_timer.c), and is 0
-below 0.5 ms. A probe measures the disk's longest sync. The exit code is 1 if a target is missed.
+below 2 ms. A probe measures the disk's longest sync. The exit code is 1 if a target is missed.
 """
 
 import argparse
@@ -39,6 +39,7 @@ RATIO_MAX: Final = 3
 TURN_MS_MAX: Final = 5  # This applies to the reference host.
 PERIOD_S_MIN: Final = 0.1  # Each protocol has orders in such a period.
 RATE_MIN: Final = 100
+LOGGED_TURN_US: Final = 2_000  # Logging every step of a replay would slow the replay.
 BACKLOG_S_MAX: Final = 60
 
 
@@ -71,7 +72,8 @@ def main() -> int:
     missed: list[str] = []
     gc.disable()  # A collection among the prepared messages would stall the client.
     with contextlib.ExitStack() as stack:
-        turn_log = preload_turn_timer(Path(stack.enter_context(TemporaryDirectory())))
+        folder = Path(stack.enter_context(TemporaryDirectory()))
+        turn_log = preload_turn_timer(folder, logged_us=LOGGED_TURN_US)
         venue = stack.enter_context(started_venue(options.build, config))
         aged = AgedVenue(venue, config, stack, build=options.build, orders=options.orders)
         progress("aging the venue")

@@ -13,7 +13,9 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { LOGGED_US = 500 };
+#ifndef LOGGED_US
+#define LOGGED_US 500
+#endif
 
 static __thread long began_us;
 
