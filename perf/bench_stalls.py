@@ -141,7 +141,7 @@ def measure(
         time.sleep(max(0, PERIOD_S_MIN - took_s))
         during = since(began_s)
         turns_us = longest_turns_us(turn_log)
-    if venue.leader() != leader:
+    if leader is None or venue.leader() != leader:
         raise ConnectionError("the leader changed")
     syncs_ns = [len(span) for span in probe.loaded_spans if span.stop > began_ns]
     gateways = [one.name for one in venue.folder.venue.gateways]

@@ -120,7 +120,6 @@ class Replayer:
         while True:
             began_ns = self._clock.monotonic_ns()
             end, last_out_seq = end_of_part(records, start, count)
-            self._wanted = None
             self._run(partial(take, records[start:end]))
             following = replace(wanted, from_out_seq=max(wanted.from_out_seq, last_out_seq + 1))
             if end == len(records) or self._wanted != following:
@@ -129,7 +128,7 @@ class Replayer:
                 count = min(2 * count, PART_RECORDS_MAX)
             else:
                 count = max(count // 2, PART_RECORDS_MIN)
-            start = end
+            start, self._wanted = end, None
             yield
         self._job = None
         self._start()

@@ -85,7 +85,9 @@ def bystanders(
         process.join()
 
 
-def _trade(turns: Sequence[Trader], rate: int, pipe: Connection) -> None:
+def _trade(
+    turns: Sequence[Trader], rate: int, pipe: "Connection[Latencies, tuple[float, float]]"
+) -> None:
     gc.disable()
     traders = {one.connection.fileno(): one for one in turns}
     waiting = {one.connection: deque[float]() for one in turns}
