@@ -22,6 +22,7 @@ from oms.gateways.api.adjusted_bars import (
 from oms.gateways.api.calls import Answer, Call, NoParameters, since_ns
 from oms.gateways.api.fields import Time, TradingDate
 from oms.gateways.api.minutes import MINUTE_NS, Bar, TradeRange, join
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.stored_trades import Split
 from oms.gateways.api.text import write_decimal, write_time
 
@@ -60,13 +61,13 @@ async def bars(call: Call) -> Answer:
             rows = await adjusted_day(history, symbol, rows, day)
             found = await known_adjustments(history, symbol, rows[0].start_ns)
             actions = [_describe_action(one) for one in found]
-            return Answer(replace(_write(rows, from_ns, length, seq), actions=actions))
-        return Answer(_write(rows, from_ns, length, seq))
+            return Answer(replace(await _write(rows, from_ns, length, seq), actions=actions))
+        return Answer(await _write(rows, from_ns, length, seq))
     rows = await venue.past_days.minutes(int(date), instrument_id)
     if wanted.adjusted and rows:
         day = await venue.past_days.trading_period(int(date), instrument_id)
         rows = await adjusted_day(history, symbol, rows, day)
-    return Answer(_write(rows, from_ns, length, 0))
+    return Answer(await _write(rows, from_ns, length, 0))
 
 
 async def statistics(call: Call) -> Answer:
@@ -101,16 +102,16 @@ def _describe_action(action: Adjustment) -> c.BarAction:
     return c.BarAction(time, 1, 1, write_decimal(action.per_share, PER_SHARE_SCALE))
 
 
-def _write(rows: Iterable[Bar], from_ns: int, minutes: int, seq: int) -> c.Bars:
+async def _write(rows: Iterable[Bar], from_ns: int, minutes: int, seq: int) -> c.Bars:
     """Join each so many `minutes` to a bar; leave out bars that begin before `from_ns`."""
     joined: dict[int, Bar] = {}
-    for row in rows:
+    async for row in in_steps(rows):
         start_ns = row.start_ns - row.start_ns % (minutes * MINUTE_NS)
         if minutes == _DAY:
             start_ns = next(iter(joined), start_ns)
         joined[start_ns] = join(joined.get(start_ns), row)
     said = []
-    for start_ns, bar in joined.items():
+    async for start_ns, bar in in_steps(joined.items()):
         if start_ns < from_ns:
             continue
         open_, high, low, close = (write_decimal(price, _E4) for price in bar[1:5])

@@ -34,10 +34,10 @@ class LiveOrders:
     async def find_owners(self, states: OrderStates) -> None:
         """Complete old orders from the reporting database and the nodes. Raises: Refusal."""
         await self._recovery.complete_orders(states)
-        live = states.open_orders()
-        for session_id in {one.session_id for one in live if one.session_id and not one.has_terms}:
+        lacking = await states.table.select(_lacks_facts, only_open=True)
+        for session_id in {one.session_id for one in lacking if one.session_id and not one.is_over}:
             await self._read_live_orders(states, session_id)
-        if not _is_owner_missing(states):
+        if not (lacking and _is_owner_missing(states)):
             return
         for session_id in await self._active_sessions(states.account_id):
             await self._read_live_orders(states, session_id)
@@ -106,6 +106,10 @@ class LiveOrders:
         for view in found.orders:
             states.see(view)
         states.seen_seqs[session_id] = seq
+
+
+def _lacks_facts(order: OrderState) -> bool:
+    return not (order.session_id and order.has_terms)
 
 
 def _is_owner_missing(states: OrderStates) -> bool:

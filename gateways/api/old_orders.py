@@ -9,7 +9,6 @@ from copy import copy
 from dataclasses import dataclass
 from typing import Final
 
-from oms.gateways.api.order_states import OrderStates
 from oms.messages.enums import EventKind, OrdStatus
 from oms.messages.event_records import Event, unpack_event
 from oms.messages.order import (
@@ -88,29 +87,21 @@ class _Changes:
 class OldOrders:
     """The old orders of one account. `present` includes the channel's events up to `seq`."""
 
-    def __init__(self, present: OrderStates, seq: int) -> None:
-        self._present = {order.order_id: copy(order) for order in present.table.behind(0)}
+    def __init__(self, present: list[OrderState], seq: int) -> None:
+        self._present = {order.order_id: copy(order) for order in present}
         self._seq = seq
-        self._first_event_seq = 0
         self._by_id: dict[int, _Changes] = {}  # Former order IDs stay, because busts have them.
         self._by_ref: dict[tuple[int, int], _Changes] = {}
-        self.needs_events = True
+        self.needs_events = bool(present)
 
     def hear(self, data: bytes, offset: int) -> None:
         """Take the channel's next event, beginning with the oldest one."""
         if not self.needs_events:
             return
         event = unpack_event(data, offset)
-        if not self._first_event_seq:
-            self._first_event_seq = event.event_seq
-            self._present = {
-                order_id: order
-                for order_id, order in self._present.items()
-                if order.first_seq < event.event_seq
-            }
         if event.kind != EventKind.ORDER_ACCEPTED:
             self._add(event)
-        self.needs_events = bool(self._present) and event.topic_seq < self._seq
+        self.needs_events = event.topic_seq < self._seq
 
     def _add(self, event: Event) -> None:
         changes = self._by_id.get(event.order_id)

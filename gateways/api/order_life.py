@@ -6,12 +6,12 @@ Called by the route. Nodes keep the events of two days; a binary search finds th
 from collections.abc import AsyncIterator
 from typing import Final
 
-from oms.bounds import EVENT_BYTES
 from oms.gateways.api import contract as c
 from oms.gateways.api import describe
 from oms.gateways.api.channels import Channel
 from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.steps import offsets_in_steps
 from oms.gateways.api.venue import Venue
 from oms.messages.event_records import pick
 from oms.messages.order import REPLACED, Orders, OrderState
@@ -53,11 +53,12 @@ async def _between(channel: Channel, first: int, last: int) -> AsyncIterator[tup
     at = await _piece_with(channel, first)
     for _ in range(PIECES_MAX):
         data, event_seq = (await channel.past(at)).data, last
-        for offset in range(0, len(data), EVENT_BYTES):
-            event_seq, topic_seq = _SEQS.unpack_from(data, offset)
-            if topic_seq and first <= event_seq <= last:
-                yield data, offset
-            at = max(at, topic_seq + 1)
+        async for offsets in offsets_in_steps(data):
+            for offset in offsets:
+                event_seq, topic_seq = _SEQS.unpack_from(data, offset)
+                if topic_seq and first <= event_seq <= last:
+                    yield data, offset
+                at = max(at, topic_seq + 1)
         if event_seq >= last:
             return
     raise Refusal("CAPACITY", f"{channel.name} has too many events since the order was entered")

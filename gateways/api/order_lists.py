@@ -5,10 +5,11 @@ with those that it has dropped, which the database provides. A list that may lac
 """
 
 import sqlite3
-from itertools import islice
+from collections.abc import AsyncIterator
 from typing import Annotated, TypeVar
 
 from msgspec import Meta
+from msgspec.structs import replace
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import day_queries, describe
@@ -19,6 +20,7 @@ from oms.gateways.api.fields import Name, Time, TradingDate
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import DayQuery, describe_execution
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.steps import Steps, in_steps
 from oms.gateways.api.venue import Venue
 from oms.history.standings import standing_of
 from oms.messages.order import OrderState
@@ -50,29 +52,69 @@ async def list_orders(call: Call) -> Answer:
 
     Returns all open orders, and up to 10,000 orders that were closed on the current or previous
     trading day. With `trading_date`, returns all orders that were entered on that day. A list that
-    may lack orders has `may_be_incomplete`.
+    may lack or repeat orders has `may_be_incomplete`.
     """
     wanted, venue = call.expect(OrdersWanted), call.venue
     query = _query(call, wanted)._replace(is_open=wanted.open)
     states = await venue.states(call.asker, wanted.account)
-    if _is_past(venue, wanted):
-        standings, is_last = await venue.past_days.orders(query)
-        past = await venue.describe_past(states, standings)
-        return Answer(c.Orders(past, None if is_last else str(standings[-1].order.order_id)))
-    since_seq = _day_seq(venue) if query.date else 0
-    kept = _kept_orders(states, query, since_seq)
+    renumbering, user_id = states.renumbering, call.asker.user.user_id
+    since_seq, kept = 0, list[OrderState]()
+    if not _is_past(venue, wanted):
+        since_seq = _day_seq(venue) if query.date else 0
+        kept = await _kept_orders(states, query, since_seq, most=query.limit + 1)
+    last_id = renumbering.last_id
+    if _is_past(venue, wanted):  # The day can end while the orders are selected.
+        if last_id and not await venue.past_days.has_event(renumbering.last_seq):
+            last_id = 0
+        page = await _past_page(venue, states, query)
+    else:
+        page = await _present_page(call, states, query, kept, since_seq)
+    if page.next is not None:
+        renumbering.issue((user_id, query._replace(cursor=int(page.next))), last_id)
+    border_id = query.cursor - 1 if query.is_newest_first else query.cursor
+    may_move = query.cursor and query.is_open is not False  # A closed order keeps its ID.
+    if may_move and renumbering.has_crossed((user_id, query), border_id):
+        page = replace(page, may_be_incomplete=True)
+    return Answer(page)
+
+
+async def all_orders(call: Call, wanted: OrdersWanted) -> AsyncIterator[c.Order]:
+    """Yield every page of an undated list, with the orders of one moment. Raises: Refusal."""
+    query = _query(call, wanted)._replace(is_open=wanted.open)
+    states = await call.venue.states(call.asker, wanted.account)
+    kept = await _kept_orders(states, query, 0, most=None)
+    async for order in call.venue.describe_each(states, kept):
+        yield order
+
+
+async def _past_page(venue: Venue, states: OrderStates, query: DayQuery) -> c.Orders:
+    standings, is_last = await venue.past_days.orders(query)
+    known = [states.by_id.get(row.order.order_id) async for row in in_steps(standings)]
+    described = iter(await venue.describe_orders(states, list(filter(None, known))))
+    past = [
+        describe.past_order(row, venue.names) if state is None else next(described)
+        async for row, state in in_steps(zip(standings, known, strict=True))
+    ]
+    return c.Orders(past, None if is_last else str(standings[-1].order.order_id))
+
+
+async def _present_page(
+    call: Call, states: OrderStates, query: DayQuery, kept: list[OrderState], since_seq: int
+) -> c.Orders:
+    """Combine the orders that were just selected with those that the gateway has dropped."""
+    venue = call.venue
     cutoff = states.orders_cutoff()
     query = query._replace(cutoff_seq=cutoff.event_seq, gateway_seq=venue.seq)
-    is_cut = not wanted.open and _is_cut(query, cutoff, since_seq)
+    is_cut = not query.is_open and _is_cut(query, cutoff, since_seq)
     order_ids = [one.order_id for one in kept]  # A replace during the wait can change an ID.
     rows = dict(zip(order_ids, await venue.describe_orders(states, kept), strict=True))
     if is_cut and query.date:
         oldest = states.by_id.get(_lowest_key(rows, query))
         sql = day_queries.dropped_orders(is_newest_first=query.is_newest_first)
         stored, is_cut = await _dropped_rows(call, sql, query, oldest.first_seq if oldest else 0)
-        for standing in (standing_of(*row) for row in stored):
+        async for standing in in_steps(standing_of(*row) for row in stored):
             rows.setdefault(standing.order.order_id, describe.past_order(standing, venue.names))
-    return Answer(c.Orders(*_page(rows, query), may_be_incomplete=is_cut))
+    return c.Orders(*_page(rows, query), may_be_incomplete=is_cut)
 
 
 async def list_executions(call: Call) -> Answer:
@@ -87,14 +129,14 @@ async def list_executions(call: Call) -> Answer:
     if states is None or _is_past(venue, wanted):  # The day can end while the account is loaded.
         return Answer(await venue.past_days.executions(query))
     since_seq = _day_seq(venue) if query.date else 0
-    rows = _kept_executions(venue, states, query, since_seq)
+    rows = await _kept_executions(venue, states, query, since_seq)
     cutoff = states.fills_cutoff()
     is_cut = _is_cut(query, cutoff, since_seq)
     if is_cut and query.date:
         query = query._replace(cutoff_seq=cutoff.event_seq)
         sql = day_queries.executions(is_newest_first=query.is_newest_first)
         stored, is_cut = await _dropped_rows(call, sql, query, _lowest_key(rows, query))
-        rows = {row["event_seq"]: describe_execution(row) for row in stored} | rows
+        rows = {row["event_seq"]: describe_execution(row) async for row in in_steps(stored)} | rows
     return Answer(c.Executions(*_page(rows, query), may_be_incomplete=is_cut))
 
 
@@ -126,23 +168,29 @@ def _is_cut(query: DayQuery, cutoff: Cutoff, since_seq: int) -> bool:
     return cutoff.event_seq >= since_seq and cutoff.time_ns >= query.since_ns
 
 
-def _kept_orders(states: OrderStates, query: DayQuery, since_seq: int) -> list[OrderState]:
-    """Return the gateway's orders for a page, and one more if there is one."""
-    candidates = states.table.behind(
-        query.cursor, is_newest_first=query.is_newest_first, only_open=bool(query.is_open)
+async def _kept_orders(
+    states: OrderStates, query: DayQuery, since_seq: int, *, most: int | None
+) -> list[OrderState]:
+    instrument_id, first_ns, is_open = query.instrument_id, query.since_ns, query.is_open
+
+    def is_wanted(state: OrderState) -> bool:
+        return (
+            (not instrument_id or state.instrument_id == instrument_id)
+            and state.first_seq >= since_seq
+            and state.created_ns >= first_ns
+            and (is_open is None or is_open != state.is_over)
+        )
+
+    return await states.table.select(
+        is_wanted,
+        query.cursor,
+        most=most,
+        is_newest_first=query.is_newest_first,
+        only_open=bool(is_open),
     )
-    found = (
-        state
-        for state in candidates
-        if query.instrument_id in {0, state.instrument_id}
-        and state.first_seq >= since_seq
-        and state.created_ns >= query.since_ns
-        and query.is_open in {None, not state.is_over}
-    )
-    return list(islice(found, query.limit + 1))
 
 
-def _kept_executions(
+async def _kept_executions(
     venue: Venue, states: OrderStates, query: DayQuery, since_seq: int
 ) -> dict[int, c.Execution]:
     """Return the gateway's executions for a page by their events, and one more if there is one."""
@@ -151,12 +199,15 @@ def _kept_executions(
         since_seq = max(since_seq, cursor + 1)
     start = states.count_fills_before(since_seq, query.since_ns)
     stop = states.count_fills_before(cursor) if cursor and newest_first else len(states.fills)
-    found = (
-        (fill.event.event_seq, describe.execution(fill, states.account_id, venue.names))
-        for fill in states.fills.between(start, stop, is_newest_first=newest_first)
-        if query.instrument_id in {0, fill.event.instrument_id}
-    )
-    return dict(islice(found, query.limit + 1))
+    found, steps = {}, Steps()
+    for fill in states.fills.between(start, stop, is_newest_first=newest_first):
+        if query.instrument_id in {0, fill.event.instrument_id}:
+            found[fill.event.event_seq] = describe.execution(fill, states.account_id, venue.names)
+            if len(found) > query.limit:
+                break
+        if steps.is_over():
+            await steps.pause()
+    return found
 
 
 def _lowest_key(kept: dict[int, _T], query: DayQuery) -> int:

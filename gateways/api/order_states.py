@@ -17,10 +17,11 @@ from oms.bounds import LINK_ORDERS_MAX
 from oms.gateways.api.cutoffs import NO_CUTOFF, Cutoff
 from oms.gateways.api.missed_entry import MissedEntry
 from oms.gateways.api.order_table import FormerIds, OrdersById, OrdersByRef
+from oms.gateways.api.renumbering import Renumbering
 from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.gateways.api.storage.record_log import RecordLog
 from oms.messages.enums import EventFlag, OrdStatus
-from oms.messages.event_records import Event, OrderTerms, unpack_event
+from oms.messages.event_records import Event, OrderTerms, pick, unpack_event
 from oms.messages.order import (
     BUSTED,
     EXECUTED,
@@ -42,6 +43,7 @@ CLOSED_MAX: Final = 10_000
 FILLS_MAX: Final = 10_000
 REQUESTS_MAX: Final = 10_000
 _SHARED_TERMS_MAX: Final = 4_096
+_ORDER_ID: Final = pick("order_id")
 SUFFIX_MARK: Final = "~"  # A dialect can append data to a client order ID behind this character.
 # A row that was converted from the reporting database of 0.13.0 lacks these fields. A GTT order's
 # expiry in `terms` counts from `entered_ns`, so the two must come from the same source.
@@ -67,6 +69,7 @@ class OrderStates(Orders):
         super().__init__(self.table, apply_event)
         self.by_ref: OrdersByRef = OrdersByRef()
         self.fills = RecordLog(Fill, FILLS_MAX)
+        self.renumbering = Renumbering()
         self.unseen = NO_CUTOFF  # The nodes no longer had the events up to this point.
         self._former_ids: FormerIds | None = None
         # The order as it was right after a request, by a hash of session ID and client order ID.
@@ -88,9 +91,9 @@ class OrderStates(Orders):
         """Take the next event of the account; the records that lead it stand before it."""
         if self._logged_stops and data[offset] not in REFUSALS:
             self._restore_stop(unpack_event(data, offset))
-        if self.incomplete and data[offset] == REPLACED:
-            self._follow_new_id(unpack_event(data, offset))
         of_open = follow_open(data, offset, self.table.open, self.by_ref.orders, self._apply_event)
+        if not of_open and data[offset] == REPLACED:
+            self._follow_new_id(unpack_event(data, offset))
         event, order, has_ended, is_renamed = happened = of_open or super().apply(data, offset)
         is_incomplete = not order.first_seq or order.order_id in self.incomplete
         if is_incomplete and event.kind not in REFUSALS and order.order_id in self.by_id:
@@ -151,8 +154,17 @@ class OrderStates(Orders):
 
     def _follow_new_id(self, event: Event) -> None:
         """A replace over OUCH can give an order another ID."""
+        if event.order_id in self.by_id:
+            return
         order = self.by_ref.get((event.session_id, event.orig_user_ref_num))
-        if order and event.order_id not in self.by_id and order.order_id in self.incomplete:
+        if order is None and event.flags & EventFlag.HAS_NAME:
+            return
+        self.renumbering.add(
+            former_id=order.order_id if order else 0,
+            order_id=event.order_id,
+            event_seq=event.event_seq,
+        )
+        if order and order.order_id in self.incomplete:
             self.incomplete[event.order_id] = self.incomplete.pop(order.order_id)
 
     def _restore_stop(self, event: Event) -> None:
@@ -197,7 +209,8 @@ class OrderStates(Orders):
 
     def learn(self, data: bytes, offset: int) -> None:
         """Take an ORDER_STATUS, which is all there is of orders without recent events."""
-        found = named_order(data, offset)
+        known = self.table.open.get(_ORDER_ID.unpack_from(data, offset)[0])
+        found = None if known and known.has_terms else named_order(data, offset)
         if found is None:
             return
         order = self.by_id.get(found.order_id)
@@ -233,10 +246,10 @@ class OrderStates(Orders):
         self.by_id[order.order_id] = order
         self.see(view)
 
-    def note_incomplete(self) -> bool:
+    async def note_incomplete(self) -> bool:
         """Add the old orders without recent events to `incomplete`. Returns whether it has any."""
-        for order in self.table.behind(0):
-            if not order.first_seq:
+        for order in await self.table.select(lambda order: not order.first_seq):
+            if order.order_id in self.table:
                 self.incomplete.setdefault(order.order_id, MissedEntry())
         return bool(self.incomplete)
 

@@ -5,11 +5,12 @@ A closed order is a record in a file (`storage/`). It must be stored again after
 """
 
 import heapq
-from collections.abc import Iterator, MutableMapping
-from itertools import takewhile
+from collections.abc import Callable, Iterator, MutableMapping
+from itertools import islice, takewhile
 from operator import attrgetter
 from typing import Final, TypeVar, overload
 
+from oms.gateways.api.steps import Steps
 from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.messages.order import OrderState
 from oms.wire.sorted_tables import PagedMap
@@ -27,6 +28,7 @@ class OrdersById(MutableMapping[int, OrderState]):
     def __init__(self) -> None:
         self.closed = KeyedLog(OrderState)
         self.open: PagedMap[OrderState] = PagedMap()
+        self._rewrite_count = 0  # Closed orders have been changed this often.
         self._newest_seq = 0  # This is the latest event of any closed order.
         self._sorted_from_seq = 0  # Orders that were closed after this event are last in `closed`.
 
@@ -54,6 +56,7 @@ class OrdersById(MutableMapping[int, OrderState]):
 
     def __setitem__(self, order_id: int, order: OrderState) -> None:
         for position in self.closed.positions(order_id):
+            self._rewrite_count += 1
             if order.is_over:
                 self.closed[position] = order
                 self._note_seq(order)
@@ -103,6 +106,54 @@ class OrdersById(MutableMapping[int, OrderState]):
             return (order for order in in_memory if not order.is_over)
         closed = self.closed.beyond(order_id, is_descending=is_newest_first)
         return iter(heapq.merge(in_memory, closed, key=_ORDER_ID, reverse=is_newest_first))
+
+    async def select(
+        self,
+        is_wanted: Callable[[OrderState], bool],
+        order_id: int = 0,
+        *,
+        most: int | None = None,
+        is_newest_first: bool = False,
+        only_open: bool = False,
+    ) -> list[OrderState]:
+        """Return the first `most` wanted orders of `behind`, as of the end of the call.
+
+        Closed orders are searched in steps. Open ones are not, because their IDs can change.
+        """
+        if is_newest_first and not order_id:
+            order_id = _ABOVE_ALL_IDS
+        found = []
+        if not only_open:
+            found = await self._select_closed(
+                is_wanted, order_id, most, is_descending=is_newest_first
+            )
+        in_memory = self.open.beyond(order_id, is_descending=is_newest_first)
+        found += islice(filter(is_wanted, in_memory), most)
+        return sorted(found, key=_ORDER_ID, reverse=is_newest_first)[:most]
+
+    async def _select_closed(
+        self,
+        is_wanted: Callable[[OrderState], bool],
+        order_id: int,
+        most: int | None,
+        *,
+        is_descending: bool,
+    ) -> list[OrderState]:
+        found, steps = [], Steps()
+        end, rewrite_count = self.closed.end, self._rewrite_count
+        for order in self.closed.beyond(order_id, is_descending=is_descending):
+            if is_wanted(order):
+                found.append(order)
+                if len(found) == most:
+                    break
+            if steps.is_over():
+                await steps.pause()
+        if self._rewrite_count != rewrite_count:  # This is as rare as a bust.
+            orders = self.closed.beyond(order_id, is_descending=is_descending)
+            return list(islice(filter(is_wanted, orders), most))
+        ids = range(order_id) if is_descending else range(order_id + 1, _ABOVE_ALL_IDS)
+        closed_meanwhile = filter(is_wanted, self.closed.newest_first(end))
+        return found + [order for order in closed_meanwhile if order.order_id in ids]
 
     def open_after(self, event_seq: int) -> Iterator[OrderState]:
         """The orders that are open, or were closed after that event, in ascending order.

@@ -18,6 +18,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api import day_queries, describe, stored_gaps, stored_trades
 from oms.gateways.api.minutes import FOREVER, MINUTE_NS, MINUTES_MAX, Bar, TradeRange
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import write_decimal, write_time
 from oms.history.gaps import MissingDays, missing_days
 from oms.history.sqlite_library import unmet_requirement
@@ -90,7 +91,7 @@ class PastDays:
     async def executions(self, wanted: DayQuery) -> c.Executions:
         query = day_queries.executions(is_newest_first=wanted.is_newest_first)
         rows, is_last = await self.page(query, wanted)
-        found = [describe_execution(row) for row in rows]
+        found = [describe_execution(row) async for row in in_steps(rows)]
         return c.Executions(found, None if is_last else found[-1].seq)
 
     async def orders(self, wanted: DayQuery) -> tuple[list[StoredOrder], bool]:
@@ -100,7 +101,7 @@ class PastDays:
         if is_last:  # Further orders can have more distant IDs.
             query = day_queries.past_orders(is_newest_first=wanted.is_newest_first)
             rows, is_last = await self.page(query, wanted)
-        return [standing_of(*row) for row in rows], is_last
+        return [standing_of(*row) async for row in in_steps(rows)], is_last
 
     async def todays_rows(
         self, query: str, wanted: DayQuery, needed_seq: int

@@ -1,6 +1,6 @@
 """Hands the venue's events to the topics that are followed, and to the requests that wait.
 
-Called by the link with whole records. Pure. Other events only cost a look at their heads. Promises:
+Called by the link with whole records. Other events only cost a look at their heads. Promises:
 events are handed on in order, answers to requests included; a fault in one topic ends it alone.
 """
 

@@ -27,6 +27,7 @@ from oms.gateways.api.minutes import (
     join,
 )
 from oms.gateways.api.scale_history import Period, scale_at
+from oms.gateways.api.steps import offsets_in_steps
 from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import pick, unpack_auction
 from oms.messages.words import MONEY_DIGITS
@@ -130,7 +131,7 @@ class Tape:
             data = (await channel.past(self.seq + 1)).data
             if not data:
                 return
-            self._add_events(data)
+            await self._add_events(data)
 
     async def trades(self, channel: Channel, wanted: TradeRange, limit: int) -> list[Trade]:
         """The first `limit` trades of the range. Raises: Refusal, EventsGoneError."""
@@ -168,8 +169,8 @@ class Tape:
                 self._start_again()
                 raise EventsGoneError
             count = min(len(data) // EVENT_BYTES, segment.last_seq + 1 - seq)
-            for offset in range(0, count * EVENT_BYTES, EVENT_BYTES):
-                if data[offset] in {_TRADE, _CALL_TRADE}:
+            async for offsets in offsets_in_steps(data[: count * EVENT_BYTES]):
+                for offset in (one for one in offsets if data[one] in {_TRADE, _CALL_TRADE}):
                     trade = self._trade_at(data, offset, previous_id)
                     previous_id = trade.trade_id
                     if trade.qty and trade.time_ns not in self.hidden_times:
@@ -177,12 +178,18 @@ class Tape:
             seq += count
         return trades
 
-    def _add_events(self, data: bytes) -> None:
+    async def _add_events(self, data: bytes) -> None:
         _, event_seq, topic_seq, time_ns = _HEAD.unpack_from(data)
         if topic_seq > self.seq + 1:  # The nodes no longer have the events in between.
             self._start_again()
             self.bars_start = self.trades_start = Start(time_ns, event_seq)
-        for offset in range(0, len(data), EVENT_BYTES):
+        async for offsets in offsets_in_steps(data):
+            if not self._add_until_bust(data, offsets):
+                return
+
+    def _add_until_bust(self, data: bytes, offsets: range) -> bool:
+        """Return False if a bust has made the tape start again."""
+        for offset in offsets:
             kind, event_seq, self.seq, time_ns = _HEAD.unpack_from(data, offset)
             if kind in _QUOTE_CHANGES:
                 self.quoted_ns = time_ns
@@ -197,7 +204,8 @@ class Tape:
             elif kind == _BUST and event_seq > self._last_bust_seq:
                 self._learn_busts(data, offset)
                 self._start_again()
-                return
+                return False
+        return True
 
     def _learn_busts(self, data: bytes, first_offset: int) -> None:
         for offset in range(first_offset, len(data), EVENT_BYTES):

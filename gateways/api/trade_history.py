@@ -21,6 +21,7 @@ from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.recovery import Recovery
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.stored_trades import Dividend, Split
 from oms.gateways.api.tape import EventsGoneError, Start, Tape
 from oms.gateways.api.text import write_time
@@ -175,7 +176,7 @@ class TradeHistory:
         recent = [bar for bar in tape.bars if first_ns <= bar.start_ns <= wanted.until_ns]
         bust_seq = tape.older_bust_seq
         if wanted.newest_first:
-            for bar in reversed(recent):
+            async for bar in in_steps(reversed(recent)):
                 yield bar
             if not query.is_needed(start.time_ns - 1):
                 return
@@ -186,7 +187,7 @@ class TradeHistory:
             async for bar in self._older_bars(symbol, query, start, bust_seq):
                 yield bar
         if not wanted.newest_first:
-            for bar in recent:
+            async for bar in in_steps(recent):
                 yield bar
 
     async def available_minutes(self, symbol: str, since_ns: int) -> list[Bar]:
@@ -231,7 +232,7 @@ class TradeHistory:
             if not query.is_needed(before_ns - 1 if wanted.newest_first else day_ns):
                 return
             day = _StoredDay(instrument_id, day_ns, before_ns, query.step_ns, bust_seq)
-            for bar in (await self._bars_of_day(day, min_seq))[::order]:
+            async for bar in in_steps((await self._bars_of_day(day, min_seq))[::order]):
                 if wanted.since_ns <= bar.start_ns <= wanted.until_ns:
                     yield bar
 

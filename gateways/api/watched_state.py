@@ -169,13 +169,13 @@ class WatchedAccount(WatchedState):
         view, seq = await venue.questions.account(self._account_id)
         holdings = _without_valuation(view)
         if holdings != self._holdings:
-            await venue.wait_for_seq(seq)  # The events that changed the account are sent first.
+            await venue.wait_for_account(self._account_id, seq)  # Its events are sent first.
         elif not (self._needs_valuation or is_for_newcomers):
             return None
         found = describe.account(view, venue.names, seq, self._describe_positions(view))
         value = replace(found, seq="")
         if value != self._value:
-            await venue.wait_for_seq(seq)
+            await venue.wait_for_account(self._account_id, seq)
         # A reading for newcomers must not make the next one look unnecessary.
         self._holdings, self._needs_valuation = holdings, is_for_newcomers
         return value, AccountNow(self._channel, found)

@@ -19,6 +19,7 @@ from oms.gateways.api.adjusted_bars import (
 )
 from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, TradeRange, join
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.trade_history import DIGITS, BarQuery
 from oms.gateways.dialects.table import DialectRequest
 
@@ -123,7 +124,7 @@ async def trades(
     found = await request.call.venue.history.trades(symbol, wanted, limit)
     return [
         PublicTrade(one.trade_id, one.time_ns, _amount(one.price), _amount(one.qty), one.taker_side)
-        for one in found
+        async for one in in_steps(found)
     ]
 
 
@@ -214,7 +215,7 @@ async def candles(
             found.append(bar._replace(start_ns=start_ns))
         else:
             break
-    return [_candle(bar) for bar in found]
+    return [_candle(bar) async for bar in in_steps(found)]
 
 
 async def summary(

@@ -14,6 +14,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.links import find_own, shape_of
 from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.steps import in_steps
 from oms.gateways.dialects.table import DialectRequest
 
 Links = Mapping[str | None, c.Link]  # The keys are link IDs.
@@ -85,7 +86,7 @@ async def find(request: DialectRequest, link_id: str) -> c.Link:
 async def links_of(request: DialectRequest, orders: Iterable[c.Order]) -> Links:
     """Look up the links of these orders, as far as they are still known. Raises: Refusal."""
     found: dict[str | None, c.Link] = {}
-    for link_id in dict.fromkeys(one.link_id for one in orders if one.link_id):
+    async for link_id in in_steps(dict.fromkeys(one.link_id for one in orders if one.link_id)):
         try:
             found[link_id] = await find(request, link_id)
         except Refusal as refusal:

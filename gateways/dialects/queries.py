@@ -4,28 +4,30 @@ The queries about public trades and candles are in `history.py`.
 """
 
 from collections.abc import AsyncIterator
+from copy import copy
 from decimal import Decimal
-from typing import Final, TypeVar
+from typing import Final
 from uuid import uuid4
 
 import msgspec
 
-from oms.gateways.api import access, describe
+from oms.gateways.api import access, describe, order_lists
 from oms.gateways.api import contract as c
+from oms.gateways.api.calls import convert
 from oms.gateways.api.channels import AccountContent
 from oms.gateways.api.field_errors import wrong
 from oms.gateways.api.fields import Decimal as Amount
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import read_time, write_time
 from oms.gateways.dialects.table import DialectRequest
+from oms.messages.order import OrderState
 from oms.messages.views import AccountView
 from oms.messages.words import NS_PER_MS
 
 DAY_MS: Final = 86_400_000
 CURRENCY: Final = "USD"  # of a venue that names none
-_PAGES: Final = {c.Orders: "GET /v1/orders", c.Executions: "GET /v1/executions"}
-_P = TypeVar("_P", c.Orders, c.Executions)
 
 
 def plain(amount: Decimal) -> str:
@@ -77,18 +79,18 @@ async def find_order(request: DialectRequest, order_id: int) -> c.Order:
 async def visible_orders(request: DialectRequest, *, is_open: bool) -> list[c.Order]:
     """The open or ended orders that the login may see, the newest first. Raises: Refusal.
 
-    Unlike `pages`, this does not require the permission to read the account.
+    Unlike `orders`, this does not require the permission to read the account.
     """
     venue, asker = request.call.venue, request.call.asker
     states = await venue.orders_of(asker, venue.names.own_account(asker))
     after_ns = -1 if is_open else venue.reset_ns()
-    return [
-        describe.order(one, venue.names)
-        for one in states.table.behind(0, is_newest_first=True, only_open=is_open)
-        if one.is_over != is_open
-        and one.created_ns > after_ns
-        and access.may_see(venue.names, asker, one)
-    ]
+
+    def is_wanted(one: OrderState) -> bool:
+        is_listed = one.is_over != is_open and one.created_ns > after_ns
+        return is_listed and access.may_see(venue.names, asker, one)
+
+    found = await states.table.select(is_wanted, is_newest_first=True, only_open=is_open)
+    return [describe.order(one, venue.names) async for one in in_steps(list(map(copy, found)))]
 
 
 async def held(request: DialectRequest) -> c.Account:
@@ -133,18 +135,30 @@ def amount(request: DialectRequest, name: str) -> Decimal:
         raise wrong_field(name, wrong(str(error)).errors[0].detail) from None
 
 
-async def pages(request: DialectRequest, kind: type[_P], **query: object) -> AsyncIterator[_P]:
-    """All pages of a list, of the request's symbol if it has one. It starts at the last reset."""
+def orders(request: DialectRequest, **query: object) -> AsyncIterator[c.Order]:
+    """Yield the account's orders in steps. `query` has parameters of `GET /v1/orders`."""
+    wanted = convert(_with_defaults(request, query), order_lists.OrdersWanted, strict=False)
+    return order_lists.all_orders(request.call, wanted)
+
+
+async def executions(request: DialectRequest) -> AsyncIterator[c.Execution]:
+    """Yield the account's executions in steps."""
+    cursor: str | None = "0"
+    while cursor is not None:
+        query = _with_defaults(request, {"limit": c.PAGE_ROWS_MAX, "cursor": cursor})
+        page = await request.perform(c.Executions, "GET /v1/executions", query=query)
+        async for execution in in_steps(page.executions):
+            yield execution
+        cursor = page.next
+
+
+def _with_defaults(request: DialectRequest, query: dict[str, object]) -> dict[str, object]:
+    """A list starts at the last reset, and has the request's symbol if there is one."""
     if not query.get("open") and (reset_ns := request.call.venue.reset_ns()):
         query["since"] = write_time(reset_ns + 1)
     if "symbol" in request.parameters:
         query["symbol"] = request.parameters["symbol"]
-    cursor: str | None = "0"
-    while cursor is not None:
-        said = {"limit": c.PAGE_ROWS_MAX, "cursor": cursor} | query
-        page = await request.perform(kind, _PAGES[kind], query=said)
-        yield page
-        cursor = page.next
+    return query
 
 
 def check_not_reset(request: DialectRequest, order: c.Order) -> None:
@@ -155,7 +169,7 @@ def check_not_reset(request: DialectRequest, order: c.Order) -> None:
 
 
 async def open_orders(request: DialectRequest) -> list[c.Order]:
-    return [one async for page in pages(request, c.Orders, open=True) for one in page.orders]
+    return [one async for one in orders(request, open=True)]
 
 
 async def catch_up(request: DialectRequest) -> None:

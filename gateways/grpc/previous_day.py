@@ -12,6 +12,7 @@ from typing import Final
 from oms.gateways.api.calls import Shared
 from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.steps import in_steps
 from oms.gateways.grpc.trade_messages import event_of
 from oms.gateways.revocation import REVOKED
 from oms.grpc import quorate_pb2 as pb
@@ -41,10 +42,12 @@ async def remaining_messages(
     while True:
         found = numbered(piece.data, 0, len(piece.data), session_id)
         for first in range(0, len(found), BATCH_MAX):
-            names = shared.venue.names
-            if who.credential.is_revoked(names):
+            events = [
+                event_of(piece.data, at, shared.venue.names)
+                async for at, _ in in_steps(found[first : first + BATCH_MAX])
+            ]
+            if who.credential.is_revoked(shared.venue.names):
                 raise Refusal("UNKNOWN_CREDENTIALS", REVOKED)
-            events = [event_of(piece.data, at, names) for at, _ in found[first : first + BATCH_MAX]]
             yield repeated(pb.TradeMessage.EVENTS_FIELD_NUMBER, events)
         after += len(found)
         if after == piece.last_out_seq:

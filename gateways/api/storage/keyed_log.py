@@ -46,12 +46,20 @@ class KeyedLog(Generic[_T]):
         return [self[position] for position in self._index.values_of(key)]
 
     def beyond(self, key: int, *, is_descending: bool) -> Iterator[_T]:
-        """The records with higher keys, or with lower ones, in the order of their keys."""
-        return map(self.__getitem__, self._index.values_beyond(key, is_descending=is_descending))
+        """The records with higher keys, or with lower ones, in the order of their keys.
 
-    def newest_first(self) -> Iterator[_T]:
-        end = self._keys_from + len(self._keys)
-        for position in reversed(range(self._records.dropped_count, end)):
+        Records that are appended or dropped during the iteration are left out.
+        """
+        positions = self._index.values_beyond(key, is_descending=is_descending)
+        return (self[one] for one in positions if one >= self._records.dropped_count)
+
+    @property
+    def end(self) -> int:
+        """The position of the next record."""
+        return self._keys_from + len(self._keys)
+
+    def newest_first(self, from_position: int = 0) -> Iterator[_T]:
+        for position in reversed(range(max(from_position, self._records.dropped_count), self.end)):
             if self._is_kept(position):
                 yield self[position]
 

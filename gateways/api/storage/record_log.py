@@ -66,10 +66,12 @@ class RecordLog(Generic[_T]):
         return self.between(0, len(self), is_newest_first=True)
 
     def between(self, start: int, stop: int, *, is_newest_first: bool = False) -> Iterator[_T]:
-        """The records of a range of indexes. The list must not change during the iteration."""
+        """The records of a range of indexes. Those that are dropped meanwhile can be left out."""
         start, stop = start + self.dropped_count, stop + self.dropped_count
         step = -1 if is_newest_first else 1
         for first in range(start - start % BLOCK_RECORDS, stop, BLOCK_RECORDS)[::step]:
+            if first + BLOCK_RECORDS <= self.dropped_count:
+                continue
             part = slice(max(0, start - first), stop - first)
             block = self._blocks.get(first // BLOCK_RECORDS)
             if block is None:

@@ -9,6 +9,7 @@ from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.hours import LocalHours, local_hours
 from oms.gateways.api.minutes import DAY_NS
 from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import NS, write_decimal, write_time
 from oms.gateways.api.ticks import tick_at
 from oms.gateways.dialects.alpaca import stock_drill
@@ -49,7 +50,7 @@ async def _list_assets(request: DialectRequest) -> object:
         return []
     views = await _current_instruments(request, RowSelection(also=Also.ALL_INSTRUMENTS))
     assets = (_describe(request, view) for view in views)
-    return [asset for asset in assets if wanted.items() <= asset.items()]
+    return [asset async for asset in in_steps(assets) if wanted.items() <= asset.items()]
 
 
 async def _find_asset(request: DialectRequest) -> object:

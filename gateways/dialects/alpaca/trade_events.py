@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 
 from oms.gateways.api.channels import Channel
 from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.steps import Steps
 from oms.gateways.api.stream import End, Stream
 from oms.gateways.api.text import NS, read_time, write_time
 from oms.gateways.dialects import incomplete, queries
@@ -134,6 +135,7 @@ class _EventSource:
         subscribing = asyncio.ensure_future(
             stream.obey(encode(command | {"after": str(self._seq)}))
         )
+        steps = Steps()
         try:
             async for text in stream.messages():
                 message = json.loads(text)
@@ -149,6 +151,8 @@ class _EventSource:
                         yield b"data: " + encode(event) + b"\n\n"
                 if self._is_complete():
                     return
+                if steps.is_over():
+                    await steps.pause()
         finally:
             subscribing.cancel()
 

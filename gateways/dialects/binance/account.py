@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.names import Names
+from oms.gateways.api.steps import in_steps
 from oms.gateways.dialects import fees, incomplete, queries
 from oms.gateways.dialects.binance import paging, reports
 from oms.gateways.dialects.binance.amounts import ZERO, write_amount
@@ -192,13 +193,12 @@ async def _trades(request: DialectRequest) -> object:
     order_id = str(number(parameters, "orderId")) if "orderId" in parameters else None
     rows = [
         (ms(fill.time), int(fill.match_id), fill)
-        async for page in queries.pages(request, c.Executions)
-        for fill in page.executions
+        async for fill in queries.executions(request)
         if order_id in {None, fill.order_id} and not fill.is_busted
     ]
     states = await queries.own_states(request)
     trades = []
-    for fill in paging.select(request, rows, "fromId"):
+    async for fill in in_steps(paging.select(request, rows, "fromId")):
         order = states.by_id.get(int(fill.order_id))  # A replace over OUCH changes the ID.
         link_id = str(order.link_id) if order is not None and order.link_id else None
         trades.append(reports.trade_json(request, fill, link_id))

@@ -11,11 +11,13 @@ from typing import Final
 from oms.gateways.api import markets
 from oms.gateways.api.books import INSTRUMENT_ID_MAX, NO_BOOK, PublicBook, levels_of, short_number
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.binance import market
 from oms.gateways.dialects.binance.amounts import write_amount, write_units
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.table import DialectRequest
+from oms.messages.views import InstrumentView
 
 LEVELS: Final = 100
 LEVELS_MAX: Final = 5_000
@@ -42,11 +44,12 @@ async def snapshot(venue: Venue, symbol: str, levels: int) -> JsonMessage:
         )
         return {"lastUpdateId": int(found.seq), "bids": bids, "asks": asks}
     book = await _present_book(venue, symbol)
-    bids, asks = (
-        _write_side(venue, symbol, _levels(book, is_ask=is_ask, most=levels))
-        for is_ask in (False, True)
-    )
-    return {"lastUpdateId": short_number(book.number), "bids": bids, "asks": asks}
+    number, view = book.number, venue.instrument(symbol)
+    sides = [_levels(book, is_ask=is_ask, most=levels) for is_ask in (False, True)]
+    bids, asks = [
+        [_write_level(view, *level) async for level in in_steps(side.items())] for side in sides
+    ]
+    return {"lastUpdateId": short_number(number), "bids": bids, "asks": asks}
 
 
 class DepthUpdates:
@@ -99,7 +102,8 @@ def _levels(
 
 def _write_side(venue: Venue, symbol: str, levels: dict[int, int]) -> Side:
     view = venue.instrument(symbol)
-    return [
-        (write_units(price, view.price_scale), write_units(qty, view.quantity_scale))
-        for price, qty in levels.items()
-    ]
+    return [_write_level(view, price, qty) for price, qty in levels.items()]
+
+
+def _write_level(view: InstrumentView, price: int, qty: int) -> tuple[str, str]:
+    return write_units(price, view.price_scale), write_units(qty, view.quantity_scale)

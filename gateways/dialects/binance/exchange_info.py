@@ -9,6 +9,7 @@ from typing import Final
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.gateways.api.limits import WINDOW_S, Limits
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.binance import market, self_trade
 from oms.gateways.dialects.binance.amounts import write_amount, write_units
@@ -57,7 +58,7 @@ async def exchange_info(request: DialectRequest) -> object:
         "exchangeFilters": [],
         "symbols": [
             _describe(venue, directory, symbol, statuses[symbol]) | permission_sets
-            for symbol in symbols
+            async for symbol in in_steps(symbols)
         ],
     }
 

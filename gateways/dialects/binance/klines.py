@@ -10,6 +10,7 @@ from functools import lru_cache
 from typing import Final, NamedTuple
 
 from oms.gateways.api.minutes import Bar, TradeRange, bar_of, join_all
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.trade_history import BarQuery
 from oms.gateways.dialects import history, incomplete
 from oms.gateways.dialects.binance import market, trades
@@ -102,7 +103,7 @@ async def list_klines(request: DialectRequest) -> object:
         since_ns=since_ns if "startTime" in parameters else None,
         until_ns=until_ns,
     )
-    rows = [write_row(candle, interval) for candle in candles]
+    rows = [write_row(candle, interval) async for candle in in_steps(candles)]
     if "startTime" not in parameters:
         since_ns = interval.shift(until_ns, 1 - limit)
     if since_ns > interval.start_of(until_ns):

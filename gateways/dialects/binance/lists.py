@@ -171,13 +171,10 @@ async def _check_list_name(request: DialectRequest, list_name: str) -> None:
 async def _lists(request: DialectRequest, **query: object) -> AsyncIterator[c.Link]:
     """The account's lists in all symbols, the newest first. Raises: Refusal."""
     seen: set[str] = set()
-    async for page in queries.pages(
-        request._replace(parameters={}), c.Orders, newest_first=True, **query
-    ):
-        for one in page.orders:
-            if one.link_id and one.link_id not in seen:
-                seen.add(one.link_id)
-                yield await linked.find(request, one.link_id)
+    async for one in queries.orders(request._replace(parameters={}), newest_first=True, **query):
+        if one.link_id and one.link_id not in seen:
+            seen.add(one.link_id)
+            yield await linked.find(request, one.link_id)
 
 
 async def _visible_lists(request: DialectRequest, *, is_open: bool) -> AsyncIterator[c.Link]:

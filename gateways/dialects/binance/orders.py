@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.steps import in_steps
 from oms.gateways.dialects import incomplete, linked, queries
 from oms.gateways.dialects.binance import (
     account,
@@ -137,8 +138,7 @@ async def _open_orders(request: DialectRequest) -> object:
 async def _all_orders(request: DialectRequest) -> object:
     rows = [
         (ms(order.created_at), int(order.order_id), order)
-        async for page in queries.pages(request, c.Orders)
-        for order in page.orders
+        async for order in queries.orders(request)
         if not reports.was_rejected(order)
     ]
     body = await reports.orders_json(request, paging.select(request, rows, "orderId"))
@@ -187,11 +187,16 @@ async def _cancel_open_orders(request: DialectRequest) -> object:
     body = {"account": before[0].account, "symbol": before[0].symbol}
     await request.perform(c.Canceled, "POST /v1/orders/cancel", body=body)
     after = [
-        await request.perform(c.Order, f"GET {BY_ID}", {"order_id": one.order_id}) for one in before
+        await request.perform(c.Order, f"GET {BY_ID}", {"order_id": one.order_id})
+        async for one in in_steps(before)
     ]
     canceled = [one for one in after if one.ord_status == "CANCELED"]
     links = await linked.links_of(request, canceled)
-    rows = [reports.canceled_json(one, None) for one in canceled if one.link_id not in links]
+    rows = [
+        reports.canceled_json(one, None)
+        async for one in in_steps(canceled)
+        if one.link_id not in links
+    ]
     return rows + [reports.canceled_list_json(link, None) for link in links.values()]
 
 

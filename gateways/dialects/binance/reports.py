@@ -11,6 +11,7 @@ from typing import Final
 from oms.gateways.api import contract as c
 from oms.gateways.api import describe
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.steps import in_steps
 from oms.gateways.dialects import linked
 from oms.gateways.dialects.binance import names, notes, preventions, self_trade
 from oms.gateways.dialects.binance.amounts import ZERO, write_amount
@@ -51,7 +52,7 @@ def order_json(order: c.Order, link: c.Link | None = None) -> JsonObject:
 async def orders_json(request: DialectRequest, orders: Sequence[c.Order]) -> list[JsonObject]:
     """Describe orders, and look up the links that their statuses depend on. Raises: Refusal."""
     links = await linked.links_of(request, (one for one in orders if one.reason == "LINKED"))
-    return [order_json(one, links.get(one.link_id)) for one in orders]
+    return [order_json(one, links.get(one.link_id)) async for one in in_steps(orders)]
 
 
 def response_form(request: DialectRequest, default: str) -> str:

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from itertools import groupby
 from typing import Final
 
+from oms.gateways.api.steps import in_steps
 from oms.gateways.dialects import history, incomplete
 from oms.gateways.dialects.binance import market, paging
 from oms.gateways.dialects.binance.amounts import write_amount
@@ -74,7 +75,7 @@ async def list_trades(request: DialectRequest) -> object:
             "isBuyerMaker": is_buyer_maker(trade),
             "isBestMatch": True,
         }
-        for trade in (reversed(found) if is_latest else found)
+        async for trade in in_steps(reversed(found) if is_latest else found)
     ]
     return await _respond(request, symbol, rows, is_latest=is_latest)
 

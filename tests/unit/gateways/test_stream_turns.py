@@ -312,7 +312,7 @@ def test_a_deposit_is_sent_although_it_was_read_for_a_subscriber_that_has_left(r
         venue = SimpleNamespace(
             recent_directory=directory,
             questions=SimpleNamespace(account=lambda _: asyncio.sleep(0, (cash, 0))),
-            wait_for_seq=asyncio.sleep,
+            wait_for_account=lambda _account_id, seq: asyncio.sleep(seq),
             names=None,
         )
         pacing.valuations = set()  # In a crowd, the next valuation is many seconds away.
@@ -357,7 +357,7 @@ def test_large_accounts_share_a_budget_of_valued_positions(run, monkeypatch):
         venue = SimpleNamespace(
             recent_directory=SimpleNamespace(commands=[(-1, 0)]),
             questions=SimpleNamespace(account=read),
-            wait_for_seq=asyncio.sleep,
+            wait_for_account=lambda _account_id, seq: asyncio.sleep(seq),
             names=Names(engine.directory(), "H1"),
         )
         pacing = Pacing()
