@@ -81,7 +81,7 @@ cdef class SteadyLog(SteadyPort):
     cpdef int64_t pending(self) except -1:
         if self._core.role != leader_role:
             return 0
-        return self._journal.last_index - self._core.commit_index
+        return self._journal.last_index - self._core.applied_index
 
     # ---- incoming messages
 

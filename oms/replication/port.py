@@ -87,7 +87,7 @@ class ReplicatedLog(Protocol):
         """
 
     def pending(self) -> int:
-        """Entries proposed by this leader and not yet committed."""
+        """Entries proposed by this leader and not yet applied."""
 
     def tick(self) -> None:
         """Elections, heartbeats, sending, sync and commit; calls `on_commit` in log order."""

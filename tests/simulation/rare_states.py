@@ -100,7 +100,7 @@ def cut_power_after_snapshot(venue: Venue, draw: Random) -> None:
 
     slow[leader.name] = 50 * MS
     venue.later(SECOND, lambda: slow.update({leader.name: 2 * SECOND}))
-    venue.later(1_600 * MS, take_snapshot)
+    venue.later(1_350 * MS, take_snapshot)
 
 
 RARE_STATES: Final = {

@@ -10,8 +10,10 @@ from random import Random
 
 import pytest
 
+from tests.simulation.hits import cut_apart
 from tests.simulation.logs import DURATION_NS, FAULTS, KINDS, KINDS_OF_FIVE, Logs, exchange
 from tests.simulation.rare_states import LastChoice
+from tests.simulation.world import MS, SECOND
 
 pytestmark = pytest.mark.property
 # Most runs reach each of these states. The rarer ones are in CONSTRUCTED.
@@ -120,4 +122,41 @@ def test_a_constructed_rare_state_loses_nothing(
         fault(logs, LastChoice())
         assert world.run(world.now_ns + DURATION_NS, lambda: bool(world.seen[state]))
         logs.heal()
+    assert not world.faults
+
+
+def leader_with_sync_thread(logs):
+    """Start the logs, and return a leader whose syncs have been slow."""
+    world = logs.world
+    logs.wake(logs.nodes.values())
+    assert world.run(world.now_ns + DURATION_NS, lambda: len(logs.acknowledged) > 20)
+    logs.seams.disk.slow[logs.leader().name] = 20 * MS
+    world.run(world.now_ns + 200 * MS)
+    return logs.leader()
+
+
+@pytest.mark.parametrize("cut_links", [0, 1])
+def test_a_leader_whose_disk_hangs_is_replaced(cut_links, tmp_path):
+    logs = Logs(1, tmp_path)
+    with logs.seams.in_place():
+        leader = leader_with_sync_thread(logs)
+        logs.seams.disk.slow[leader.name] = 60 * SECOND
+        others = [node for node in logs.nodes.values() if node is not leader]
+        cut_apart(logs, [leader.name], [node.name for node in others[:cut_links]])
+        logs.world.run(logs.world.now_ns + 2 * SECOND)
+        assert any(node.log.status().is_accepting for node in others)
+    assert not logs.world.faults
+
+
+def test_a_pause_of_a_shared_disk_causes_no_election(tmp_path):
+    logs = Logs(1, tmp_path)
+    world, slow = logs.world, logs.seams.disk.slow
+    with logs.seams.in_place():
+        leader = leader_with_sync_thread(logs)
+        term = leader.log.status().term
+        slow.update(dict.fromkeys(logs.nodes, 2 * SECOND))
+        world.after(100 * MS, slow.clear)
+        world.run(world.now_ns + 3 * SECOND)
+        assert leader.log.status().is_accepting
+        assert leader.log.status().term == term
     assert not world.faults

@@ -130,6 +130,8 @@ def test_the_start_of_a_day_waits_for_all_entries_in_flight() -> None:
     for after_ms in (1, 2, 500):
         assert not sequencer.run(log, NOW_NS + after_ms * MS)
         assert sequencer.wait_ns(log, NOW_NS + after_ms * MS) != 0
+    log.committed = 1
+    assert sequencer.wait_ns(log, NOW_NS + 500 * MS) == 0
     run_out(sequencer, log, NOW_NS + 501 * MS)
     assert log.entries[1:] == [pack_batch(NOW_NS + 501 * MS, commands)]
 

@@ -10,14 +10,14 @@ from tests.support.raft_cluster import Fatal
 
 @pytest.fixture(params=[(3, False), (3, True), (5, False), (5, True)], ids=str)
 def logs(request, tmp_path):
-    """A cluster whose leader has had a slow sync. Each further one takes a second."""
+    """A cluster whose leader has had a slow sync. Each further one takes 250 ms."""
     count, steady = request.param
     with TurnedLogs(tmp_path, count, steady=steady, has_sync_threads=True) as cluster:
         name = cluster.begun().leader_name()
         cluster.disk.slow[name] = 20 * MS
         cluster.put(b"slow")
         run_for(cluster, 0.2)
-        cluster.disk.slow[name] = SECOND
+        cluster.disk.slow[name] = 250 * MS
         yield cluster
 
 
@@ -50,11 +50,11 @@ def test_a_leader_counts_itself_only_for_entries_that_preceded_a_finished_sync(l
     name = logs.leader_name()
     for entry in (b"before the sync", b"during the sync"):
         assert logs.leader().propose(entry)
-        run_for(logs, 4 * PERIOD_S)
+        run_for(logs, 2 * PERIOD_S)
     assert logs.entries(name)[-1] == b"slow"
-    run_for(logs, 1)
+    run_for(logs, 0.25)
     assert logs.entries(name)[-1] == b"before the sync"
-    run_for(logs, 1)
+    run_for(logs, 0.1)
     assert logs.entries(name)[-1] == b"during the sync"
 
 
@@ -84,6 +84,14 @@ def test_a_former_leader_syncs_before_it_acknowledges(logs):
     assert name in holders(logs, b"a")
 
 
+def test_a_leader_whose_sync_hangs_hands_over(logs):
+    name = logs.leader_name()
+    logs.disk.slow[name] = 60 * SECOND
+    logs.put(b"a")
+    logs.until(lambda: logs.logs[name].status().is_transferring, limit_s=1)
+    assert (name, "slow_disk") in [report[:2] for report in logs.reports]
+
+
 def test_applied_entries_can_be_synced_on_demand(logs):
     logs.put(b"a", b"b")
     logs.leader().sync_applied()
@@ -103,6 +111,6 @@ def test_a_failed_sync_of_the_thread_ends_the_process(logs, is_awaited):
 
 def test_a_measurement_reports_a_running_sync_without_waiting_for_it(logs):
     logs.put(b"a")
-    run_for(logs, 0.5)
-    assert logs.leader().measure_sync() >= 500 * MS
+    run_for(logs, 0.2)
+    assert logs.leader().measure_sync() >= 200 * MS
     assert logs.leader_name() not in holders(logs, b"a")
