@@ -12,7 +12,7 @@ from typing import Final, TypeVar
 
 from oms.bounds import EVENT_BYTES
 
-STEP_S: Final = 0.0005  # An order can wait for a step twice: as a request, and as an event.
+STEP_S: Final = 0.0008  # An order can wait for a step twice: as a request, and as an event.
 PAUSE_TURNS: Final = 4  # A request needs several turns of the loop from its socket to the leader.
 BUSY_STEP_S_MAX: Final = 0.01
 _RUN_BYTES: Final = 8 * EVENT_BYTES
