@@ -22,7 +22,6 @@ from oms.messages.link import Records, ReplaySession
 # Some messages cost far more than others, so the size of a part follows its measured time.
 PART_RECORDS_MIN: Final = 4
 PART_RECORDS_MAX: Final = 64
-LONG_REPLAY_MIN: Final = 256  # A follower may not yet have the first of fewer messages.
 
 Wanted = Replay | ReplayPreviousDay
 Take = Callable[[bytes], list[Action]]
@@ -90,12 +89,12 @@ class Replayer:
                 wanted.trading_date,
                 partial(self._use, wanted),
                 began_ns=wanted.began_ns,
-                is_long=stream is not None and stream.left_to_replay >= LONG_REPLAY_MIN,
+                is_long=stream is not None and stream.is_replay_long,
             )
 
     def _use(self, wanted: Replay, records: bytes) -> None:
         self._question = None
-        if self._session.current_stream() is None:
+        if not records or self._session.current_stream() is None:
             self._run(partial(self._session.replayed, records))
         else:
             self._begin(self._pass_on(wanted, records, self._session.replayed))

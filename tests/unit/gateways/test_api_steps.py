@@ -6,6 +6,7 @@ import json
 
 import msgspec
 import pytest
+import websockets
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api import books, channels, contract, followed_topic, order_states, steps
@@ -236,5 +237,28 @@ def test_a_grpc_list_is_the_same_in_steps():
         for count in (0, 16, 33):
             page = contract.Orders(rows[:count], "7", may_be_incomplete=True)
             assert pb.Orders.FromString(await to_bytes_in_steps(page)) == to_message(page)
+
+    play(scenario)
+
+
+def test_a_fault_of_the_channel_ends_a_subscriber_that_is_resuming(monkeypatch, in_pauses):
+    async def scenario(api):
+        def fail():
+            monkeypatch.setattr(channels.AccountContent, "hear", None)
+            market.enter("OAK", BID)
+            api.venue.run()
+
+        market = await loaded_market(api)
+        async with api.stream() as live, api.stream() as resumed:
+            await subscribe(live)
+            market.enter("OAK", *[BID] * 4)
+            for _ in range(4):
+                await receive(live)
+            in_pauses.append(fail)
+            await subscribe(resumed, after="0")
+            with pytest.raises(websockets.ConnectionClosed):
+                _ = [await receive(resumed) for _ in range(5)]
+            assert resumed.close_code == 1011
+        api.log.truncate(0)
 
     play(scenario)

@@ -258,3 +258,14 @@ def test_the_leader_serves_a_short_replay_and_replaces_the_followers():
     gateway.settle()
     gateway.venue.pass_time(0.2)
     assert client.line.orders == list(range(1, ORDERS + 1))
+
+
+def test_an_empty_piece_is_requested_again(monkeypatch):
+    def nothing_once(_piece):
+        monkeypatch.undo()
+        return []
+
+    monkeypatch.setattr(pieces.Piece, "whole_in_parts", nothing_once)
+    client, _ = in_mid_step("resend")
+    client.gateway.settle()
+    assert client.line.orders == list(range(1, ORDERS + 1))
