@@ -7,6 +7,7 @@ killed. Each client's ledger is compared with the venue's record after each retu
 import contextlib
 import datetime as dt
 import gc
+import itertools
 import multiprocessing
 import sys
 import tempfile
@@ -19,6 +20,7 @@ from pathlib import Path
 from typing import NamedTuple, TextIO
 from unittest import mock
 
+from oms.gateways.api import steps
 from oms.gateways.api.storage.block_file import BLOCKS
 from oms.link.standby import BUSY_EVENTS
 from oms.messages.rule_versions import RULES_KNOWN
@@ -219,6 +221,9 @@ def play(seed: int, rule_version: int = RULES_KNOWN, trace: TextIO | None = None
         stack.enter_context(mock.patch("oms.node.main.RaftLog", WatchedLog))
         stack.enter_context(mock.patch("oms.admin.genesis.RULE_VERSION", rule_version))
         stack.enter_context(mock.patch("oms.link.standby.BUSY_EVENTS", BUSY_EVENTS))
+        # A seed is reproducible only if the steps of the API do not depend on real time.
+        clock = itertools.count(step=steps.STEP_S / 4).__next__
+        stack.enter_context(mock.patch.multiple(steps, perf_counter=clock, thread_time=clock))
         try:
             venue.start(root)
             Life(venue, has_setting=rule_version >= 12).run()
