@@ -37,6 +37,7 @@ from perf.syncs.disks import NODES, Disk, SlowDisks, limits_ms, slow_disks
 
 RATE: Final = 1_000
 WARM_UP_S: Final = 0.5
+ADAPT_S: Final = 4  # The leader needs 1,000 entries to adapt after a case without delay.
 CONFIG: Final = load_config(1)
 
 
@@ -54,10 +55,10 @@ EQUAL: Final = {
     for sync in (1, 3, 8)
 }
 CASES: Final = {
-    "no_delay": Case(Disk(0), Disk(0), 0),
     "leader_sync_8": Case(Disk(8), Disk(1), 1),
     "leader_pause_200": Case(Disk(1, pause_ms=200), Disk(1), 1),
     **EQUAL,
+    "no_delay": Case(Disk(0), Disk(0), 0),
 }
 TARGETS: Final = {"leader_sync_8": 1.3, "leader_pause_200": 2, **dict.fromkeys(EQUAL, 1.25)}
 
@@ -105,6 +106,7 @@ def main() -> int:
         client = Client(floor.connected(venue.addresses_of("binary")[0], CONFIG.users[0]))
         for number in range(1, options.rounds + 1):
             times_s = _arrivals(options.seconds, seed=number)
+            _measure(venue, disks, client, EQUAL["sync_1_trip_1"], _arrivals(ADAPT_S, seed=0))
             runs = {name: _measure(venue, disks, client, CASES[name], times_s) for name in CASES}
             _add_ratios(runs)
             progress(f"round {number}: {[round(runs[name]['ratio'], 2) for name in TARGETS]}")

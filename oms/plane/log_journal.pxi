@@ -10,14 +10,17 @@ from oms.plane.checksums cimport crc32
 from oms.plane.histogram cimport Histogram
 
 from oms.plane.log_constants import (
-    ENTRY_OVERHEAD_BYTES, KIND_BASE, KIND_ENTRY, MARGIN_BYTES, SLOW_SYNC_NS, SYNC_DELAY_SHARE_NS,
+    ENTRY_OVERHEAD_BYTES, KIND_BASE, KIND_ENTRY, MARGIN_BYTES, PAUSE_SHARE_NS, SLOW_SYNC_NS,
+    SLOW_SYNCS, SYNC_PAUSE_NS,
 )
 
 cdef Histogram syncs = Histogram()
 SYNCS = syncs
 cdef int entry_kind = KIND_ENTRY
 cdef int64_t slow_sync_ns = SLOW_SYNC_NS
-cdef int64_t sync_delay_share_ns = SYNC_DELAY_SHARE_NS
+cdef int64_t slow_syncs = SLOW_SYNCS
+cdef int64_t sync_pause_ns = SYNC_PAUSE_NS
+cdef int64_t pause_share_ns = PAUSE_SHARE_NS
 cdef int64_t margin_bytes = MARGIN_BYTES
 cdef int64_t entry_overhead_bytes = ENTRY_OVERHEAD_BYTES
 
@@ -39,6 +42,7 @@ cdef class WriterBase:
     cdef public int64_t _notify_at  # A write beyond this offset notifies the segment maker.
     cdef public bint is_dirty
     cdef public object _thread, _clock
+    cdef int64_t consecutive_slow_syncs
     cdef public int64_t _thread_syncs  # How many more syncs a leader leaves to its thread.
     cdef public int64_t _syncing_records  # What the thread's running sync covers, or 0.
 
@@ -96,7 +100,13 @@ cdef class WriterBase:
             self.sync()
 
     cpdef object _note_synced(self, int64_t records, int64_t took_ns):
-        cdef int64_t thread_syncs = max(0, took_ns - slow_sync_ns) // sync_delay_share_ns
+        cdef int64_t thread_syncs = max(0, took_ns - sync_pause_ns) // pause_share_ns
+        if took_ns > slow_sync_ns:
+            self.consecutive_slow_syncs += 1
+        else:
+            self.consecutive_slow_syncs = 0
+        if self.consecutive_slow_syncs >= slow_syncs:
+            thread_syncs = max(thread_syncs, slow_syncs)
         self._thread_syncs = max(self._thread_syncs - 1, thread_syncs)
         syncs.note(took_ns)
         self._synced_records = records

@@ -91,6 +91,8 @@ cdef class ReplicaBase:
             now_ns = self.clocks.wall_ns()
             self.egress.add(data, now_ns)
             self.tally.note(data, now_ns, self.egress.is_leading)
+            if self.egress.is_leading:
+                self.sequencer._note_commit(now_ns - <int64_t> self.engine.last_timestamp_ns)
         self.entries_applied += 1
         self._note_digests(log_index)
         if self.sequencer._flying:

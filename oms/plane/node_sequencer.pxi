@@ -8,13 +8,25 @@ cdef int64_t pipeline_entries_max = PIPELINE_ENTRIES_MAX
 cdef int64_t pipeline_wait_ns = PIPELINE_WAIT_NS
 cdef int64_t until_commit_ns = 1 << 62
 
+# A commit within PIPELINE_WAIT_NS shows that the disks and the network are fast. Slower commits are
+# then due to busy cores, which more entries would load further. The next entries wait longer.
+cdef enum:
+    PATIENT_ENTRIES = 1_000
+    PATIENT_WAIT_NS = 10_000_000
+
 
 cdef class SequencerBase:
     cdef public object _engine, _queue, _tokens, _flying, _proof_token
     cdef public int64_t _queue_start, _last_timestamp_ns
     cdef public bint is_squeezed
     cdef public bint _must_drain  # The next entry waits until all earlier ones are committed.
-    cdef int64_t proposed_ns
+    cdef int64_t proposed_ns, patient_entries
+
+    cpdef object _note_commit(self, int64_t took_ns):
+        if 0 < took_ns <= pipeline_wait_ns:
+            self.patient_entries = PATIENT_ENTRIES
+        elif self.patient_entries:
+            self.patient_entries -= 1
 
     cpdef int64_t _wait_ns(self, int64_t pending, int64_t now_ns) except -1:
         if not pending:
@@ -23,7 +35,8 @@ cdef class SequencerBase:
             return until_commit_ns
         if now_ns < self.proposed_ns:  # The clock was set back.
             return 0
-        return max(0, self.proposed_ns + pipeline_wait_ns - now_ns)
+        cdef int64_t wait_ns = PATIENT_WAIT_NS if self.patient_entries else pipeline_wait_ns
+        return max(0, self.proposed_ns + wait_ns - now_ns)
 
     cpdef bint _propose_batch(self, log, int64_t now_ns) except -1:
         cdef list commands = self.take_batch()

@@ -121,6 +121,18 @@ def test_an_entry_waits_a_millisecond_for_the_previous_one() -> None:
     assert [count_of(entry) for entry in log.entries] == [1, 2]
 
 
+def test_an_entry_waits_longer_while_fast_commits_are_recent() -> None:
+    log, sequencer = held_log(), Sequencer(started_engine(), [])
+    sequencer.offer([order(1)])
+    sequencer.run(log, NOW_NS)
+    sequencer.offer([order(2)])
+    sequencer._note_commit(MS // 2)
+    for _ in range(1_000):
+        assert sequencer.wait_ns(log, NOW_NS) == 10 * MS
+        sequencer._note_commit(2 * MS)
+    assert sequencer.wait_ns(log, NOW_NS) == MS
+
+
 def test_the_start_of_a_day_waits_for_all_entries_in_flight() -> None:
     log, sequencer = held_log(), Sequencer(started_engine(), [])
     sequencer.offer([order(1)])

@@ -49,6 +49,13 @@ def test_a_fast_disk_is_synced_on_the_loop(journal):
         assert journal.synced_index() == count
 
 
+def test_a_consistently_slow_disk_is_synced_on_the_thread(journal):
+    journal.start_sync_thread(itertools.count(step=0.001).__next__)
+    for _ in range(40):
+        append(journal)
+    assert journal.synced_index() == 32
+
+
 def test_entries_are_appended_while_the_thread_syncs(journal):
     fd = use_thread(journal)
     for _ in range(2_000):
