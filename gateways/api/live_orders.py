@@ -34,7 +34,7 @@ class LiveOrders:
     async def find_owners(self, states: OrderStates) -> None:
         """Complete old orders from the reporting database and the nodes. Raises: Refusal."""
         await self._recovery.complete_orders(states)
-        lacking = await states.table.select(_lacks_facts, only_open=True)
+        lacking = await states.table.search(_lacks_facts, only_open=True)
         for session_id in {one.session_id for one in lacking if one.session_id and not one.is_over}:
             await self._read_live_orders(states, session_id)
         if not (lacking and _is_owner_missing(states)):

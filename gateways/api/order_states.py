@@ -248,7 +248,7 @@ class OrderStates(Orders):
 
     async def note_incomplete(self) -> bool:
         """Add the old orders without recent events to `incomplete`. Returns whether it has any."""
-        for order in await self.table.select(lambda order: not order.first_seq):
+        for order in await self.table.search(lambda order: not order.first_seq):
             if order.order_id in self.table:
                 self.incomplete.setdefault(order.order_id, MissedEntry())
         return bool(self.incomplete)

@@ -17,6 +17,7 @@ from oms.wire.sorted_tables import PagedMap
 
 _ABOVE_ALL_IDS: Final = 1 << 64
 _USER_REF_NUMS: Final = 1 << 32
+_SEARCHED_AT_ONCE: Final = 256
 _ORDER_ID: Final = attrgetter("order_id")
 
 _T = TypeVar("_T")
@@ -130,6 +131,25 @@ class OrdersById(MutableMapping[int, OrderState]):
         in_memory = self.open.beyond(order_id, is_descending=is_newest_first)
         found += islice(filter(is_wanted, in_memory), most)
         return sorted(found, key=_ORDER_ID, reverse=is_newest_first)[:most]
+
+    async def search(
+        self, is_wanted: Callable[[OrderState], bool], *, only_open: bool = False
+    ) -> list[OrderState]:
+        """Return at least the orders that are wanted throughout the call, entirely in steps.
+
+        An order that ends or gets a new ID meanwhile can be repeated. It cannot be missed, because
+        a new ID is the highest, and the closed orders are searched last.
+        """
+        found: list[OrderState] = []
+        last_id, steps = 0, Steps()
+        while orders := list(islice(self.open.beyond(last_id), _SEARCHED_AT_ONCE)):
+            found += filter(is_wanted, orders)
+            last_id = orders[-1].order_id
+            if steps.is_over():
+                await steps.pause()
+        if not only_open:
+            found += await self._select_closed(is_wanted, 0, None, is_descending=False)
+        return found
 
     async def _select_closed(
         self,

@@ -11,17 +11,20 @@ from oms.bounds import EVENT_BYTES
 from oms.gateways.api.followed_topic import FollowedTopic
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick, place_of, unpack_event
-from oms.wire.followed_events import next_followed
+from oms.messages.order import OrderState
+from oms.wire.followed_events import next_followed, skip_known_statuses
 
 _HEAD: Final = pick("kind", "event_seq", "topic_seq", "timestamp_ns", "account_id", "instrument_id")
 _SEQ_AND_TIME: Final = pick("event_seq", "timestamp_ns")
 _TRADE: Final = int(EventKind.TRADE)  # this kind and those with higher numbers are public
 _BUST: Final = int(EventKind.TRADE_BUST)
 _PHASE: Final = int(EventKind.PHASE_CHANGED)
+_STATUS: Final = int(EventKind.ORDER_STATUS)
 _PHASE_AT: Final = place_of("reason")
 LEADS: Final = frozenset((int(EventKind.ORDER_NAME), int(EventKind.ORDER_TERMS)))
 
 Handle = Callable[[bytes, int], object]
+FindOrder = Callable[[int], OrderState | None]
 
 
 class EventReader:
@@ -37,6 +40,7 @@ class EventReader:
         self.tops: dict[int, tuple[int, int]] = {}  # best bid and ask; 0: none
         self.forgotten_top_count = 0  # A response from before its last change may be outdated.
         self.handlers: dict[int, Handle] = {}  # by kind, for events without a topic
+        self.surveyed: dict[int, FindOrder] = {}  # These accounts need their unknown orders.
         self.day_seq = 0  # the trading day's DAY_STARTED event; 0: not known
         self._lead = b""  # records at the last frame's end that lead the next frame's first event
 
@@ -77,6 +81,9 @@ class EventReader:
                     except Exception as error:  # noqa: BLE001 - the edge of one topic
                         followed.fail(error)
             else:
+                if kind == _STATUS:  # A frame can have a thousand of them.
+                    offset = skip_known_statuses(data, offset, self.surveyed.get(account_id))
+                    event_seq, time_ns = _SEQ_AND_TIME.unpack_from(data, offset)
                 self.event_seq, self.time_ns = event_seq, time_ns
                 handlers[kind](data, offset)
             offset += EVENT_BYTES

@@ -20,7 +20,7 @@ from typing import Final
 
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
-from oms.messages.event_records import pick, place_of
+from oms.messages.event_records import pick, place_of, whole_end
 from oms.wire.itch_book import ItchBook, ItchBooks
 from oms.wire.itch_stream import ItchStream
 
@@ -59,8 +59,8 @@ class Day:
     def is_over(self) -> bool:
         return self._stream.is_over
 
-    def take(self, events: bytes) -> None:
-        self._unshown += self._stream.take(events)
+    def take(self, events: bytes, *, is_whole: bool = True) -> None:
+        self._unshown += self._stream.take(events, is_whole=is_whole)
 
     def show(self) -> None:
         """Make new packets readable."""
@@ -105,6 +105,7 @@ class Days:
         self._book_type = book_type
         self._has_file = has_file
         self._begun = b""  # events of an entry that may go on
+        self._prepared: list[bytes] = []  # The streams already have these earlier parts of it.
 
     @property
     def newest(self) -> int:
@@ -122,10 +123,25 @@ class Days:
         is_whole = self.heard_seq == whole_seq
         end = len(self._begun) if is_whole else entry_start(self._begun, -1)
         whole, self._begun = self._begun[:end], self._begun[end:]
-        self.take(whole)
+        if whole:
+            self.take(whole)
         return bool(whole)
 
+    def prepare(self) -> None:
+        """Translate the unfinished entry's events, so that little work is left for its end.
+
+        Packets and books show none of them until then. The last event stays, to end the entry.
+        """
+        if not self._begun or EventKind.DAY_STARTED in self._begun[::EVENT_BYTES]:
+            return
+        end = whole_end(self._begun, len(self._begun) - EVENT_BYTES)
+        part, self._begun = self._begun[:end], self._begun[end:]
+        self._prepared.append(part)
+        for day in (*self.days.values(), *self._coming.values()):
+            day.take(part, is_whole=False)
+
     def take(self, events: bytes) -> None:
+        prepared, self._prepared = self._prepared, []
         for day in (*self.days.values(), *self._coming.values()):
             day.take(events)
         kinds, started = events[::EVENT_BYTES], -1
@@ -137,7 +153,8 @@ class Days:
             self._coming[session] = Day(
                 stream, books, midnight_ns=midnight_ns, has_file=self._has_file
             )
-            self._coming[session].take(events[entry_start(events, started) :])
+            start = entry_start(events, started)
+            self._coming[session].take(events[start:] if start else b"".join((*prepared, events)))
         while self._coming and (not self.days or self.days[self.newest].is_over):
             session = min(self._coming)
             self.days[session] = self._coming.pop(session)

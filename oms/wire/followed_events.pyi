@@ -1,6 +1,9 @@
 """Skips the events that an HTTP or gRPC gateway does not follow, and keeps their prices."""
 
+from collections.abc import Callable
 from typing import TypeVar
+
+from oms.messages.order import OrderState
 
 _Topic = TypeVar("_Topic")
 _Handler = TypeVar("_Handler")
@@ -19,4 +22,13 @@ def next_followed(
 
     These are the events of the given topics, those without a topic whose kind has a handler, busts
     and phase changes. `tops` and `last_prices` are updated up to and including that event.
+    """
+
+def skip_known_statuses(
+    data: bytes, offset: int, find_order: Callable[[int], OrderState | None] | None, /
+) -> int:
+    """Return the offset of the first ORDER_STATUS that needs attention, from the one at `offset`.
+
+    A status is skipped if the next event continues its list, and `find_order` is None or finds the
+    order with its terms.
     """

@@ -8,6 +8,13 @@ from oms._core.layout.types cimport (
     EVENT_TRADE_BUST,
 )
 
+from oms.messages.enums import EventKind, StatusFlag
+
+cdef int ORDER_STATUS = EventKind.ORDER_STATUS
+cdef int ORDER_NAME = EventKind.ORDER_NAME
+cdef int ORDER_TERMS = EventKind.ORDER_TERMS
+cdef int LAST = StatusFlag.LAST
+
 
 def next_followed(
     bytes data not None, Py_ssize_t offset, dict accounts, dict instruments, dict handlers,
@@ -36,3 +43,25 @@ def next_followed(
             return offset
         offset += EVENT_BYTES
     return -1
+
+
+def skip_known_statuses(bytes data not None, Py_ssize_t offset, find_order, /):
+    if not 0 <= offset <= len(data) - EVENT_BYTES:
+        raise IndexError(offset)
+    cdef const EventRecord* status = <const EventRecord*> (PyBytes_AS_STRING(data) + offset)
+    cdef const EventRecord* event
+    cdef Py_ssize_t following
+    for following in range(offset + EVENT_BYTES, len(data) - EVENT_BYTES + 1, EVENT_BYTES):
+        event = <const EventRecord*> (PyBytes_AS_STRING(data) + following)
+        if event.kind in (ORDER_NAME, ORDER_TERMS):
+            continue
+        if event.kind != ORDER_STATUS or event.topic_seq or status.flags & LAST:
+            break
+        if event.session_id != status.session_id or event.account_id != status.account_id:
+            break
+        if find_order is not None:
+            order = find_order(status.order_id)
+            if order is None or not order.has_terms:
+                break
+        status, offset = event, following
+    return offset

@@ -17,8 +17,12 @@ class ItchStream:
         DAY_STARTED. `is_packets`: for SoupBinTCP, whose packets have their type before the message.
         """
 
-    def take(self, events: bytes) -> bytes:
-        """The messages for whole entries, each after its length; none after the day's end."""
+    def take(self, events: bytes, *, is_whole: bool = True) -> bytes:
+        """The messages for whole entries, each after its length; none after the day's end.
+
+        Without `is_whole`, the next call must begin with a further event of the last entry. An
+        event must be in the same call as its leading records.
+        """
 
     def end(self) -> bytes:
         """The last message, for a day that has not ended."""

@@ -105,7 +105,7 @@ cdef class ItchStream:
         self.is_opening = True
         self.next_number = 1
 
-    def take(self, bytes events not None):
+    def take(self, bytes events not None, *, bint is_whole=True):
         cdef const char* records = PyBytes_AS_STRING(events)
         cdef const EventRecord* event
         cdef Py_ssize_t at
@@ -120,7 +120,7 @@ cdef class ItchStream:
                 if self.is_first:
                     self.system(c"O")
             self.apply(event)
-        if events:
+        if events and is_whole:
             self.end_entry()
         return self.take_output()
 

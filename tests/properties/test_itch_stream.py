@@ -13,6 +13,7 @@ import pytest
 
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES, WORK_STEPS_MAX
 from oms.client import Terms
+from oms.gateways.itch.days import Days as PublishedDays
 from oms.gateways.itch.link import PublisherLink
 from oms.gateways.process import SystemClock
 from oms.history.log_files import LogFile
@@ -186,9 +187,25 @@ def heard(entries, rng):
         if end in ends and (rng.random() < 0.5 or end == len(events)):
             link.events.whole_seq = unpack_event(events, end - EVENT_BYTES).event_seq
         link.take_events(events[at:end])
+        if rng.random() < 0.5:
+            link.market.prepare()
         at = end
         found |= {date: packets(day) for date, day in link.market.days.items()}
     return [found[date] for date in sorted(found)]
+
+
+def prepared(entries, rng):
+    """Return each day's messages if unfinished entries are translated ahead of their ends."""
+    market = PublishedDays(SYMBOL)
+    for entry in filter(None, entries):
+        whole_seq = unpack_event(entry, len(entry) - EVENT_BYTES).event_seq
+        shown = [(day.next_place, day.books.next_number) for day in market.days.values()]
+        size = rng.randint(1, 5) * EVENT_BYTES
+        for start in range(0, len(entry), size):
+            assert shown == [(d.next_place, d.books.next_number) for d in market.days.values()]
+            market.hear(entry[start : start + size], whole_seq)
+            market.prepare()
+    return [packets(day) for day in market.days.values()]
 
 
 def packets(day):
@@ -290,6 +307,7 @@ def test_every_kind_of_message_and_the_same_bytes_wherever_events_are_cut(monkey
         kinds += days.kinds
         said = [bytes(day.said) for day in days.days[: days.present + 1]]
         assert heard(days.entries, rng) == said
+        assert prepared(days.entries, rng) == said
     assert set(kinds) == set(play(CONSTRUCTED).kinds) == MUST_HAPPEN
 
 

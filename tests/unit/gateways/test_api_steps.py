@@ -12,6 +12,7 @@ from oms.bounds import EVENT_BYTES
 from oms.gateways.api import books, channels, contract, followed_topic, order_states, steps
 from oms.gateways.api.storage import record_log
 from oms.gateways.grpc.messages import to_bytes_in_steps, to_message
+from oms.gateways.itch.days import Day
 from oms.grpc import quorate_pb2 as pb
 from oms.messages.enums import Side
 from tests.unit.gateways.served_api import order, play
@@ -158,6 +159,50 @@ def test_a_first_load_includes_the_events_of_its_pauses(monkeypatch, in_pauses, 
         else:
             bars = (await api.call("GET", "/v1/instruments/OAK/bars")).body["bars"]
             assert sum(int(one["qty"]) for one in bars) == 60
+
+    play(scenario)
+
+
+def test_a_books_load_divides_a_long_entry(monkeypatch):
+    def measured_take(day, events, **options):
+        sizes.append(len(events) // EVENT_BYTES)
+        take(day, events, **options)
+
+    async def scenario(api):
+        market = TradedMarket(api)
+        market.enter("OAK", *[BID] * 200)
+        api.venue.run()
+        book, _ = await market.request.call.venue.books.best_levels(1, 5)
+        assert [level.qty for level in book.bids] == [200]
+
+    sizes, take = [], Day.take
+    monkeypatch.setattr(Day, "take", measured_take)
+    monkeypatch.setattr(books, "_PART_BYTES", 8 * EVENT_BYTES)
+    play(scenario)
+    assert max(sizes[1:]) < 12  # The entry that starts the day is taken whole.
+
+
+def test_a_search_finds_orders_that_move_during_its_pauses(monkeypatch, in_pauses):
+    monkeypatch.setattr("oms.gateways.api.order_table._SEARCHED_AT_ONCE", 2)
+
+    async def scenario(api):
+        def change():
+            market.replace(3, 5, "97")
+            market.reduce(4, 0)
+            api.venue.run()
+            followed.flush()
+
+        market = await loaded_market(api)
+        market.enter("OAK", *[BID] * 6)
+        api.venue.run()
+        followed = market.request.call.venue.reader.accounts[1]
+        followed.flush()
+        table = followed._take.__self__.content.states.table
+        before = list(table)
+        in_pauses.append(change)
+        found = await table.search(lambda _: True)
+        assert sorted(one.order_id for one in found) == list(table) != before
+        assert [one.is_over for one in found] == [False] * 5 + [True]
 
     play(scenario)
 

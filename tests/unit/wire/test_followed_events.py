@@ -1,11 +1,14 @@
 """The compiled scan stops at the events that a gateway follows, with the prices of that moment."""
 
+from types import SimpleNamespace
+
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from oms.bounds import EVENT_BYTES
-from oms.messages.enums import EventKind
-from oms.wire.followed_events import next_followed
+from oms.messages.enums import EventKind, StatusFlag
+from oms.wire.followed_events import next_followed, skip_known_statuses
 from tests.support.node_parts import event
 
 K = EventKind
@@ -34,3 +37,25 @@ def test_it_agrees_with_a_naive_reader(heads, torn_bytes):
         assert next_followed(data, start, {1: 0}, {2: 0}, {K.ANSWERED: 0}, *found) == offset
         assert found == state
         start = offset + EVENT_BYTES
+
+
+@pytest.mark.parametrize(
+    ("third", "surveyed_stop", "other_stop"),
+    [
+        ({}, 4, 4),
+        ({"order_id": 2}, 3, 4),
+        ({"order_id": 3}, 3, 4),
+        ({"flags": StatusFlag.LAST}, 3, 3),
+        ({"session_id": 9}, 2, 2),
+        ({"account_id": 9}, 2, 2),
+        ({"kind": K.ANSWERED}, 2, 2),
+    ],
+)
+def test_only_known_orders_within_one_list_are_skipped(third, surveyed_stop, other_stop):
+    def status(kind=K.ORDER_STATUS, order_id=1, **fields):
+        return event(K.ORDER_NAME, 1) + event(kind, 1, topic_seq=0, order_id=order_id, **fields)
+
+    orders = {1: SimpleNamespace(has_terms=True), 2: SimpleNamespace(has_terms=False)}
+    data = status() * 2 + status(**third) + status() + status()[:-1]
+    for find_order, stop in ((orders.get, surveyed_stop), (None, other_stop)):
+        assert skip_known_statuses(data, EVENT_BYTES, find_order) == (2 * stop - 1) * EVENT_BYTES
