@@ -4,7 +4,7 @@
 
 Three nodes and an OUCH gateway each have a network namespace, and the client is next to the
 gateway. Each round measures every distance in turn: first one order at a time, and then orders that
-arrive at random times, which often wait for the entry that is in flight.
+arrive at random times, so that several entries are in flight.
 """
 
 import argparse

@@ -121,6 +121,7 @@ BENCHMARKS: Final = {
     "demo": [Command("oms demo --seconds 10", uses_stderr=True)],
     "gateway-memory": [Command("bench_gateway_memory.py", limit_s=1_800)],
     "stalls": [Command("bench_stalls.py", has_target=True)],
+    "syncs": [Command("bench_syncs.py --rounds 2 --seconds 2", has_target=True)],
     "pauses": [Command("bench_pauses.py --seconds 20")],
     "idle": [Command("bench_rest.py --seconds 10"), Command("bench_start.py", modules=("grpc",))],
     "distance": [Command("bench_distance.py --rounds 2 --seconds 3")],
