@@ -65,7 +65,7 @@ class Gateway:
 
     def turn(self):
         venue = self.venue
-        venue.turn()
+        venue.run_once()
         commands, venue.pushed = venue.pushed, []
         if commands:
             venue.apply(commands)
