@@ -57,9 +57,7 @@ def test_the_rejection_of_a_repeat_is_not_reported_as_the_outcome(tmp_path):
         page.run(REJECT_REPEAT % ("false", "UNAVAILABLE", 503) + SEND_ORDER % "absent")
         page.wait(lambda: console.pass_seconds(1) or "Rejected. Nothing" in console.text("#said"))
         page.run(REJECT_REPEAT % ("true", "UNKNOWN_CREDENTIALS", 401) + SEND_ORDER % "expired")
-        page.wait(lambda: page.run("return login.open"))
-        page.run("user.value = 'U1'; password.value = 'P1'")
-        page.press("#login button", 10)
+        console.log_in()
         page.wait(lambda: "found by its client order ID" in console.text("#said"))
 
     with browser(tmp_path) as page:
