@@ -49,16 +49,18 @@ class Receipts:
     def note_report(self, number: int) -> None:
         self.last_report = max(self.last_report, number)
 
-    def note_sent(self, number: int) -> None:
-        """Take a number that may be in a gap."""
-        for place, (after, last) in enumerate(self.gaps):
-            if after < number <= last:
-                rest = (after, number - 1), (number, last)
-                self.gaps[place : place + 1] = [gap for gap in rest if gap[0] < gap[1]]
-                self.confirmed = min(self.confirmed, number - 1)
-                self._has_lost_gaps |= len(self.gaps) > GAPS_MAX
-                del self.gaps[GAPS_MAX:]
-                return
+    def note_sent(self, first: int, count: int = 1) -> None:
+        """Take consecutive numbers that may be in gaps."""
+        end, gaps = first + count - 1, []
+        for after, last in self.gaps:
+            if after < end and first <= last:
+                rest = (after, first - 1), (end, last)
+                gaps += [gap for gap in rest if gap[0] < gap[1]]
+                self.confirmed = min(self.confirmed, max(after, first - 1))
+            else:
+                gaps.append((after, last))
+        self._has_lost_gaps |= len(gaps) > GAPS_MAX
+        self.gaps = gaps[:GAPS_MAX]
 
     def note_resend_request(self, first: int) -> None:
         """The client lacks this message, whatever it has confirmed or is about to confirm."""

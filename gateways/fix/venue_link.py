@@ -24,6 +24,8 @@ Use = Callable[[bytes], None]
 class FixLink(VenueLink):
     """See the module's header."""
 
+    replays_copies = True
+
     def open(self, gateway: Gateway) -> None:
         self._totals: Totals = {}
         self._behind: dict[Question, Question] = {}  # by replay: the question that it waits for

@@ -95,12 +95,15 @@ class ReplaySession(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=
     Without `began_ns`, the date can also be the previous trading day's. Only a node that has left
     that day sets `day_seq`, so only then is `is_end` final. An empty response without `is_end`
     means that the node is still indexing the previous day.
+
+    `with_copies` allows the node to replace COPIES events with the events that they stand for.
     """
 
     session_id: int
     from_out_seq: int
     trading_date: int = 0
     began_ns: int = 0
+    with_copies: bool = False
 
 
 class ReplayTopic(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=5):
