@@ -12,6 +12,7 @@ import time
 from pathlib import Path
 from typing import Final
 
+from oms.datadir import history_failure
 from oms.datadir.folder import is_of_several
 from oms.datadir.processes import HISTORY, Program
 from oms.runtime.children import child_environment
@@ -19,36 +20,53 @@ from oms.runtime.process_log import Log
 
 PAUSE_MIN_S: Final = 1.0
 PAUSE_MAX_S: Final = 60.0
+RECOVERED_S: Final = 10.0  # A child that has run for so long no longer counts as failing.
 _MODULE: Final = "oms.cli.gateway_history"
 
 
-def start_if_configured(data: Path, log: Log) -> bool:
-    """Return whether this host runs the process.
+class HistoryWriter:
+    """Restarts the child whenever it exits."""
+
+    def __init__(self, settings: Path, log: Log) -> None:
+        self._settings = settings
+        self._log = log
+        self._failing_until_s = 0.0
+
+    def is_failing(self) -> bool:
+        """Whether the child keeps exiting, or runs but cannot update the database."""
+        keeps_exiting = time.monotonic() < self._failing_until_s
+        return keeps_exiting or history_failure.is_signaled(self._settings.parent)
+
+    def supervise(self) -> None:
+        pause_s = PAUSE_MIN_S
+        while True:
+            began_s = time.monotonic()
+            try:
+                reason = f"exit code {_run_child(self._settings)}"
+            except OSError as error:
+                reason = str(error)
+            if not self._settings.exists():
+                return
+            if time.monotonic() - began_s > PAUSE_MAX_S:
+                pause_s = PAUSE_MIN_S
+            if pause_s > PAUSE_MIN_S:
+                self._failing_until_s = time.monotonic() + pause_s + RECOVERED_S
+            self._log.error("history_exited", reason=reason, restart_in_s=pause_s)
+            time.sleep(pause_s)
+            pause_s = min(2 * pause_s, PAUSE_MAX_S)
+
+
+def start_if_configured(data: Path, log: Log) -> HistoryWriter | None:
+    """Return None unless this host runs the process.
 
     Call this before the gateway is pinned to a core, which the child would inherit.
     """
     settings = data / f"{HISTORY}.toml"
     if not is_of_several(data) or not settings.exists():
-        return False
-    threading.Thread(target=_supervise, args=(settings, log), name=HISTORY, daemon=True).start()
-    return True
-
-
-def _supervise(settings: Path, log: Log) -> None:
-    pause_s = PAUSE_MIN_S
-    while True:
-        began_s = time.monotonic()
-        try:
-            reason = f"exit code {_run_child(settings)}"
-        except OSError as error:
-            reason = str(error)
-        if not settings.exists():
-            return
-        if time.monotonic() - began_s > PAUSE_MAX_S:
-            pause_s = PAUSE_MIN_S
-        log.error("history_exited", reason=reason, restart_in_s=pause_s)
-        time.sleep(pause_s)
-        pause_s = min(2 * pause_s, PAUSE_MAX_S)
+        return None
+    writer = HistoryWriter(settings, log)
+    threading.Thread(target=writer.supervise, name=HISTORY, daemon=True).start()
+    return writer
 
 
 def _run_child(settings: Path) -> int:

@@ -83,6 +83,7 @@ class PastDays:
         self.lacks_writer: Callable[[], bool] = lambda: False
         self.is_turned_off: Callable[[], bool] = lambda: False  # No process writes the tables.
         self._final_seq, self._recheck_at_s = FOREVER, -math.inf
+        self.overdue_seq = 0  # This is the last event for which a request has waited in vain.
         self._rechecking = asyncio.Lock()
         self._tables = tables
         self._event_seq = event_seq
@@ -297,9 +298,13 @@ class PastDays:
         """Wait for the tables to reach this event, and return their last one."""
         loop = asyncio.get_running_loop()
         until = loop.time() + within_s
+        known_seq = self._event_seq()  # A client can request an event that does not exist.
         while True:
             seq = await asyncio.to_thread(self._written_seq)
-            if seq >= event_seq or loop.time() > until:
+            if seq >= event_seq:
+                return seq
+            if loop.time() > until:
+                self.overdue_seq = max(self.overdue_seq, min(event_seq, known_seq))
                 return seq
             await asyncio.sleep(_POLL_S)
 

@@ -20,18 +20,25 @@ class Announcer:
     """Repeats one announcement every PERIOD_NS, and sends it as soon as a connection changes."""
 
     def __init__(
-        self, wires: Wires, announcement: AnnounceGateway, is_connected: Callable[[str], bool]
+        self,
+        wires: Wires,
+        announcement: AnnounceGateway,
+        is_connected: Callable[[str], bool],
+        is_history_failing: Callable[[], bool] = lambda: False,
     ) -> None:
         self._wires = wires
         self._is_connected = is_connected
-        self._bodies = {
-            value: msgspec.msgpack.encode(msgspec.structs.replace(announcement, is_connected=value))
-            for value in (False, True)
-        }
+        self._is_history_failing = is_history_failing
+        self._announcement = announcement
+        self._bodies: dict[bool, bytes] = {}  # The keys are the values of `is_connected`.
+        self._encode_at_ns = 0
         self._due_ns: dict[str, int] = {}  # by node
         self._was_connected: dict[str, bool] = {}  # As the last announcement had it, by node.
 
     def tick(self, node_ids: Iterable[str], now_ns: int) -> None:
+        if now_ns >= self._encode_at_ns:
+            self._encode_at_ns = now_ns + PERIOD_NS
+            self._encode()
         for node_id in node_ids:
             is_connected = self._is_connected(node_id)
             has_changed = is_connected != self._was_connected.get(node_id)
@@ -39,3 +46,11 @@ class Announcer:
             if is_due and self._wires.ask(node_id, REQUEST_ID, self._bodies[is_connected]):
                 self._due_ns[node_id] = now_ns + PERIOD_NS
                 self._was_connected[node_id] = is_connected
+
+    def _encode(self) -> None:
+        is_failing = self._is_history_failing()
+        for is_connected in (False, True):
+            announcement = msgspec.structs.replace(
+                self._announcement, is_connected=is_connected, is_history_failing=is_failing
+            )
+            self._bodies[is_connected] = msgspec.msgpack.encode(announcement)

@@ -275,6 +275,12 @@ def with_causes(found: Health, causes: Sequence[Finding]) -> Health:
     return msgspec.structs.replace(found, reasons=reasons)
 
 
+def with_warnings(found: Health, warnings: Iterable[Finding]) -> Health:
+    """Add findings that are printed with their remedies, and never change the verdict."""
+    lines = [f"warning: {one}; {one.remedy}" for one in warnings]
+    return msgspec.structs.replace(found, remarks=found.remarks + lines)
+
+
 def leader_of(statuses: Iterable[Status | None]) -> Status | None:
     """The node that accepts commands; of several the one with the highest term."""
     accepting = [status for status in statuses if status is not None and status.accepting]

@@ -231,6 +231,7 @@ class AnnounceGateway(msgspec.Struct, frozen=True, array_like=True, gc=False, ta
     is_connected: bool = True  # It also has its connections for this node's commands and events.
     takes_orders: bool = True  # A market data gateway sends False, except up to release 0.36.0.
     key_name: str = ""  # The node names the sender's key here, except up to release 0.36.0.
+    is_history_failing: bool = False  # The gateway's child cannot update the reporting database.
 
 
 class GetGateways(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=21):

@@ -1,4 +1,4 @@
-"""Finds the days that a report lacks because the process `history` is turned off.
+"""Finds the days that a report lacks because the reporting database is behind the gateway.
 
 Called by `reading.py` within the transaction of a page, so that the notice describes the same state
 of the database as the rows.
@@ -18,6 +18,7 @@ class Present(NamedTuple):
     event_seq: int
     trading_date: int  # It is 0 if the gateway has started between two trading days.
     utc_date: int  # The messages of processes are selected by this date.
+    has_writer: bool = True  # Without one, messages can be missing although no event is.
 
 
 def unstored_days(
@@ -27,11 +28,11 @@ def unstored_days(
 
     `to_date` is 0 for a request that extends to the present.
     """
+    event_seq, open_date = db.execute("SELECT event_seq, trading_date FROM progress").fetchone()
+    if event_seq >= present.event_seq and (present.has_writer or report is not PROCESSES):
+        return []
     first, last = default_date(db, report), present.utc_date
     if report is not PROCESSES:
-        event_seq, open_date = db.execute("SELECT event_seq, trading_date FROM progress").fetchone()
-        if event_seq >= present.event_seq:
-            return []
         if first and not open_date:  # The database has the end of its last day.
             first = _day_after(first)
         last = present.trading_date or max(first, last)

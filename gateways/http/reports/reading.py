@@ -48,7 +48,7 @@ class PageRequest(NamedTuple):
     cursor: Cursor | None
     limit: int
     is_csv: bool
-    present: Present | None = None  # It is set if no process updates the database.
+    present: Present | None = None  # The page is marked if the database has not come this far.
 
 
 class PageRead(NamedTuple):
@@ -58,6 +58,7 @@ class PageRead(NamedTuple):
     row_count: int
     next: str | None
     log_index: int
+    event_seq: int
     missing: list[MissingDays]
 
 
@@ -121,13 +122,13 @@ def _read_page(db: sqlite3.Connection, directory: Directory, request: PageReques
     if request.present is not None:
         missing += unstored_days(db, report, request.wanted.to_date, request.present)
     if request.is_csv:
-        return PageRead(b"".join(lines), len(lines) - 1, following, log_index, missing)
+        return PageRead(b"".join(lines), len(lines) - 1, following, log_index, event_seq, missing)
     body = _encode({
         "rows": msgspec.Raw(b"[%s]" % b",".join(lines)), "next": following,
         "log_index": str(log_index), "seq": str(event_seq),
         "missing_days": [days.interval() for days in missing],
     })  # fmt: skip
-    return PageRead(body, len(lines), following, log_index, missing)
+    return PageRead(body, len(lines), following, log_index, event_seq, missing)
 
 
 def _position(db: sqlite3.Connection, directory: Directory) -> tuple[int, int]:

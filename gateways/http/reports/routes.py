@@ -79,11 +79,8 @@ def _route(name: str, report: Report, reader: Reader) -> Route:
     async def handle(call: Call) -> Answer:
         if roles:
             require_role(call.asker, *roles)
-        request, venue = _page_request(call, name, report), call.venue
-        await venue.past_days.catch_up(call.parameters.min_seq, is_fresh=request.cursor is None)
-        await _require_stored_days(call, report, request.wanted)
-        user_id = call.asker.user.user_id
-        page = await reader.read(venue.past_days, venue.names.directory, user_id, request)
+        request = _page_request(call, name, report)
+        page = await _read_page(call, reader, request)
         if report is TICKET and not page.row_count and request.cursor is None:
             order = request.wanted.client_order_id
             text = f"order {order!r} does not exist, or the user may not read it"
@@ -97,6 +94,29 @@ def _route(name: str, report: Report, reader: Reader) -> Route:
         parameters=contract.parameters_type(name, report), problems=_PROBLEMS, roles=roles,
         text_types=(_CSV,),
     )  # fmt: skip
+
+
+async def _read_page(call: Call, reader: Reader, request: PageRequest) -> PageRead:
+    """Read a page, which is marked if it lacks events from before the request.
+
+    The database of a busy venue is always slightly behind. Only the first and the last page wait
+    for it, because a client that waited for every page might never reach the end.
+    """
+    past_days, present = call.venue.past_days, _present(call)
+
+    async def read(required_seq: int) -> PageRead:
+        judged = request._replace(present=present._replace(event_seq=required_seq))
+        directory = call.venue.names.directory
+        return await reader.read(past_days, directory, call.asker.user.user_id, judged)
+
+    await past_days.catch_up(call.parameters.min_seq, is_fresh=request.cursor is None)
+    await _require_stored_days(call, request.report, request.wanted)
+    if request.cursor is not None and present.has_writer:
+        page = await read(past_days.overdue_seq)
+        if page.next is not None or page.event_seq >= present.event_seq:
+            return page
+        await past_days.wait_briefly(present.event_seq)
+    return await read(present.event_seq)
 
 
 async def _require_stored_days(call: Call, report: Report, wanted: Selection) -> None:
@@ -126,15 +146,14 @@ def _page_request(call: Call, name: str, report: Report) -> PageRequest:
     if not oversees_all(asker):
         readable = [one for one in asker.rights if has_right(asker, one, reads=True)]
         wanted = wanted._replace(readable=tuple(readable))
-    return PageRequest(report, wanted, mark, cursor, asked.limit, is_csv, _present_if_off(call))
+    return PageRequest(report, wanted, mark, cursor, asked.limit, is_csv)
 
 
-def _present_if_off(call: Call) -> Present | None:
+def _present(call: Call) -> Present:
     venue = call.venue
-    if not venue.past_days.is_turned_off():
-        return None
+    has_writer = not venue.past_days.is_turned_off()
     utc_date = parse_date(write_time(venue.requests.clock_ns()).partition("T")[0])
-    return Present(venue.seq, venue.trading_date, utc_date)
+    return Present(venue.seq, venue.trading_date, utc_date, has_writer)
 
 
 def _account_id(call: Call, name: str | None, *, is_required: bool) -> int:

@@ -25,12 +25,13 @@ function showParameters() {
 }
 /** All pages of a report, with one header line, and the days that it lacks. */
 async function readAll(name, query) {
-  const parts = [];
+  const parts = [], missing = new Set();
   for (;;) {
     const answer = await send("GET", `/v1/reports/${name}?${query}`), text = await answer.text();
     parts.push(parts.length ? text.slice(text.indexOf("\n") + 1) : text);
+    for (const days of answer.headers.get("Quorate-Missing-Days")?.split(", ") ?? []) missing.add(days);
     const next = answer.headers.get("Quorate-Next");
-    if (!next) return {file: new Blob(parts, {type: "text/csv"}), missing: answer.headers.get("Quorate-Missing-Days")};
+    if (!next) return {file: new Blob(parts, {type: "text/csv"}), missing: [...missing].join(", ")};
     query.set("cursor", next);
   }
 }

@@ -402,6 +402,57 @@ def test_a_day_whose_end_is_stored_is_not_missing(today, to_date, expected):
         assert unstored_days(db, REPORTS["fills"], to_date, Present(9, today, 20260403)) == expected
 
 
+def test_every_report_is_marked_while_the_database_lacks_earlier_events(reporting):
+    async def scenario(it):
+        queries = {"order": "order=1&", "statement": "account=A1&"}
+        await it.use("AUDIT")
+        await it.trade()
+        for is_behind in (True, False):
+            for name in REPORTS:
+                path = f"{name}?{queries.get(name, '')}format="
+                page, text = [await it.get("AUDIT", path + one) for one in ("json", "csv")]
+                assert bool(page.body["missing_days"]) == is_behind, name
+                assert ("quorate-missing-days" in text.headers) == is_behind, name
+            it.write()
+
+    reporting(scenario)
+
+
+def test_later_pages_are_marked_once_a_wait_has_failed(reporting):
+    async def scenario(it):
+        async def after(page):
+            return (await it.get("AUDIT", f"trades?limit=1&cursor={page['next']}")).body
+
+        await it.use("AUDIT")
+        await it.trade()
+        await it.trade()
+        it.write()
+        first = (await it.get("AUDIT", "trades?limit=1")).body
+        await it.trade()
+        middle = await after(first)
+        last = await after(middle)
+        assert [bool(one["missing_days"]) for one in (first, middle, last)] == [False, False, True]
+        assert last["next"] is None
+        assert (await after(first))["missing_days"]
+        it.write()
+        assert (await after(middle))["missing_days"] == []
+
+    reporting(scenario)
+
+
+def test_events_after_the_request_do_not_mark_a_report(reporting):
+    async def scenario(it):
+        async def catch_up(*_, **__):
+            it.write()
+            it.act("BOSS", ac.DepositCash(*NOBODY, A1, 1))
+
+        it.api.server._service.venue.past_days.catch_up = catch_up
+        page = (await it.get("AUDIT", "trades")).body
+        assert (len(page["rows"]), page["missing_days"]) == (1, [])
+
+    reporting(scenario)
+
+
 def test_a_database_that_is_behind_states_its_position_and_honors_min_seq(reporting) -> None:
     async def scenario(it: Reporting) -> None:
         written = it.venue.log_index
