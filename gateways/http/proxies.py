@@ -1,12 +1,12 @@
 """Reads what a reverse proxy reports about a request: the client's address and the path prefix.
 
-The server calls it, and it is pure. An address is accepted only from a listed proxy, and only the
-last one, which that proxy has added. The client may have written all earlier addresses.
-See docs/proxy.md, Client addresses.
+The server calls it, and it is pure. An address is accepted only if a listed proxy has added it, so
+the list is read from the right up to the first unlisted address. The client may have written the
+rest. See docs/proxy.md, Client addresses.
 """
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network
 from typing import Final
@@ -15,6 +15,8 @@ from oms.gateways.api.problems import Refusal
 
 FORWARDED_FOR: Final = b"x-forwarded-for"
 _PREFIX: Final = re.compile(rb"(?:/[-\w.~%]+)*")
+_WITH_PORT: Final = re.compile(rb"(?:\[([^]]+)\]|([\d.]+))(?::\d{1,5})?")
+_HOPS_MAX: Final = 16
 _ADDRESSES_KEPT: Final = 8_192  # Parsing an address for each request would be expensive.
 
 
@@ -29,10 +31,22 @@ class Proxies:
         """Return the client's address for a request from `peer`. Raises: Refusal."""
         if FORWARDED_FOR not in headers or not self._is_trusted(peer):
             return peer
-        return _client_in(headers[FORWARDED_FOR].rpartition(b",")[2].strip())
+        for entry in reversed(headers[FORWARDED_FOR].rsplit(b",", _HOPS_MAX)):
+            client = _client_in(entry.strip())
+            if not self._is_trusted(client):
+                break
+        return client
 
     def _is_listed(self, peer: str) -> bool:
         return bool(peer) and any(_address(peer) in network for network in self._networks)
+
+
+def joined_headers(fields: Sequence[tuple[bytes, bytes]]) -> dict[bytes, bytes]:
+    """Return the headers by name. Each proxy may have added its own X-Forwarded-For line."""
+    headers = dict(fields)
+    if FORWARDED_FOR in headers:
+        headers[FORWARDED_FOR] = b",".join(value for name, value in fields if name == FORWARDED_FOR)
+    return headers
 
 
 def prefix_of(headers: dict[bytes, bytes]) -> str:
@@ -45,10 +59,12 @@ def prefix_of(headers: dict[bytes, bytes]) -> str:
 
 @lru_cache(maxsize=_ADDRESSES_KEPT)
 def _client_in(text: bytes) -> str:
+    if found := _WITH_PORT.fullmatch(text):
+        text = found[1] or found[2]
     try:
         return str(_address(text.decode()))
     except ValueError:
-        detail = "X-Forwarded-For must end with the client's IP address, without a port"
+        detail = "X-Forwarded-For must list IP addresses, such as 192.0.2.1 or [2001:db8::1]:4711"
         raise Refusal("MALFORMED", detail) from None
 
 

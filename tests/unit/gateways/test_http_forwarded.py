@@ -21,6 +21,12 @@ def test_market_data_without_a_key_depends_on_the_real_client(earlier):
             ("::ffff:10.0.0.7", b"::ffff:127.0.0.1", 200),
             ("127.0.0.1", b"192.0.2.1", 401),
             ("127.0.0.1", b"127.0.0.1, 2001:db8::1", 401),
+            ("127.0.0.1", b"192.0.2.1:51234, 127.0.0.1", 401),
+            ("127.0.0.1", b"192.0.2.1\r\nX-Forwarded-For: 127.0.0.1", 401),
+            ("127.0.0.1", b"127.0.0.1, unknown, 10.0.0.7", 400),
+            ("127.0.0.1", b"127.0.0.1,", 400),
+            ("127.0.0.1", b"127.0.0.1:http", 400),
+            ("127.0.0.1", b"192.0.2.1" + b", 127.0.0.1" * 17, 400),
             ("127.0.0.1", b"unknown", 400),
             ("127.0.0.1", b"\xff", 400),
             ("127.0.0.2", b"unknown", 200),
@@ -49,3 +55,20 @@ def test_a_proxy_must_be_an_address_or_a_network(network):
     keys = {"name": "h1", "cluster_id": "1", "listen": "", "nodes": [], "keys": ""}
     with pytest.raises(msgspec.ValidationError, match="trusted_proxies"):
         msgspec.convert(keys | {"trusted_proxies": [network]}, GatewaySettings)
+
+
+@pytest.mark.parametrize(
+    ("forwarded", "client"),
+    [
+        (b"192.0.2.1:51234", "192.0.2.1"),
+        (b"[2001:db8::1]:51234", "2001:db8::1"),
+        (b"[2001:db8::1]", "2001:db8::1"),
+        (b"2001:db8::1:80", "2001:db8::1:80"),
+        (b"192.0.2.1, 10.0.0.2:80,[::ffff:10.0.0.3]:80", "192.0.2.1"),
+        (b"anything, 127.0.0.1, 10.0.0.9, 192.0.2.1, 10.0.0.2", "192.0.2.1"),
+        (b"192.0.2.1" + b", 10.0.0.2" * 16, "192.0.2.1"),
+        (b"10.0.0.3, 10.0.0.2", "10.0.0.3"),
+    ],
+)
+def test_the_client_is_the_last_address_that_is_not_a_listed_proxy(forwarded, client):
+    assert Proxies(["10.0.0.0/24"]).client_of("10.0.0.1", {b"x-forwarded-for": forwarded}) == client
