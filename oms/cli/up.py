@@ -155,8 +155,8 @@ def up(
         bool,
         typer.Option(
             "--robots",
-            help="Run simulated traders on a sample venue until you press Ctrl-C. The option is"
-            " not saved.",
+            help="Run simulated traders on a sample venue until you press Ctrl-C or stop the"
+            " venue. The option is not saved.",
         ),
     ] = False,
 ) -> None:

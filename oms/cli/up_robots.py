@@ -5,6 +5,7 @@ DIR/robots.toml`; `oms up --robots` does, too. At a signal the robots cancel the
 """
 
 import asyncio
+import contextlib
 import signal
 import ssl
 import sys
@@ -37,19 +38,20 @@ from oms.testvenue.robots.directory_watch import watch_directory
 
 MAKER_SHARE: Final = 0.9  # more than in the demo, so that there is always a counterparty
 SETTLE_S: Final = 5.0
+WATCH_S: Final = 0.25
 DROP_S: Final = 60.0
 _READ: Final = "docs/operating.md, Start a venue"
 
 
 def trade(data: Path) -> None:
-    """Trade until Ctrl-C. Raises: SettingsError (no sample venue, or it has ended)."""
+    """Trade until Ctrl-C or `oms down`. Raises: SettingsError."""
     reserved_cores.move_to_shared_cpus(data)
     sample = demo_config(SAMPLE_SEED)
     users = with_passwords(sample.users, data / LOGINS_FILE)
     known = RobotsConfig(SAMPLE_RATE, SAMPLE_SEED, sample.instruments, users)
     print("simulated traders are trading; Ctrl-C stops them and leaves the venue running")
     try:
-        uvloop.run(_trade(known, LocalVenue.open(data), lambda: None))
+        uvloop.run(_trade_while_up(known, LocalVenue.open(data)))
     except* ClientError as group:
         raise VenueError(
             what="the simulated traders stopped because of an error",
@@ -58,6 +60,19 @@ def trade(data: Path) -> None:
             read=_READ,
         ) from group
     print("the simulated traders have stopped")
+
+
+async def _trade_while_up(config: RobotsConfig, venue: LocalVenue) -> None:
+    """The robots reconnect without limit, so that they outlast the restart of any process."""
+    trading = asyncio.create_task(_trade(config, venue, lambda: None))
+    while not trading.done():
+        await asyncio.wait([trading], timeout=WATCH_S)
+        if not any(venue.pids().values()):
+            print("the venue has stopped")
+            trading.cancel()
+            break
+    with contextlib.suppress(asyncio.CancelledError):
+        await trading
 
 
 def always(settings: Path, say: CountedLog) -> None:

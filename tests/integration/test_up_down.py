@@ -239,6 +239,24 @@ def test_robots_trade_on_a_sample_venue_until_they_are_told_to_stop(data):
     assert {item["qty"] for item in account["positions"]} == {1_000}
 
 
+def test_robots_end_when_the_venue_is_stopped(data):
+    options = "--robots", "--nodes", "1", "--no-history", "--data", str(data)
+    with subprocess.Popen(
+        [sys.executable, "-m", "oms.cli.main", "up", *options],
+        env=dict(os.environ, PYTHONPATH=str(ROOT), PYTHONUNBUFFERED="1"),
+        stdout=subprocess.PIPE,
+        text=True,
+    ) as robots:
+        try:
+            assert any(line.startswith("simulated traders are") for line in robots.stdout)
+            assert bought_at_market(data)
+            oms("down", "--data", str(data))
+            assert robots.wait(30) == 0
+        finally:
+            robots.kill()
+        assert robots.stdout.read() == "the venue has stopped\nthe simulated traders have stopped\n"
+
+
 def test_gateway_moves_while_the_venue_runs(data):
     """`oms up --listen` again: every verb and real clients find the gateway at its new place."""
     config = str(ROOT / "config" / "venue.example.toml")
