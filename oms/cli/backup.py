@@ -124,7 +124,7 @@ def backup(
 def _restore_command(out: Path, kept: Backup) -> str:
     source = f"--from {shlex.quote(str(out))}"
     if not kept.has_several_hosts:
-        return f"oms up {source} --data NEW"
+        return f"oms up {source} --data NEW --halted"
     places = [f"--node {name}=HOST" for name in kept.nodes]
     places += [f"--gateway {one.name}=HOST" for one in kept.gateways]
     return f"oms cluster init {source} {' '.join(places)} --out NEW"

@@ -155,6 +155,13 @@ def _describe(backup: Verified, options: RestoreOptions, restored: Restored) -> 
         print("backup keys are still valid; revoke unused ones with `oms admin user keys ADMIN`")
     if options.halts:
         _describe_halt(restored, has_schedule=TIMETABLE_FILE in files)
+    else:
+        count = sum(session.live_orders for session in restored.before.sessions)
+        print(
+            f"warning: the restore does not halt the market, so open orders can trade ({count:,} in"
+            " the backup), even if they were canceled or filled after the backup; to reconcile"
+            " them first, restore with --halted"
+        )
 
 
 def _describe_halt(restored: Restored, *, has_schedule: bool) -> None:

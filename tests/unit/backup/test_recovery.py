@@ -9,6 +9,7 @@ import pytest
 from oms.backup.checking import open_journal, verify
 from oms.backup.new_history import restore_command
 from oms.backup.source import most_advanced
+from oms.cli.restore import restore_here
 from oms.config import SettingsError
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import load_node, open_folder, to_toml
@@ -57,6 +58,7 @@ def test_an_offline_backup_has_the_whole_journal_of_the_most_advanced_node(stopp
     printed = run("backup", out, "--offline", "--data", stopped.folder.path)
     assert f"the log of n1 ends in term 1 at index {stopped.last_index:,}" in printed
     assert "may never have been acknowledged" in printed
+    assert f"oms up --from {out} --data NEW --halted" in printed
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
     again = run("backup", out, "--offline", "--data", stopped.folder.path, code=1)
     assert "must not replace another backup" in again
@@ -228,3 +230,10 @@ def test_the_operator_does_not_inherit_the_reporting_process_of_a_host(stopped, 
     assert list(out.rglob("history.toml"))
     init_from(out, tmp_path / "site")
     assert not (tmp_path / "site/operator/history.toml").exists()
+
+
+@pytest.mark.parametrize("halts", [False, True])
+def test_a_restore_without_a_halt_warns_of_open_orders(stopped, out, tmp_path, capsys, halts):
+    stopped.back_up(out)
+    restore_here(out, tmp_path / "new", None, halts=halts, node_count=None)
+    assert ("open orders can trade" in capsys.readouterr().out) != halts
