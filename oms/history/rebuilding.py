@@ -13,7 +13,8 @@ from typing import Final
 from oms.errors import StorageError
 from oms.history.checks import damaged
 from oms.history.following import Entries, open_projector
-from oms.history.store import Store, beside, drop_unfinished
+from oms.history.gaps import LogGapError
+from oms.history.store import BUSY_S, Store, beside, drop_unfinished, hash_of
 
 SUFFIX: Final = ".rebuilding"
 _JOURNALS: Final = ("-wal", "-shm", "-journal")
@@ -33,6 +34,27 @@ def open_unfinished(path: Path, cluster_id: str, entries: Entries, adopt: Adopt)
         for suffix in ("", *_JOURNALS):
             Path(f"{unfinished}{suffix}").unlink(missing_ok=True)
     return Store(unfinished)
+
+
+def has_other_entries(path: Path, cluster_id: str, entries: Entries) -> bool:
+    """Whether the database at `path` ends with an entry that this log lacks.
+
+    After a restore, it can be the only record of the lost trades. It may have any layout.
+    """
+    if not path.exists():
+        return False
+    try:
+        with contextlib.closing(sqlite3.connect(path, timeout=BUSY_S)) as db:
+            row = db.execute("SELECT cluster_id, log_index, entry_hash FROM progress").fetchone()
+    except sqlite3.DatabaseError:
+        return True  # Nothing proves that the log has its content.
+    if row is None:
+        return False
+    try:
+        last = next(entries(row[1]), None)
+    except LogGapError:
+        return True
+    return last is None or bool(row != (cluster_id, last[0], hash_of(last[1])))
 
 
 def _can_resume(path: Path, cluster_id: str, entries: Entries, adopt: Adopt) -> bool:

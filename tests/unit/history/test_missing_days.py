@@ -124,6 +124,16 @@ def test_a_rebuild_keeps_the_only_record_of_the_missing_days(days: ThreeDays) ->
         assert kept.db.execute("SELECT count(*) FROM trades").fetchone() == (2,)
 
 
+def test_a_rebuild_keeps_the_only_record_of_trades_that_a_restore_lost(days: ThreeDays) -> None:
+    days.lose(0, 0)
+    days.run("fills")
+    assert "kept" not in days.run("rebuild").stderr
+    days.log.entries = log_without(days.entries[: days.first_end])
+    assert "trades that this log lacks" in days.run("rebuild").stderr
+    with closing(Store(days.folder / "history" / f"{FILE}.previous.1")) as kept:
+        assert kept.db.execute("SELECT count(*) FROM trades").fetchone() == (2,)
+
+
 def test_replays_start_from_a_snapshot(days: ThreeDays) -> None:
     assert days.rows("book --symbol ALDER", "bid bid_depth")[0] == "10,6"
     assert "up to 2026-03-03" in days.run("book --symbol ALDER --date 2026-03-02").stderr
