@@ -20,6 +20,7 @@ from oms.local.new_venue import format_folder
 from oms.local.replacement import Replacement
 from oms.replication import journal_folder, vote_file
 from oms.transport import keys
+from tests.support.journals import flip
 from tests.support.oms_command import oms_here
 
 FILES = {"skips.jsonl": b"{}\n"}
@@ -132,7 +133,7 @@ def test_two_lost_nodes_of_five_are_replaced_one_after_the_other(tmp_path: Path)
         done = oms_here("cluster", "replace", old, new, f"--data={folder.path}", environment={})
         assert done.returncode == 0, done.stderr
     third = oms_here("cluster", "replace", "n1", "n8", f"--data={folder.path}", environment={})
-    assert "a journal (n3, n5) are not a majority of 5" in third.stderr
+    assert "an intact journal (n3, n5) are not a majority of 5" in third.stderr
     after, names = open_folder(folder.path), ["n1", "n6", "n3", "n7", "n5"]
     for name in names:
         assert [node.node_id for node in load_node(after, name).nodes] == names
@@ -230,3 +231,10 @@ def finish(folder: DataFolder) -> None:
     elif "n4" not in [node.node_id for node in open_folder(folder.path).venue.nodes]:
         replace(folder, "n2", "n4")
     check(folder)
+
+
+def test_a_node_is_not_replaced_while_the_majority_needs_its_journal(folder):
+    flip(folder.path / "n1/journal/segment-00000001", 20)
+    done = oms_here("cluster", "replace", "n2", "n4", f"--data={folder.path}", environment={})
+    assert "an intact journal (n3) are not a majority" in done.stderr
+    assert (folder.path / "n2/journal").exists()
