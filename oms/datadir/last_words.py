@@ -12,7 +12,7 @@ _HEAD: Final = ("ts", "time", "level", "event", "node", "gateway", "process")
 _REFUSAL: Final = re.compile(
     r"(?:error|what): +(.+)\n(?:detail|why): +(.+)\n(?:hint|do): +(.+)\n(?:see|read): +(.+)"
 )
-_NO_MEMORY: Final = re.compile(r"MAP_FAILED|guarded != NULL|MemoryError|Cannot allocate memory")
+NO_MEMORY: Final = re.compile(r"MAP_FAILED|guarded != NULL|MemoryError|Cannot allocate memory")
 _GIVE_MEMORY: Final = "give it more memory (docs/configuration.md, Capacity), then run `oms up`"
 # The process's own hint assumes that its release is still the installed one.
 _MIGRATED: Final = "it was written by a newer release of Quorate"
@@ -32,7 +32,7 @@ class Ending(NamedTuple):
 def ending(lines: list[str]) -> Ending | None:
     """Why the process ended, by its last line; None when that is about no fault."""
     last = next((line for line in reversed(lines) if line.strip()), "")
-    if _NO_MEMORY.search(last):
+    if NO_MEMORY.search(last):
         return Ending("it ran out of memory", _GIVE_MEMORY)
     said = _fields_of(last)
     if said is None:

@@ -31,12 +31,17 @@ cdef class DigestsBase:
 
 cdef class ApplyNoteBase:
     cdef public object _noted  # A view of the file's word for the entry that is being applied.
+    cdef public object _applied  # A view of the file's word for `applied_index`.
     cdef public uint64_t suspect
+    cdef public uint64_t applied_index  # The highest that any process of this node has applied.
 
     cpdef object begin(self, uint64_t log_index):
         self._noted[0] = log_index
 
     cpdef object end(self, uint64_t log_index):
+        if log_index > self.applied_index:
+            self.applied_index = log_index
+            self._applied[0] = log_index
         self._noted[0] = 0
         if log_index == self.suspect:
             self.clear()

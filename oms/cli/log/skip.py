@@ -2,14 +2,14 @@
 
 The venue must be stopped, and every node needs the order: a node without it would compute another
 state and fence itself. With several machines the command is run on each. Promises: a majority of
-the nodes here has the named entry; no snapshot includes its effects; nothing is written before all
+the nodes here has the named entry; none of them has applied it; nothing is written before all
 nodes were checked.
 """
 
 import contextlib
 import getpass
 import time
-from typing import Annotated, Final
+from typing import Annotated, Final, NamedTuple
 
 import typer
 
@@ -21,7 +21,9 @@ from oms.cli.up_service import services_files
 from oms.config import SettingsError
 from oms.datadir.folder import is_of_several
 from oms.errors import CommandRejected
+from oms.messages.packing import BATCH_HEADER
 from oms.node import skip_orders
+from oms.node.apply_note import read_progress
 from oms.node.skip_orders import HASH_DIGITS, SkipOrder
 from oms.node.snapshot_shelf import NodeFolder, stopped
 from oms.replication import snapshot_file
@@ -30,6 +32,14 @@ from oms.replication.errors import JournalDamagedError
 _READ: Final = "docs/trouble.md, A log entry crashes the nodes"
 
 app = typer.Typer()
+
+
+class _Found(NamedTuple):
+    """What a node's log contains at an index."""
+
+    text: str  # The entry's hash, or the reason why there is none.
+    timestamp_ns: int = 0
+    later_count: int = 0
 
 
 @app.command()
@@ -46,7 +56,8 @@ def skip(
     """Make a stopped venue skip a log entry that crashes its nodes.
 
     A node that cannot start because of such an entry prints the complete command. If the venue
-    has several hosts, run the command on each node's host.
+    has several hosts, run the command on each node's host. The command is rejected if a node on
+    this host has already applied the entry.
 
     Example: oms log skip --index 4711 --hash HASH
     """
@@ -61,10 +72,14 @@ def skip(
     with services_files(data), contextlib.ExitStack() as locks:
         for folder in folders:
             locks.enter_context(stopped(folder))
-        found = {folder.node_id: _hash_at(folder, index) for folder in folders}
-        _check_majority_has(found, order)
+        found = {folder.node_id: _find(folder, index) for folder in folders}
+        _check_majority_has({name: one.text for name, one in found.items()}, order)
+        entry = max(one for one in found.values() if one.text == named)
         for folder in folders:
-            _check_not_kept(folder, index)
+            if index not in skip_orders.load(folder.path):
+                _check_not_kept(folder, index)
+                _check_not_applied(folder, index, timestamp_ns=entry.timestamp_ns)
+        say(f"later entries in the log, which will still be applied: {entry.later_count:,}")
         for folder in folders:
             is_new = skip_orders.add(folder.path, order)
             state = "will be skipped" if is_new else "is already skipped"
@@ -73,21 +88,25 @@ def skip(
         say(
             "run the same command on the other nodes' hosts before you start any node; if a"
             f" node's log ends before index {index}, copy {skip_orders.FILE_NAME} into that"
-            " node's directory instead"
+            " node's directory instead; if a node has already applied the entry, do not copy the"
+            " file, and see docs/trouble.md"
         )
 
 
-def _hash_at(folder: NodeFolder, log_index: int) -> str:
-    """The hash of a node's entry, or the reason why it has none."""
+def _find(folder: NodeFolder, log_index: int) -> _Found:
     try:
         with open_log(folder, has_archive=False) as reader:
             for entry in reader.entries(log_index, log_index):
-                return (
-                    skip_orders.hash_of(entry.batch) if entry.is_ours else "an internal Raft entry"
+                if not entry.is_ours:
+                    return _Found("an internal Raft entry")
+                return _Found(
+                    text=skip_orders.hash_of(entry.batch),
+                    timestamp_ns=BATCH_HEADER.unpack_from(entry.batch)[4],
+                    later_count=reader.last_index - log_index,
                 )
-            return f"the log ends at index {reader.last_index}"
+            return _Found(f"the log ends at index {reader.last_index}")
     except JournalDamagedError as error:
-        return str(error)
+        return _Found(str(error))
 
 
 def _check_majority_has(found: dict[str, str], order: SkipOrder) -> None:
@@ -105,12 +124,36 @@ def _check_not_kept(folder: NodeFolder, log_index: int) -> None:
     """Check that no snapshot includes the entry: its node has survived it."""
     for path in snapshot_file.newest_first(folder.snapshots):
         if int(path.stem, 16) >= log_index:
-            raise _refused(
-                f"{folder.node_id} has already applied log index {log_index}: its snapshot"
-                f" {path.name} includes that entry",
-                "keep every node's directory: clients may have received the entry's results,"
-                " and this node can show why the others fail",
-            )
+            raise _applied(folder, log_index, f"its snapshot {path.name} includes that entry")
+
+
+def _check_not_applied(folder: NodeFolder, log_index: int, *, timestamp_ns: int) -> None:
+    """Events have the time of their entry, and each entry is later than the one before it."""
+    try:
+        progress = read_progress(folder.path)
+    except OSError as error:
+        raise _refused(
+            f"cannot check whether {folder.node_id} has applied the entry: {error}",
+            "make the file readable, and repeat the command",
+        ) from error
+    if progress.applied_index >= log_index:
+        raise _applied(folder, log_index, f"it has reached index {progress.applied_index}")
+    if progress.event_ns >= timestamp_ns:
+        raise _applied(folder, log_index, "it has written events of that entry or a later one")
+    if progress.unverified_index == log_index:
+        raise _refused(
+            f"{folder.node_id} has no record of the entries that it has applied, and may only have"
+            " run out of memory",
+            "start the node with enough memory; repeat this command only if the node prints it",
+        )
+
+
+def _applied(folder: NodeFolder, log_index: int, proof: str) -> SettingsError:
+    return _refused(
+        f"{folder.node_id} has already applied log index {log_index}: {proof}",
+        "keep every node's directory, because clients may have received the entry's results;"
+        " start the failing nodes with more memory, or with the release that applied the entry",
+    )
 
 
 def _refused(why: str, do: str) -> SettingsError:

@@ -1,16 +1,19 @@
 """`oms log skip`: the entry that was named, on every node, while the venue is down."""
 
 import fcntl
+import struct
 from pathlib import Path
 
 import pytest
 
 from oms.cli.log import skip as log_skip
 from oms.config import SettingsError
-from oms.node import skip_orders
+from oms.node import poison, skip_orders
+from oms.node.apply_note import ApplyNote
 from oms.node.log_replay import LogReplay
 from oms.reference.engine import Engine
 from tests.support.node_on_disk import NodeOnDisk
+from tests.support.node_parts import CLUSTER_ID, silent_log
 
 OTHER = "0" * 64
 
@@ -22,6 +25,8 @@ def nodes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[NodeOnDisk]:
         NodeOnDisk(tmp_path / name, node_id=name, order_count=2, first_client_seq=first)
         for name, first in (("n1", 1), ("n2", 1), ("n3", 2))
     ]
+    for node in made:  # No node has applied anything.
+        node.folder.events.rename(node.folder.path / "all-events")
     folders = [node.folder for node in made]
     monkeypatch.setattr(log_skip, "chosen_nodes", lambda _data, _node: folders)
     return made
@@ -111,3 +116,63 @@ def test_a_replay_for_operators_leaves_out_what_the_node_leaves_out(
         with nodes[0].reader() as reader:
             digests.append(LogReplay(Engine(), skips=skips).run(reader, until=last).digest)
     assert digests[0] == nodes[0].engine.digest() != digests[1]
+
+
+def start(node):
+    folder = node.folder
+    poison.open_guard(
+        folder.path,
+        engine=Engine(),
+        cluster_id=CLUSTER_ID,
+        node_id=folder.node_id,
+        say=silent_log(),
+    ).close()
+
+
+def record_applied(node, log_index):
+    note = ApplyNote(node.folder.path / "applying")
+    note.end(log_index)
+    note.close()
+
+
+def test_only_an_entry_after_the_last_applied_one_is_skipped(nodes, tmp_path):
+    last = nodes[0].last_index
+    record_applied(nodes[2], last - 1)
+    for index in last - 2, last - 1:
+        with pytest.raises(SettingsError, match="n3 has already applied"):
+            log_skip.skip(tmp_path, index, hash_at(nodes[0], index), "")
+    assert ordered(nodes) == [{}] * 3
+    for _ in range(2):  # The command can be repeated after a node has continued.
+        log_skip.skip(tmp_path, last, hash_at(nodes[0], last), "")
+        record_applied(nodes[2], last + 1)
+    assert ordered(nodes) == [{last: hash_at(nodes[0], last)}] * 3
+
+
+@pytest.mark.parametrize("is_truncated", [False, True])
+def test_events_prove_that_an_entry_was_applied(nodes, tmp_path, is_truncated):
+    node = nodes[1]
+    (node.folder.path / "all-events").rename(node.folder.events)
+    if is_truncated:
+        start(node)
+        node.folder.events.write_bytes(b"")
+        start(node)
+    with pytest.raises(SettingsError, match="n2 has already applied"):
+        log_skip.skip(tmp_path, node.last_index, hash_at(node, node.last_index), "")
+    assert ordered(nodes) == [{}] * 3
+
+
+def test_the_diagnosis_of_release_0_37_is_not_trusted(nodes, tmp_path):
+    node = nodes[0]
+    released = struct.pack("=4Q", 0x3145544F4E514F51, 0, node.last_index, 2)
+    (node.folder.path / "applying").write_bytes(released.ljust(4096, b"\0"))
+    with pytest.raises(SettingsError, match="start the node with enough memory"):
+        log_skip.skip(tmp_path, node.last_index, hash_at(node, node.last_index), "")
+    assert ordered(nodes) == [{}] * 3
+    start(node)
+
+
+def test_an_unreadable_record_is_no_permission(nodes, tmp_path):
+    last = nodes[0].last_index
+    (nodes[2].folder.path / "applying").mkdir()
+    with pytest.raises(SettingsError, match="cannot check whether n3"):
+        log_skip.skip(tmp_path, last, hash_at(nodes[0], last), "")

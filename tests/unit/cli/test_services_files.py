@@ -68,7 +68,7 @@ def test_what_is_written_half_way_is_the_services(
     monkeypatch.setattr(Replacement, "run", write)
     monkeypatch.setattr(snapshot_shelf, "restore", write)
     monkeypatch.setattr(skip_orders, "add", write)
-    monkeypatch.setattr(skip, "_check_majority_has", lambda *_: None)
+    monkeypatch.setattr(skip, "_find", lambda *_: skip._Found("0" * 64, timestamp_ns=1))
     monkeypatch.setattr(tables.rebuilding, "beside", write)
     with pytest.raises(HalfWayError):
         verb(data)

@@ -1,5 +1,7 @@
 """An entry that kills who applies it: noticed, reported, and left out by order only."""
 
+import os
+import signal
 from pathlib import Path
 
 import msgspec
@@ -9,7 +11,7 @@ from oms.config import SettingsError
 from oms.messages.admin_commands import SetCapacity
 from oms.messages.packing import pack_batch
 from oms.node import poison, skip_orders
-from oms.node.poison import ApplyNote
+from oms.node.apply_note import ApplyNote, read_progress
 from oms.node.skip_orders import SkipOrder, WrongSkipOrder
 from oms.reference.engine import Engine
 from tests.support import node_replica
@@ -37,6 +39,40 @@ class RaisingEngine(Engine):
         return super().apply(log_index, entry)
 
 
+class FailingEngine(Engine):
+    """Calls `fail` at one index."""
+
+    def __init__(self, log_index, fail):
+        super().__init__()
+        self.fatal_index, self.fail = log_index, fail
+
+    def apply(self, log_index, entry):
+        if log_index == self.fatal_index:
+            self.fail()
+        return super().apply(log_index, entry)
+
+
+def crash():
+    raise Dies
+
+
+def be_killed():
+    os.kill(os.getpid(), signal.SIGKILL)
+
+
+def allocate_too_much():
+    bytearray(1 << 60)
+
+
+@pytest.fixture
+def blamed(tmp_path):
+    """A node that has died twice at its last entry."""
+    node = NodeOnDisk(tmp_path / "n1", snapshots_at=(4,))
+    for _ in range(2):
+        process(node.folder.path, node.last_index, dies=True)
+    return node
+
+
 def skip(log_index: int, entry: bytes) -> SkipOrder:
     """An order to leave an entry out."""
     return SkipOrder(log_index, skip_orders.hash_of(entry), NOW_NS, "ann", "a fault")
@@ -53,9 +89,11 @@ def process(folder: Path, log_index: int, *, dies: bool) -> int:
     return deaths
 
 
-def start(folder: Path) -> poison.EntryGuard:
+def start(folder: Path, engine=None) -> poison.EntryGuard:
     """The guard that a node opens when it starts."""
-    return poison.open_guard(folder, cluster_id=CLUSTER_ID, node_id="n1", say=silent_log())
+    return poison.open_guard(
+        folder, engine=engine or Engine(), cluster_id=CLUSTER_ID, node_id="n1", say=silent_log()
+    )
 
 
 # ---- the note
@@ -105,37 +143,61 @@ def test_after_two_deaths_the_node_refuses_and_names_entry_and_way_out(tmp_path:
     process(node.folder.path, suspect, dies=True)
     start(node.folder.path).close()
     process(node.folder.path, suspect, dies=True)
-    with pytest.raises(SettingsError):
-        start(node.folder.path)
-    with pytest.raises(SettingsError) as refused:  # and it stays refused
-        start(node.folder.path)
+    assert read_progress(node.folder.path).unverified_index == suspect
+    for _ in range(2):  # It stays refused.
+        with pytest.raises(SettingsError) as refused:
+            start(node.folder.path, FailingEngine(suspect, crash))
+    assert read_progress(node.folder.path).unverified_index == 0
     text = str(refused.value)
     assert len(text.splitlines()) == 4
     digest = skip_orders.hash_of(entry.batch)
     assert f"--index {suspect} --hash {digest}" in text
-    assert "every node that applies it would crash" in text
+    assert "only if no other node has applied the entry" in text
     skip_orders.add(node.folder.path, skip(suspect, entry.batch))
     start(node.folder.path).close()
 
 
-def test_a_node_that_died_of_a_raised_capacity_asks_for_memory(tmp_path, monkeypatch):
+@pytest.mark.parametrize("entries_before", [0, 1])
+@pytest.mark.parametrize("fail", [be_killed, allocate_too_much])
+def test_a_node_asks_for_memory_and_starts_once_it_has_enough(blamed, fail, entries_before):
+    with pytest.raises(SettingsError, match="give the node more memory") as refused:
+        start(blamed.folder.path, FailingEngine(blamed.last_index - entries_before, fail))
+    assert "skip" not in str(refused.value)
+    engine = Engine()
+    start(blamed.folder.path, engine).close()
+    assert engine.applied_index == 0
+
+
+def test_deaths_at_an_entry_that_was_applied_before_do_not_count(blamed):
+    path, last = blamed.folder.path, blamed.last_index
+    process(path, last, dies=False)
+    for _ in range(3):
+        process(path, last - 1, dies=False)
+        process(path, last, dies=True)
+        start(path, FailingEngine(last, crash)).close()
+    assert read_progress(path).applied_index == last
+
+
+def test_an_entry_is_not_blamed_for_a_crash_before_it(blamed):
+    start(blamed.folder.path, FailingEngine(blamed.last_index - 1, crash)).close()
+    assert read_progress(blamed.folder.path).unverified_index == blamed.last_index
+
+
+def test_a_node_that_died_of_a_raised_capacity_asks_for_memory(blamed, monkeypatch):
     entry = pack_batch(NOW_NS, [login(), SetCapacity(0, 0, 0, 0, orders_max=1 << 26)])
     monkeypatch.setattr(poison, "_suspect_entry", lambda *_: entry)
-    for _ in range(2):
-        process(tmp_path, 9, dies=True)
     with pytest.raises(SettingsError, match="give the node more memory") as refused:
-        start(tmp_path)
+        start(blamed.folder.path, FailingEngine(blamed.last_index, crash))
     assert "skip" not in refused.value.do
-    assert skip_orders.hash_of(entry) in refused.value.what
-    (tmp_path / poison.FILE_NAME).unlink()
-    start(tmp_path).close()
+    assert skip_orders.hash_of(entry) in refused.value.why
+    start(blamed.folder.path).close()
 
 
-def test_a_report_without_a_readable_journal_says_so(tmp_path: Path) -> None:
+def test_an_unreadable_journal_is_left_for_the_start_to_report(tmp_path: Path) -> None:
     for _ in range(2):
         process(tmp_path, 9, dies=True)
-    with pytest.raises(SettingsError, match="cannot be read from the journal"):
-        start(tmp_path)
+    start(tmp_path).close()
+    assert read_progress(tmp_path).unverified_index == 9
 
 
 # ---- orders
@@ -183,8 +245,9 @@ def test_a_node_dies_twice_and_then_stops(tmp_path: Path) -> None:
         with pytest.raises(Dies):
             made.replica.on_commit(log_index, 1, BAD)
         made.close()
+    NodeOnDisk(tmp_path / "other").folder.journal.rename(tmp_path / "journal")
     with pytest.raises(SettingsError, match=f"log index {log_index} killed this node 2 times"):
-        replica(tmp_path)
+        start(tmp_path, FailingEngine(log_index, crash))
 
 
 def test_nodes_that_skip_are_alike_and_one_that_did_not_fences_itself(

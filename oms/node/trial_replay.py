@@ -1,0 +1,85 @@
+"""Applies a suspected log entry in a child process, to find out whether it still crashes a node.
+
+A starting node calls this before it loads any state, so the child has the memory that the node
+would have. The child only reads the node's files, and its crash does not end the node.
+"""
+
+import contextlib
+import mmap
+import os
+import signal
+import traceback
+from collections.abc import Callable
+from enum import Enum, auto
+from pathlib import Path
+
+from oms.datadir.last_words import NO_MEMORY
+from oms.node import restoring, skip_orders
+from oms.node.engine import Engine
+from oms.replication import snapshot_file
+from oms.replication.journal_reader import JournalReader
+from oms.replication.snapshot_file import SnapshotDamaged
+
+
+class Outcome(Enum):
+    """The result of a trial."""
+
+    APPLIED = auto()
+    NO_MEMORY = auto()  # This includes every SIGKILL, because the kernel gives no reason.
+    CRASHED = auto()
+    NOT_REACHED = auto()  # An earlier step failed, and the node's own start will report it.
+
+
+def try_entry(
+    data: Path, log_index: int, *, engine: Engine, cluster_id: int, node_id: str
+) -> Outcome:
+    """Replay the log up to and including the entry. `engine` is new, and stays unchanged."""
+    reading, writing = os.pipe()
+    with mmap.mmap(-1, 1) as reached, os.fdopen(reading, errors="replace") as errors:
+        child = os.fork()
+        if not child:
+            try:
+                os.dup2(writing, 2)
+                reader = JournalReader(data / "journal", cluster_id=cluster_id, node_id=node_id)
+                _restore_before(data, log_index, engine, cluster_id=cluster_id)
+                _replay(data, log_index, engine, reader, lambda: reached.write_byte(1))
+                os._exit(0)
+            except Exception:  # noqa: BLE001
+                os.write(2, traceback.format_exc().encode())
+            finally:
+                os._exit(1)
+        os.close(writing)
+        output = errors.read()
+        code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+        if code == -signal.SIGKILL or NO_MEMORY.search(output):
+            return Outcome.NO_MEMORY
+        if not reached[0]:
+            return Outcome.NOT_REACHED
+        return Outcome.CRASHED if code else Outcome.APPLIED
+
+
+def _restore_before(data: Path, log_index: int, engine: Engine, *, cluster_id: int) -> None:
+    for path in snapshot_file.newest_first(data / "snapshots"):
+        if int(path.stem, 16) < log_index:
+            with contextlib.suppress(SnapshotDamaged, OSError, ValueError):
+                engine.restore(bytes(restoring.read(path, cluster_id).state))
+                return
+
+
+def _replay(
+    data: Path,
+    log_index: int,
+    engine: Engine,
+    reader: JournalReader,
+    on_reached: Callable[[], None],
+) -> None:
+    if engine.applied_index < reader.base_index:
+        return
+    skips = skip_orders.load(data)
+    for entry in reader.entries(engine.applied_index + 1, log_index):
+        if entry.log_index == log_index:
+            on_reached()
+        if not entry.is_ours or skip_orders.find(skips, entry.log_index, entry.batch):
+            engine.skip_to(entry.log_index)
+        elif engine.apply(entry.log_index, entry.batch):
+            engine.events()
