@@ -87,6 +87,11 @@ class AccountFacts:
                 self._count_recent(positions, seqs, period)
             return self._created_ns, self._today.count + (self._earlier_count or 0)
 
+    @property
+    def lacks_day_trades(self) -> bool:
+        """Whether the last count needed fills that the database did not have."""
+        return self._earlier_count is None or self._recount is not None
+
     def _count_recent(self, positions: dict[int, int], seqs: range, period: Period) -> None:
         if not self._today.add_recent(self._states.fills, positions, seqs, period.reset_ns):
             last_fill_seq = self._states.fills[-1].event.event_seq

@@ -77,6 +77,7 @@ async def statistics(call: Call) -> Answer:
     until_ns = venue.requests.log_ns()
     since_ns = until_ns - _DAY * MINUTE_NS
     first_ns = since_ns - since_ns % MINUTE_NS + MINUTE_NS
+    since_ns = await venue.history.minutes_since(symbol, since_ns)
     minutes = await venue.history.available_minutes(symbol, first_ns)
     whole = functools.reduce(join, await in_present_shares(venue.history, symbol, minutes), None)
     if whole is not None:  # A corporate action or an operator sets the last price without a trade.

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from oms.gateways.api import access, describe, translate
 from oms.gateways.api import contract as c
 from oms.gateways.api.access import has_right
+from oms.gateways.api.dropped_orders import require_dropped
 from oms.gateways.api.link_members import LinkRequest
 from oms.gateways.api.names import Asker
 from oms.gateways.api.order_states import OrderStates
@@ -165,6 +166,10 @@ async def _states_with(venue: Venue, asker: Asker, link_id: int, *, reads: bool)
     if states is None:
         await venue.catch_up_to(asker, link_id)
         states = await _find_states(venue, asker, link_id, reads=reads)
+    known = [] if states is None else states.of_link(link_id)
+    if reads and _lacks_orders(known):
+        await require_dropped(venue.past_days, venue.search(asker, link_id, reads=True))
+        states = await _find_states(venue, asker, link_id, reads=True)
     if states is None:
         raise _not_found(link_id)
     return states
@@ -190,13 +195,17 @@ async def _describe(venue: Venue, states: OrderStates, link_id: int) -> c.Link:
     found: dict[int, tuple[OrderState, c.Order]] = {
         state.link.place: (state, order) for state, order in zip(known, described, strict=True)
     }
-    if not known or len(known) < known[0].link.size:
+    if _lacks_orders(known):
         for row in await venue.past_days.recall(list(states.first_ids(link_id))):
             if row.order.link_id == link_id and row.order.link.place not in found:
                 found[row.order.link.place] = row.order, describe.past_order(row, venue.names)
     if not found:
         raise _not_found(link_id)
     return describe.link([found[place] for place in sorted(found)])
+
+
+def _lacks_orders(known: list[OrderState]) -> bool:
+    return not known or len(known) < known[0].link.size
 
 
 def _not_found(link_id: int) -> Refusal:

@@ -88,14 +88,25 @@ async def all_orders(call: Call, wanted: OrdersWanted) -> AsyncIterator[c.Order]
 
 
 async def _past_page(venue: Venue, states: OrderStates, query: DayQuery) -> c.Orders:
-    standings, is_last = await venue.past_days.orders(query)
+    """An order can outlast its day, so its stored state can be outdated although the day is not."""
+    database, event_seq = venue.past_days, venue.seq
+    is_behind = not await database.has_event(event_seq)
+    standings, is_last = await database.orders(query)
+    open_ids = (row.order.order_id for row in standings if row.order.leaves)
+    is_behind = is_behind and (
+        query.is_open is not None or any(states.by_id.get(one) is None for one in open_ids)
+    )
+    if is_behind and await database.reaches(event_seq):
+        standings, is_last = await database.orders(query)
+        is_behind = False
     known = [states.by_id.get(row.order.order_id) async for row in in_steps(standings)]
     described = iter(await venue.describe_orders(states, list(filter(None, known))))
     past = [
         describe.past_order(row, venue.names) if state is None else next(described)
         async for row, state in in_steps(zip(standings, known, strict=True))
     ]
-    return c.Orders(past, None if is_last else str(standings[-1].order.order_id))
+    cursor = None if is_last else str(standings[-1].order.order_id)
+    return c.Orders(past, cursor, may_be_incomplete=is_behind)
 
 
 async def _present_page(

@@ -286,6 +286,11 @@ class PastDays:
         if not await asyncio.to_thread(self.lacks_writer):
             await self._wait_until_fresh(event_seq)
 
+    async def reaches(self, event_seq: int) -> bool:
+        """Whether the tables contain this event after `wait_briefly`."""
+        await self.wait_briefly(event_seq)
+        return await self.has_event(event_seq)
+
     async def last_event(self) -> int:
         """The last event in the tables, or 0 if they cannot be read."""
         return await asyncio.to_thread(self._written_seq)

@@ -190,15 +190,24 @@ class TradeHistory:
             async for bar in in_steps(recent):
                 yield bar
 
+    async def minutes_since(self, symbol: str, since_ns: int) -> int:
+        """Move a period's start to that of the tape, if the reporting database is behind it."""
+        start = self._bars_start(symbol, await self.tape(symbol))
+        if since_ns >= start.time_ns or not self._past_days.exists:
+            return since_ns
+        return since_ns if await self._has_stored(start) else start.time_ns
+
+    async def _has_stored(self, start: Start) -> bool:
+        seq = start.event_seq
+        return seq <= self._stored_seq or await self._past_days.has_event(seq)
+
     async def available_minutes(self, symbol: str, since_ns: int) -> list[Bar]:
         """The minutes from a time on. Those before the tape are omitted while the reporting
         database does not have them.
         """
         tape = await self.tape(symbol)
         start = self._bars_start(symbol, tape)
-        if since_ns < start.time_ns and (
-            start.event_seq <= self._stored_seq or await self._past_days.has_event(start.event_seq)
-        ):
+        if since_ns < start.time_ns and await self._has_stored(start):
             with suppress(Refusal):
                 return [bar async for bar in self.bars(symbol, BarQuery(TradeRange(since_ns)))]
         return [bar for bar in tape.bars if bar.start_ns >= since_ns]

@@ -21,7 +21,7 @@ def marked(request: DialectRequest, body: object, missing: str) -> Response:
     is_behind = database.exists and not database.is_turned_off()
     cause = "which is behind" if is_behind else database.why_missing
     text = f"{missing} require the reporting database, {cause}"
-    return Response(200, body, [(HEADER, text.encode())])
+    return _with_notice(body, text)
 
 
 def marked_for_gap(body: object, missing: str, gap: MissingDays) -> Response:
@@ -45,6 +45,10 @@ def account_list(
         f"{kind} up to {write_time(cutoff.time_ns)} may be missing;"
         f" use GET /v1/{kind} with trading_date"
     )
+    return _with_notice(body, text)
+
+
+def _with_notice(body: object, text: str) -> Response:
     if isinstance(body, Response):  # It already has another notice.
         text = f"{text}; {dict(body.headers)[HEADER].decode()}"
         body = body.body

@@ -11,7 +11,7 @@ from typing import Final
 from oms.gateways.api.account_facts import Period
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.text import write_time
-from oms.gateways.dialects import queries
+from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import holdings, stock_drill
 from oms.gateways.dialects.alpaca.holdings import money
 from oms.gateways.dialects.alpaca.words import WORDS, account_uuid, in_microseconds
@@ -60,8 +60,9 @@ async def _describe_account(request: DialectRequest) -> object:
         "maintenance_margin": gross_value / multiplier,
         "last_maintenance_margin": last_margin / multiplier,
     }
+    recorded, is_behind = await _recorded_fields(request, account, seq)
     names = venue.names
-    return {
+    body = {
         "id": account_uuid(account.account_id),
         "account_number": names.accounts[account.account_id],
         "currency": names.currencies.get(_FIRST_CURRENCY) or queries.CURRENCY,
@@ -69,10 +70,11 @@ async def _describe_account(request: DialectRequest) -> object:
         "account_blocked": account.is_killed,
         "shorting_enabled": _may_sell_short(account),
         **{name: queries.plain(amount) for name, amount in amounts.items()},
-        **await _recorded_fields(request, account, seq),
+        **recorded,
         "multiplier": str(multiplier),
         **WORDS.same["account"],
     }
+    return incomplete.marked(request, body, "day trades") if is_behind else body
 
 
 def _may_sell_short(account: AccountView) -> bool:
@@ -80,16 +82,22 @@ def _may_sell_short(account: AccountView) -> bool:
     return account.short_limit > 0 and not is_forbidden
 
 
-async def _recorded_fields(request: DialectRequest, account: AccountView, seq: int) -> JsonObject:
-    """The fields that depend on the account's past. Raises: Refusal."""
+async def _recorded_fields(
+    request: DialectRequest, account: AccountView, seq: int
+) -> tuple[JsonObject, bool]:
+    """Return the fields of the account's past, and whether the database is behind.
+
+    Raises: Refusal.
+    """
     venue = request.call.venue
     content = await queries.account_content(request, queries.own_account(request))
     period = Period(venue.reader.day_seq, venue.reset_ns(), content.history.last_bust_seq)
     created_ns, day_trades = await content.facts.read(venue.past_days, account, seq, period)
-    return {
+    fields: JsonObject = {
         "created_at": None if created_ns is None else in_microseconds(write_time(created_ns)),
         "daytrade_count": day_trades,
     }
+    return fields, content.facts.lacks_day_trades and venue.past_days.exists
 
 
 async def _describe_settings(request: DialectRequest) -> object:

@@ -9,7 +9,7 @@ from datetime import date, timedelta
 from typing import NamedTuple
 
 from oms.history.gaps import MissingDays
-from oms.history.reports import PROCESSES, Report, default_date
+from oms.history.reports import ADMIN, ORDERS, PROCESSES, TICKET, Report, default_date
 
 
 class Present(NamedTuple):
@@ -33,9 +33,12 @@ def unstored_days(
         return []
     first, last = default_date(db, report), present.utc_date
     if report is not PROCESSES:
-        if first and not open_date:  # The database has the end of its last day.
+        # Orders and the audit trail also change between two trading days.
+        if first and not open_date and report not in (ORDERS, TICKET, ADMIN):
             first = _day_after(first)
         last = present.trading_date or max(first, last)
+    if report is ORDERS:  # It shows the present state of an earlier day's orders.
+        to_date = 0
     return [MissingDays(first, last)] if first <= min(to_date or last, last) else []
 
 

@@ -14,6 +14,7 @@ from oms.messages.event_records import unpack_event
 from tests.unit.gateways import binance_client as binance
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, values
 from tests.unit.gateways.served_api import play
+from tests.unit.gateways.test_alpaca import ask
 from tests.unit.gateways.test_alpaca_account import OAK, fill, without_shares
 from tests.unit.gateways.test_binance import KEY_ID
 from tests.unit.gateways.test_binance_orders import LIMIT
@@ -26,6 +27,10 @@ MARGINS = "initial_margin maintenance_margin last_maintenance_margin"
 def no_wait_for_the_writer(monkeypatch):
     """These tests write the reporting database themselves."""
     monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0)
+
+
+async def notice(served):
+    return (await ask(served, "GET", "/account")).headers.get("quorate-incomplete", "")
 
 
 async def day_trades(bot):
@@ -102,7 +107,9 @@ def test_the_reporting_database_adds_the_creation_and_four_earlier_days(tmp_path
         await fill(bot, "sell", 20, 50)  # It closes the position of the day before.
         await round_trip(bot, "ELM")
         assert await day_trades(bot) == 1  # The database is behind.
+        assert "day trades" in await notice(served)
         bot.market.write_database()
+        assert "day trades" not in await notice(served)
         counts = [await day_trades(bot)]
         for _ in range(5):
             bot.market.new_day()

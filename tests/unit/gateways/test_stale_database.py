@@ -1,0 +1,68 @@
+"""A reporting database that has stopped gives no outdated result without a mark or a rejection."""
+
+from oms.messages import admin_commands as ac
+from tests.unit.gateways import readers
+from tests.unit.gateways.reporting import NOBODY
+from tests.unit.gateways.served_api import order
+from tests.unit.gateways.test_http_reports import reporting  # noqa: F401 - It is a fixture.
+
+
+def test_orders_that_have_ended_since_the_database_stopped(reporting):  # noqa: F811
+    async def scenario(it):
+        async def get(path):
+            return (await it.api.call("GET", f"/v1/{path}")).body
+
+        async def enter(name):
+            entered = await it.api.call("POST", "/v1/orders", order(name, time_in_force="GTC"))
+            return f"orders/{entered.body['order_id']}"
+
+        await it.use("U1")
+        date = it.venue.engine.directory().trading_date
+        dated, report = f"orders?account=A1&trading_date={date}", f"reports/orders?date={date}"
+        stored = await enter("stored")
+        it.api.new_day()
+        it.write()
+        unstored = await enter("unstored")
+        for path in (stored, unstored):
+            assert (await it.api.call("DELETE", f"/v1/{path}")).status == 200
+        assert (await get(report))["missing_days"]
+        assert (await get(f"{dated}&open=false"))["may_be_incomplete"]
+        assert not (await get(dated)).get("may_be_incomplete")  # The gateway has the new state.
+
+        for _ in range(2):
+            it.api.new_day()
+        assert [(await get(path))["code"] for path in (stored, unstored)] == ["NOT_YET"] * 2
+        it.venue.forget_past()
+        await enter("newest")
+        await it.api.restart()
+        assert (await get(dated))["may_be_incomplete"]
+        for path in (stored, unstored, "links/99"):
+            assert (await get(path))["code"] == "NOT_YET", path
+        assert (await get("orders/1"))["ord_status"] == "FILLED"
+        shortened = await get("instruments/OAK/statistics")
+
+        it.write()
+        assert not (await get(report))["missing_days"]
+        assert not (await get(dated)).get("may_be_incomplete")
+        for path in (stored, unstored):
+            assert (await get(path))["ord_status"] == "CANCELED"
+        for path in ("orders/99", "links/99"):
+            assert (await get(path))["code"] == "NOT_FOUND"
+        whole = await get("instruments/OAK/statistics")
+        assert (float(shortened["qty"]), float(whole["qty"])) == (0, 10)
+        assert shortened["since"] > whole["since"]
+
+    reporting(scenario)
+
+
+def test_a_command_between_two_days_marks_the_audit_trail(reporting):  # noqa: F811
+    async def scenario(it):
+        await it.use("AUDIT")
+        readers.as_owner(it.venue, (ac.EndDay,))
+        it.venue.apply([])
+        it.write()
+        it.act("BOSS", ac.DepositCash(*NOBODY, readers.A1, 1))
+        assert (await it.get("AUDIT", "admin")).body["missing_days"]
+        assert not (await it.get("AUDIT", "fills")).body["missing_days"]
+
+    reporting(scenario)
