@@ -116,6 +116,14 @@ groups:
           summary: The disk of {{ $labels.process }} has {{ $value | humanizePercentage }} free.
           do: move archived days to another disk (docs/trouble.md, A disk is full)
 
+      - alert: MemoryFillsUp
+        expr: quorate_memory_used_bytes / quorate_memory_limit_bytes > 0.6
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.process }} uses {{ $value | humanizePercentage }} of the memory that it can get.'
+          do: add memory or raise the memory limit (docs/machines.md, Host sizes)
+
       - alert: TableFillsUp
         expr: >-
           max by (cluster, table)

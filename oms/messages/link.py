@@ -221,6 +221,10 @@ class MeasureSync(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=18
     """-> SyncTime of one small write to the journal's disk. Admin only."""
 
 
+class GetResources(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=62):
+    """-> Resources. Admin only."""
+
+
 class AnnounceGateway(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=20):
     """-> Announced. Only for gateways, which send it to every node once a second."""
 
@@ -333,6 +337,7 @@ Request = (
     | ReplaceNode
     | AcceptClock
     | MeasureSync
+    | GetResources
     | AnnounceGateway
     | GetGateways
     | SubmitOrder
@@ -456,6 +461,15 @@ class LeadershipTransferred(msgspec.Struct, frozen=True, array_like=True):
 
     leader_id: str
     term: int
+
+
+class Resources(msgspec.Struct, frozen=True, array_like=True):
+    """The disk of a node's directory, and the node's memory."""
+
+    disk_free_bytes: int
+    disk_size_bytes: int
+    memory_used_bytes: int = 0  # This is the resident memory that no file backs.
+    memory_limit_bytes: int = 0  # This includes what the host and the control groups have left.
 
 
 class SyncTime(msgspec.Struct, frozen=True, array_like=True):

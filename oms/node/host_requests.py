@@ -1,12 +1,16 @@
-"""Answers an administrator's requests that concern the node's host: its clock and its disk."""
+"""Answers an administrator's requests that concern the node's host: its clock, disk and memory."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from pathlib import Path
 
 from oms.messages import link
 from oms.node.replies import Asker, Replies
+from oms.node.resources import measure_resources
 from oms.node.status import StatusReader
 from oms.replication.port import ROOM_AMPLE
+
+HostRequest = link.AcceptClock | link.MeasureSync | link.GetResources
 
 
 @dataclass(frozen=True, slots=True)
@@ -16,14 +20,18 @@ class HostRequests:
     status: StatusReader
     measure_sync: Callable[[], int]
     election_timeout_ms: int
+    data: Path
 
-    def serve(
-        self, replies: Replies, asker: Asker, request: link.AcceptClock | link.MeasureSync
-    ) -> None:
+    def serve(self, replies: Replies, asker: Asker, request: HostRequest) -> None:
         state = self.status.loop_state
         if isinstance(request, link.AcceptClock):
             self.status.clock.accept()
             replies.answer(asker, self.status.status())
+        elif isinstance(request, link.GetResources):
+            try:
+                replies.answer(asker, measure_resources(self.data))
+            except OSError as error:
+                replies.refuse(asker, str(error))
         elif state.is_fenced:
             replies.refuse(asker, "this node is fenced")
         elif state.log.room != ROOM_AMPLE:

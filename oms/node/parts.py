@@ -21,6 +21,7 @@ from oms.node.peer import Peer
 from oms.node.replica import Replica
 from oms.node.requests import Requests
 from oms.node.sequencer import Sequencer
+from oms.node.slow_syncs import SlowSyncs
 from oms.node.snapshots import Snapshots
 from oms.node.status import StatusReader
 from oms.node.trading_days import TradingDays
@@ -46,6 +47,7 @@ class NodeParts:
     digests: DigestWatch
     clock_watch: ClockWatch
     disk_watch: DiskWatch
+    slow_syncs: SlowSyncs
     ingress: Ingress
     egress: Egress
     feed: Feed

@@ -26,6 +26,9 @@ def is_sync_native() -> bool:
 def serve_syncs(channel: int) -> None:
     """Perform the syncs that are requested on a socket, until its other end is shut down."""
 
+def take_longest_sync_ns() -> int:
+    """Return the duration of the journal's longest sync since the last call, or 0."""
+
 # ---- log_records.pxi
 
 def record_bytes(length: int) -> int:

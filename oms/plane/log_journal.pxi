@@ -16,6 +16,7 @@ from oms.plane.log_constants import (
 
 cdef Histogram syncs = Histogram()
 SYNCS = syncs
+cdef int64_t longest_sync_ns = 0
 cdef int entry_kind = KIND_ENTRY
 cdef int64_t slow_sync_ns = SLOW_SYNC_NS
 cdef int64_t slow_syncs = SLOW_SYNCS
@@ -100,6 +101,7 @@ cdef class WriterBase:
             self.sync()
 
     cpdef object _note_synced(self, int64_t records, int64_t took_ns):
+        global longest_sync_ns
         cdef int64_t thread_syncs = max(0, took_ns - sync_pause_ns) // pause_share_ns
         if took_ns > slow_sync_ns:
             self.consecutive_slow_syncs += 1
@@ -109,6 +111,7 @@ cdef class WriterBase:
             thread_syncs = max(thread_syncs, slow_syncs)
         self._thread_syncs = max(self._thread_syncs - 1, thread_syncs)
         syncs.note(took_ns)
+        longest_sync_ns = max(longest_sync_ns, took_ns)
         self._synced_records = records
         self._write_mark()
 
@@ -194,3 +197,9 @@ cdef class JournalBase:
         self.last_index = idx
         self._last = entry = (command, idx, term)
         self._cache.put(entry)
+
+
+def take_longest_sync_ns():
+    global longest_sync_ns
+    took_ns, longest_sync_ns = longest_sync_ns, 0
+    return took_ns

@@ -3,13 +3,28 @@
 import contextlib
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from oms.runtime import system
 
 _CGROUPS: Final = Path("/sys/fs/cgroup")
+_OWN_CGROUPS: Final = Path("/proc/self/cgroup")
+_UNLIMITED: Final = 1 << 62  # Version 1 shows a larger number for a group without a limit.
 _KIB: Final = 1 << 10
 _OOM_SCORE_MAX: Final = "1000"
+
+
+class _Controller(NamedTuple):
+    """The names that one version of control groups uses for memory."""
+
+    directory: str
+    limit: str
+    usage: str
+    stat_prefix: str
+
+
+_V1: Final = _Controller("memory", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_")
+_V2: Final = _Controller("", "memory.max", "memory.current", "")
 
 
 def private_bytes() -> int:
@@ -37,22 +52,30 @@ def sacrifice_first(pid: int) -> None:
 
 
 def _left_in_cgroups() -> Iterator[int]:
-    """Yield what each limit of cgroup v2 leaves. The kernel can reclaim the page cache."""
+    """Yield what the limit of each control group and of its ancestors leaves."""
     try:
-        lines = Path("/proc/self/cgroup").read_text(encoding="utf-8").splitlines()
+        lines = _OWN_CGROUPS.read_text(encoding="utf-8", errors="surrogateescape").splitlines()
     except FileNotFoundError:
         return
-    for own in (Path(line.removeprefix("0::/")) for line in lines if line.startswith("0::/")):
-        for group in (_CGROUPS / one for one in (own, *own.parents)):
-            try:
-                limit = (group / "memory.max").read_text(encoding="ascii").strip()
-                used = int((group / "memory.current").read_text(encoding="ascii"))
-                figures = _figures(group / "memory.stat")
-            except OSError:  # The group has no memory controller.
-                continue
-            if limit.isdigit():
-                cached = figures.get("active_file", 0) + figures.get("inactive_file", 0)
-                yield max(0, int(limit) - used + cached)
+    for line in lines:
+        _, names, path = line.split(":", 2)
+        if names and "memory" not in names.split(","):
+            continue
+        controller, own = _V1 if names else _V2, Path(path.lstrip("/"))
+        for group in (own, *own.parents):
+            with contextlib.suppress(OSError):  # The group has no memory controller.
+                yield _left_in(_CGROUPS / controller.directory / group, controller)
+
+
+def _left_in(group: Path, controller: _Controller) -> int:
+    """The page cache counts as available, because the kernel can reclaim it."""
+    limit = (group / controller.limit).read_text(encoding="ascii").strip()
+    if not limit.isdigit() or int(limit) >= _UNLIMITED:
+        return _UNLIMITED
+    used = int((group / controller.usage).read_text(encoding="ascii"))
+    figures, prefix = _figures(group / "memory.stat"), controller.stat_prefix
+    cached = figures.get(f"{prefix}active_file", 0) + figures.get(f"{prefix}inactive_file", 0)
+    return max(0, int(limit) - used + cached)
 
 
 def _figures(file: Path) -> dict[str, int]:

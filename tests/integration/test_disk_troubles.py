@@ -20,6 +20,10 @@ def test_a_leader_with_a_slow_disk_hands_over(tmp_path):
         found = troubled.wait_for_health()
         assert found.leader_id != slow
         assert any(remark.startswith(f"{slow}: its disk takes") for remark in found.remarks)
+        assert not [one for one in found.remarks if "disk space and memory" in one]
+        troubled.set_sync_delay(slow, 1_100)
+        wait_for(lambda: troubled.trade() or logged(troubled.venue, slow, "slow_sync"))
+        troubled.set_sync_delay(slow, 0)
 
 
 def test_a_reverted_node_stays_fenced_until_it_is_replaced(tmp_path):

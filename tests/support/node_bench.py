@@ -18,6 +18,7 @@ from oms.node.ingress import Ingress
 from oms.node.loop import Loop
 from oms.node.parts import NodeParts
 from oms.node.peer import Peer
+from oms.node.slow_syncs import SlowSyncs
 from oms.node.wakeup import Wakeup
 from oms.service.supervisor import Supervisor
 from oms.transport import topics
@@ -129,6 +130,7 @@ class Bench:
         self.loop = Loop(
             NodeParts(
                 log=one.log,
+                slow_syncs=SlowSyncs(lambda: 0, 300, one.say),
                 replica=one.replica,
                 event_log=one.event_log,
                 index=one.index,

@@ -114,7 +114,7 @@ class OneReplica:
             sequencer=self.sequencer,
             leases=self.leases,
             standby=StandbyGateways(self.egress, self.leases, venue_clock),
-            host=HostRequests(self.status, self._measure_sync, ELECTION_TIMEOUT_MS),
+            host=HostRequests(self.status, self._measure_sync, ELECTION_TIMEOUT_MS, folder),
             slow=self.slow,
             not_leader=self.status.not_leader,
             say=silent_log(),

@@ -24,6 +24,8 @@ tests:
       - {series: 'quorate_table_capacity{cluster="c", process="n1", table="positions"}', values: "100+0x300"}
       - {series: 'quorate_table_used{cluster="c", process="n1", table="trades"}', values: "100+0x300"}
       - {series: 'quorate_table_capacity{cluster="c", process="n1", table="trades"}', values: "100+0x300"}
+      - {series: 'quorate_memory_used_bytes{cluster="c", process="n1"}', values: "60+0x300"}
+      - {series: 'quorate_memory_limit_bytes{cluster="c", process="n1"}', values: "100+0x300"}
       - {series: 'quorate_disk_free_bytes{cluster="c", process="n1"}', values: "16+0x300"}
       - {series: 'quorate_disk_size_bytes{cluster="c", process="n1"}', values: "100+0x300"}
       - {series: 'quorate_snapshot_timestamp_seconds{cluster="c", process="n1"}', values: "0+0x300"}
@@ -38,6 +40,7 @@ tests:
       - {eval_time: 8m, alertname: NodeBehind, exp_alerts: []}
       - {eval_time: 8m, alertname: LeaderChanges, exp_alerts: []}
       - {eval_time: 8m, alertname: DiskFillsUp, exp_alerts: []}
+      - {eval_time: 8m, alertname: MemoryFillsUp, exp_alerts: []}
       - {eval_time: 8m, alertname: ClockOff, exp_alerts: []}
       - {eval_time: 8m, alertname: OldSnapshot, exp_alerts: []}
       - eval_time: 9m
@@ -69,6 +72,8 @@ tests:
       - {series: 'quorate_node_keys_refused_total{cluster="c", process="n2"}', values: "4+0x30 5+0x70"}
       - {series: 'quorate_table_used{cluster="c", process="n2", table="positions"}', values: "80+0x100"}
       - {series: 'quorate_table_capacity{cluster="c", process="n2", table="positions"}', values: "100+0x100"}
+      - {series: 'quorate_memory_used_bytes{cluster="c", process="n2"}', values: "61+0x100"}
+      - {series: 'quorate_memory_limit_bytes{cluster="c", process="n2"}', values: "100+0x100"}
       - {series: 'quorate_disk_free_bytes{cluster="c", process="n2"}', values: "14+0x100"}
       - {series: 'quorate_disk_size_bytes{cluster="c", process="n2"}', values: "100+0x100"}
       - {series: 'quorate_sync_seconds_bucket{cluster="c", process="n2", le="0.05"}', values: "0+90x100"}
@@ -125,6 +130,13 @@ tests:
             exp_annotations:
               summary: c has changed its leader 4 times in an hour.
               do: read the `role` entries in the nodes' process logs
+      - eval_time: 5m
+        alertname: MemoryFillsUp
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, process: n2}
+            exp_annotations:
+              summary: n2 uses 61% of the memory that it can get.
+              do: add memory or raise the memory limit (docs/machines.md, Host sizes)
       - eval_time: 5m
         alertname: DiskFillsUp
         exp_alerts:

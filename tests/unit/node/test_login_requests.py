@@ -228,6 +228,7 @@ def test_market_data_is_for_every_login(reader: KeyedReader) -> None:
         link.GetGateways(),
         link.AcceptClock(),
         link.MeasureSync(),
+        link.GetResources(),
         link.GetUsage(),
         link.RehearseCapacity(SetCapacity(0, 0, 0, 0), 1),
         link.HoldEvents(1, link.Interests()),

@@ -1,0 +1,53 @@
+"""The checks of `oms cluster health` that only warn, and never change the exit code.
+
+To add a warning, add its function to `_CHECKS`. Each one runs after the verdict, also without a
+leader, and returns findings that are printed with their remedies.
+"""
+
+import contextlib
+import shutil
+from typing import Final
+
+from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
+from oms.cli.cluster.probes import ANSWER_S
+from oms.local.health import FENCED, Health
+from oms.local.health_finding import Finding, unanswered
+from oms.local.health_resources import resource_warnings
+from oms.local.venue import LocalVenue
+from oms.messages import link
+
+_UNKNOWN_REQUEST: Final = "invalid request"  # Release 0.37.0 rejects GetResources in these words.
+
+
+def gather_warnings(venue: LocalVenue, requests: NodeRequests, found: Health) -> list[Finding]:
+    return [warning for check in _CHECKS for warning in check(venue, requests, found)]
+
+
+def _check_resources(venue: LocalVenue, requests: NodeRequests, found: Health) -> list[Finding]:
+    names = [one.node_id for one in found.nodes if one.status and one.status.role != FENCED]
+    request, reports = link.GetResources(), _local_disks(venue)
+    unknown: list[Finding] = []
+    for name, answer in requests.ask_all(request, link.Resources, ANSWER_S, names).items():
+        try:
+            # Only a request to a single node distinguishes silence from a rejection.
+            reports[name] = answer or requests.ask(name, request, link.Resources, ANSWER_S)
+        except NoAnswer:
+            unknown.append(unanswered(name, "its disk space and memory"))
+        except RequestRefused as error:
+            if _UNKNOWN_REQUEST not in str(error):
+                text = f"did not report its disk space and memory: {error}"
+                unknown.append(Finding(name, text, f"read the log of {name}"))
+    return resource_warnings(reports) + unknown
+
+
+def _local_disks(venue: LocalVenue) -> dict[str, link.Resources]:
+    """On one host, the disk of a stopped node or of an older release can still be checked."""
+    reports: dict[str, link.Resources] = {}
+    for node in [] if venue.folder.is_operators else venue.nodes:
+        with contextlib.suppress(OSError):  # The hint names a missing directory.
+            disk = shutil.disk_usage(venue.folder.node_settings(node.node_id).parent)
+            reports[node.node_id] = link.Resources(disk.free, disk.total)
+    return reports
+
+
+_CHECKS: Final = (_check_resources,)

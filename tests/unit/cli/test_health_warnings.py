@@ -1,0 +1,81 @@
+"""`oms cluster health` warns before a node's disk or memory runs out, on any host."""
+
+import shutil
+from types import SimpleNamespace
+
+import pytest
+
+from oms.admin.requests import NoAnswer, RequestRefused
+from oms.admin.samples import demo_config
+from oms.cli.cluster.warning_checks import gather_warnings
+from oms.local.health import Health, NodeHealth, Verdict, with_warnings
+from oms.local.new_venue import format_folder
+from oms.local.venue import LocalVenue
+from oms.messages.link import Resources
+from oms.runtime import memory
+
+MIB, GIB = 1 << 20, 1 << 30
+OPERATORS_HOST = SimpleNamespace(folder=SimpleNamespace(is_operators=True))
+
+
+def warnings(venue=OPERATORS_HOST, **answers):
+    def ask(name, *_):
+        if isinstance(answers[name], Exception):
+            raise answers[name]
+        return answers[name]
+
+    requests = SimpleNamespace(ask=ask, ask_all=lambda *_: dict.fromkeys(answers))
+    nodes = [NodeHealth(name, SimpleNamespace(role="follower"), 0, "equal") for name in answers]
+    found = Health(Verdict.HEALTHY, [], None, 0, nodes)
+    found = with_warnings(found, gather_warnings(venue, requests, found))
+    assert (found.verdict, found.reasons) == (Verdict.HEALTHY, [])
+    return [line.partition(";")[0] for line in found.remarks]
+
+
+@pytest.mark.parametrize(
+    ("answer", "expected"),
+    [
+        (Resources(50 * GIB, 1_000 * GIB, 60 * MIB, 100 * MIB), None),
+        (Resources(49 * GIB, 1_000 * GIB), "the disk has only 4% free (49.0 GiB)"),
+        (Resources(64 * MIB, 400 * MIB), None),
+        (Resources(63 * MIB, 400 * MIB), "the disk has only 15% free (63 MiB)"),
+        (
+            Resources(GIB, GIB, 61 * MIB, 100 * MIB),
+            "memory is 61% used (61 MiB of 100 MiB), and a snapshot needs more",
+        ),
+        (NoAnswer("silence"), "did not report its disk space and memory in time"),
+        (RequestRefused("no files"), "did not report its disk space and memory: no files"),
+        (RequestRefused("invalid request: Invalid value 62"), None),
+    ],
+)
+def test_only_the_node_with_the_shortage_is_named(answer, expected):
+    found = warnings(n1=Resources(GIB, GIB, MIB, GIB), n2=answer)
+    assert found == ([f"warning: n2: {expected}"] if expected else [])
+
+
+def test_the_shared_disk_of_stopped_nodes_is_named_once(tmp_path, monkeypatch):
+    venue = LocalVenue(format_folder(tmp_path / "venue", demo_config(1), node_count=2))
+    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=0, total=GIB))
+    assert warnings(venue) == ["warning: n1, n2: the disk has only 0% free (0 MiB)"]
+
+
+@pytest.mark.parametrize(
+    ("own", "root", "limit", "usage", "cache", "unlimited"),
+    [
+        ("0:", "", "max", "current", "inactive_file", "max"),
+        ("4:memory", "memory", "limit_in_bytes", "usage_in_bytes", "total_active_file", 2**63 - 1),
+    ],
+)
+def test_the_limit_of_an_enclosing_control_group_counts(
+    tmp_path, monkeypatch, *, own, root, limit, usage, cache, unlimited
+):
+    (tmp_path / "own").write_text(f"1:cpu:/other\n{own}:/pod/node\n")
+    for name, value in (("other", 1), ("pod", 1_000), ("pod/node", unlimited)):
+        group = tmp_path / root / name
+        group.mkdir(parents=True)
+        (group / f"memory.{limit}").write_text(f"{value}\n")
+        (group / f"memory.{usage}").write_text("900\n")
+        (group / "memory.stat").write_text(f"{cache} 200\n")
+    monkeypatch.setattr(memory, "_CGROUPS", tmp_path)
+    monkeypatch.setattr(memory, "_OWN_CGROUPS", tmp_path / "own")
+    assert min(memory._left_in_cgroups()) == 300
