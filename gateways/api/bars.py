@@ -77,8 +77,7 @@ async def statistics(call: Call) -> Answer:
     until_ns = venue.requests.log_ns()
     since_ns = until_ns - _DAY * MINUTE_NS
     first_ns = since_ns - since_ns % MINUTE_NS + MINUTE_NS
-    since_ns = await venue.history.minutes_since(symbol, since_ns)
-    minutes = await venue.history.available_minutes(symbol, first_ns)
+    minutes, complete_ns = await venue.history.available_minutes(symbol, first_ns)
     whole = functools.reduce(join, await in_present_shares(venue.history, symbol, minutes), None)
     if whole is not None:  # A corporate action or an operator sets the last price without a trade.
         whole = whole._replace(close=venue.last_price(symbol) * price_factor or whole.close)
@@ -87,7 +86,7 @@ async def statistics(call: Call) -> Answer:
     return Answer(
         c.Statistics(
             symbol=symbol,
-            since=write_time(since_ns),
+            since=write_time(max(since_ns, complete_ns)),
             until=write_time(until_ns),
             qty=write_decimal(whole.qty if whole else 0, _E4),
             value=write_decimal(whole.value if whole else 0, _E4),

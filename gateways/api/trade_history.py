@@ -190,27 +190,21 @@ class TradeHistory:
             async for bar in in_steps(recent):
                 yield bar
 
-    async def minutes_since(self, symbol: str, since_ns: int) -> int:
-        """Move a period's start to that of the tape, if the reporting database is behind it."""
-        start = self._bars_start(symbol, await self.tape(symbol))
-        if since_ns >= start.time_ns or not self._past_days.exists:
-            return since_ns
-        return since_ns if await self._has_stored(start) else start.time_ns
+    async def available_minutes(self, symbol: str, since_ns: int) -> tuple[list[Bar], int]:
+        """Return the minutes from a time on, and the time before which some may be missing.
 
-    async def _has_stored(self, start: Start) -> bool:
-        seq = start.event_seq
-        return seq <= self._stored_seq or await self._past_days.has_event(seq)
-
-    async def available_minutes(self, symbol: str, since_ns: int) -> list[Bar]:
-        """The minutes from a time on. Those before the tape are omitted while the reporting
-        database does not have them.
+        That time is 0 unless the reporting database exists, but has not reached the tape.
         """
-        tape = await self.tape(symbol)
+        tape, database = await self.tape(symbol), self._past_days
         start = self._bars_start(symbol, tape)
-        if since_ns < start.time_ns and await self._has_stored(start):
+        needs_stored = since_ns < start.time_ns
+        # An empty tape starts at the latest event, which a busy venue has never stored yet.
+        seq = start.event_seq if tape.seq else max(self._reader.day_seq, database.overdue_seq)
+        if needs_stored and (seq <= self._stored_seq or await database.has_event(seq)):
             with suppress(Refusal):
-                return [bar async for bar in self.bars(symbol, BarQuery(TradeRange(since_ns)))]
-        return [bar for bar in tape.bars if bar.start_ns >= since_ns]
+                return [bar async for bar in self.bars(symbol, BarQuery(TradeRange(since_ns)))], 0
+        minutes = [bar for bar in tape.bars if bar.start_ns >= since_ns]
+        return minutes, start.time_ns if needs_stored and database.exists else 0
 
     def _bars_start(self, symbol: str, tape: Tape) -> Start:
         """A full tape drops a bar each minute. Its start is rounded to a day, so that the stored

@@ -32,6 +32,7 @@ def test_orders_that_have_ended_since_the_database_stopped(reporting):  # noqa: 
         for _ in range(2):
             it.api.new_day()
         assert [(await get(path))["code"] for path in (stored, unstored)] == ["NOT_YET"] * 2
+        it.api.pass_time(120 * 10**9)
         it.venue.forget_past()
         await enter("newest")
         await it.api.restart()
@@ -42,13 +43,13 @@ def test_orders_that_have_ended_since_the_database_stopped(reporting):  # noqa: 
         shortened = await get("instruments/OAK/statistics")
 
         it.write()
+        whole = await get("instruments/OAK/statistics")
         assert not (await get(report))["missing_days"]
         assert not (await get(dated)).get("may_be_incomplete")
         for path in (stored, unstored):
             assert (await get(path))["ord_status"] == "CANCELED"
         for path in ("orders/99", "links/99"):
             assert (await get(path))["code"] == "NOT_FOUND"
-        whole = await get("instruments/OAK/statistics")
         assert (float(shortened["qty"]), float(whole["qty"])) == (0, 10)
         assert shortened["since"] > whole["since"]
 
