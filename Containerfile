@@ -1,10 +1,23 @@
 # A venue for the tests of other projects: docs/container.md, Run the container.
-ARG BASE=docker.io/library/python:3.11-slim
+# BASE must be a Debian or Ubuntu image that has Python 3.11 or later, with its headers.
+ARG BASE=docker.io/library/python:3.11-slim-bookworm
+
+# The first stage compiles the wheel, so that neither the host nor the image needs a compiler.
+FROM $BASE AS wheel
+RUN apt-get update && apt-get install --yes --no-install-recommends gcc libc6-dev
+WORKDIR /source
+COPY . .
+# The lock also applies to the build's own requirements. pip 26.2 and later read the second variable.
+RUN python3 -m venv /opt/build \
+  && PIP_CONSTRAINT=/source/requirements.lock PIP_BUILD_CONSTRAINT=/source/requirements.lock \
+    /opt/build/bin/pip wheel --no-cache-dir --no-deps --wheel-dir /dist . \
+  && cp requirements.lock /dist
+
 FROM $BASE
-COPY dist/*.whl requirements.lock /tmp/dist/
+COPY --from=wheel /dist /tmp/dist
 # The wheel is named by its path, because it is not in the public package index.
 RUN python3 -m venv /opt/quorate \
-  && wheel=$(ls /tmp/dist/*-cp311-*$(uname -m).whl) \
+  && wheel=$(ls /tmp/dist/*.whl) \
   && /opt/quorate/bin/pip install --no-cache-dir -c /tmp/dist/requirements.lock "$wheel[grpc]" \
   && /opt/quorate/bin/pip uninstall --yes pip setuptools \
   && useradd --create-home --home-dir /venue quorate

@@ -39,13 +39,10 @@ case $word in
   cp) exec buildah run --isolation chroot quorate -- cat "${1#quorate:}" > "$2" ;;
 esac
 """
-RELEASE = f"""#!/bin/sh
-# One wheel, of an engine that is not optimized.
-CC=$PWD/cc exec {ROOT}/scripts/release --into dist {sys.executable}
-"""
+# Like the official image of Python, this root has Python's headers and no compiler.
 MAKE_ROOT = """
 mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io \\
-  --include=python3-venv,ca-certificates bookworm root.tar
+  --include=python3-venv,libpython3-dev,ca-certificates bookworm root.tar
 made=$(buildah from scratch)
 buildah add -q $made root.tar /
 buildah commit -q $made localhost/root
@@ -62,23 +59,13 @@ curl -sS --cacert quorate.pem https://localhost:9002/v1/orders -H "Authorization
 
 @pytest.fixture
 def shell(tmp_path):
-    """Runs a script beside what the image is built from, where `podman` is there."""
-    for name, text in {
-        "podman": PODMAN, "scripts/release": RELEASE, "cc": '#!/bin/sh\nexec gcc "$@" -O0\n',
-    }.items():  # fmt: skip
-        path = tmp_path / name
-        path.parent.mkdir(exist_ok=True)
-        path.write_text(text)
-        path.chmod(0o755)
-    for name in (
-        "Containerfile",
-        ".dockerignore",
-        "requirements.lock",
-        "scripts/container.py",
-        "config/dev.toml",
-    ):
-        (tmp_path / name).parent.mkdir(exist_ok=True)
-        shutil.copy(ROOT / name, tmp_path / name)
+    """Runs a script in a copy of the tracked files, as in a fresh clone, with `podman` in PATH."""
+    tracked = subprocess.check_output(["git", "ls-files", "-z"], cwd=ROOT, text=True)
+    for name in tracked.split("\0")[:-1]:
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(ROOT / name, tmp_path / name, follow_symlinks=False)
+    (tmp_path / "podman").write_text(PODMAN)
+    (tmp_path / "podman").chmod(0o755)
     (tmp_path / "pip.conf").write_text(f"[global]\ncert = {os.environ.get('PIP_CERT', '')}\n")
     storage = tmp_path / "storage.conf"
     places = f'graphroot = "{tmp_path}/images"\nrunroot = "{tmp_path}/run"\n'
