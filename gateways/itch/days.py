@@ -9,18 +9,16 @@ A message's number is its session, followed by nine digits for its place. The se
 and two digits: the version of the content, or the history number of a restored venue.
 """
 
-import errno
-import os
-import tempfile
-import weakref
 from array import array
 from bisect import bisect_right
 from collections.abc import Callable
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
+from oms.gateways.itch.packet_file import PacketFile
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick, place_of, whole_end
+from oms.runtime.process_log import Log
 from oms.wire.itch_book import ItchBook, ItchBooks
 from oms.wire.itch_stream import ItchStream
 
@@ -37,16 +35,13 @@ class Day:
     """The packets of a day, from place 1 on."""
 
     def __init__(
-        self, stream: ItchStream, books: ItchBooks, *, midnight_ns: int, has_file: bool
+        self, stream: ItchStream, books: ItchBooks, *, midnight_ns: int, file: PacketFile | None
     ) -> None:
         self.midnight_ns = midnight_ns
         self.books = books
         self._stream = stream
         self._unshown = b""  # packets that cannot be read yet
-        self._has_file = has_file
-        with tempfile.TemporaryFile() as file:
-            self._fd = os.dup(file.fileno())
-        weakref.finalize(self, os.close, self._fd)
+        self._file = file
         # For each piece, which has whole entries, and for the next one:
         self._firsts = array("Q", [1])  # the place of its first packet
         self._starts = array("Q", [0])  # where it begins in the file
@@ -65,12 +60,12 @@ class Day:
     def show(self) -> None:
         """Make new packets readable."""
         packets, self._unshown = self._unshown, b""
+        if self._file is not None:
+            self._file.append(packets)
         if packets:
-            if self._has_file and os.write(self._fd, packets) < len(packets):
-                raise OSError(errno.ENOSPC, "the directory for temporary files is full")
             self._firsts.append(self._stream.next_number)
             self._starts.append(self._starts[-1] + len(packets))
-            if not self._has_file:  # No piece can be read, so only the next place is needed.
+            if self._file is None:  # No piece can be read, so only the next place is needed.
                 del self._firsts[0], self._starts[0]
             self.books.take(packets)
 
@@ -78,10 +73,11 @@ class Day:
         """Packets from that place to the end of an entry, if there are any, and the next place."""
         if place >= self.next_place:
             return b"", place
+        assert self._file is not None, "this day has only its books"
         piece = bisect_right(self._firsts, place) - 1
         start = self._starts[piece]
         last = max(piece + 1, bisect_right(self._starts, start + size) - 1)
-        packets, at = os.pread(self._fd, self._starts[last] - start, start), 0
+        packets, at = self._file.read(start=start, end=self._starts[last]), 0
         for _ in range(place - self._firsts[piece]):
             at += 2 + int.from_bytes(packets[at : at + 2], "big")
         return packets[at:], self._firsts[last]
@@ -96,6 +92,7 @@ class Days:
         *,
         has_file: bool = True,
         book_type: type[ItchBook] = ItchBook,
+        log: Log | None = None,
     ) -> None:
         self.days: dict[int, Day] = {}
         self._coming: dict[int, Day] = {}  # they still take over orders, and cannot be read yet
@@ -104,6 +101,7 @@ class Days:
         self._symbol_of = symbol_of
         self._book_type = book_type
         self._has_file = has_file
+        self._log = log
         self._begun = b""  # events of an entry that may go on
         self._prepared: list[bytes] = []  # The streams already have these earlier parts of it.
 
@@ -150,9 +148,8 @@ class Days:
             session = date * 100 + (self.history or VERSION)
             stream = ItchStream(self._symbol_of, midnight_ns, True)
             books = ItchBooks(self._book_type, session * PLACES + 1)
-            self._coming[session] = Day(
-                stream, books, midnight_ns=midnight_ns, has_file=self._has_file
-            )
+            file = PacketFile(self._log) if self._has_file else None
+            self._coming[session] = Day(stream, books, midnight_ns=midnight_ns, file=file)
             start = entry_start(events, started)
             self._coming[session].take(events[start:] if start else b"".join((*prepared, events)))
         while self._coming and (not self.days or self.days[self.newest].is_over):

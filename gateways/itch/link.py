@@ -23,7 +23,7 @@ class PublisherLink(VenueLink):
 
     def open(self, gateway: Gateway) -> None:
         """See VenueLink. Clients can connect once the present day is complete."""
-        self.market = Days(self._symbol_of, has_file=self.keeps_packets)
+        self.market = Days(self._symbol_of, has_file=self.keeps_packets, log=self._log)
         self.on_news: Callable[[], None] = lambda: None
         self.on_tick: Callable[[], None] = lambda: None
         self.has_clients: Callable[[], bool] = lambda: True

@@ -24,6 +24,7 @@ from oms.datadir.folder import (
     load_gateway,
     load_node,
     to_toml,
+    write_if_changed,
     write_whole,
 )
 from oms.datadir.ports import free_ports
@@ -53,7 +54,7 @@ def keep(venue: LocalVenue, wanted_at: Mapping[str, str] = NOWHERE) -> None:
             if name not in COMPANIONS:
                 _write_address(folder, name, places[name])
         targets = json.dumps(_targets(folder, places), indent=1)
-        write_whole(folder.path / TARGETS_FILE, f"{targets}\n")
+        write_if_changed(folder.path / TARGETS_FILE, f"{targets}\n")
 
 
 def addresses(folder: DataFolder) -> dict[str, str]:
@@ -110,7 +111,9 @@ def _taken(folder: DataFolder) -> set[int]:
 
 def _write_address(folder: DataFolder, name: str, place: str) -> None:
     if name == HISTORY:  # The address is its only setting.
-        write_whole(folder.path / f"{name}.toml", f"metrics = {json.dumps(place)}\n")
+        write_if_changed(folder.path / f"{name}.toml", f"metrics = {json.dumps(place)}\n")
+    elif place == _place(folder, name):  # A restart must not need space on the disk.
+        return
     elif name in {gateway.name for gateway in folder.venue.gateways}:
         gateway = msgspec.structs.replace(load_gateway(folder, name), metrics=place)
         write_whole(folder.gateway_settings(name), to_toml(gateway))

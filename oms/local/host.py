@@ -174,7 +174,8 @@ class Host:
         if own != former:
             self._check_free(node.node_id, own.raft, may_run=True)
         moved = msgspec.structs.replace(settings, nodes=nodes)
-        write_whole(self.folder.node_settings(node.node_id), to_toml(moved))
+        if moved != settings:  # A restart must not need space on the disk.
+            write_whole(self.folder.node_settings(node.node_id), to_toml(moved))
         here = [
             node.address if one.node_id == node.node_id else one for one in self.folder.venue.nodes
         ]

@@ -22,6 +22,7 @@ from oms.errors import InvalidConfiguration, StorageError
 from oms.local import api_secrets, restored
 from oms.local.gateway_files import SCHEDULE_FILES
 from oms.local.new_venue import GENESIS
+from oms.runtime.system import is_disk_full
 from oms.transport import keys
 from oms.transport.published_keys import CLUSTER_FILE, FORMER, read_revision
 
@@ -47,10 +48,11 @@ def taken(issued: Path, data: Path) -> Iterator[str]:
             fcntl.flock(descriptor, fcntl.LOCK_EX)
             reason = _take(issued, data, cluster)
         except OSError as error:
+            do = "let this user read the first directory and write the second"
             raise StorageError(
                 what=f"cannot copy {issued} to {data}",
                 why=str(error),
-                do="let this user read the first directory and write the second",
+                do=f"free some space on the disk of {data}" if is_disk_full(error) else do,
                 read=READ,
             ) from error
         yield reason

@@ -21,6 +21,7 @@ from oms.metrics import counted_log
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
 from oms.metrics.sheet import Sheet
+from oms.runtime import temporary_files
 from oms.runtime.process_log import Log
 from oms.service.exit_codes import exit_code
 
@@ -56,6 +57,7 @@ def become(name: str, work: Callable[[Path, CountedLog], object]) -> int:
     settings = parser.parse_args().settings.absolute()
     signal.signal(signal.SIGINT, signal.SIG_DFL)
     say = CountedLog(name, sys.stderr, role="process")
+    temporary_files.keep_in(settings.parent)
     try:
         work(settings, say)
     except SettingsError as error:

@@ -17,6 +17,10 @@ _PASSES: Final = frozenset(
         errno.ENXIO,
         errno.ENOTCONN,
         errno.ESTALE,
+        errno.ENOSPC,  # A shortage ends without a change of the configuration.
+        errno.EDQUOT,
+        errno.ENOMEM,
+        errno.ENFILE,
     }
 )
 

@@ -81,10 +81,10 @@ class DepthUpdates:
 
     def _changed_levels(self, book: PublicBook, *, is_ask: bool) -> Side:
         changed = _levels(book, is_ask=is_ask, since=self._number + 1)
-        if book is not self._book:  # A new day has a new book, which lacks the old book's levels.
+        if book is not self._book:  # A new day or a reload has replaced the book.
             standing = _levels(self._book, is_ask=is_ask)
             touched = _levels(self._book, is_ask=is_ask, since=self._number + 1)
-            changed = dict.fromkeys(standing | touched, 0) | changed
+            changed = dict.fromkeys(standing | touched, 0) | _levels(book, is_ask=is_ask) | changed
             changed = dict(sorted(changed.items(), reverse=not is_ask))
         return _write_side(self._venue, self._symbol, changed)
 

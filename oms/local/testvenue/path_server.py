@@ -18,6 +18,7 @@ from oms.errors import InvalidArgument, QuorateError
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.messages.views import AccountView, Directory
+from oms.runtime.system import is_disk_full
 from oms.testvenue import control_socket
 from oms.testvenue.price_paths import messages
 from oms.testvenue.price_paths import state_file as path_state
@@ -45,6 +46,7 @@ class PathServer:
         self._session = AdminSession(venue.requests(), timeout_s=READ_WITHIN_S)
         self._reader = ThreadPoolExecutor(max_workers=1, thread_name_prefix="directory")
         self._has_work = asyncio.Event()
+        self._is_saved = True
 
     async def serve(self) -> None:
         """Run until the task is canceled."""
@@ -75,6 +77,8 @@ class PathServer:
     async def _observe(self) -> None:
         while True:
             await asyncio.sleep(OBSERVE_EVERY_S)
+            if not self._is_saved:
+                self._save()
             if running := self._director.running_ids():
                 with contextlib.suppress(QuorateError):  # The paths have their own time limit.
                     request = link.GetDirectory(wanted=self._director.wanted_rows())
@@ -87,7 +91,15 @@ class PathServer:
         return await loop.run_in_executor(self._reader, self._session.read, request, answer)
 
     def _save(self) -> None:
-        path_state.save(self._folder.path, self._director.saved_state(time.time_ns()))
+        """On a full disk, the traders continue, and `_observe` saves the state later."""
+        try:
+            path_state.save(self._folder.path, self._director.saved_state(time.time_ns()))
+        except OSError as error:
+            if not is_disk_full(error):
+                raise
+            self._is_saved = False
+        else:
+            self._is_saved = True
 
     async def _serve_connection(
         self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter

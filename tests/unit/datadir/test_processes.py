@@ -13,8 +13,12 @@ import msgspec
 import pytest
 
 from oms.datadir.processes import PidRecord, Processes, Program, Release
+from oms.errors import StorageError
 from oms.messages.records import RULES_KNOWN
+from oms.runtime import system
+from oms.service.exit_codes import exit_code
 from tests.portability.pretending import SYSTEMS, pretend
+from tests.support.small_disk import small_disk
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +92,7 @@ def test_stop_ends_with_term_and_removes_the_pid_file(processes: Processes, tmp_
     processes.start(script("n1", SLEEPER))
     assert processes.stop(["n1"], 10) == []
     assert processes.pid("n1") is None
-    assert not list((tmp_path / "run").iterdir())
+    assert {path.suffix for path in (tmp_path / "run").iterdir()} == {".spare"}
 
 
 def test_stop_kills_what_ignores_term(processes: Processes) -> None:
@@ -175,6 +179,40 @@ def test_torn_pid_file_names_nobody(processes: Processes, tmp_path: Path, conten
     assert processes.pid("n1") is None
     assert not processes.signal("n1", signal.SIGTERM)
     (tmp_path / "run" / "n1.pid").unlink()
+
+
+@pytest.mark.parametrize("is_killed", [True, False])
+def test_a_process_starts_again_on_a_full_disk(tmp_path, is_killed):
+    with small_disk(tmp_path / "data", mib=1) as disk:
+        processes = Processes(disk.path / "run", tmp_path / "logs")
+        for _ in range(3):
+            pid = processes.start(script("n1", SLEEPER))
+            assert processes.pid("n1") == pid
+            assert processes.recorded_release("n1").rules_known == RULES_KNOWN
+            if is_killed:
+                processes.kill(["n1"])
+            else:
+                processes.stop(["n1"], 5)
+            disk.fill()
+
+
+def test_a_first_start_on_a_full_disk_leaves_no_process_and_can_be_repeated(tmp_path, monkeypatch):
+    def recorded_spawn(*arguments, spawn=system.spawn_detached):
+        pids.append(spawn(*arguments))
+        return pids[-1]
+
+    pids = []
+    monkeypatch.setattr(system, "spawn_detached", recorded_spawn)
+    with small_disk(tmp_path / "data", mib=1) as disk:
+        processes = Processes(disk.path / "run", tmp_path / "logs")
+        disk.fill()
+        with pytest.raises(StorageError, match="No space left") as caught:
+            processes.start(script("n1", SLEEPER))
+        assert exit_code(caught.value) == os.EX_TEMPFAIL
+        assert system.start_ticks(pids[0]) is None
+        disk.free()
+        processes.start(script("n1", SLEEPER))
+        assert processes.kill(["n1"]) == ["n1"]
 
 
 def test_log_tail_gives_the_last_lines_only(processes: Processes, tmp_path: Path) -> None:

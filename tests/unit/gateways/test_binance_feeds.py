@@ -4,13 +4,16 @@ import asyncio
 import json
 import random
 from collections.abc import Callable
+from unittest.mock import Mock
 
 import pytest
 import websockets.asyncio.client as ws
 from websockets.exceptions import InvalidStatus
 
+from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects.binance import feeds
 from oms.gateways.dialects.binance.depth import DepthUpdates
+from oms.gateways.itch.days import Days
 from oms.messages.enums import Side
 from tests.support.documented import check
 from tests.unit.gateways import binance_market_table as documented
@@ -115,6 +118,41 @@ def test_an_update_continues_a_snapshot_from_any_moment_that_it_covers() -> None
                     assert vars(book) == vars(books[-1])
         assert books[0].sides["b"]["45"] == "20"
 
+    play(scenario)
+
+
+def test_books_and_updates_continue_after_a_temporary_fault(monkeypatch) -> None:
+    async def scenario(served: ServedApi) -> None:
+        market = TradedMarket(served)
+        market.enter("OAK", (Side.BUY, 1, "97"), (Side.BUY, 2, "99"))
+        book = LocalBook(await get(served, "depth", symbol="OAK"))
+        updates = DepthUpdates(market.request.call.venue, "OAK")
+        await updates.start()
+        with monkeypatch.context() as patch:
+            patch.setattr(Days, "take", Mock(side_effect=MemoryError))
+            market.enter("OAK", (Side.SELL, 5, "99"))
+            while "books_fault" not in served.log.getvalue():  # noqa: ASYNC110
+                await asyncio.sleep(0.01)
+        book.apply(documented.shortened(json.loads(json.dumps(await updates.next_update()))))
+        assert book.sides == {"b": {"97": "1"}, "a": {"99": "3"}}
+        assert vars(book) == vars(LocalBook(await get(served, "depth", symbol="OAK")))
+        served.log.truncate(served.log.seek(0))
+
+    play(scenario)
+
+
+@pytest.mark.parametrize(("pause_s", "loads"), [(3_600, 2), (0, 5)])
+def test_a_lasting_fault_reloads_the_books_only_after_a_pause(monkeypatch, pause_s, loads) -> None:
+    async def scenario(served: ServedApi) -> None:
+        venue = TradedMarket(served).request.call.venue
+        monkeypatch.setattr(Days, "hear", Mock(side_effect=MemoryError))
+        for _ in range(5):
+            with pytest.raises(Refusal):
+                await venue.books.present(1)
+        assert served.log.getvalue().count("books_fault") == loads
+        served.log.truncate(served.log.seek(0))
+
+    monkeypatch.setattr("oms.gateways.api.books.RELOAD_PAUSE_S", pause_s)
     play(scenario)
 
 

@@ -128,11 +128,15 @@ def test_a_fault_in_the_books_ends_nothing_else(monkeypatch: pytest.MonkeyPatch)
         async with api.stream() as socket:
             await subscribe(socket, channel="depth", symbol="OAK")
             await until(socket, "depth")
+            monkeypatch.setattr("oms.gateways.api.books.RELOAD_PAUSE_S", 3_600)
             monkeypatch.setattr(Days, "hear", lambda *_: 1 // 0)
             await subscribe(socket)
             assert (await api.call("POST", "/v1/orders", order("x-1"))).status == 201
             assert (await until(socket, "event"))[0]["event"] == "ACCEPTED"
-        assert api.log.getvalue().count("books_fault") == 1
+            # The subscription causes one reload, which also fails.
+            while api.log.getvalue().count("books_fault") < 2:  # noqa: ASYNC110
+                await asyncio.sleep(0.01)
+        assert api.log.getvalue().count("books_fault") == 2
         api.log.truncate(api.log.seek(0))  # no other test may have one
 
     play(scenario)

@@ -18,6 +18,7 @@ def test_a_folder_without_a_venue_ends_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(sys, "argv", ["main", "--settings", str(tmp_path / "timetable.toml")])
+    monkeypatch.setattr("oms.runtime.temporary_files.keep_in", lambda _: None)  # It is global.
     assert become(TIMETABLE, follow) == os.EX_CONFIG
     said = json.loads(capfd.readouterr().err)
     assert (said["process"], said["event"]) == ("timetable", "cannot_start")
