@@ -268,7 +268,7 @@ def test_every_response_is_complete_marked_or_rejected(site):
 def venue_disk(tmp_path):
     with small_disk(tmp_path / "disk", mib=128) as disk:
         yield disk
-        oms("down", "--data", disk.path / "data")
+        LocalVenue.open(disk.path / "data").stop(is_killed=True)
 
 
 def test_oms_up_starts_the_companions_on_a_full_disk(tmp_path, venue_disk):
