@@ -1,8 +1,8 @@
 """Waits for the client to confirm a Logout that the venue has sent without any error.
 
-The FIX session passes in the client's messages after the fault `logout`. It is pure. A request that
-crosses the Logout is neither carried out nor counted, so the client resends it after its next
-Logon.
+The FIX session passes in the client's messages after the fault `logout`, or after a daily Logout
+that keeps the numbers. It is pure. A request that crosses the Logout is neither carried out nor
+counted, so the client resends it after its next Logon.
 """
 
 from typing import Final
@@ -18,11 +18,11 @@ _COUNTED: Final = frozenset((b"0", b"1", b"2", b"5"))  # These have no effect on
 class AwaitedLogout:
     """Creating it sends the Logout. The session closes the connection after a timeout."""
 
-    def __init__(self, conversation: Conversation, actions: list[Action]) -> None:
+    def __init__(self, conversation: Conversation, actions: list[Action], text: str = "") -> None:
         self.last_counted = 0  # The log must count the client's messages up to this MsgSeqNum.
         self._conversation = conversation
         conversation.awaits_logout = True
-        conversation.leave(actions, "")
+        conversation.leave(actions, text)
 
     def take(self, fields: list[Field], actions: list[Action]) -> None:
         message, conversation = dict(fields), self._conversation

@@ -1,8 +1,8 @@
 """Prepares the records that a session's stream has carried over from before its numbers restarted.
 
 `pieces.py` passes in a replay that begins with the CARRIED event, and `outbound.py` reads the
-result. The module is pure. Each record gets its treatment in place of `topic_seq`, which no FIX
-message uses. That treatment depends only on the log, so a resend equals the first transmission.
+result. The module is pure. Each record gets its treatment and trading date in place of `topic_seq`,
+which no FIX message uses. Both depend only on the log, so a resend equals the first transmission.
 """
 
 from enum import IntEnum, unique
@@ -22,11 +22,11 @@ _MSG_TYPE_AT: Final = place_of("msg_type")
 
 @unique
 class Treatment(IntEnum):
-    """The values are above every real `topic_seq`."""
+    """The values are above every real `topic_seq`, and leave the low half for the date."""
 
     NEW = 1 << 63  # The message was never sent.
-    REPEATED = (1 << 63) + 1  # The message may have arrived, so it has PossResend (97).
-    SKIPPED = (1 << 63) + 2  # A gap fill replaces the message.
+    REPEATED = (1 << 63) + (1 << 32)  # It may have arrived, so it has PossResend (97).
+    SKIPPED = (1 << 63) + (2 << 32)  # A gap fill replaces the message.
 
 
 _FIRST_TREATMENT: Final = int(Treatment.NEW)
@@ -42,14 +42,14 @@ def without_stale_messages(records: bytes) -> bytes:
     return bytes(out)
 
 
-def with_treatments(records: bytes, marks: Marks) -> bytes:
+def with_treatments(records: bytes, marks: Marks, trading_date: int) -> bytes:
     out = bytearray(records)
     for at in range(0, len(out), EVENT_BYTES):
         if number := _NUMBERS.unpack_from(out, at)[0]:
             treatment = Treatment.NEW
             if marks.was_sent(number):
                 treatment = Treatment.REPEATED if number > marks.confirmed else Treatment.SKIPPED
-            _TREATMENT.pack_into(out, at + _TREATMENT_AT, treatment)
+            _TREATMENT.pack_into(out, at + _TREATMENT_AT, treatment + trading_date)
     return bytes(out)
 
 
@@ -59,9 +59,15 @@ def is_carried(data: bytes, offset: int) -> bool:
 
 def message_of(reporter: Reporter, data: bytes, offset: int) -> Message | None:
     """Return the message for any numbered event, or None if a gap fill replaces it."""
-    treatment = _NUMBERS.unpack_from(data, offset)[1]
+    word = _NUMBERS.unpack_from(data, offset)[1]
+    trading_date = word & 0xFFFF_FFFF
+    treatment = word - trading_date
     message = None if treatment == Treatment.SKIPPED else reporter.report(data, offset)
-    if message is None or treatment != Treatment.REPEATED:
+    if message is None or treatment < _FIRST_TREATMENT:
         return message
     msg_type, fields = message
-    return msg_type, [(b"97", b"Y"), *fields]
+    if msg_type == b"8" and trading_date:
+        fields = [*fields, (b"75", b"%d" % trading_date)]
+    if treatment == Treatment.REPEATED:
+        fields = [(b"97", b"Y"), *fields]
+    return msg_type, fields

@@ -18,7 +18,7 @@ from oms.gateways.fix.versions import (
     version_fields,
 )
 from oms.gateways.fix.wording import LogonTexts
-from oms.messages.enums import FixVersion, LoginOption
+from oms.messages.enums import FixVersion, LoginOption, Opening
 from oms.wire.fix import Field, encode
 from oms.wire.fix_values import write_time
 
@@ -155,16 +155,26 @@ class Proposal(NamedTuple):
         is_ahead = expected == 1 < self.number and self.next_expected != 1
         return is_ahead and not self.always_begins_anew
 
+    def is_unanswered(self, texts: LogonTexts, opening: int) -> bool:
+        """Whether the gateway only closes the connection, because a number would mislead."""
+        if opening & Opening.MAY_HAVE_RESET:
+            return self.next_expected == 1
+        states_numbers = self.begins_anew or self.next_expected
+        return bool(opening & Opening.TENTATIVE and not states_numbers and self.wrong_terms(texts))
+
     def answer(
-        self, texts: LogonTexts, *, expected: int, next_number: int
+        self, texts: LogonTexts, *, expected: int, next_number: int, opening: int = 0
     ) -> tuple[bytes, list[Field]]:
-        """FIX 35 and body: a Logon, or a Logout with the reason. `next_number` is ours."""
+        """FIX 35 and body: a Logon, or a Logout with the reason. `next_number` is ours.
+
+        From rule version 13 on, the login has an `opening`, and a high number is not refused.
+        """
         why_not = self.wrong_terms(texts)
         if not why_not and self.number < expected:
             why_not = texts.number_too_low.format(expected=expected, number=self.number)
         if not why_not and self.next_expected > next_number:
             why_not = texts.next_expected_too_high.format(next_number=next_number)
-        if not why_not and self._has_old_numbers(expected):
+        if not why_not and not opening and self._has_old_numbers(expected):
             why_not = texts.number_too_high.format(expected=expected, number=self.number)
         if why_not:
             return b"5", [(b"58", why_not.encode())]

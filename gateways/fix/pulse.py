@@ -73,9 +73,13 @@ class Pulse:
         """How long a client may stay away after the venue's daily logout."""
         return self._period_ns * _OVER_AFTER // 10
 
-    def take_confirmation_turn(self, now_ns: int) -> bool:
-        """Return whether the client may be asked for a confirmation, which is once per interval."""
-        if now_ns - self._confirmation_ns < self._period_ns:
+    def take_confirmation_turn(self, now_ns: int, *, is_rare: bool = False) -> bool:
+        """Return whether the client may be asked for a confirmation, which is once per interval.
+
+        With `is_rare`, the usual interval applies, and there is no turn without heartbeats.
+        """
+        period_ns = _USUAL_INTERVAL_S * _NS if is_rare else self._period_ns
+        if now_ns - self._confirmation_ns < period_ns or (is_rare and not self._interval_ns):
             return False
         self._confirmation_ns = now_ns
         return True

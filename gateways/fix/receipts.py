@@ -31,6 +31,10 @@ class Receipts:
         return self.last_report > self.confirmed
 
     @property
+    def has_new_reports(self) -> bool:
+        return self.last_report > self._sent_before
+
+    @property
     def is_test_urgent(self) -> bool:
         """Carried messages that stay unconfirmed would count as missing on the next day."""
         tested = 0 if self._test is None else self._test[1]

@@ -23,8 +23,9 @@ from oms.gateways.fix.conversation import Conversation, Now
 from oms.gateways.fix.first_logon import logon_problem
 from oms.gateways.fix.inbound import Inbound
 from oms.gateways.fix.logon import Shared, Terms, password_of, terms_of
+from oms.gateways.fix.opening import HAS_RESET, OLD_NUMBERS, Ending, OpeningWatch
 from oms.gateways.fix.outbound import Outbound
-from oms.gateways.fix.proposal import Proposal, refuse_version
+from oms.gateways.fix.proposal import Proposal, asks_to_begin_anew, refuse_version
 from oms.gateways.fix.pulse import Due, Pulse
 from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.translate import Fields, Translator
@@ -35,17 +36,22 @@ from oms.gateways.tcp import actions as tcp
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, ResumeReading, StartLogin
 from oms.gateways.tcp.held import Held
 from oms.link.directory import NOBODY, DirectoryIndex
-from oms.link.window import UNUSED_LOGIN, Farewell, LoggedIn
-from oms.messages.enums import LogoutOption
+from oms.link.window import Farewell, LoggedIn
+from oms.messages.enums import LogoutOption, Opening
 from oms.messages.link import Orders
 from oms.messages.views import OrderView
 from oms.wire.errors import ProtocolError
 from oms.wire.fix import Field, Framer, parse
+from oms.wire.fix_values import NS
 
 MESSAGE_BYTES_MAX: Final = 8192
 LOGON_BEFORE_NS: Final = 10_000_000_000  # from connecting to a complete Logon
 DECIDE_BEFORE_NS: Final = 15_000_000_000  # from the Logon to its answer
 LEAVE_WITHIN_NS: Final = 2_000_000_000  # from our Logout to the end
+# At its daily reset, an engine sends a Logout, discards what arrives, and disconnects. Our Logout
+# waits for that, so that it confirms no such report. Only a short script is answered at once.
+LINGER_NS: Final = 100_000_000
+LINGER_AFTER_NS: Final = 5_000_000_000
 NEW_DAY: Final = "a new trading day has started"
 
 
@@ -84,11 +90,18 @@ class Session(tcp.Session):
         self._linked_orders: list[OrderView] = []  # They are from a list that is arriving.
         self._awaited: AwaitedLogout | None = None
         self._return_by_ns = 0  # After the daily logout, cancel on disconnect waits until then.
+        self._opening = OpeningWatch(0, has_first_gap=False, now_ns=now_ns)
+        self._logout_options = LogoutOption(0)
+        self._last_words: list[Action] = []  # They end with our Logout, and wait for LINGER_NS.
         self.conversation: Conversation | None = None  # from the login on
 
     @property
     def is_closed(self) -> bool:
         return self.state is State.CLOSED
+
+    @property
+    def _is_stream_over(self) -> bool:
+        return self._return_by_ns > 0 and self._awaited is None
 
     def _set_time(self, now_ns: int, not_after_ns: int) -> None:
         clock_ns = not_after_ns - bounds.COMMAND_TTL_NS - self._shared.log_ahead_ns()
@@ -121,7 +134,7 @@ class Session(tcp.Session):
 
     def _take_message(self, message: bytes, actions: list[Action]) -> None:
         conversation = self.conversation
-        if conversation is not None and self._return_by_ns:
+        if conversation is not None and self._is_stream_over:
             self._take_after_day(conversation.outbound, message, actions)
             return
         if self.state is State.CHECKING or (conversation is not None and conversation.is_waiting):
@@ -138,12 +151,37 @@ class Session(tcp.Session):
             self._framer.garbled += 1
         elif conversation is None:
             self._log_on(fields, actions)
-        else:
+        elif not self._opening.is_watching or self._watch_opening(conversation, fields, actions):
             logon = conversation.receive(fields, actions)
+            if self._opening.is_tentative and conversation.inbound.expected > 1:
+                self._accept_opening(conversation, actions)
             if logon is not None:
                 self._logon = logon
                 self._start_login(self._now.now_ns, actions)
             self._follow(conversation, actions)
+
+    def _watch_opening(
+        self, conversation: Conversation, fields: list[Field], actions: list[Action]
+    ) -> bool:
+        """Return whether the connection stays open."""
+        ending = self._opening.take(dict(fields), self._now.now_ns, conversation.outbound.receipts)
+        if ending is None:
+            conversation.release(actions)
+        else:
+            self._end_opening(ending, actions)
+        return ending is None
+
+    def _accept_opening(self, conversation: Conversation, actions: list[Action]) -> None:
+        """The client has begun to fill the gap. A Heartbeat puts its number into the log."""
+        self._opening.is_tentative = False
+        self._logout_options |= LogoutOption.HAS_BEGUN
+        if not conversation.is_leaving:
+            conversation.beat(actions)
+
+    def _end_opening(self, ending: Ending, actions: list[Action]) -> None:
+        self._opening.is_tentative = False
+        self._logout_options |= ending.options
+        self._close(actions, ending.reason, is_fault=ending.reason == OLD_NUMBERS)
 
     def _leave(self, actions: list[Action], reason: str) -> None:
         """The client has sent something unreadable: log out, or close."""
@@ -159,7 +197,18 @@ class Session(tcp.Session):
         if conversation.is_leaving and self.state is State.LIVE:
             self.state = State.LEAVING
             self._since_ns = self._now.now_ns
-        if conversation.is_over:
+        if conversation.is_over and not self._last_words:
+            self._close(actions, "logged out")
+
+    def _finish(self, conversation: Conversation, actions: list[Action]) -> None:
+        """`actions` end with our Logout."""
+        is_long = self._now.now_ns - self._opening.since_ns >= LINGER_AFTER_NS
+        is_confirming = conversation.has_client_left and conversation.needs_confirmations
+        if is_long and is_confirming and conversation.outbound.receipts.has_unconfirmed_reports:
+            self._last_words = [one for one in actions if isinstance(one, bytes)]
+        if self._last_words and not self.is_closed:
+            actions.clear()
+        else:
             self._close(actions, "logged out")
 
     # ---- the logon's way through password and log
@@ -242,12 +291,18 @@ class Session(tcp.Session):
         proposal = self._proposal
         expected = login.client_msg_seq + 1
         texts = wording_at(login.timestamp_ns, self._directory.views).logon
+        self.conversation = None  # It belongs to the login before a reset.
+        has_first_gap = expected == 1 < proposal.number and not proposal.always_begins_anew
+        self._opening = OpeningWatch(login.opening, has_first_gap=has_first_gap, now_ns=now_ns)
+        if proposal.is_unanswered(texts, login.opening):
+            rejected = Ending(f"Logon rejected: {proposal.wrong_terms(texts)}", LogoutOption.UNUSED)
+            self._end_opening(rejected if self._opening.is_tentative else HAS_RESET, actions)
+            return actions
         msg_type, body = proposal.answer(
-            texts, expected=expected, next_number=outbound.logon_number
+            texts, expected=expected, next_number=outbound.logon_number, opening=login.opening
         )
         actions.append(outbound.answer(msg_type, body, self._now.log_ns))
         if msg_type == b"5":
-            self.conversation = None  # It belongs to the login before a reset.
             self._close(actions, f"Logon rejected: {dict(body)[b'58'].decode()}")
             return actions
         self._pulse = Pulse(proposal.heartbeat_s, now_ns)
@@ -271,8 +326,7 @@ class Session(tcp.Session):
                 conn_epoch=login.conn_epoch,
                 default_account_id=self._credentials.default_account_id,
                 names=self._directory,
-                # Numbers may have restarted since midnight; a day may begin the evening before.
-                day_began_ns=min(login.midnight_ns, login.began_ns or login.midnight_ns),
+                day_began_ns=self._day_began_ns(login),
                 unnamed=self._shared.unnamed,
                 listing=self._shared.listing,
                 label=self._shared.dictionaries[self._logon[b"8"]].label,
@@ -284,12 +338,21 @@ class Session(tcp.Session):
             now=self._now,
             paths=self._shared.paths,
         )
-        if is_ahead and not wanted:
+        if self._opening.holds_reports(self._now.now_ns):
+            conversation.held_replays = []
+        elif is_ahead and not wanted:
             conversation.ask_for_missing(actions)
         if 0 < wanted < outbound.logon_number:
             outbound.send_again(wanted, outbound.logon_number - 1)
             conversation.fetch_events(actions)
         return conversation
+
+    def _day_began_ns(self, login: LoggedIn) -> int:
+        """A request that was first sent before this time of the client's clock is too late."""
+        if login.day_began_s:
+            return login.day_began_s * NS - self._shared.log_ahead_ns()
+        # Numbers may have restarted since midnight; a day may begin the evening before.
+        return min(login.midnight_ns, login.began_ns or login.midnight_ns)
 
     def _receive_held(self, actions: list[Action]) -> None:
         actions.append(ResumeReading())  # Reading pauses again if the messages are held again.
@@ -307,13 +370,13 @@ class Session(tcp.Session):
     # ---- from the venue
 
     def deliver_run(self, data: bytes, start: int, end: int) -> tuple[list[bytes], int]:
-        if self.conversation is None or self.state is State.CLOSED:
+        if self.conversation is None or self.state is State.CLOSED or self._last_words:
             return [], start
         return self.conversation.outbound.deliver_run(data, start, end, self._now.log_ns)
 
     def deliver(self, data: bytes, offset: int, out_seq: int) -> list[Action]:
         conversation = self.conversation
-        if conversation is None or self.is_closed:
+        if conversation is None or self.is_closed or self._last_words:
             return []
         actions: list[Action] = []
         try:
@@ -323,7 +386,7 @@ class Session(tcp.Session):
         if conversation.outbound.must_fetch:
             conversation.fetch_events(actions)
         if conversation.is_over:
-            self._close(actions, "logged out")
+            self._finish(conversation, actions)
         self._resume(conversation, actions)
         return actions
 
@@ -332,7 +395,7 @@ class Session(tcp.Session):
 
     def replayed(self, records: bytes) -> list[Action]:
         conversation = self.conversation
-        if conversation is None or self.is_closed or self._return_by_ns:
+        if conversation is None or self.is_closed or self._is_stream_over or self._last_words:
             return []
         actions: list[Action] = []
         try:
@@ -345,7 +408,7 @@ class Session(tcp.Session):
         if is_complete and self.state is State.LIVE and self._terms.repeats_reports:
             self._ask_for_confirmation(conversation, self._now.now_ns, actions)
         if conversation.is_over:
-            self._close(actions, "logged out")
+            self._finish(conversation, actions)
         self._resume(conversation, actions)
         return actions
 
@@ -397,6 +460,9 @@ class Session(tcp.Session):
             self._close(actions, "timed out waiting for a Logon", is_fault=True)
         elif self.state is State.CHECKING and waited_ns >= DECIDE_BEFORE_NS:
             self._close(actions, "timed out waiting for the venue to commit the login")
+        elif self.state is State.LEAVING and self._last_words and waited_ns >= LINGER_NS:
+            actions, self._last_words = self._last_words, []
+            self._close(actions, "logged out")
         elif self.state is State.LEAVING and waited_ns >= LEAVE_WITHIN_NS:
             self._set_time(now_ns, self._now.not_after_ns + now_ns - self._now.now_ns)
             self._close(actions, "logged out")
@@ -406,9 +472,12 @@ class Session(tcp.Session):
 
     def _tick_live(self, conversation: Conversation, now_ns: int, actions: list[Action]) -> None:
         self._set_time(now_ns, self._now.not_after_ns + now_ns - self._now.now_ns)
-        if conversation.outbound.trading_date != self._directory.trading_date:  # it begins at 1
-            self._end_day(conversation.outbound, now_ns, actions)
+        if conversation.outbound.trading_date != self._directory.trading_date:
+            self._end_day(conversation, now_ns, actions)
             return
+        if self._opening.holds_reports(now_ns):
+            return
+        conversation.release(actions)
         if conversation.is_waiting and now_ns - conversation.waiting_since_ns >= DECIDE_BEFORE_NS:
             self._close(actions, "timed out waiting for the venue to list the session's orders")
             return
@@ -419,7 +488,7 @@ class Session(tcp.Session):
             conversation.beat(actions, b"TEST")
         elif due is Due.HEARTBEAT:
             conversation.beat(actions)
-        elif self._terms.repeats_reports:
+        elif conversation.needs_confirmations:
             self._ask_for_confirmation(conversation, now_ns, actions)
         conversation.tick(actions)
 
@@ -429,18 +498,30 @@ class Session(tcp.Session):
         outbound, receipts = conversation.outbound, conversation.outbound.receipts
         if outbound.is_resending:
             return
-        if outbound.has_sent_carried or (
-            receipts.has_unconfirmed_reports and self._pulse.take_confirmation_turn(now_ns)
+        is_rare = not self._terms.repeats_reports
+        if is_rare and self._terms.begins_anew:
+            return  # A scripted client expects exact numbers.
+        if (outbound.has_sent_carried and not is_rare) or (
+            receipts.has_unconfirmed_reports
+            and self._pulse.take_confirmation_turn(now_ns, is_rare=is_rare)
         ):
             conversation.beat(actions, receipts.begin_test(outbound.sent_up_to))
         elif receipts.is_logging_urgent:
             conversation.beat(actions)
 
-    def _end_day(self, outbound: Outbound, now_ns: int, actions: list[Action]) -> None:
-        """Send the daily Logout. Its confirmation matters only if reports would be repeated."""
-        actions.append(outbound.end_day(self._now.log_ns))
+    def _end_day(self, conversation: Conversation, now_ns: int, actions: list[Action]) -> None:
+        """Send the daily Logout, and wait for a response that confirms reports or has a number."""
+        outbound = conversation.outbound
         self._return_by_ns = now_ns + self._pulse.patience_ns
-        is_awaited = self._terms.repeats_reports and outbound.receipts.has_unconfirmed_reports
+        if Opening.CONTINUES in self._opening.flags:
+            self._awaited = AwaitedLogout(
+                conversation, actions, "the trading day is over: log on again"
+            )
+            self._follow(conversation, actions)
+            self._shared.forget(self.session_id, self)
+            return
+        actions.append(outbound.end_day(self._now.log_ns))
+        is_awaited = conversation.needs_confirmations and outbound.receipts.has_unconfirmed_reports
         if is_awaited and not outbound.is_resending:
             self.state, self._since_ns = State.LEAVING, now_ns
             self._shared.forget(self.session_id, self)
@@ -459,20 +540,28 @@ class Session(tcp.Session):
         if self.state is not State.CLOSED:
             self.state = State.CLOSED
             self._shared.forget(self.session_id, self)
+            if self._opening.is_tentative and not asks_to_begin_anew(self._logon):
+                reason = f"{reason}; if this repeats, {OLD_NUMBERS}"
             actions.append(Close(reason, is_fault, self._farewell()))
 
     def _farewell(self) -> Farewell:
-        if self.conversation is None:
-            return UNUSED_LOGIN
-        outbound = self.conversation.outbound
-        if self.conversation.has_client_left and not outbound.is_resending:
+        conversation, options = self.conversation, self._logout_options
+        is_tentative = self._opening.is_tentative
+        if conversation is None or (
+            is_tentative and not conversation.outbound.receipts.has_new_reports
+        ):
+            return Farewell(options=int(options | LogoutOption.UNUSED))
+        outbound = conversation.outbound
+        is_unread = outbound.is_resending or is_tentative or self._last_words
+        if conversation.has_client_left and not is_unread:
             outbound.receipts.confirm(outbound.logout_number)
         marks, is_incomplete = outbound.receipts.final(
             outbound.sent_up_to, repeats=self._terms.repeats_reports
         )
+        options |= LogoutOption.HAS_MARKS | (LogoutOption.INCOMPLETE if is_incomplete else 0)
         return Farewell(
             msg_seq=0 if self._awaited is None else self._awaited.last_counted,
-            options=int(LogoutOption.HAS_MARKS | (LogoutOption.INCOMPLETE if is_incomplete else 0)),
+            options=int(options),
             grace_ms=max(self._return_by_ns - self._now.now_ns, 0) // 1_000_000,
             marks=marks,
         )

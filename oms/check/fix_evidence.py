@@ -22,7 +22,7 @@ _OF_STATUS: Final = b"0"
 _LIST: Final = b"E"
 _ENTERING: Final = frozenset((b"D", b"G", _LIST))
 _REQUESTS: Final = _ENTERING | {b"F", b"q"}
-_PER_SENDING: Final = frozenset((b"9", b"10", b"34", b"43", b"52", b"97", b"122"))
+_PER_SENDING: Final = frozenset((b"9", b"10", b"34", b"43", b"52", b"75", b"97", b"122"))
 
 
 class ReceivedMessage(msgspec.Struct, frozen=True, gc=False):

@@ -90,6 +90,7 @@ PLACES: Final[Places] = {
     "ref_msg_type": (60, "4s"), "text": (64, "64s"),
     # SESSION_LOGGED_IN of a session that numbers logins
     "login_out_seq": (96, "Q"), "began_ns": (104, "q"),
+    "day_began_s": (120, "I"),  # It is 0 on a FIX session's first day, and before rule version 13.
     # SESSION_LOGGED_IN and CARRIED have the marks of delivery.py. In CARRIED, `qty` numbers end
     # with `out_seq`.
     "confirmed": (84, "I"), "sent": (88, "I"), "gap_after": (112, "I"), "gap_last": (116, "I"),

@@ -49,6 +49,8 @@ def index_day(file: EventFile) -> DayIndex | None:
         for offset in add_positions(data, position, *tables, {}, streams.ended):
             if data[offset] == EventKind.DAY_STARTED:
                 streams.start_day(position + offset // EVENT_BYTES)
+            elif data[offset] == EventKind.CARRIED:
+                streams.drop_empty_run(data, offset)
         position += len(data) // EVENT_BYTES
     return day if file.base + position == file.event_seq else None
 

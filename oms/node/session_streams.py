@@ -7,7 +7,7 @@ day's file. One call reads at most EVENTS_MAX events.
 
 from array import array
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Final, NamedTuple
 
 from oms.bounds import EVENT_BYTES
@@ -20,6 +20,7 @@ from oms.node.event_log import EventLog
 EVENTS_MAX: Final = 256  # Each needs a system call or two.
 _STAND_INS_MAX: Final = 4_096
 _OUT_SEQ: Final = pick_within("out_seq", "out_seq")
+_TRADING_DATE: Final = pick_within("trading_date", "trading_date")
 _STAND_IN: Final = pick("kind", "msg_type", "session_id", "out_seq", "timestamp_ns")
 _FOR_SEVERAL: Final = frozenset((EventKind.COPIES, EventKind.CARRIED))
 
@@ -42,6 +43,7 @@ class Run(NamedTuple):
 
     file: EventFile | EventLog
     positions: "array[int]"
+    trading_date: int = 0  # It is 0 if unknown.
 
     def event(self, place: int) -> Event:
         return unpack_event(read_at(self.file, self.positions[place]))
@@ -86,13 +88,20 @@ class FileStreams:
         self.days: list[DayStart] = []
 
     def start_day(self, position: int) -> None:
-        """End the earlier streams. `position` is that of DAY_STARTED."""
+        """End the earlier runs. `position` is that of DAY_STARTED, and later ones may be known."""
         started = unpack_event(read_at(self.file, position))
         while position and _starts_stream(unpack_event(read_at(self.file, position - 1))):
             position -= 1
         self.days = [*self.days[-1:], DayStart(started.order_id, started.price, position)]
+        for runs in self.ended.values():
+            place = bisect_left(runs, position, key=lambda run: run[0])
+            if place and (rest := _cut_off(runs[place - 1], position)):
+                runs.insert(place, rest)
         for session_id in [key for key, run in self.current.items() if run[0] < position]:
-            self.ended.setdefault(session_id, []).append(self.current.pop(session_id))
+            run = self.current.pop(session_id)
+            self.ended.setdefault(session_id, []).append(run)
+            if rest := _cut_off(run, position):
+                self.current[session_id] = rest
         if len(self.days) > 1:  # The file has several days, as in the lab.
             for runs in self.ended.values():
                 runs[:] = [run for run in runs if run[0] >= self.days[0].position]
@@ -101,7 +110,41 @@ class FileStreams:
         """Yield the runs that start between two positions, the newest first."""
         for run in (self.current.get(session_id), *reversed(self.ended.get(session_id, ()))):
             if run and begin <= run[0] and (end is None or run[0] < end):
-                yield Run(self.file, run)
+                dates = [day.trading_date for day in self.days if day.position <= run[0]]
+                yield Run(self.file, run, dates[-1] if dates else 0)
+
+    def drop_empty_run(self, carried: bytes, offset: int) -> None:
+        """Forget the run before a CARRIED event's own, if it has only carried messages.
+
+        A client with old numbers leaves one at each attempt, and every replay would read them all.
+        """
+        runs = self.ended.get(unpack_event(carried, offset).session_id, [])
+        end = unpack_event(carried, offset).event_seq - 2 - self.file.base
+        place = bisect_left(runs, end, key=lambda run: run[0]) - 1
+        if place >= 0 and Run(self.file, runs[place]).event(-1).kind == EventKind.CARRIED:
+            del runs[place]
+
+
+def runs_before(
+    session_id: int, end: int, today: FileStreams, previous: Callable[[], FileStreams | None]
+) -> Iterator[Run]:
+    """Yield the runs of both files that start before a position of today's, the newest first."""
+    for run in today.runs(session_id, end=end):
+        earlier = None if run.trading_date else previous()
+        if earlier is not None and earlier.days:
+            yield run._replace(trading_date=earlier.days[-1].trading_date)
+        else:
+            yield run
+    if (earlier := previous()) is not None:
+        yield from earlier.runs(session_id)
+
+
+def _cut_off(run: "array[int]", position: int) -> "array[int]":
+    """Remove and return the new day's part of a stream that continues."""
+    place = bisect_left(run, position)
+    rest = run[place:]
+    del run[place:]
+    return rest
 
 
 def _starts_stream(event: Event) -> bool:
@@ -123,26 +166,45 @@ def read_carried(carried: bytes, earlier: Iterable[Run], from_number: int) -> tu
     """Read the records that a CARRIED event stands for, with their new numbers.
 
     `earlier` are the runs before the event's own, the newest first. The event itself precedes the
-    records, without a number. If the runs do not reach back far enough, the records are stand-ins,
-    and the second result is the last number that is missing. Otherwise it is 0.
+    records, with their trading date and no number. If the runs end too soon, the records are
+    stand-ins, and the second result is the last missing number. Otherwise it is 0.
     """
     head, last = _with_number(carried, 0), _number_of(carried)
     for run in earlier:
         shift = last - run.last_number
         if run.first_original + shift <= from_number:
-            events = run.read(from_number - shift)
+            head, events = _with_date(head, run), run.read(from_number - shift)
             return head + b"".join(_with_number(one, _number_of(one) + shift) for one in events), 0
         last = run.first_original + shift - 1
-    event = unpack_event(carried)
-    numbers = range(from_number, last + 1)[:_STAND_INS_MAX]
-    return head + b"".join(_stand_in(event, number) for number in numbers), last
+    return head + _stand_ins(unpack_event(carried), from_number, last, news=FIRST_CARRIED), last
 
 
-def _stand_in(carried: Event, number: int) -> bytes:
-    """The first stand-in states that reports are missing. The others are heartbeats."""
-    msg_type = NEWS if number == FIRST_CARRIED else ord("0")
-    kind = EventKind.SESSION_MESSAGE
-    return _STAND_IN.pack(kind, msg_type, carried.session_id, number, carried.timestamp_ns)
+def read_continued(today: Run, earlier: Iterator[Run], from_number: int) -> tuple[bytes, int]:
+    """Like `read_carried`, for the previous day's part of a stream that has continued."""
+    head, last = _STAND_IN.pack(EventKind.CARRIED, 0, 0, 0, 0), today.first_number - 1
+    for run in earlier:
+        if run.first_number < from_number < run.first_original:
+            return read_carried(read_at(run.file, run.positions[1]), earlier, from_number)
+        if run.first_number <= from_number:
+            count = 1 if from_number < run.first_original else EVENTS_MAX
+            return _with_date(head, run) + b"".join(run.read(from_number)[:count]), 0
+        last = run.first_number - 1
+    return head + _stand_ins(today.event(0), from_number, last, news=last), last
+
+
+def _with_date(head: bytes, run: Run) -> bytes:
+    record = bytearray(head)
+    _TRADING_DATE.pack_into(record, place_of("trading_date"), run.trading_date)
+    return bytes(record)
+
+
+def _stand_ins(model: Event, first: int, last: int, *, news: int) -> bytes:
+    """The number `news` states that reports are missing. The others are heartbeats."""
+    kind, records = EventKind.SESSION_MESSAGE, []
+    for number in range(first, last + 1)[:_STAND_INS_MAX]:
+        msg_type = NEWS if number == news else ord("0")
+        records.append(_STAND_IN.pack(kind, msg_type, model.session_id, number, model.timestamp_ns))
+    return b"".join(records)
 
 
 def _number_of(led: bytes) -> int:

@@ -9,8 +9,9 @@ from collections import Counter
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
+from oms.messages.reasons import RestatedReason
 from oms.messages.rule_versions import RULES_ORDER_SUMS
-from oms.reference import order_sums
+from oms.reference import order_sums, sessions
 from oms.reference.codes import GETS_COPIES, READS_COPIES
 from oms.reference.draft import Draft
 from oms.reference.event_writer import ACCOUNT_KINDS
@@ -18,6 +19,8 @@ from oms.reference.order_events import Events
 from oms.reference.state import Venue
 
 _CONCERNS = pick("kind", "event_seq", "topic_seq", "account_id")
+_KIND_REASON = pick("kind", "reason")
+_NO_REPORT = EventKind.ORDER_RESTATED, RestatedReason.DISPLAY
 
 
 def number(venue: Venue, events: Events) -> None:
@@ -30,7 +33,7 @@ def number(venue: Venue, events: Events) -> None:
     if not readers or not events.data:
         return
     _kind, first_event, _topic_seq, _account = _CONCERNS.unpack_from(events.data)
-    news = _count_events_by_account(events.data)
+    news, reported = _count_events_by_account(events.data)
     for session in readers:
         for account_id, count in sorted(news.items()):
             if venue.entitlements(session.user_id, account_id) & GETS_COPIES:
@@ -45,12 +48,18 @@ def number(venue: Venue, events: Events) -> None:
                     iso=events.is_complete(session.session_id),
                 )
                 events.emit(event)
+                if account_id not in reported:
+                    sessions.note_quiet(venue, session, count)
 
 
-def _count_events_by_account(data: bytearray) -> Counter[int]:
+def _count_events_by_account(data: bytearray) -> tuple[Counter[int], set[int]]:
+    """Also return the accounts with an event that FIX reports."""
     news: Counter[int] = Counter()
+    reported = set()
     for offset in range(0, len(data), EVENT_BYTES):
         kind, _event_seq, topic_seq, account_id = _CONCERNS.unpack_from(data, offset)
         if topic_seq and kind in ACCOUNT_KINDS:
             news[account_id] += 1
-    return news
+            if _KIND_REASON.unpack_from(data, offset) != _NO_REPORT:
+                reported.add(account_id)
+    return news, reported

@@ -42,7 +42,8 @@ def start(venue: Venue, events: Events, budget: Budget, record: bytes) -> Answer
     day_limits.clear_all(venue)
     numbers.midnight_ns = midnight_ns
     for session in venue.sessions:
-        session.begin_anew(numbers.last_timestamp)
+        if not sessions.has_continued(venue, session):
+            session.begin_anew(numbers.last_timestamp)
         numbering.start(venue, session)
     phase_change.move_all(venue, events, budget, CommandKind.START_DAY, Phase.PRE_OPEN)
     _write_system_event(venue, events, ord("S"))
@@ -115,6 +116,7 @@ def restate_step(venue: Venue, events: Events) -> None:
         numbers.restate_last += 1
         order.public_id = numbers.restate_last
         events.restated(order, RestatedReason.DISPLAY)
+        sessions.note_quiet(venue, venue.sessions[order.session_id - 1])
     if len(waiting) <= WORK_STEPS_MAX:
         numbers.restate_up_to = numbers.restate_last = 0
 

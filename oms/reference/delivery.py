@@ -1,6 +1,6 @@
 """Keeps a FIX session's undelivered reports when its sequence numbers restart.
 
-The sessions call it under rule version 12. A *position* is a number in the stream of the session's
+The sessions call it from rule version 12 on. A *position* is a number in the stream of a session's
 last login, and continues through the streams of later days. The start of a day therefore moves no
 mark, and a logout that follows it still counts. The next login converts positions into numbers.
 """
@@ -8,6 +8,7 @@ mark, and a logout that follows it still counts. The next login converts positio
 from dataclasses import dataclass
 
 from oms.messages.delivery import Marks
+from oms.messages.enums import SessionSetting
 
 
 @dataclass(slots=True)
@@ -35,9 +36,9 @@ class Delivery:
         numbers = self.confirmed, self.sent, self.gap_after, self.gap_last
         return Marks._make(number & 0xFFFF_FFFF for number in numbers)
 
-    def start_day(self, out_seq: int) -> None:
+    def start_day(self, out_seq: int, *, continues: bool = False) -> None:
         self.expired, self.day_start = self.day_start, self.earlier + out_seq
-        self.is_new_day = True
+        self.is_new_day = not continues
 
     def take_marks(self, marks: Marks, out_seq: int) -> None:
         """Store a gateway's marks. A login receives nothing from a later day."""
@@ -78,7 +79,7 @@ class Carry:
 
 
 def log_in(delivery: Delivery, out_seq: int, *, resets: bool, repeats: bool) -> Carry:
-    """Decide what a login carries over. `repeats` is the setting COMPLETE_REPORTS."""
+    """Decide what a login carries over under rule version 12. `repeats` is COMPLETE_REPORTS."""
     is_first, earlier = delivery.is_new_day, delivery.earlier
     end, after = earlier + out_seq, delivery.delivered(repeats=repeats)
     if not (is_first or resets or out_seq == 0):
@@ -98,3 +99,62 @@ def log_in(delivery: Delivery, out_seq: int, *, resets: bool, repeats: bool) -> 
     if is_first or is_incomplete:
         delivery.owed = (count if restarts else out_seq) + 1 + is_incomplete
     return Carry(restarts, count, is_incomplete)
+
+
+@dataclass(slots=True)
+class LastReports:
+    """The positions of the last reports, from rule version 13 on. The digest has this order.
+
+    Orders do not update them. Each message that is not a report notes whether one has preceded it.
+    """
+
+    before_quiet: int = 0  # No report lies between this position and the next one.
+    quiet_end: int = 0
+    before_today: int = 0
+    expired: int = 0  # This report is from before the previous trading day.
+
+    def last(self, end: int) -> int:
+        return self.before_quiet if end == self.quiet_end else end
+
+    def note_quiet(self, end: int, count: int = 1) -> None:
+        """The last `count` positions up to `end` have no report."""
+        self.before_quiet, self.quiet_end = self.last(end - count), end
+
+    def start_day(self, end: int) -> None:
+        self.expired, self.before_today = self.before_today, self.last(end)
+
+    def renumber(self, *, position: int, number: int, end: int) -> None:
+        """Like `Delivery.renumber`, but reports up to `position` are forgotten."""
+        self.before_quiet, self.quiet_end = self.last(end), end - position + number
+        for name in "before_quiet", "before_today", "expired":
+            old = getattr(self, name)
+            setattr(self, name, old - position + number if old > position else 0)
+
+
+def carry_over(
+    delivery: Delivery, reports: LastReports, out_seq: int, *, resets: bool, settings: int
+) -> Carry:
+    """Decide what a login carries over, from rule version 13 on."""
+    repeats = bool(settings & SessionSetting.COMPLETE_REPORTS)
+    is_first, earlier = delivery.is_new_day, delivery.earlier
+    end, after = earlier + out_seq, delivery.delivered(repeats=repeats)
+    if not (is_first or resets or out_seq == 0):  # The client can request what has not expired.
+        is_incomplete = delivery.delivered(repeats=True) < reports.expired
+        reports.expired = 0
+        return Carry(is_incomplete=is_incomplete)
+    last = reports.last(end)
+    is_incomplete = delivery.is_incomplete or after < reports.expired
+    if not repeats:
+        is_scripted = settings & SessionSetting.NUMBERS_BEGIN_AT_LOGON
+        if is_first or delivery.is_uncertain or not is_scripted:
+            is_incomplete |= delivery.confirmed < min(delivery.sent, last)
+        delivery.confirmed = delivery.sent
+    delivery.is_incomplete = delivery.is_uncertain = False
+    after = min(max(after, delivery.expired), end)
+    restarts = resets or after < earlier
+    if restarts and last <= after:
+        after = end
+    position, number = (after, 1) if restarts else (earlier, 0)
+    delivery.renumber(position=position, number=number)
+    reports.renumber(position=position, number=number, end=end)
+    return Carry(restarts, end - after if restarts else 0, is_incomplete)

@@ -16,7 +16,8 @@ from oms.messages.rule_versions import RULES_GROWTH, RULES_LASTING_KEYS
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX, ECHO_BYTES_MAX
 from oms.reference import officer_limits
 from oms.reference.client_order_ids import ClientOrderIds
-from oms.reference.delivery import Delivery
+from oms.reference.delivery import Delivery, LastReports
+from oms.reference.fix_numbers import FixNumbers
 from oms.reference.hashing import finish, mix, words_of
 from oms.reference.instrument import Instrument, Pegs, Stops
 from oms.reference.limit_state import Limits
@@ -29,6 +30,8 @@ from oms.reference.users import Participant, User
 
 COLLAR_IN_TICKS = 1 << 30  # bit of a collar in ticks, not basis points
 _DELIVERY_WORDS = attrgetter(*(one.name for one in fields(Delivery)))
+_REPORT_WORDS = attrgetter(*(one.name for one in fields(LastReports)))
+_FIX_NUMBER_WORDS = attrgetter(*(one.name for one in fields(FixNumbers)))
 _NAME_BYTES = 32
 _WORD = (1 << 64) - 1
 
@@ -388,7 +391,8 @@ def session_words(s: Session) -> Iterator[int]:
     if s.version or s.time_digits or s.settings or s.name.strip(b"\0"):
         yield s.version | s.time_digits << 8 | s.settings << 32
         yield from words_of(s.name.ljust(_NAME_BYTES, b"\0"))
-    for place, word in enumerate((*_DELIVERY_WORDS(s.delivery), s.grace_until_ns)):
+    fix_days = (*_REPORT_WORDS(s.reports), *_FIX_NUMBER_WORDS(s.fix_numbers))
+    for place, word in enumerate((*_DELIVERY_WORDS(s.delivery), s.grace_until_ns, *fix_days)):
         if word:
             yield from (place, word)
     for client_seq in range(max(1, s.client_seq - OUTCOME_WINDOW + 1), s.client_seq + 1):

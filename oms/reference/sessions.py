@@ -15,15 +15,17 @@ from oms.messages.enums import (
     LoginFlag,
     LoginOption,
     LogoutOption,
+    Opening,
     Protocol,
     SessionOption,
     SessionSetting,
 )
 from oms.messages.event_records import pick_within
-from oms.messages.rule_versions import RULES_CARRIED_REPORTS, RULES_LOGOUT_GRACE
+from oms.messages.rule_versions import RULES_CARRIED_REPORTS, RULES_FIX_DAYS, RULES_LOGOUT_GRACE
 from oms.reference import delivery, mass_cancel
-from oms.reference.delivery import Carry, Delivery
+from oms.reference.delivery import Carry, Delivery, LastReports
 from oms.reference.draft import Draft
+from oms.reference.fix_numbers import Clock, FixNumbers, Logon
 from oms.reference.order_events import Events
 from oms.reference.records import Head, read
 from oms.reference.state import Session, Venue
@@ -39,6 +41,7 @@ _I64_LIMIT = 1 << 63
 _SINCE = pick_within("cl_ord_id", "login_out_seq", "began_ns", "gap_after", "gap_last")
 _GAP = pick_within("cl_ord_id", "gap_after", "gap_last")
 _NS_PER_MS = 1_000_000
+_NS_PER_S = 1_000_000_000
 
 
 def admit(venue: Venue, events: Events, head: Head, timestamp_ns: int) -> Session | None:
@@ -75,7 +78,7 @@ def login(venue: Venue, events: Events, record: bytes, timestamp_ns: int) -> Non
             events.answer(EventKind.COMMAND_EXPIRED, head)
             return
         if _has_marks(venue, session):
-            carry = _decide_carry(session, resets=bool(options & LoginOption.BEGINS_ANEW))
+            carry = _decide_carry(venue, session, msg_seq, options)
             options |= LoginOption.BEGINS_ANEW if carry.restarts else 0
         session.conn_epoch += 1
         session.client_seq = 0
@@ -84,6 +87,8 @@ def login(venue: Venue, events: Events, record: bytes, timestamp_ns: int) -> Non
         session.gateway_id = gateway_id
         session.is_logged_in = True
         out_seq = _number_login(session, msg_seq, options, timestamp_ns)
+        if not carry.restarts:
+            note_quiet(venue, session)
     marks = session.delivery.marks
     event = Draft(
         kind=EventKind.SESSION_LOGGED_IN,
@@ -104,6 +109,8 @@ def login(venue: Venue, events: Events, record: bytes, timestamp_ns: int) -> Non
     )
     if _has_marks(venue, session):
         event.flags |= LoginFlag.HAS_MARKS
+        event.reason = session.fix_numbers.opening
+        event.firm = (session.fix_numbers.day_ns // _NS_PER_S & 0xFFFF_FFFF).to_bytes(4, "little")
     events.emit(event)
     _write_carry(events, session, carry)
 
@@ -117,12 +124,45 @@ def _repeats(session: Session) -> bool:
     return bool(session.settings & SessionSetting.COMPLETE_REPORTS)
 
 
-def _decide_carry(session: Session, *, resets: bool) -> Carry:
+def _has_fix_days(venue: Venue, session: Session) -> bool:
+    return _has_marks(venue, session) and venue.numbers.rule_version >= RULES_FIX_DAYS
+
+
+def note_quiet(venue: Venue, session: Session, count: int = 1) -> None:
+    """The session's last `count` numbers have no report."""
+    if _has_fix_days(venue, session):
+        session.reports.note_quiet(session.delivery.earlier + session.out_seq, count)
+
+
+def _assume_sent(venue: Venue, session: Session) -> None:
+    marks = session.delivery
+    marks.assume_sent(session.out_seq)
+    last = session.reports.last(marks.earlier + session.out_seq)
+    if _has_fix_days(venue, session) and last <= marks.confirmed:
+        marks.confirmed = marks.sent
+
+
+def _decide_carry(venue: Venue, session: Session, msg_seq: int, options: int) -> Carry:
+    marks, numbers = session.delivery, venue.numbers
     if session.is_logged_in:
-        session.delivery.assume_sent(session.out_seq)
-    return delivery.log_in(
-        session.delivery, session.out_seq, resets=resets, repeats=_repeats(session)
+        _assume_sent(venue, session)
+    if not _has_fix_days(venue, session):
+        resets = bool(options & LoginOption.BEGINS_ANEW)
+        return delivery.log_in(marks, session.out_seq, resets=resets, repeats=_repeats(session))
+    logon = Logon(
+        number=msg_seq,
+        options=options,
+        heard=session.client_msg_seq,
+        follows_login=session.login_out_seq > 0,
     )
+    clock = Clock(numbers.last_timestamp, numbers.midnight_ns, numbers.is_day_open)
+    resets = session.fix_numbers.log_in(logon, clock)
+    carry = delivery.carry_over(
+        marks, session.reports, session.out_seq, resets=resets, settings=session.settings
+    )
+    if carry.count:
+        session.fix_numbers.opening |= Opening.HAS_CARRIED
+    return carry
 
 
 def _write_carry(events: Events, session: Session, carry: Carry) -> None:
@@ -163,13 +203,16 @@ def logout(venue: Venue, events: Events, head: Head, record: bytes) -> None:
         return
     msg_seq, options, grace_ms, *marks = _LOGOUT.unpack(record)
     session.hear(msg_seq)
+    if _has_fix_days(venue, session) and session.login_out_seq:
+        session.fix_numbers.log_out(options)
+        session.delivery.is_incomplete |= bool(options & LogoutOption.HAS_RESET)
     if not options & LogoutOption.UNUSED:
         _set_grace(venue, session, grace_ms)
         if _has_marks(venue, session) and options & LogoutOption.HAS_MARKS:
             session.delivery.take_marks(Marks(*marks), session.out_seq)
             session.delivery.is_incomplete |= bool(options & LogoutOption.INCOMPLETE)
         elif _has_marks(venue, session):
-            session.delivery.assume_sent(session.out_seq)
+            _assume_sent(venue, session)
     _log_out(venue, events, session)
 
 
@@ -205,6 +248,7 @@ def session_message(venue: Venue, events: Events, session: Session, record: byte
     if msg_type in b"01" and reason == HeartbeatReason.CONFIRMED and _has_marks(venue, session):
         session.delivery.take_marks(Marks(confirmed=fields[0], sent=fields[0]), session.out_seq)
     events.session_message(session, msg_type, reason, *fields)
+    note_quiet(venue, session)
 
 
 def gateway_lost(venue: Venue, events: Events, record: bytes) -> None:
@@ -219,7 +263,7 @@ def restart_fix_numbers(venue: Venue, events: Events) -> None:
     """Restart the sequence numbers of each FIX session that has used them and is logged out."""
     for session in venue.sessions:
         if not session.is_logged_in:
-            session.delivery = Delivery()
+            _forget_delivery(session)
         if session.protocol == Protocol.FIX and session.out_seq and not session.is_logged_in:
             session.begin_anew(venue.numbers.last_timestamp)
             events.emit(Draft(kind=EventKind.SEQUENCE_RESET, session_id=session.session_id))
@@ -232,26 +276,54 @@ def begin_marks(venue: Venue) -> None:
             session.delivery = Delivery(confirmed=session.out_seq, sent=session.out_seq)
 
 
+def begin_fix_days(venue: Venue) -> None:
+    """Count every earlier message as a report, because the state does not say which ones were."""
+    for session in venue.sessions:
+        session.reports.before_today = session.delivery.day_start
+        session.reports.expired = session.delivery.expired
+        session.fix_numbers.began_ns = session.began_ns or venue.numbers.last_timestamp
+
+
 def keep_undelivered(venue: Venue) -> None:
     """Note the lengths of the streams, before a new day restarts them."""
     for session in venue.sessions:
-        if _has_marks(venue, session) and (venue.numbers.trading_date or session.out_seq):
-            session.delivery.start_day(session.out_seq)
+        if not (_has_marks(venue, session) and (venue.numbers.trading_date or session.out_seq)):
+            continue
+        continues = False
+        if _has_fix_days(venue, session):
+            session.reports.start_day(session.delivery.earlier + session.out_seq)
+            continues = session.fix_numbers.start_day(session.client_msg_seq)
+            session.fix_numbers.day_ns = venue.numbers.last_timestamp
+        session.delivery.start_day(session.out_seq, continues=continues)
+
+
+def has_continued(venue: Venue, session: Session) -> bool:
+    """Whether `keep_undelivered` has decided that the stream continues into the new day."""
+    return _has_fix_days(venue, session) and session.fix_numbers.has_continued
 
 
 def drop_undelivered(venue: Venue, session: Session) -> None:
     """A restored venue carries nothing over. It tells the client if that loses a message."""
     if _has_marks(venue, session):
         old = session.delivery
-        is_lost = old.delivered(repeats=_repeats(session)) < old.earlier + session.out_seq
-        session.delivery = Delivery(is_incomplete=is_lost or old.is_incomplete)
+        end = old.earlier + session.out_seq
+        if _has_fix_days(venue, session):
+            is_lost = old.delivered(repeats=True) < session.reports.last(end)
+        else:
+            is_lost = old.delivered(repeats=_repeats(session)) < end
+        _forget_delivery(session)
+        session.delivery.is_incomplete = is_lost or old.is_incomplete
+
+
+def _forget_delivery(session: Session) -> None:
+    session.delivery, session.reports, session.fix_numbers = Delivery(), LastReports(), FixNumbers()
 
 
 def lose(venue: Venue, events: Events, session: Session) -> None:
     """Log a session out without its gateway."""
     session.grace_until_ns = 0
     if _has_marks(venue, session):
-        session.delivery.assume_sent(session.out_seq)
+        _assume_sent(venue, session)
     _log_out(venue, events, session)
 
 

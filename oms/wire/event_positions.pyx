@@ -5,8 +5,8 @@ from libc.stdint cimport int64_t
 
 from oms._core.layout.event_records cimport EventRecord
 from oms._core.layout.types cimport (
-    EVENT_BYTES, EVENT_COPIES, EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED, EVENT_SEQUENCE_RESET,
-    EVENT_SESSION_LOGGED_IN, EVENT_TRADE,
+    EVENT_BYTES, EVENT_CARRIED, EVENT_COPIES, EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED,
+    EVENT_SEQUENCE_RESET, EVENT_SESSION_LOGGED_IN, EVENT_TRADE,
 )
 
 import array
@@ -16,7 +16,7 @@ def add_positions(
     bytes data not None, int64_t base, dict accounts, dict instruments, dict sessions, dict logins,
     dict ended,
 ):
-    """`base` is the first record's position. Return the offsets of the changes of day or names.
+    """`base` is the first record's position. Return the offsets of new days, names and CARRIED.
 
     `sessions` has each session's current stream, and `ended` a list of its earlier ones.
     """
@@ -34,7 +34,7 @@ def add_positions(
         if event.kind == EVENT_SESSION_LOGGED_IN:
             logins[event.session_id] = base + place
             ends_stream = event.order_id == 0  # Its stream is empty.
-        elif event.kind in (EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED):
+        elif event.kind in (EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED, EVENT_CARRIED):
             changes.append(place * EVENT_BYTES)
         if event.out_seq:
             ends_stream = event.out_seq == (event.qty if event.kind == EVENT_COPIES else 1)

@@ -1,10 +1,11 @@
 """Keeps a FIX session's undelivered reports when its sequence numbers restart.
 
-The logins, the day and the snapshot use it under rule version 12, and no order does. The rule and
+The logins, the day and the snapshot use it from rule version 12 on, and no order does. The rule and
 the fields are explained in oms/reference/delivery.py.
 """
 
 from oms._core.layout.types cimport *
+from oms._core.state.fix_numbers cimport FixNumbers
 
 cdef enum:
     DELIVERY_POSITIONS = 7  # The first words of a Delivery.
@@ -22,10 +23,18 @@ cdef struct Delivery:
     uint64_t is_incomplete
     uint64_t is_uncertain
 
+cdef struct LastReports:
+    uint64_t before_quiet
+    uint64_t quiet_end
+    uint64_t before_today
+    uint64_t expired
+
 # What the venue keeps for a client that is away.
 cdef struct Absence:
     Delivery delivery
     int64_t grace_until_ns  # Cancel on disconnect waits until then. It is 0 if nothing waits.
+    LastReports reports  # This and the next field are 0 before rule version 13.
+    FixNumbers numbers
 
 cdef struct Carry:
     uint64_t count
@@ -109,3 +118,52 @@ cdef inline void decide_carry(
         renumber(delivery, earlier, 0)
     if is_first or carry.is_incomplete:
         delivery.owed = (carry.count if carry.restarts else out_seq) + 1 + carry.is_incomplete
+
+
+cdef inline uint64_t last_report(const LastReports* reports, uint64_t end) noexcept nogil:
+    return reports.before_quiet if end == reports.quiet_end else end
+
+
+cdef inline void renumber_reports(
+    LastReports* reports, uint64_t position, uint64_t number, uint64_t end
+) noexcept nogil:
+    cdef uint64_t* positions = <uint64_t*>reports
+    cdef uint32_t i
+    reports.before_quiet = last_report(reports, end)
+    for i in range(sizeof(LastReports) // sizeof(uint64_t)):
+        positions[i] = positions[i] - position + number if positions[i] > position else 0
+    reports.quiet_end = end - position + number
+
+
+cdef inline void carry_over(
+    Carry* carry, Absence* absence, uint64_t out_seq, uint32_t settings
+) noexcept nogil:
+    """This replaces `decide_carry` from rule version 13 on."""
+    cdef Delivery* marks = &absence.delivery
+    cdef LastReports* reports = &absence.reports
+    cdef bint repeats = settings & SETTING_COMPLETE_REPORTS != 0
+    cdef uint64_t earlier = earlier_positions(marks)
+    cdef uint64_t end = earlier + out_seq
+    cdef uint64_t position = delivered(marks, repeats)
+    cdef uint64_t last = last_report(reports, end)
+    if not (marks.is_new_day or carry.restarts or out_seq == 0):
+        carry.is_incomplete = delivered(marks, True) < reports.expired
+        reports.expired = 0
+        return
+    carry.is_incomplete = marks.is_incomplete != 0 or position < reports.expired
+    if not repeats:
+        if marks.is_new_day or marks.is_uncertain or not settings & SETTING_NUMBERS_BEGIN_AT_LOGON:
+            carry.is_incomplete |= marks.confirmed < min(marks.sent, last)
+        marks.confirmed = marks.sent
+    marks.is_incomplete = 0
+    marks.is_uncertain = 0
+    position = min(max(position, marks.expired), end)
+    carry.restarts = carry.restarts or position < earlier
+    if not carry.restarts:
+        position = earlier
+    elif last <= position:
+        position = end
+    else:
+        carry.count = end - position
+    renumber(marks, position, carry.restarts)
+    renumber_reports(reports, position, carry.restarts, end)

@@ -17,7 +17,7 @@ from oms._core.state.sessions cimport begin_stream
 from oms._core.state.state cimport State, add_event, trades_close, trades_open
 from oms._core.trading.day_limits cimport clear_day_usage
 from oms._core.trading.expire_dates cimport ends_by, expire_before
-from oms._core.trading.logins cimport keep_undelivered
+from oms._core.trading.logins cimport has_continued, keep_undelivered
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.phase_change cimport has_turns_left, move_all
 from oms._core.trading.restate cimport start_restating
@@ -61,7 +61,8 @@ cdef inline uint8_t apply_start_day(State* state, const DayRecord* record) noexc
         state.next_trades_max = 0
     clear_day_usage(state)
     for i in range(1, state.numbers.session_count + 1):
-        begin_stream(&state.sessions[i], state.numbers.last_timestamp)
+        if not has_continued(state, i):
+            begin_stream(&state.sessions[i], state.numbers.last_timestamp)
         start_numbers(state, i)
     for i in range(1, state.numbers.instrument_count + 1):
         if state.instruments[i].followers:

@@ -6,10 +6,14 @@ connection has no effect (oms/reference/sessions.py).
 
 from libc.string cimport memcpy, memset
 
+from oms._core.events.quiet_numbers cimport fix_days_of, note_quiet
 from oms._core.layout.types cimport *
 from oms._core.state.delivery cimport (
-    Absence, Carry, Delivery, assume_sent, decide_carry, delivered, earlier_positions,
-    start_delivery_day, take_marks,
+    Absence, Carry, Delivery, LastReports, assume_sent, carry_over, decide_carry, delivered,
+    earlier_positions, last_report, start_delivery_day, take_marks,
+)
+from oms._core.state.fix_numbers cimport (
+    FixNumbers, Logon, decide_opening, end_fix_login, start_fix_day,
 )
 from oms._core.state.sessions cimport (
     BEGAN_NS, LOGIN_OUT_SEQ, MSG_SEQS, Session, begin_stream, hear, session_forget,
@@ -38,8 +42,11 @@ cdef inline void apply_login(State* state, const CommandRecord* command) noexcep
             return
         if delivery != NULL:
             if session.is_logged_in:
-                assume_sent(delivery, session.out_seq)
-            decide_carry(&carry, delivery, session.out_seq, repeats(state, command.session_id))
+                end_without_marks(state, command.session_id)
+            if state.numbers.rule_version >= RULES_FIX_DAYS:
+                open_fix_stream(state, record, &carry)
+            else:
+                decide_carry(&carry, delivery, session.out_seq, repeats(state, command.session_id))
         session.conn_epoch += 1
         session.client_seq = 0
         session_forget(session)
@@ -49,6 +56,8 @@ cdef inline void apply_login(State* state, const CommandRecord* command) noexcep
         if carry.restarts:
             begin_stream(session, state.numbers.last_timestamp)
         out_seq = number_login(session, record)
+        if not carry.restarts:
+            note_quiet(state, command.session_id, 1)
     event = add_event(state, EVENT_SESSION_LOGGED_IN)
     event.flags = LOGGED_IN_BEGAN_ANEW if carry.restarts else 0
     event.session_id = command.session_id
@@ -64,7 +73,45 @@ cdef inline void apply_login(State* state, const CommandRecord* command) noexcep
     write_marks(event, &state.identities.absences[command.session_id].delivery)
     if delivery != NULL:
         event.flags |= LOGGED_IN_HAS_MARKS
+        write_opening(event, &state.identities.absences[command.session_id].numbers)
         write_carry(state, command.session_id, &carry)
+
+
+cdef inline void open_fix_stream(
+    State* state, const LoginRecord* record, Carry* carry
+) noexcept nogil:
+    cdef uint32_t session_id = record.session_id
+    cdef const Session* session = &state.sessions[session_id]
+    cdef Absence* absence = &state.identities.absences[session_id]
+    cdef Logon logon
+    logon.number = record.msg_seq
+    memcpy(&logon.options, record.options, sizeof(logon.options))
+    logon.heard = <uint32_t>session.window[MSG_SEQS]
+    logon.follows_login = session.window[LOGIN_OUT_SEQ] != 0
+    logon.now_ns = <uint64_t>state.numbers.last_timestamp
+    logon.midnight_ns = <uint64_t>state.numbers.midnight_ns
+    logon.is_day_open = state.numbers.is_day_open != 0
+    carry.restarts = decide_opening(&absence.numbers, &logon)
+    carry_over(carry, absence, session.out_seq, state.identities.sessions[session_id].settings)
+    if carry.count:
+        absence.numbers.opening |= OPENING_HAS_CARRIED
+
+
+cdef inline void end_without_marks(State* state, uint32_t session_id) noexcept nogil:
+    cdef Absence* absence = &state.identities.absences[session_id]
+    cdef uint64_t out_seq = state.sessions[session_id].out_seq
+    cdef uint64_t end = earlier_positions(&absence.delivery) + out_seq
+    assume_sent(&absence.delivery, out_seq)
+    if (
+        state.numbers.rule_version >= RULES_FIX_DAYS
+        and last_report(&absence.reports, end) <= absence.delivery.confirmed
+    ):
+        absence.delivery.confirmed = absence.delivery.sent
+
+
+cdef inline void write_opening(EventRecord* event, const FixNumbers* numbers) noexcept nogil:
+    event.reason = <uint8_t>numbers.opening
+    event.firm = <uint32_t>(numbers.day_ns // 1_000_000_000)  # This is the field `day_began_s`.
 
 
 cdef inline Delivery* delivery_of(State* state, uint32_t session_id) noexcept nogil:
@@ -137,10 +184,15 @@ cdef inline void apply_logout(State* state, const CommandRecord* command) noexce
     cdef Session* session = session_of(state, command.session_id)
     cdef const LogoutRecord* record = <const LogoutRecord*>command
     cdef Delivery* delivery
+    cdef Absence* absence
     if session == NULL or not session.is_logged_in or session.conn_epoch != command.conn_epoch:
         return
     hear(session, record.msg_seq)
     delivery = delivery_of(state, command.session_id)
+    absence = fix_days_of(state, command.session_id)
+    if absence != NULL and session.window[LOGIN_OUT_SEQ]:
+        end_fix_login(&absence.numbers, record.options[0])
+        absence.delivery.is_incomplete |= record.options[0] & LOGOUT_HAS_RESET != 0
     if not record.options[0] & LOGOUT_UNUSED:
         set_grace(state, command.session_id, record.grace_ms)
         if delivery != NULL and record.options[0] & LOGOUT_HAS_MARKS:
@@ -150,7 +202,7 @@ cdef inline void apply_logout(State* state, const CommandRecord* command) noexce
             )
             delivery.is_incomplete |= record.options[0] & LOGOUT_INCOMPLETE != 0
         elif delivery != NULL:
-            assume_sent(delivery, session.out_seq)
+            end_without_marks(state, command.session_id)
     log_out(state, command.session_id)
 
 
@@ -159,7 +211,7 @@ cdef inline void lose_session(State* state, uint32_t session_id) noexcept nogil:
     cdef Delivery* delivery = delivery_of(state, session_id)
     set_grace(state, session_id, 0)
     if delivery != NULL:
-        assume_sent(delivery, state.sessions[session_id].out_seq)
+        end_without_marks(state, session_id)
     log_out(state, session_id)
 
 
@@ -209,6 +261,19 @@ cdef inline void begin_marks(State* state) noexcept nogil:
             delivery.sent = state.sessions[i].out_seq
 
 
+cdef inline void begin_fix_days(State* state) noexcept nogil:
+    """Count every earlier message as a report, because the state does not say which ones were."""
+    cdef Absence* absence
+    cdef uint32_t i
+    for i in range(1, state.numbers.session_count + 1):
+        absence = &state.identities.absences[i]
+        absence.reports.before_today = absence.delivery.day_start
+        absence.reports.expired = absence.delivery.expired
+        absence.numbers.began_ns = (
+            state.sessions[i].window[BEGAN_NS] or <uint64_t>state.numbers.last_timestamp
+        )
+
+
 cdef inline void keep_undelivered(State* state) noexcept nogil:
     """Note the lengths of the streams, before a new day restarts them."""
     cdef Delivery* delivery
@@ -217,18 +282,46 @@ cdef inline void keep_undelivered(State* state) noexcept nogil:
         delivery = delivery_of(state, i)
         if delivery != NULL and (state.numbers.trading_date or state.sessions[i].out_seq):
             start_delivery_day(delivery, state.sessions[i].out_seq)
+            if state.numbers.rule_version >= RULES_FIX_DAYS:
+                keep_reports(state, i)
+
+
+cdef inline void keep_reports(State* state, uint32_t session_id) noexcept nogil:
+    cdef Absence* absence = &state.identities.absences[session_id]
+    absence.reports.expired = absence.reports.before_today
+    absence.reports.before_today = last_report(&absence.reports, absence.delivery.day_start)
+    absence.numbers.day_ns = <uint64_t>state.numbers.last_timestamp
+    if start_fix_day(&absence.numbers, <uint32_t>state.sessions[session_id].window[MSG_SEQS]):
+        absence.delivery.is_new_day = 0
+
+
+cdef inline bint has_continued(State* state, uint32_t session_id) noexcept nogil:
+    """Whether `keep_undelivered` has decided that the stream continues into the new day."""
+    cdef const Absence* absence = fix_days_of(state, session_id)
+    return absence != NULL and absence.numbers.has_continued != 0
+
+
+cdef inline void forget_delivery(Absence* absence) noexcept nogil:
+    memset(&absence.delivery, 0, sizeof(Delivery))
+    memset(&absence.reports, 0, sizeof(LastReports))
+    memset(&absence.numbers, 0, sizeof(FixNumbers))
 
 
 cdef inline void drop_undelivered(State* state, uint32_t session_id) noexcept nogil:
     """A restored venue carries nothing over. It tells the client if that loses a message."""
     cdef Delivery* delivery = delivery_of(state, session_id)
+    cdef Absence* absence = &state.identities.absences[session_id]
     cdef uint64_t end
     cdef bint is_lost
     if delivery == NULL:
         return
     end = earlier_positions(delivery) + state.sessions[session_id].out_seq
-    is_lost = delivered(delivery, repeats(state, session_id)) < end or delivery.is_incomplete != 0
-    memset(delivery, 0, sizeof(Delivery))
+    if state.numbers.rule_version >= RULES_FIX_DAYS:
+        is_lost = delivered(delivery, True) < last_report(&absence.reports, end)
+    else:
+        is_lost = delivered(delivery, repeats(state, session_id)) < end
+    is_lost |= delivery.is_incomplete != 0
+    forget_delivery(absence)
     delivery.is_incomplete = is_lost
 
 
@@ -247,7 +340,7 @@ cdef inline void restart_fix_numbers(State* state) noexcept nogil:
     for i in range(1, state.numbers.session_count + 1):
         session = &state.sessions[i]
         if not session.is_logged_in:
-            memset(&state.identities.absences[i].delivery, 0, sizeof(Delivery))
+            forget_delivery(&state.identities.absences[i])
         if session.protocol == PROTOCOL_FIX and session.out_seq and not session.is_logged_in:
             begin_stream(session, state.numbers.last_timestamp)
             add_event(state, EVENT_SEQUENCE_RESET).session_id = i
@@ -273,3 +366,4 @@ cdef inline void write_session_message(
     event.conn_epoch = session.conn_epoch
     event.ref_msg_type = record.ref_msg_type
     memcpy(event.text, record.text, sizeof(event.text))
+    note_quiet(state, event.session_id, 1)

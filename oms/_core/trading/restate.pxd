@@ -10,6 +10,7 @@ from oms._core.books.level_walk cimport LevelWalk, level_next, level_start_at
 from oms._core.books.levels cimport mirrored
 from oms._core.books.order_pool cimport Order, public_id_of
 from oms._core.events.order_events cimport order_restated
+from oms._core.events.quiet_numbers cimport note_quiet
 from oms._core.layout.types cimport *
 from oms._core.state.state cimport State
 from oms._core.trading.reserve cimport shown_of
@@ -84,6 +85,7 @@ cdef inline bint restate_side(State* state, uint32_t* left) noexcept nogil:
                     state, slot, shown_of(state, slot), state.restating.last_number,
                     RESTATED_DISPLAY,
                 )
+                note_quiet(state, order.session_id, 1)
             slot = order.next
         level = level_next(&walk)
     return True

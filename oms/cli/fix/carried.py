@@ -14,7 +14,7 @@ from oms.messages.delivery import FIRST_CARRIED
 from oms.messages.event_records import unpack_event
 from oms.node.event_file import EventFile, archived
 from oms.node.previous_day import index_day
-from oms.node.session_streams import FileStreams, Run, read_carried
+from oms.node.session_streams import FileStreams, Run, read_carried, runs_before
 
 
 class CarriedMessages:
@@ -35,9 +35,7 @@ class CarriedMessages:
             def runs() -> Iterator[Run]:
                 if self._today is not None:
                     login_position = event_seq - 2 - self._file.base
-                    yield from self._today.runs(event.session_id, end=login_position)
-                    if (streams := previous()) is not None:
-                        yield from streams.runs(event.session_id)
+                    yield from runs_before(event.session_id, login_position, self._today, previous)
 
             while number <= event.out_seq:
                 records, missing = read_carried(record, runs(), number)

@@ -35,7 +35,7 @@ SPOKEN: Final = VERSIONS  # by FIX 8
 TIME_DIGITS: Final = 3  # if none are agreed
 _NUMBER_TIME: Final = pick("out_seq", "timestamp_ns")
 _LOGGED_IN: Final = int(EventKind.SESSION_LOGGED_IN)
-_LOGIN: Final = pick("client_seq", "qty")  # its nonce, and the client's last MsgSeqNum
+_LOGIN: Final = pick("reason", "client_seq", "qty")  # Opening, nonce, client's last MsgSeqNum
 _ORD_TYPES: Final = {ord_type.name: value for value, ord_type in ORD_TYPE_OF.items()}
 _PEGS: Final = {
     "PEG_PRIMARY": b"R", "PEG_MARKET": b"P", "PEG_MIDPOINT": b"M", "TRAILING_STOP": b"a",
@@ -154,13 +154,17 @@ class Speaker:
                 message = message_of(self._reporters[begin_string], whole, offset) or gap
             yield FixMessage(begin_string, False, time_ns, number, *message)
 
-    def _logon_answer(self, number: int, time_ns: int, nonce: int, heard: int) -> Message:
+    def _logon_answer(
+        self, number: int, time_ns: int, opening: int, nonce: int, heard: int
+    ) -> Message:
         """The answer to a Logon. It has no fields if the log lacks the Logon."""
         proposal = self._logons.find(nonce)
         if proposal is None:
             return b"A", []
         texts = wording_at(time_ns, self._directory).logon
-        return proposal.answer(texts, expected=heard + 1, next_number=number)
+        if proposal.is_unanswered(texts, opening):
+            return b"4", [(b"36", b"%d" % (number + 1)), (b"123", b"Y")]
+        return proposal.answer(texts, expected=heard + 1, next_number=number, opening=opening)
 
 
 class Listener:

@@ -47,7 +47,7 @@ def test_carried_reports_are_clean(tmp_path, tmp_path_factory, settings, is_reje
             await desk.wait_for_end()
         buyer.session.begin_anew()
         await buyer.log_on()
-        await served.until(lambda: buyer.messages[-1].get(b"150") == b"C")
+        await served.until(lambda: any(one.get(b"150") == b"C" for one in buyer.messages))
         types = b"".join(one.get(b"150", b"") for one in buyer.messages)
         assert types == (b"00FC" if settings else b"0FC")
         for recorder in recorders:

@@ -2,6 +2,8 @@
 
 from random import Random
 
+import pytest
+
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import EventKind, Protocol, SessionOption, SessionSetting
@@ -10,6 +12,7 @@ from tests.support.seeds import seed_of_this_run
 
 OPTIONS = int(SessionOption.NUMBERS_LOGINS | SessionOption.CANCEL_ON_DISCONNECT)
 GATEWAY = 77
+LOGINS = 0, 0, 0, 0, 0, 0, 1, 2, 3, 1 << 32
 
 
 def next_command(rng, directory, step):
@@ -18,31 +21,39 @@ def next_command(rng, directory, step):
     login = session.session_id, session.conn_epoch
     signed = *login, session.client_seq + 1, NEVER
     marks = [rng.randint(0, session.out_seq + 1) for _ in range(4)]
-    setting = rng.choice((0, int(SessionSetting.COMPLETE_REPORTS)))
+    setting = int(rng.choice((0, 0, *SessionSetting)))
+    options = OPTIONS | rng.choice((0, 0, int(SessionOption.READS_COPIES)))
+    number = rng.choice((1, 1, 2, 3, 4, 5, 6, 60, 90, 91, 200))
+    farewell = rng.choice((0, 1, 1, 1, 3, 4, 4, 9, 20, 36))
     day = ac.StartDay(*by_admin, directory.trading_date + 1, 1)
     weights = {
-        c.Login(session.session_id, step, GATEWAY, 0, 1, rng.choice((0, 0, 1))): 6,
-        c.Logout(*login, 0, rng.choice((0, 1, 1, 1, 3, 4)), rng.choice((0, 3)), *marks): 6,
-        c.SessionMessage(*signed, rng.choice(b"015"), rng.randint(0, 1), 0, marks[0]): 6,
+        c.Login(session.session_id, step, GATEWAY, 0, number, rng.choice(LOGINS)): 12,
+        c.Logout(*login, 0, farewell, rng.choice((0, 3)), *marks): 6,
+        c.SessionMessage(*signed, rng.choice(b"015"), rng.randint(0, 1), number, marks[0]): 6,
         c.NewOrder(*signed, 0, step, 1, 1, 1, 2, 2, 1, 99_000, b"", b"", *b"YANN"): 6,
         c.GatewayLost(GATEWAY): 1,
         ac.EndDay(*by_admin) if directory.is_day_open else day: 6,
-        ac.SetSession(*by_admin, session.session_id, 1, OPTIONS, 0, 0, setting): 1,
+        ac.SetSession(*by_admin, session.session_id, 1, options, 0, 0, setting): 1,
         ac.ForgetNames(*by_admin, 1): 0.3,
     }
+    if step > 1_500:
+        weights[ac.SetRules(*by_admin, 13)] = 1
     return rng.choices(list(weights), list(weights.values()))[0]
 
 
-def test_the_engines_agree():
+@pytest.mark.parametrize("rule_version", [12, 13])
+def test_the_engines_agree(rule_version):
     seed = seed_of_this_run()
-    rng, venues, seen = Random(seed), [Venue(module) for module in MODULES], set()
+    rng, seen = Random(seed), set()
+    venues = [Venue(module, rule_version=rule_version) for module in MODULES]
     one, other = (venue.engine for venue in venues)
     sessions = one.directory().sessions
     signed = ADMIN, 1, sessions[ADMIN - 1].client_seq + 1, NEVER
     command = ac.OpenSession(*signed, len(sessions) + 1, 2, 1, Protocol.FIX, OPTIONS)
-    for step in range(1, 1_000):
+    for step in range(1, 2_000):
+        pause_ns = 7 * 3600 * 10**9 if rng.random() < 0.05 else 1_000_000
         for venue in venues:
-            venue.now_ns += 1_000_000
+            venue.now_ns += pause_ns
             seen.update(venue.apply([command]))
             if step % 50 == 0:
                 venue.engine.restore(venue.engine.snapshot())

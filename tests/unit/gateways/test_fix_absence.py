@@ -130,14 +130,16 @@ def test_missed_reports_arrive_once_and_in_order(settings, more):
 
 
 @pytest.mark.parametrize("settings", [0, COMPLETE])
-def test_a_fill_just_before_the_connection_breaks_is_repeated_only_on_request(settings):
+def test_a_fill_just_before_the_connection_breaks_is_repeated_or_announced(settings):
     async def scenario(desk):
         await desk.sell(10)
         await desk.drop()
         await desk.sell(20)
         desk.night()
-        repeated = ("150=0 97=Y", "17=1-1 97=Y") if settings else ()
-        *_, new = await desk.log_on(*repeated, "17=2-1")
+        if settings:
+            *_, new = await desk.log_on("150=0 97=Y", "17=1-1 97=Y", "17=2-1")
+        else:
+            new, _ = await desk.log_on("17=2-1", MISSING)
         assert b"97" not in new
 
     at_desk(scenario, settings=settings)
@@ -201,7 +203,7 @@ def test_a_gap_that_the_client_never_requested_is_carried():
         await desk.drop()
         await desk.sell(30)
         desk.night()
-        await desk.log_on("17=1-1", "17=3-1")
+        await desk.log_on("17=1-1", "17=3-1", MISSING)
 
     at_desk(scenario)
 
@@ -213,7 +215,7 @@ def test_a_rejected_logon_does_not_use_up_the_reports():
         desk.night()
         line = await desk.served.connect()
         line.next_number = 9
-        line.login()
+        line.login(more=((b"789", b"9"),))
         await desk.served.until(lambda: line.is_over)
         await desk.wait_for_end()
         await desk.log_on("17=1-1", more=RESET)
@@ -222,11 +224,11 @@ def test_a_rejected_logon_does_not_use_up_the_reports():
 
 
 @pytest.mark.parametrize("settings", [0, COMPLETE])
-def test_a_reset_within_the_day_skips_reports_only_without_the_setting(settings):
+def test_a_reset_within_the_day_skips_no_report(settings):
     async def scenario(desk):
         await desk.log_out()
         await desk.sell(10)
-        await desk.log_on(*(("17=1-1",) if settings else ()), more=RESET)
+        await desk.log_on("17=1-1", more=RESET)
 
     at_desk(scenario, settings=settings)
 
@@ -257,7 +259,8 @@ def test_the_reset_of_a_test_venue_forgets_the_reports():
 def test_cancel_on_disconnect_waits_for_72_seconds_after_the_daily_logout(returns):
     async def scenario(desk):
         desk.night()
-        await desk.wait_for_end()
+        await desk.served.until(lambda: bool(desk.trader.line.of_type(b"5")))
+        await desk.log_out()
         desk.venue.clock.now_ns += 70 * 10**9
         desk.venue.apply([])
         assert desk.venue.engine.open_orders == 1

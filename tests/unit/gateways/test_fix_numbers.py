@@ -81,10 +81,11 @@ def test_numbers_begin_anew_in_the_middle_of_a_session() -> None:
         line.next_number = 1
         line.login(more=((b"141", b"Y"),))
         line.enter(2)
-        await served.until(lambda: len(line.messages) == 4)
+        await served.until(lambda: len(line.messages) == 5)
         check(line.messages[1], "34=2 11=order-1 150=0")
         check(line.messages[2], "35=A 34=1 141=Y")
-        check(line.messages[3], "34=2 11=order-2 150=0")
+        check(line.messages[3], "34=2 148=REPORTS_MISSING")  # The first report crossed the reset.
+        check(line.messages[4], "34=3 11=order-2 150=0")
         line.send(b"2", (b"7", b"2"), (b"16", b"0"))
         await served.until(lambda: any(isinstance(r, ReplaySession) for r in requests(served)))
         [asked] = [r for r in requests(served) if isinstance(r, ReplaySession)]

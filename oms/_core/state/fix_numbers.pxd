@@ -1,0 +1,124 @@
+"""Decides when a FIX session's sequence numbers restart, from rule version 13 on.
+
+The logins and the day use it. The rule and the fields are explained in
+oms/reference/fix_numbers.py.
+"""
+
+from oms._core.layout.types cimport *
+
+cdef enum:
+    FIX_NUMBERS_FLAGS = 4  # The last words of FixNumbers are 0 or 1.
+
+cdef struct FixNumbers:
+    uint64_t day_ns
+    uint64_t began_ns
+    uint64_t old_msg_seq
+    uint64_t low_msg_seq
+    uint64_t opening
+    uint64_t is_begun
+    uint64_t continues
+    uint64_t has_continued
+    uint64_t has_reset
+
+cdef struct Logon:
+    uint64_t number
+    uint64_t options
+    uint64_t heard
+    uint64_t now_ns
+    uint64_t midnight_ns
+    bint follows_login
+    bint is_day_open
+
+
+cdef inline bint is_long_after(const Logon* logon, uint64_t since_ns) noexcept nogil:
+    cdef uint64_t day_ns = <uint64_t>86_400 * 1_000_000_000
+    cdef uint64_t offset_ns = day_ns - logon.midnight_ns % day_ns
+    return (
+        (logon.now_ns + offset_ns) // day_ns != (since_ns + offset_ns) // day_ns
+        or logon.now_ns >= since_ns + day_ns // 2
+    )
+
+
+cdef inline void end_fix_stream(FixNumbers* numbers, uint64_t heard) noexcept nogil:
+    if heard or numbers.is_begun:
+        numbers.old_msg_seq = heard
+    numbers.low_msg_seq = 0
+    numbers.is_begun = 0
+    numbers.has_continued = 0
+    numbers.has_reset = 0
+
+
+cdef inline bint start_fix_day(FixNumbers* numbers, uint64_t heard) noexcept nogil:
+    """Return whether the stream continues."""
+    numbers.has_continued = numbers.continues
+    numbers.continues = 0
+    if not numbers.has_continued:
+        end_fix_stream(numbers, heard)
+    return numbers.has_continued != 0
+
+
+cdef inline void end_fix_login(FixNumbers* numbers, uint8_t options) noexcept nogil:
+    numbers.has_reset |= options & LOGOUT_HAS_RESET != 0
+    numbers.is_begun |= options & LOGOUT_HAS_BEGUN != 0
+    if options & LOGOUT_OLD_NUMBERS and numbers.is_begun:
+        numbers.is_begun = 0
+        numbers.old_msg_seq = 0
+
+
+cdef inline void begin_fix_stream(FixNumbers* numbers, const Logon* logon) noexcept nogil:
+    cdef bint is_small = logon.number <= 1 or 2 * logon.number <= numbers.old_msg_seq + 1
+    numbers.is_begun = is_small or logon.options >> 32 == 1
+    if not numbers.is_begun:
+        numbers.opening |= OPENING_TENTATIVE
+
+
+cdef inline bint infer_reset(
+    FixNumbers* numbers, const Logon* logon, bint is_aged, bint is_stale
+) noexcept nogil:
+    cdef uint64_t number = logon.number, expected = logon.heard + 1, low = numbers.low_msg_seq
+    cdef bint is_near = expected > FIX_LONG_STREAM and number <= expected + FIX_NEAR_NUMBERS
+    cdef bint is_low = 0 < number < expected
+    cdef bint is_counting_up = is_low and 0 < low < number and 2 * low <= expected
+    cdef bint is_doubtful
+    if numbers.has_reset or is_counting_up or (is_low and is_stale and 2 * number <= expected):
+        end_fix_stream(numbers, logon.heard)
+        numbers.is_begun = 1
+        numbers.continues = 1
+        return True
+    if number == expected:
+        is_doubtful = is_aged or (low > 0 and low + 2 >= number)
+    else:
+        is_doubtful = number > expected and (is_stale or low > 0)
+    if is_doubtful and logon.heard and (low or not is_near):
+        numbers.opening |= OPENING_MAY_HAVE_RESET | (OPENING_WAS_LOW if low else 0)
+    numbers.low_msg_seq = number if is_low else 0
+    return False
+
+
+cdef inline bint decide_opening(FixNumbers* numbers, const Logon* logon) noexcept nogil:
+    """Set `opening`, and return whether the numbers restart."""
+    cdef bint is_used = numbers.is_begun != 0 or logon.heard > 0
+    cdef bint is_aged = numbers.has_continued != 0 or is_long_after(logon, numbers.began_ns)
+    cdef bint is_stale = is_aged or not logon.is_day_open
+    cdef bint is_late = numbers.day_ns > 0 and is_long_after(logon, numbers.day_ns)
+    cdef bint is_asked = logon.options & LOGIN_ASKED_TO_BEGIN_ANEW != 0
+    cdef bint restarts = logon.options & LOGIN_BEGINS_ANEW != 0
+    cdef bint was_tentative = numbers.opening & OPENING_TENTATIVE != 0
+    numbers.opening = OPENING_DECIDED
+    if not is_used and (is_late or not logon.is_day_open):
+        numbers.continues = 1
+    if restarts:
+        end_fix_stream(numbers, logon.heard)
+        numbers.is_begun = 1
+        numbers.continues = is_asked and (numbers.continues != 0 or (is_used and is_stale))
+    elif not is_used:
+        restarts = logon.number > 1 or logon.follows_login
+        begin_fix_stream(numbers, logon)
+        numbers.continues |= was_tentative and numbers.is_begun != 0
+    elif not is_asked:
+        restarts = infer_reset(numbers, logon, is_aged, is_stale)
+    if restarts or not is_used:
+        numbers.began_ns = logon.now_ns
+    if numbers.continues:
+        numbers.opening |= OPENING_CONTINUES
+    return restarts
