@@ -129,13 +129,14 @@ def _client_comp_ids(steps: list[Step]) -> set[bytes]:
 
 
 def play(path: Path, version: str, port: int, rules: Rules, comp_id: str | None = None) -> Result:
-    """Run one script. `comp_id` replaces the client's CompID, to use a different session."""
+    """Run one script. `comp_id` replaces QuickFIX's valid CompID, to use another session."""
     result = Result(version, path.stem)
     began_s = time.monotonic()
     try:
         steps = read_script(path)
         result.needs = application_needed(steps)
-        renamed = dict.fromkeys(_client_comp_ids(steps), comp_id.encode()) if comp_id else {}
+        valid = [one for one in _client_comp_ids(steps) if one.startswith(b"TW")]
+        renamed = dict.fromkeys(valid, comp_id.encode()) if comp_id else {}
         Conversation(port, rules, renamed).run(steps)
     except Mismatch as mismatch:
         result.status, result.line, result.reason = "fail", mismatch.line, mismatch.reason

@@ -13,7 +13,7 @@ import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Final
 
@@ -74,6 +74,13 @@ WAIVERS: Final = {
     ),
 }
 
+# These scripts log on with MsgSeqNum 1 several times, which a default session rejects as too low.
+NEED_RESETS: Final = (
+    "2i_BeginStringValueUnexpected",
+    "2k_CompIDDoesNotMatchProfile",
+    "2o_SendingTimeValueOutOfRange",
+)
+
 _CALLED: Final = ("INTC", "MSFT", "CDG", "IVP", "TBS", "WLRI")  # market orders get one report
 _TRADED: Final = ("ALDER", "BIRCH")
 _SUFFIXES: Final = tuple(version.removeprefix("FIX") for version in VERSIONS)
@@ -103,7 +110,7 @@ def _config() -> VenueConfig:
         ],
         capacity=CapacityConfig(
             orders_max=1 << 14, instruments_max=16, participants_max=16, accounts_max=16,
-            users_max=64, sessions_max=64, positions_max=1_024,
+            users_max=64, sessions_max=512, positions_max=1_024,
         ),
     )  # fmt: skip
 
@@ -113,6 +120,7 @@ def _sessions() -> Iterator[tuple[str, str, int, int]]:
     anew = int(SessionSetting.NUMBERS_BEGIN_AT_LOGON)
     for suffix in _SUFFIXES:
         yield f"TW{suffix}", "", 1, anew
+        yield f"DF{suffix}", "", 1, 0
         yield f"PX{suffix}", "", 2, anew
         yield f"CO{suffix}", f"secret{suffix}", 3, 0
         for number, _ in enumerate(SLOW):
@@ -194,6 +202,43 @@ def play_all(port: int, folders: Sequence[tuple[str, Path]]) -> list[Result]:
         return [result for results in pool.map(play_queue, queues) for result in results]
 
 
+def play_on_default_sessions(
+    venue: LocalVenue, port: int, folders: Sequence[tuple[str, Path]]
+) -> list[Result]:
+    """Run each of QuickFIX's scripts on a new session without any option."""
+    scripts = [
+        (version, path)
+        for version, folder in folders
+        if _rules(folder) is QUICKFIX_RULES
+        for path in sorted(folder.glob("*.def"))
+        if path.stem not in NEED_RESETS
+    ]
+    queues: dict[tuple[str, str], list[tuple[Path, str]]] = {}
+    for number, (version, path) in enumerate(scripts):
+        suffix = version.removeprefix("FIX")
+        comp_id = f"D{number:0{len(suffix) + 1}}"  # Its length is that of the script's CompID.
+        venue.administrator.add_session(f"DF{suffix}", name=comp_id, account="TW")
+        queue = path.stem if path.stem in SLOW else ""
+        queues.setdefault((version, queue), []).append((path, comp_id))
+
+    def play_queue(key: tuple[str, str]) -> list[Result]:
+        results = (play(path, key[0], port, QUICKFIX_RULES, name) for path, name in queues[key])
+        return [
+            replace(one, reason=one.reason and f"default session: {one.reason}") for one in results
+        ]
+
+    with ThreadPoolExecutor(len(queues) or 1) as pool:
+        return [result for results in pool.map(play_queue, queues) for result in results]
+
+
+def play_both_ways(folders: Sequence[tuple[str, Path]]) -> tuple[list[Result], list[Result]]:
+    """Return the results of `play_all` and of `play_on_default_sessions`, on a new venue."""
+    with acceptance_venue() as (venue, port), ThreadPoolExecutor(1) as pool:
+        with_resets = pool.submit(play_all, port, folders)
+        by_default = play_on_default_sessions(venue, port, folders)
+        return with_resets.result(), by_default
+
+
 def waiver_of(result: Result) -> str:
     """Why the script may fail, or an empty string if it must pass."""
     return WAIVERS.get(f"{result.version}/{result.name}") or WAIVERS.get(result.name, "")
@@ -224,8 +269,7 @@ def main() -> int:
     folders = [one for place in places for one in script_folders(place, versions)]
     if not folders:
         parser.error(f"no scripts (*.def) in {places[0]}, nor in a folder for a version there")
-    with acceptance_venue() as (_, port):
-        results = play_all(port, folders)
+    results = [result for results in play_both_ways(folders) for result in results]
     failed = [one for one in results if one.status != "pass"]
     if asked.json:
         sys.stdout.write(json.dumps([asdict(one) for one in results], indent=1) + "\n")
