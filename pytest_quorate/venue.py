@@ -305,6 +305,7 @@ def venue_fix(
     """
     check_prerequisites(request)
     from oms.admin.samples import GUEST
+    from oms.local.testvenue.earlier_reports import forget_reports
     from oms.local.testvenue.fix_failure import describe
     from oms.local.testvenue.fix_settings import Sender, begin_string_of, fix_login, named_sessions
     from pytest_quorate.configuration import read_config
@@ -313,6 +314,7 @@ def venue_fix(
     request.node.stash[_DESCRIBE_FIX] = lambda: describe(venue.folder, since_ns)
     config = read_config(request.getfixturevalue("venue_config"))
     configured = {session.name for session in config.fix.sessions}
+    used: set[str] = set()
 
     def sender_named(name: str) -> Sender:
         if name.upper() in venue_logins and name not in configured:
@@ -333,6 +335,9 @@ def venue_fix(
         sender = sender_named(user)
         if version is not None:
             sender = sender._replace(version=version)
+        if not market_data and sender.comp_id not in used:
+            used.add(sender.comp_id)
+            forget_reports(venue, sender)
         name = f"{quote(sender.comp_id, safe='')}-{begin_string_of(sender.version)}"
         return fix_login(
             venue,

@@ -5,10 +5,18 @@ Called by the administration. Promises: ids are dense; a refused command changes
 
 from oms.messages import records, rule_versions
 from oms.messages.admin_commands import RULES_OF_BACKUP_KEYS
-from oms.messages.enums import CommandKind, CredentialKind, Entitlement, LaterKind, Protocol
+from oms.messages.enums import (
+    CommandKind,
+    CredentialKind,
+    Entitlement,
+    LaterKind,
+    Protocol,
+    SessionSetting,
+)
 from oms.messages.reasons import RejectReason
 from oms.reference import risk_admin
 from oms.reference.codes import READS_COPIES
+from oms.reference.delivery import LastReports
 from oms.reference.money import Balance
 from oms.reference.state import DISABLED, Account, Answer, Capacities, Session, Venue, check_id
 from oms.reference.users import Credential, Participant, User
@@ -182,7 +190,19 @@ def set_session(venue: Venue, record: bytes) -> Answer:
         session.default_account_id = default_account_id
         _apply_settings(session, options, of_its_gateway, name)
         venue.keeps_sums &= any(one.options & READS_COPIES for one in venue.sessions)
+        has_rules = venue.numbers.rule_version >= rule_versions.RULES_FIX_DAYS
+        if has_rules and session.settings & SessionSetting.FORGET_REPORTS:
+            _forget_reports(session)
     return reason, its_id
+
+
+def _forget_reports(session: Session) -> None:
+    session.settings -= SessionSetting.FORGET_REPORTS
+    marks = session.delivery
+    marks.confirmed = marks.sent = marks.earlier + session.out_seq
+    marks.gap_after = marks.gap_last = 0
+    marks.is_incomplete = False
+    session.reports = LastReports(quiet_end=marks.sent)
 
 
 def _why_not(

@@ -84,8 +84,30 @@ def test_a_fix_engine_logs_on_as_its_settings_say(venue_fix, version):
         client.send(b"5")
         assert client.next()[b"35"] == b"5"
 
+@pytest.mark.parametrize("name", [b"first", b"second"])
+def test_a_fix_test_has_only_its_own_reports(venue, venue_fix, name):
+    def log_on():
+        login = venue_fix("bot")
+        client = FixClient(login.address, login.sender_comp_id)
+        client.log_on((b"141", b"Y"), (b"554", login.password.encode()))
+        return client
+
+    def leave_an_order(client, name):
+        terms = b"55=OWN 54=1 38=1 40=2 44=10 60=20260101-00:00:00".split()
+        client.send(b"D", (b"11", name), *(tuple(one.split(b"=")) for one in terms))
+        assert client.next_without_gap_fills()[b"11"] == name
+        client.send(b"5")
+        assert client.next()[b"35"] == b"5"
+        client.close()
+        venue.administrator.cancel(user="BOT")
+
+    leave_an_order(log_on(), name)
+    client = log_on()
+    assert client.next_without_gap_fills()[b"39"] == b"4"
+    leave_an_order(client, name + b"-again")
+
 def test_a_version_that_is_not_spoken(venue_fix):
-    with pytest.raises(LookupError, match="'FIX.5.0' is not supported.* FIX.4.4 and FIX.4.2"):
+    with pytest.raises(LookupError, match="'FIX.5.0' is not supported.* FIX.4.4, FIX.4.2"):
         venue_fix("bot", "FIX.5.0")
 
 def test_an_unknown_instrument(venue_admin):
@@ -137,7 +159,7 @@ def test_a_venue_from_a_file_answers_by_name(tmp_path):
     """Users in any case; what is not there is refused with what is."""
     (tmp_path / "venue.toml").write_text(SMALL)
     said = run_pytest(tmp_path, conftest=FROM_A_FILE, test_own=OF_THE_VENUE)
-    assert "13 passed" in said, said
+    assert "\n16 passed" in said, said
     assert "test_a_killer_leaves_orders_behind: venue.kill(None) had no effect" in said
     assert said.count("had no effect") == 1
 

@@ -10,6 +10,7 @@ from oms._core.admin.admin cimport bad_limit, is_within, next_id, set_limits
 from oms._core.admin.risk_admin cimport open_limits
 from oms._core.checks.gate cimport session_gate
 from oms._core.layout.types cimport *
+from oms._core.state.delivery cimport Absence, LastReports, earlier_positions
 from oms._core.state.directory cimport Participant, User, is_blank
 from oms._core.state.hash cimport Hash, hash_end, hash_start_at, take
 from oms._core.state.identities cimport (
@@ -270,7 +271,24 @@ cdef inline uint8_t apply_set_session(State* state, const SessionRecord* record)
         name_session(state, record.opened_session_id)
     else:
         settle_session(state, record)
+        if (
+            record.settings & SETTING_FORGET_REPORTS
+            and state.numbers.rule_version >= RULES_FIX_DAYS
+        ):
+            forget_reports(state, record.opened_session_id)
     return reason
+
+
+cdef inline void forget_reports(State* state, uint32_t session_id) noexcept nogil:
+    cdef Absence* absence = &state.identities.absences[session_id]
+    cdef uint64_t end = earlier_positions(&absence.delivery) + state.sessions[session_id].out_seq
+    state.identities.sessions[session_id].settings -= SETTING_FORGET_REPORTS
+    absence.delivery.confirmed = end
+    absence.delivery.sent = end
+    absence.delivery.gap_after = 0
+    absence.delivery.gap_last = 0
+    absence.delivery.is_incomplete = 0
+    absence.reports = LastReports(before_quiet=0, quiet_end=end, before_today=0, expired=0)
 
 
 cdef inline uint8_t apply_grant(State* state, const GrantRecord* record) noexcept nogil:
