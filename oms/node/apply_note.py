@@ -21,6 +21,8 @@ _FILE_BYTES: Final = 4_096
 _MAGIC: Final = 0x31_45_54_4F_4E_51_4F_51  # the file's first word; the version is in it
 _KIND, _NOTED, _SUSPECT, _DEATHS, _APPLIED, _EVENT_NS, _CONFIRMED = range(7)  # words of the file
 _WORDS: Final = struct.Struct("=7Q")
+_COUNT_LIMIT: Final = 1 << 48  # No log index or number of deaths reaches this.
+_TIME_LIMIT_NS: Final = 1 << 63
 _TIMESTAMP: Final = pick("timestamp_ns")
 
 
@@ -41,7 +43,7 @@ class ApplyNote(ApplyNoteBase):
         words = self._words = memoryview(self._map).cast("Q")
         self._noted = words[_NOTED : _NOTED + 1]
         self._applied = words[_APPLIED : _APPLIED + 1]
-        if words[_KIND] != _MAGIC:
+        if _intact_words(self._map[:]) is None:
             self._map[:] = bytes(_FILE_BYTES)
             words[_KIND] = _MAGIC
         noted = words[_NOTED]
@@ -82,23 +84,34 @@ class Progress(NamedTuple):
     applied_index: int
     event_ns: int  # The time of the latest event that the node has written.
     unverified_index: int  # An entry that only a release without `applied_index` has blamed.
+    is_damaged: bool = False  # The node creates the file again when it starts.
 
 
 def read_progress(data: Path) -> Progress:
     """Read a node's progress without changing any file. Raises: OSError."""
-    content = b""
-    with contextlib.suppress(FileNotFoundError):
-        content = (data / FILE_NAME).read_bytes()
-    words = _WORDS.unpack_from(content.ljust(_WORDS.size, b"\0"))
     event_ns = last_event_ns(data)
-    if words[_KIND] != _MAGIC:
+    try:
+        words = _intact_words((data / FILE_NAME).read_bytes())
+    except FileNotFoundError:
         return Progress(applied_index=0, event_ns=event_ns, unverified_index=0)
+    if words is None:
+        return Progress(applied_index=0, event_ns=event_ns, unverified_index=0, is_damaged=True)
     is_verified = words[_APPLIED] or words[_CONFIRMED] == words[_SUSPECT]
     return Progress(
         applied_index=words[_APPLIED],
         event_ns=max(event_ns, words[_EVENT_NS]),
         unverified_index=0 if is_verified else words[_SUSPECT],
     )
+
+
+def _intact_words(content: bytes) -> tuple[int, ...] | None:
+    """The file has no checksum, because a process can die between any two of its writes."""
+    if len(content) < _WORDS.size:
+        return None
+    words = _WORDS.unpack_from(content)
+    counts = (words[place] for place in (_NOTED, _SUSPECT, _DEATHS, _APPLIED, _CONFIRMED))
+    is_plausible = max(counts) < _COUNT_LIMIT and words[_EVENT_NS] < _TIME_LIMIT_NS
+    return words if words[_KIND] == _MAGIC and is_plausible else None
 
 
 def last_event_ns(data: Path) -> int:

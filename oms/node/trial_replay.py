@@ -5,13 +5,16 @@ would have. The child only reads the node's files, and its crash does not end th
 """
 
 import contextlib
+import gc
 import mmap
 import os
 import signal
+import time
 import traceback
-from collections.abc import Callable
+from collections.abc import Iterator
 from enum import Enum, auto
 from pathlib import Path
+from typing import Final
 
 from oms.datadir.last_words import NO_MEMORY
 from oms.node import restoring, skip_orders
@@ -20,13 +23,19 @@ from oms.replication import snapshot_file
 from oms.replication.journal_reader import JournalReader
 from oms.replication.snapshot_file import SnapshotDamaged
 
+# An entry counts as an endless loop after this much CPU time, plus a multiple of the time that
+# loading the state took. The multiple allows for an entry that visits all of a large state.
+ENTRY_CPU_S: Final = 20.0
+_LOAD_TIMES: Final = 10
+_MEMORY_SIGNALS: Final = (signal.SIGKILL, signal.SIGTERM)  # earlyoom sends SIGTERM first.
+
 
 class Outcome(Enum):
     """The result of a trial."""
 
     APPLIED = auto()
-    NO_MEMORY = auto()  # This includes every SIGKILL, because the kernel gives no reason.
-    CRASHED = auto()
+    NO_MEMORY = auto()  # This includes every kill from outside, which comes without a reason.
+    CRASHED = auto()  # This includes an endless loop.
     NOT_REACHED = auto()  # An earlier step failed, and the node's own start will report it.
 
 
@@ -34,15 +43,21 @@ def try_entry(
     data: Path, log_index: int, *, engine: Engine, cluster_id: int, node_id: str
 ) -> Outcome:
     """Replay the log up to and including the entry. `engine` is new, and stays unchanged."""
+    parent = os.getpid()
     reading, writing = os.pipe()
     with mmap.mmap(-1, 1) as reached, os.fdopen(reading, errors="replace") as errors:
         child = os.fork()
         if not child:
             try:
-                os.dup2(writing, 2)
+                _detach(error_fd=writing)
                 reader = JournalReader(data / "journal", cluster_id=cluster_id, node_id=node_id)
                 _restore_before(data, log_index, engine, cluster_id=cluster_id)
-                _replay(data, log_index, engine, reader, lambda: reached.write_byte(1))
+                for next_index in _replay(data, log_index, engine, reader):
+                    if os.getppid() != parent:
+                        break
+                    if next_index == log_index:
+                        reached.write_byte(1)
+                        _limit_cpu_time()
                 os._exit(0)
             except Exception:  # noqa: BLE001
                 os.write(2, traceback.format_exc().encode())
@@ -51,11 +66,24 @@ def try_entry(
         os.close(writing)
         output = errors.read()
         code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
-        if code == -signal.SIGKILL or NO_MEMORY.search(output):
+        if -code in _MEMORY_SIGNALS or NO_MEMORY.search(output):
             return Outcome.NO_MEMORY
         if not reached[0]:
             return Outcome.NOT_REACHED
         return Outcome.CRASHED if code else Outcome.APPLIED
+
+
+def _detach(*, error_fd: int) -> None:
+    """Close the node's files, so that a child that outlives the node does not hold its lock."""
+    gc.freeze()  # A collected file object would close a descriptor that has been reused.
+    os.dup2(error_fd, 2)
+    os.closerange(3, os.sysconf("SC_OPEN_MAX"))
+
+
+def _limit_cpu_time() -> None:
+    """This timer counts only user time, so a host that is swapping does not run it down."""
+    signal.signal(signal.SIGVTALRM, signal.SIG_DFL)
+    signal.setitimer(signal.ITIMER_VIRTUAL, ENTRY_CPU_S + _LOAD_TIMES * time.process_time())
 
 
 def _restore_before(data: Path, log_index: int, engine: Engine, *, cluster_id: int) -> None:
@@ -66,19 +94,13 @@ def _restore_before(data: Path, log_index: int, engine: Engine, *, cluster_id: i
                 return
 
 
-def _replay(
-    data: Path,
-    log_index: int,
-    engine: Engine,
-    reader: JournalReader,
-    on_reached: Callable[[], None],
-) -> None:
+def _replay(data: Path, log_index: int, engine: Engine, reader: JournalReader) -> Iterator[int]:
+    """Yield the index of each entry just before it is applied."""
     if engine.applied_index < reader.base_index:
         return
     skips = skip_orders.load(data)
     for entry in reader.entries(engine.applied_index + 1, log_index):
-        if entry.log_index == log_index:
-            on_reached()
+        yield entry.log_index
         if not entry.is_ours or skip_orders.find(skips, entry.log_index, entry.batch):
             engine.skip_to(entry.log_index)
         elif engine.apply(entry.log_index, entry.batch):

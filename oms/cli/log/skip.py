@@ -140,10 +140,10 @@ def _check_not_applied(folder: NodeFolder, log_index: int, *, timestamp_ns: int)
         raise _applied(folder, log_index, f"it has reached index {progress.applied_index}")
     if progress.event_ns >= timestamp_ns:
         raise _applied(folder, log_index, "it has written events of that entry or a later one")
-    if progress.unverified_index == log_index:
+    if progress.is_damaged or progress.unverified_index == log_index:
         raise _refused(
-            f"{folder.node_id} has no record of the entries that it has applied, and may only have"
-            " run out of memory",
+            f"{folder.node_id} has no intact record of the entries that it has applied, and may"
+            " only have run out of memory",
             "start the node with enough memory; repeat this command only if the node prints it",
         )
 

@@ -176,3 +176,24 @@ def test_an_unreadable_record_is_no_permission(nodes, tmp_path):
     (nodes[2].folder.path / "applying").mkdir()
     with pytest.raises(SettingsError, match="cannot check whether n3"):
         log_skip.skip(tmp_path, last, hash_at(nodes[0], last), "")
+
+
+@pytest.mark.parametrize("offset", range(0, 56, 8))
+@pytest.mark.parametrize("is_short", [False, True])
+def test_a_damaged_record_is_no_permission_until_the_node_has_run(
+    nodes, tmp_path, offset, is_short
+):
+    node, last = nodes[0], nodes[0].last_index
+    record_applied(node, last - 1)
+    with (node.folder.path / "applying").open("r+b") as file:
+        file.seek(offset)
+        if is_short:
+            file.truncate()
+        else:
+            file.write(b"\xff" * 8)
+    with pytest.raises(SettingsError, match="n1 has no intact record"):
+        log_skip.skip(tmp_path, last, hash_at(node, last), "")
+    assert ordered(nodes) == [{}] * 3
+    start(node)
+    log_skip.skip(tmp_path, last, hash_at(node, last), "")
+    assert ordered(nodes) == [{last: hash_at(node, last)}] * 3

@@ -1,5 +1,6 @@
 """An entry that kills who applies it: noticed, reported, and left out by order only."""
 
+import contextlib
 import os
 import signal
 from pathlib import Path
@@ -10,10 +11,11 @@ import pytest
 from oms.config import SettingsError
 from oms.messages.admin_commands import SetCapacity
 from oms.messages.packing import pack_batch
-from oms.node import poison, skip_orders
+from oms.node import poison, skip_orders, trial_replay
 from oms.node.apply_note import ApplyNote, read_progress
 from oms.node.skip_orders import SkipOrder, WrongSkipOrder
 from oms.reference.engine import Engine
+from oms.service.exit_codes import exit_code
 from tests.support import node_replica
 from tests.support.node_on_disk import NodeOnDisk, cluster_genesis
 from tests.support.node_parts import CLUSTER_ID, NOW_NS, login, order, silent_log
@@ -58,6 +60,16 @@ def crash():
 
 def be_killed():
     os.kill(os.getpid(), signal.SIGKILL)
+
+
+def be_terminated():
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)
+    os.kill(os.getpid(), signal.SIGTERM)
+
+
+def loop_forever():
+    while True:
+        pass
 
 
 def allocate_too_much():
@@ -158,14 +170,32 @@ def test_after_two_deaths_the_node_refuses_and_names_entry_and_way_out(tmp_path:
 
 
 @pytest.mark.parametrize("entries_before", [0, 1])
-@pytest.mark.parametrize("fail", [be_killed, allocate_too_much])
+@pytest.mark.parametrize("fail", [be_killed, be_terminated, allocate_too_much])
 def test_a_node_asks_for_memory_and_starts_once_it_has_enough(blamed, fail, entries_before):
     with pytest.raises(SettingsError, match="give the node more memory") as refused:
         start(blamed.folder.path, FailingEngine(blamed.last_index - entries_before, fail))
     assert "skip" not in str(refused.value)
+    assert exit_code(refused.value) == os.EX_TEMPFAIL
     engine = Engine()
     start(blamed.folder.path, engine).close()
     assert engine.applied_index == 0
+
+
+def test_an_entry_that_never_ends_can_be_skipped(blamed, monkeypatch):
+    monkeypatch.setattr(trial_replay, "ENTRY_CPU_S", 0.01)
+    with pytest.raises(SettingsError, match="oms log skip") as refused:
+        start(blamed.folder.path, FailingEngine(blamed.last_index, loop_forever))
+    assert exit_code(refused.value) == os.EX_CONFIG
+
+
+def test_a_trial_does_not_hold_the_lock_of_the_node(blamed):
+    def crash_if_held():
+        with contextlib.suppress(OSError):
+            assert not os.path.samestat(os.fstat(lock.fileno()), path.stat())
+
+    path = blamed.folder.path / "lock"
+    with path.open("w") as lock:
+        start(blamed.folder.path, FailingEngine(blamed.last_index, crash_if_held)).close()
 
 
 def test_deaths_at_an_entry_that_was_applied_before_do_not_count(blamed):
