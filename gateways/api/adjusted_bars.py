@@ -33,7 +33,7 @@ async def adjusted_day(
 
 async def in_present_shares(history: TradeHistory, symbol: str, bars: Sequence[Bar]) -> list[Bar]:
     """Like `adjusted_day`, for consecutive bars and all known splits since the first one."""
-    splits = await history.known_splits(symbol, bars[0].start_ns) if bars else []
+    splits = await history.offered_splits(symbol, bars[0].start_ns) if bars else []
     if not splits:
         return list(bars)
     period = TradeRange(from_id=bars[0].first_id, to_id=bars[-1].last_id)

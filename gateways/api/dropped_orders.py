@@ -24,10 +24,23 @@ async def require_dropped(database: PastDays, accounts: AsyncIterator[OrderState
     if not database.exists or database.is_turned_off():
         return
     needed_seq = max([one.orders_cutoff().event_seq async for one in accounts], default=0)
-    if needed_seq <= 0 or await database.reaches(needed_seq):
+    await require_event(database, needed_seq)
+
+
+async def require_event(database: PastDays, event_seq: int) -> None:
+    """Return once the database has this event, or at once without a writer. Raises: Refusal."""
+    if event_seq <= 0 or not database.exists or database.is_turned_off():
         return
-    if not await asyncio.to_thread(database.lacks_writer):
-        raise _behind()
+    if not await database.reaches(event_seq) and not await asyncio.to_thread(database.lacks_writer):
+        raise _behind(database)
+
+
+def not_found(database: PastDays, subject: str) -> Refusal:
+    """Without a writer, the gateway cannot rule out an order that it has dropped."""
+    text = f"{subject} does not exist, or the user may not read it"
+    if database.is_turned_off():
+        text += f"; older orders require the reporting database, {database.why_missing}"
+    return Refusal("NOT_FOUND", text)
 
 
 async def recall_current(
@@ -39,11 +52,12 @@ async def recall_current(
         return None
     if rows[0].order.leaves:
         if not await database.reaches(event_seq):
-            raise _behind()
+            raise _behind(database)
         rows = await database.recall([order_id])
     return rows[0] if rows else None
 
 
-def _behind() -> Refusal:
-    text = "older orders require the reporting database, which is behind"
+def _behind(database: PastDays) -> Refusal:
+    cause = database.why_missing if database.is_turned_off() else "which is behind"
+    text = f"older orders require the reporting database, {cause}"
     return Refusal("NOT_YET", text, retry_after_s=1)

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from oms.gateways.api import access, describe, translate
 from oms.gateways.api import contract as c
 from oms.gateways.api.access import has_right
-from oms.gateways.api.dropped_orders import require_dropped
+from oms.gateways.api.dropped_orders import not_found, require_dropped
 from oms.gateways.api.link_members import LinkRequest
 from oms.gateways.api.names import Asker
 from oms.gateways.api.order_states import OrderStates
@@ -56,7 +56,7 @@ async def find_own(venue: Venue, asker: Asker, link_id: int) -> c.Link:
     async for states in venue.search(asker, link_id, reads=False):
         if _may_see(venue, asker, states, link_id):
             return await _describe(venue, states, link_id)
-    raise _not_found(link_id)
+    raise not_found(venue.past_days, f"link {link_id}")
 
 
 async def shape_of(venue: Venue, asker: Asker, link: c.Link) -> Membership | None:
@@ -171,7 +171,7 @@ async def _states_with(venue: Venue, asker: Asker, link_id: int, *, reads: bool)
         await require_dropped(venue.past_days, venue.search(asker, link_id, reads=True))
         states = await _find_states(venue, asker, link_id, reads=True)
     if states is None:
-        raise _not_found(link_id)
+        raise not_found(venue.past_days, f"link {link_id}")
     return states
 
 
@@ -200,13 +200,9 @@ async def _describe(venue: Venue, states: OrderStates, link_id: int) -> c.Link:
             if row.order.link_id == link_id and row.order.link.place not in found:
                 found[row.order.link.place] = row.order, describe.past_order(row, venue.names)
     if not found:
-        raise _not_found(link_id)
+        raise not_found(venue.past_days, f"link {link_id}")
     return describe.link([found[place] for place in sorted(found)])
 
 
 def _lacks_orders(known: list[OrderState]) -> bool:
     return not known or len(known) < known[0].link.size
-
-
-def _not_found(link_id: int) -> Refusal:
-    return Refusal("NOT_FOUND", f"link {link_id} does not exist, or the user may not read it")

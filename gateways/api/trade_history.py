@@ -308,8 +308,20 @@ class TradeHistory:
     async def known_splits(self, symbol: str, since_ns: int) -> list[Split]:
         """The splits from a time on, or none if the reporting database cannot provide them."""
         with suppress(Refusal):
-            return [one for one in await self.splits(symbol) if one.time_ns >= since_ns]
+            return await self.offered_splits(symbol, since_ns) or []
         return []
+
+    async def offered_splits(self, symbol: str, since_ns: int) -> list[Split] | None:
+        """Return the splits from a time on, or None if no process will add them to the database.
+
+        The request is rejected while a database that has a writer lacks a split.
+        """
+        try:
+            return [one for one in await self.splits(symbol) if one.time_ns >= since_ns]
+        except Refusal as refusal:
+            if refusal.code != "NOT_OFFERED":
+                raise
+            return None
 
     async def dividends(
         self, symbol: str, since_ns: int, *, is_required: bool, only_for_trades: bool = True

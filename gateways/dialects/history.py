@@ -18,7 +18,6 @@ from oms.gateways.api.adjusted_bars import (
     in_present_shares,
 )
 from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS, Bar, TradeRange, join
-from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.trade_history import DIGITS, BarQuery
 from oms.gateways.dialects.table import DialectRequest
@@ -152,13 +151,10 @@ async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None
     trade = await venue.history.last_trade_before_today(symbol)
     if trade is None or trade.time_ns <= venue.reset_ns():
         return None
-    try:
-        splits = await venue.history.splits(symbol)
-    except Refusal as refusal:
-        if refusal.code != "NOT_OFFERED":
-            raise
+    splits = await venue.history.offered_splits(symbol, trade.time_ns)
+    if splits is None:
         return None
-    adjustments: list[Adjustment] = [one for one in splits if one.time_ns >= trade.time_ns]
+    adjustments: list[Adjustment] = [*splits]
     adjustments += await venue.history.dividends(symbol, trade.time_ns, is_required=False)
     return _amount(adjusted_price(trade.price, adjustments, venue.instrument(symbol).price_scale))
 
@@ -167,7 +163,7 @@ async def price_in_present_shares(
     request: DialectRequest, symbol: str, trade: PublicTrade
 ) -> Decimal:
     """The price of a trade, adjusted for the known splits that have followed it."""
-    splits = await request.call.venue.history.known_splits(symbol, trade.time_ns)
+    splits = await request.call.venue.history.offered_splits(symbol, trade.time_ns) or []
     return _amount(adjusted_price(int(trade.price.scaleb(DIGITS)), splits, DIGITS))
 
 

@@ -101,6 +101,15 @@ async def replaced_revisions(request: DialectRequest, order: c.Order) -> list[Re
     return found
 
 
+async def revisions_seq(request: DialectRequest, order: c.Order) -> int:
+    """Return the event that the reporting database needs for `replaced_revisions`, or 0."""
+    if not read_note(order.note).revision:
+        return 0
+    replacements = await replacements_of(request, order)
+    stored = [one for one in replacements if one.before is None and one.after is not None]
+    return max((one.event_seq for one in stored if read_note(one.note).revision), default=0)
+
+
 async def first_revision(request: DialectRequest, order: c.Order) -> Revision:
     """The revision that was entered, or else the oldest one that is kept. Raises: Refusal."""
     earlier = await replaced_revisions(request, order)

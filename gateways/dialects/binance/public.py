@@ -4,7 +4,7 @@ from typing import Final
 
 from oms.gateways.dialects.binance import depth, klines, tickers, trades
 from oms.gateways.dialects.binance.exchange_info import exchange_info
-from oms.gateways.dialects.binance.tickers import for_symbols
+from oms.gateways.dialects.binance.tickers import for_symbols, statistics_for_symbols
 from oms.gateways.dialects.queries import server_time_ms
 from oms.gateways.dialects.table import DialectRequest, Operation
 
@@ -32,18 +32,18 @@ MARKET: Final = {
     ),
     "GET /api/v3/klines": _KLINES,
     "GET /api/v3/uiKlines": _KLINES,
-    "GET /api/v3/avgPrice": Operation(for_symbols(tickers.average_price), "symbol"),
+    "GET /api/v3/avgPrice": Operation(statistics_for_symbols(tickers.average_price), "symbol"),
     "GET /api/v3/ticker/24hr": Operation(
-        for_symbols(tickers.day_statistics), takes=f"{_SYMBOLS} type"
+        statistics_for_symbols(tickers.day_statistics), takes=f"{_SYMBOLS} type"
     ),
     "GET /api/v3/ticker/tradingDay": Operation(
-        for_symbols(tickers.trading_day_statistics, needs_symbols=True),
+        statistics_for_symbols(tickers.trading_day_statistics, needs_symbols=True),
         takes=f"{_SYMBOLS} type timeZone",
     ),
     "GET /api/v3/ticker/price": Operation(for_symbols(tickers.last_price), takes=_SYMBOLS),
     "GET /api/v3/ticker/bookTicker": Operation(for_symbols(tickers.best_prices), takes=_SYMBOLS),
     "GET /api/v3/ticker": Operation(
-        for_symbols(tickers.rolling_statistics, needs_symbols=True),
+        statistics_for_symbols(tickers.rolling_statistics, needs_symbols=True),
         takes=f"{_SYMBOLS} type windowSize",
     ),
     # Clients request these before they trade. The venue has no futures, margin or transfers.

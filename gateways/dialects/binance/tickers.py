@@ -11,7 +11,7 @@ from typing import Final
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.dialects import history
+from oms.gateways.dialects import history, incomplete
 from oms.gateways.dialects.binance import klines, market
 from oms.gateways.dialects.binance.amounts import write_amount, write_units
 from oms.gateways.dialects.connection import JsonMessage
@@ -48,6 +48,24 @@ def for_symbols(read: SymbolReader, *, needs_symbols: bool = False) -> Answers:
             batch = symbols[first : first + _SYMBOLS_AT_ONCE]
             tickers += await asyncio.gather(*(read(request, symbol) for symbol in batch))
         return tickers
+
+    return answer
+
+
+def statistics_for_symbols(read: SymbolReader, *, needs_symbols: bool = False) -> Answers:
+    """Like `for_symbols`, with a notice if a split is missing and will not be stored."""
+
+    async def answer(request: DialectRequest) -> object:
+        venue, unadjusted = request.call.venue, set[str]()
+        has_writer = venue.past_days.is_offered and not venue.past_days.is_turned_off()
+
+        async def read_and_check(request: DialectRequest, symbol: str) -> JsonMessage:
+            if not has_writer and await venue.history.offered_splits(symbol, 0) is None:
+                unadjusted.add(symbol)
+            return await read(request, symbol)
+
+        body = await for_symbols(read_and_check, needs_symbols=needs_symbols)(request)
+        return incomplete.marked(request, body, "adjustments for splits") if unadjusted else body
 
     return answer
 

@@ -513,6 +513,10 @@ def test_a_new_gateway_shows_a_replaced_order_that_had_waited_for_days(
 
 
 def test_a_database_that_lacks_a_replace_gives_no_order_older_terms(tmp_path, monkeypatch):
+    async def notice(served):
+        listed = await ask(served, "GET", "/orders?status=all")
+        return listed.headers.get("quorate-incomplete", "")
+
     async def scenario(served):
         bot = AlpacaTrader(served)
         first = await bot.enter("sell", 10, type="stop", stop_price=90, time_in_force="gtc")
@@ -523,8 +527,12 @@ def test_a_database_that_lacks_a_replace_gives_no_order_older_terms(tmp_path, mo
         path = f"/orders/{second['id']}"
         await call(served, "PATCH", path, qty=3)
         await served.restart()
-        assert (await refusal(served, "GET", path))[0] == 404
+        by_name = f"/orders:by_client_order_id?client_order_id={second['client_order_id']}"
+        for one in (path, by_name):
+            assert (await refusal(served, "GET", one))[0] == 412
+        assert "replaced orders" in await notice(served)
         bot.market.write_database()
+        assert "replaced orders" not in await notice(served)
         assert (await call(served, "GET", path))["qty"] == "5"
 
     monkeypatch.setattr("oms.gateways.api.past_days.FRESH_WITHIN_S", 0)

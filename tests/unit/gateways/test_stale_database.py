@@ -1,10 +1,12 @@
 """A reporting database that has stopped gives no outdated result without a mark or a rejection."""
 
+from oms.gateways.api import past_days
 from oms.messages import admin_commands as ac
 from tests.unit.gateways import readers
 from tests.unit.gateways.reporting import NOBODY
-from tests.unit.gateways.served_api import order
+from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_http_reports import reporting  # noqa: F401 - It is a fixture.
+from tests.unit.gateways.traded_market import TradedMarket
 
 
 def test_orders_that_have_ended_since_the_database_stopped(reporting):  # noqa: F811
@@ -67,3 +69,31 @@ def test_a_command_between_two_days_marks_the_audit_trail(reporting):  # noqa: F
         assert not (await it.get("AUDIT", "fills")).body["missing_days"]
 
     reporting(scenario)
+
+
+def test_a_split_that_the_database_lacks_is_not_shown_as_a_fall(tmp_path, monkeypatch):
+    monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0)
+    ticker, statistics = "/binance/api/v3/ticker/24hr?symbol=OAK", "/v1/instruments/OAK/statistics"
+
+    async def scenario(api):
+        market = TradedMarket(api)
+        market.trade("OAK", "100", 10)
+        await market.use_database(tmp_path)
+        await api.log_in()
+        market.split("OAK", 2, 1)
+        assert (await api.call("GET", ticker)).body["code"] == -1001
+        assert (await api.call("GET", statistics)).body["code"] == "NOT_YET"
+
+        database = api.server._service.venue.past_days
+        database.is_turned_off = lambda: True
+        assert "splits" in (await api.call("GET", ticker)).headers["quorate-incomplete"]
+        for path in ("/v1/orders/99", "/v1/links/99"):
+            assert "`history` is turned off" in (await api.call("GET", path)).body["detail"]
+
+        market.write_database()
+        adjusted = await api.call("GET", ticker)
+        assert "quorate-incomplete" not in adjusted.headers
+        assert [float(adjusted.body[name]) for name in ("priceChange", "volume")] == [0, 20]
+        assert (await api.call("GET", statistics)).body["open_price"] == "50"
+
+    play(scenario)

@@ -140,11 +140,7 @@ class TradedMarket:
         await self.served.restart()
 
     def write_database(self) -> None:
-        def entries(from_index: int):
-            yield from enumerate(self.venue.entries[from_index - 1 :], from_index)
-
-        with closing(Store(self.venue.tables)) as store:
-            follow(open_projector(store, f"{CLUSTER_ID:016x}", entries), entries, lambda _: None)
+        write_database(self.venue)
 
     def last_match_id(self) -> int:
         """Of the last fill, which in an auction is not the published ID."""
@@ -182,3 +178,11 @@ def with_api_key(served: ServedApi) -> TradedMarket:
     as_owner(served.venue, (ac.SetCredential, *key))
     served.venue.statuses()
     return TradedMarket(served)
+
+
+def write_database(venue):
+    def entries(from_index: int):
+        yield from enumerate(venue.entries[from_index - 1 :], from_index)
+
+    with closing(Store(venue.tables)) as store:
+        follow(open_projector(store, f"{CLUSTER_ID:016x}", entries), entries, lambda _: None)

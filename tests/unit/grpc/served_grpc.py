@@ -154,12 +154,17 @@ Scenario = Callable[[ServedGrpc], Awaitable[None]]
 
 
 def play(
-    scenario: Scenario, *, rates: dict[str, int] = RATES, tls: Certificate | None = None
+    scenario: Scenario,
+    *,
+    rates: dict[str, int] = RATES,
+    tls: Certificate | None = None,
+    tables=None,
 ) -> None:
     """Run a scenario on uvloop."""
 
     async def run() -> None:
         venue = ApiVenue()
+        venue.tables = tables or venue.tables
         venue.start()
         open_http(venue)
         venue.run()
