@@ -117,7 +117,7 @@ groups:
           do: move archived days to another disk (docs/trouble.md, A disk is full)
 
       - alert: MemoryFillsUp
-        expr: quorate_memory_used_bytes / quorate_memory_limit_bytes > 0.6
+        expr: quorate_memory_used_bytes / quorate_memory_limit_bytes > 0.5
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -11,7 +11,7 @@ from oms.messages.link import Resources
 
 FREE_PERCENT_MIN: Final = 5  # The alert DiskFillsUp comes earlier.
 FREE_BYTES_MIN: Final = 64 << 20  # On a small disk, that percentage is less than a few segments.
-MEMORY_PERCENT_MAX: Final = 60  # A snapshot needs the rest. MemoryFillsUp has the same limit.
+MEMORY_PERCENT_MAX: Final = 50  # A snapshot needs the rest. MemoryFillsUp has the same limit.
 _SIZES: Final = "docs/machines.md, Host sizes"
 
 

@@ -181,3 +181,8 @@ def test_a_backtest_is_measured_with_and_without_its_report(tmp_path):
     for name in ("price levels", "orders"):
         assert table(figures, name)["with"]["trades"] > 0
         assert table(figures, name)["ratio"].keys() == {"peak_gb", "cpu_s"}
+
+
+def test_the_memory_of_a_snapshot_is_measured(tmp_path):
+    figures = run(tmp_path, "snapshot_memory.py", "--orders", "1000", "--rounds", "1")
+    assert table(figures, "round 1")["usual_mb"] > 0

@@ -35,13 +35,13 @@ def warnings(venue=OPERATORS_HOST, **answers):
 @pytest.mark.parametrize(
     ("answer", "expected"),
     [
-        (Resources(50 * GIB, 1_000 * GIB, 60 * MIB, 100 * MIB), None),
+        (Resources(50 * GIB, 1_000 * GIB, 50 * MIB, 100 * MIB), None),
         (Resources(49 * GIB, 1_000 * GIB), "the disk has only 4% free (49.0 GiB)"),
         (Resources(64 * MIB, 400 * MIB), None),
         (Resources(63 * MIB, 400 * MIB), "the disk has only 15% free (63 MiB)"),
         (
-            Resources(GIB, GIB, 61 * MIB, 100 * MIB),
-            "memory is 61% used (61 MiB of 100 MiB), and a snapshot needs more",
+            Resources(GIB, GIB, 51 * MIB, 100 * MIB),
+            "memory is 51% used (51 MiB of 100 MiB), and a snapshot needs more",
         ),
         (NoAnswer("silence"), "did not report its disk space and memory in time"),
         (RequestRefused("no files"), "did not report its disk space and memory: no files"),

@@ -24,7 +24,7 @@ tests:
       - {series: 'quorate_table_capacity{cluster="c", process="n1", table="positions"}', values: "100+0x300"}
       - {series: 'quorate_table_used{cluster="c", process="n1", table="trades"}', values: "100+0x300"}
       - {series: 'quorate_table_capacity{cluster="c", process="n1", table="trades"}', values: "100+0x300"}
-      - {series: 'quorate_memory_used_bytes{cluster="c", process="n1"}', values: "60+0x300"}
+      - {series: 'quorate_memory_used_bytes{cluster="c", process="n1"}', values: "50+0x300"}
       - {series: 'quorate_memory_limit_bytes{cluster="c", process="n1"}', values: "100+0x300"}
       - {series: 'quorate_disk_free_bytes{cluster="c", process="n1"}', values: "16+0x300"}
       - {series: 'quorate_disk_size_bytes{cluster="c", process="n1"}', values: "100+0x300"}
@@ -72,7 +72,7 @@ tests:
       - {series: 'quorate_node_keys_refused_total{cluster="c", process="n2"}', values: "4+0x30 5+0x70"}
       - {series: 'quorate_table_used{cluster="c", process="n2", table="positions"}', values: "80+0x100"}
       - {series: 'quorate_table_capacity{cluster="c", process="n2", table="positions"}', values: "100+0x100"}
-      - {series: 'quorate_memory_used_bytes{cluster="c", process="n2"}', values: "61+0x100"}
+      - {series: 'quorate_memory_used_bytes{cluster="c", process="n2"}', values: "51+0x100"}
       - {series: 'quorate_memory_limit_bytes{cluster="c", process="n2"}', values: "100+0x100"}
       - {series: 'quorate_disk_free_bytes{cluster="c", process="n2"}', values: "14+0x100"}
       - {series: 'quorate_disk_size_bytes{cluster="c", process="n2"}', values: "100+0x100"}
@@ -135,7 +135,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: c, process: n2}
             exp_annotations:
-              summary: n2 uses 61% of the memory that it can get.
+              summary: n2 uses 51% of the memory that it can get.
               do: add memory or raise the memory limit (docs/machines.md, Host sizes)
       - eval_time: 5m
         alertname: DiskFillsUp
