@@ -5,7 +5,7 @@ from urllib.parse import urlencode
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.binance.stream import BinanceConnection
 from tests.readers.alpaca_market import ROUNDING
-from tests.readers.bot_gateway import BotGateway
+from tests.readers.bot_gateway import BotGateway, lacks_split
 from tests.readers.bot_market import MarketReader, exact, figures_of, joined
 from tests.readers.public_truth import DEPTH, Trade
 from tests.readers.truth import agree
@@ -98,15 +98,17 @@ class BinanceMarket(MarketReader):
         shown = joined([one[1:6] for one in candles if exact(one[5])])
         expected = figures_of([(one.price, one.qty) for one in trades])
         agree(self.name, "the candles", shown, expected, symbol)
+        last_price = self.truth.price(self.truth.instruments[of].last_price, of)
+        shown = exact((await self._get("ticker/price", symbol))["price"])
+        agree(self.name, "the last price", shown, last_price, symbol)
+        if await lacks_split(self.api.venue, symbol):
+            return
         day = await self._get("ticker/24hr", symbol)
         shown = day["count"], exact(day["quoteVolume"])
         value = sum(one.price * one.qty for one in trades)
         expected = len(trades), value
         agree(self.name, "the totals of the ticker", shown, expected, symbol)
         self._check_volume(of, symbol, exact(day["volume"]), trades)
-        last_price = self.truth.price(self.truth.instruments[of].last_price, of)
-        shown = exact((await self._get("ticker/price", symbol))["price"])
-        agree(self.name, "the last price", shown, last_price, symbol)
 
     def _check_volume(self, of, symbol, volume, trades):
         """It is in today's shares if the reporting database has the splits, and is then rounded."""

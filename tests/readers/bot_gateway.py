@@ -101,11 +101,17 @@ def without_delays():
         yield
 
 
+async def lacks_split(venue, symbol):
+    """Whether a reporting database exists and lacks a split, so that statistics are rejected."""
+    split_seq = venue.recovery.split_seqs.get(venue.instrument(symbol).instrument_id, 0)
+    return venue.past_days.exists and not await venue.past_days.has_event(split_seq)
+
+
 class BotGateway:
     """One API of a `rest_reader.Gateway`. `name` is the reader's name."""
 
     def __init__(self, name, dialect, gateway):
-        self.name = name
+        self.name, self.venue = name, gateway.venue
         self._gateway, self._log = gateway, gateway.log
         logins = SimpleNamespace(key_guard=KeyGuard(gateway.link, gateway.logger))
         cutoff = Cutoff(gateway.logger, 0)
@@ -125,7 +131,8 @@ class BotGateway:
         if response.status >= (300 if method == "GET" else 500):
             faults = [one for one in self._log.getvalue().splitlines() if "fault" in one]
             what = f"{method} has the status {response.status}"
-            kind = DatabaseBehind if "the requested trades yet" in str(found) else Disagreement
+            is_behind = "the requested trades yet" in str(found) or "which is behind" in str(found)
+            kind = DatabaseBehind if is_behind else Disagreement
             raise kind(self.name, what, f"{path}?{query}: {found} {faults}")
         return found
 

@@ -27,6 +27,7 @@ from oms.messages.trails import percent_of
 from oms.runtime.process_log import Log
 from tests.readers import own_terms
 from tests.readers.api_link import MemoryLink
+from tests.readers.bot_gateway import DatabaseBehind, lacks_split
 from tests.readers.stage import GATEWAY_NAME
 from tests.readers.truth import Disagreement, agree
 from tests.scenarios import world
@@ -98,7 +99,13 @@ class RestReader:
         who = Login(self._gateway.asker, b"")
         call = Call(self._venue, None, who, {}, NoParameters(), None, b"", "127.0.0.1")
         await self._venue.recovery.before_query()
-        answer = await carry_out(call, RequestParts(QUERIES[f"/v1/{path}"], variables, query, {}))
+        parts = RequestParts(QUERIES[f"/v1/{path}"], variables, query, {})
+        try:
+            answer = await carry_out(call, parts)
+        except Refusal as refusal:
+            if refusal.code == "NOT_YET" and "reporting database" in refusal.detail:
+                raise DatabaseBehind(self.name, f"{path} is rejected", refusal.detail) from None
+            raise
         return msgspec.to_builtins(answer.said)
 
     def carry_request(self, kind, fields):
@@ -246,6 +253,8 @@ class RestReader:
             agree(self.name, "the limit of a trailing stop", price, expected, f"order {number}")
 
     async def _check_statistics(self, shown):
+        if await lacks_split(self._venue, shown.symbol):
+            return
         call = SimpleNamespace(venue=self._venue, path={"symbol": shown.symbol})
         found = (await statistics(call)).said
         if found.last_price and shown.last_price:

@@ -73,7 +73,7 @@ def test_a_command_between_two_days_marks_the_audit_trail(reporting):  # noqa: F
 
 def test_a_split_that_the_database_lacks_is_not_shown_as_a_fall(tmp_path, monkeypatch):
     monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0)
-    ticker, statistics = "/binance/api/v3/ticker/24hr?symbol=OAK", "/v1/instruments/OAK/statistics"
+    daily, statistics = "/binance/api/v3/ticker/24hr?symbol=OAK", "/v1/instruments/OAK/statistics"
 
     async def scenario(api):
         market = TradedMarket(api)
@@ -81,17 +81,17 @@ def test_a_split_that_the_database_lacks_is_not_shown_as_a_fall(tmp_path, monkey
         await market.use_database(tmp_path)
         await api.log_in()
         market.split("OAK", 2, 1)
-        assert (await api.call("GET", ticker)).body["code"] == -1001
+        assert (await api.call("GET", daily)).body["code"] == -1001
         assert (await api.call("GET", statistics)).body["code"] == "NOT_YET"
 
         database = api.server._service.venue.past_days
         database.is_turned_off = lambda: True
-        assert "splits" in (await api.call("GET", ticker)).headers["quorate-incomplete"]
+        assert "splits" in (await api.call("GET", daily)).headers["quorate-incomplete"]
         for path in ("/v1/orders/99", "/v1/links/99"):
             assert "`history` is turned off" in (await api.call("GET", path)).body["detail"]
 
         market.write_database()
-        adjusted = await api.call("GET", ticker)
+        adjusted = await api.call("GET", daily)
         assert "quorate-incomplete" not in adjusted.headers
         assert [float(adjusted.body[name]) for name in ("priceChange", "volume")] == [0, 20]
         assert (await api.call("GET", statistics)).body["open_price"] == "50"
