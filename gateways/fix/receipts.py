@@ -24,6 +24,7 @@ class Receipts:
         gaps = (marks.gap_after, marks.gap_last), (marks.sent, logon_number - 1)
         self.gaps = [(after, last) for after, last in gaps if after < last]
         self._has_lost_gaps = False
+        self._has_noted_report = False  # A report from a gap does not raise `last_report`.
         self._test: tuple[bytes, int] | None = None  # A TestReqID, and what its echo confirms.
 
     @property
@@ -32,7 +33,7 @@ class Receipts:
 
     @property
     def has_new_reports(self) -> bool:
-        return self.last_report > self._sent_before
+        return self.last_report > self._sent_before or self._has_noted_report
 
     @property
     def is_test_urgent(self) -> bool:
@@ -52,6 +53,7 @@ class Receipts:
 
     def note_report(self, number: int) -> None:
         self.last_report = max(self.last_report, number)
+        self._has_noted_report = True
 
     def note_sent(self, first: int, count: int = 1) -> None:
         """Take consecutive numbers that may be in gaps."""

@@ -250,3 +250,24 @@ def test_an_untouched_order_causes_no_news(is_copy):
     engine.reset()
     assert engine.connect()
     assert (set(engine.fills), engine.news) == ({1, 2}, 0)
+
+
+def test_a_report_from_a_gap_counts_as_sent_in_a_tentative_login():
+    floor, engine = with_bid()
+    engine.cut()
+    floor.sell(2)
+    engine.next_in += 1  # The engine does not request that fill, and confirms the next one.
+    assert engine.connect()
+    floor.sell(3)
+    floor.wait(31)
+    engine.reset()
+    floor.night()
+    engine.next_out = 100
+    engine.begin_logon()
+    engine.send = lambda *_: None  # The engine's gap fill is lost.
+    floor.wait(2)
+    assert engine.fills == [1, 3, 2]
+    del engine.send
+    engine.cut()
+    engine.reset()
+    assert_trades(floor, [1, 3, 2], news=1)
