@@ -1,14 +1,15 @@
 """A FIX 4.4 client's side of one session, over any number of TCP connections; no IO.
 
 Called by the FIX clients of `oms chaos`, which have the sockets and the orders. Promises: both
-sides' numbers are counted here alone; a Logon asks for exactly the next message (789), so the
-messages of the meantime come first; messages that the venue did not receive are sent again, marked
-as such, or replaced by a gap fill. A gap in the venue's numbers ends the connection.
+sides' numbers are counted here alone; the messages of the meantime come first; messages that the
+venue did not receive are sent again, marked as such, or replaced by a gap fill. A gap in the
+venue's numbers ends the connection, unless it precedes the Logon's response.
 
 Time is an argument: `now_ns`, since 1970.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from enum import Enum, auto
 from typing import Final
 
 from oms.wire.errors import ProtocolError
@@ -29,6 +30,14 @@ class BrokenSession(Exception):
     """The venue has sent an impossible message: close the connection, and log on again."""
 
 
+class Recovery(Enum):
+    """How a client receives the messages that it has missed."""
+
+    NEXT_EXPECTED = auto()  # Its Logon has NextExpectedMsgSeqNum (789).
+    RESEND_REQUEST = auto()  # It sends a ResendRequest if the venue's Logon shows a gap.
+    RESET = auto()  # Its Logon has ResetSeqNumFlag (141).
+
+
 class FixSession:
     """One session, for its whole life."""
 
@@ -37,11 +46,15 @@ class FixSession:
         self.expected = 1  # number of the venue's next message
         self.is_logged_on = False
         self.sends_again = True  # False: what is missing of ours is filled, its owner repeats it
+        self.recovery = Recovery.NEXT_EXPECTED
+        self.has_old_numbers = False  # The venue's Logon has shown that its numbers have restarted.
+        self._ahead: list[Message] = []  # These new messages have overtaken a requested resend.
         self._user, self._password = user.encode("ascii"), password.encode("ascii")
         self._heartbeat_ns = heartbeat_s * NS
         self._framer = Framer(MESSAGE_BYTES_MAX)
         self._sent: dict[int, tuple[bytes, Sequence[Field], int]] = {}  # by number: 35, body, when
         self._logon_answer = 0  # its number, while those before it are still to come
+        self._logon_number = 0  # The owner repeats only the requests from before our Logon.
         self._spoke_ns = self._heard_ns = 0
 
     def log_on(self, now_ns: int) -> bytes:
@@ -49,10 +62,17 @@ class FixSession:
         self.is_logged_on = False
         self._framer = Framer(MESSAGE_BYTES_MAX)
         self._logon_answer = 0
+        self._ahead.clear()
         self._heard_ns = now_ns
         interval_s = b"%d" % (self._heartbeat_ns // NS)
         terms = [(b"98", b"0"), (b"108", interval_s), (b"554", self._password)]
-        return self.send(b"A", [*terms, (b"789", b"%d" % self.expected)], now_ns)
+        if self.recovery is Recovery.RESET:
+            self.begin_anew()
+            terms.append((b"141", b"Y"))
+        elif self.recovery is Recovery.NEXT_EXPECTED:
+            terms.append((b"789", b"%d" % self.expected))
+        self._logon_number = self.next_number
+        return self.send(b"A", terms, now_ns)
 
     def send(self, msg_type: bytes, body: Sequence[Field], now_ns: int) -> bytes:
         """Encode a message with the next number."""
@@ -67,6 +87,7 @@ class FixSession:
     def begin_anew(self) -> None:
         """A new trading day: both sides' numbers start at 1 again."""
         self.next_number = self.expected = 1
+        self.has_old_numbers = False
         self._sent.clear()
 
     def receive(self, data: bytes, now_ns: int) -> tuple[list[Message], bytes]:
@@ -74,7 +95,7 @@ class FixSession:
         self._heard_ns = now_ns
         news: list[Message] = []
         answers = b""
-        for message in self._split_messages(data):
+        for message in self._in_order(self._split_messages(data)):
             if not self.is_logged_on:
                 answers += self._take_logon_answer(message, now_ns)
                 news.append(message)
@@ -102,12 +123,33 @@ class FixSession:
             raise BrokenSession("the venue sent a garbled FIX message")
         return [dict(parse(one) or []) for one in whole]
 
+    def _in_order(self, messages: list[Message]) -> Iterator[Message]:
+        """Hold back the new messages that were sent before our ResendRequest arrived."""
+        for message in messages:
+            if self.has_old_numbers:
+                return
+            is_waiting = self.expected < self._logon_answer and b"43" not in message
+            if is_waiting and self.recovery is Recovery.RESEND_REQUEST:
+                self._ahead.append(message)
+                continue
+            yield message
+            while self._ahead and self.expected > self._logon_answer:
+                yield self._ahead.pop(0)
+
     def _take_logon_answer(self, message: Message, now_ns: int) -> bytes:
         if message[b"35"] != b"A":
             return b""
+        number = int(message[b"34"])
+        if number < self.expected:
+            self.has_old_numbers = True
+            text = b"MsgSeqNum too low, expecting %d but received %d" % (self.expected, number)
+            return self.send(b"5", [(b"58", text)], now_ns)
         self.is_logged_on = True
-        self._logon_answer = int(message[b"34"])
+        self._logon_answer = number
         self._pass_logon_answer()
+        if self.expected < number and self.recovery is Recovery.RESEND_REQUEST:
+            missed = [(b"7", b"%d" % self.expected), (b"16", b"%d" % (number - 1))]
+            return self.send(b"2", missed, now_ns)
         return self._send_again(int(message.get(b"789", b"0")) or self.next_number, now_ns)
 
     def _pass_logon_answer(self) -> None:
@@ -137,7 +179,8 @@ class FixSession:
         out: list[bytes] = []
         gap_from = 0
         for number in range(first, self.next_number):
-            sent = self._sent.get(number) if self.sends_again else None
+            is_wanted = self.sends_again or number > self._logon_number
+            sent = self._sent.get(number) if is_wanted else None
             if sent is None:
                 gap_from = gap_from or number
                 continue

@@ -1,8 +1,8 @@
 """A client that trades by FIX while the venue is broken.
 
-Called by `clients.py`. When its connection ends it logs on at the next gateway and continues with
-its numbers. Unanswered requests are sent again with the same ClOrdID: the same message (43=Y), or a
-new one (97=Y). Promises: a request counts as answered only when a report names it.
+Called by `clients.py`. When its connection ends it logs on at the next gateway, with each kind of
+`Recovery` in turn. Unanswered requests are sent again with the same ClOrdID: the same message
+(43=Y), or a new one (97=Y). Promises: a request counts as answered only when a report names it.
 """
 
 import asyncio
@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 from typing import Final
 
-from oms.chaos.fix_session import BrokenSession, FixSession, Message
+from oms.chaos.fix_session import BrokenSession, FixSession, Message, Recovery
 from oms.chaos.relay import dial
 from oms.chaos.trader import Door, Gateways, Leg, OrderRequest, Trader
 from oms.check.fix_recorder import FixRecorder, RecordedFixConnection
@@ -42,6 +42,7 @@ class FixTrader(Trader):
         super().__init__(user, market, draw, tally)
         self.logons = 0  # with an answer
         self._session = FixSession(user.name, user.password, heartbeat_s=HEARTBEAT_S)
+        self._recoveries = draw.sample(list(Recovery), len(Recovery))
         self._writer: asyncio.StreamWriter | None = None
         self._record: RecordedFixConnection | None = None
 
@@ -64,6 +65,7 @@ class FixTrader(Trader):
         why = "the client left"
         try:
             self._session.sends_again = self._draw.random() < 0.5  # half of the clients
+            self._session.recovery = self._recoveries[self.logons % len(self._recoveries)]
             self._write(self._session.log_on(time.time_ns()))
             why = await self._receive(reader, record, door)
         except (OSError, BrokenSession) as error:
@@ -82,6 +84,9 @@ class FixTrader(Trader):
             self.served_by = f"{door[0]}:{door[1]}"
             news, answers = self._session.receive(data, time.time_ns())
             self._write(answers)
+            if self._session.has_old_numbers:
+                self._start_day()
+                return "the venue's sequence numbers have restarted"
             for message in news:
                 if message[b"35"] == b"5":
                     return self._logged_out(message)
@@ -104,9 +109,12 @@ class FixTrader(Trader):
         """Begin new numbers if their day is over. Returns the reason."""
         text = message.get(b"58", b"")
         if text.startswith(_ANOTHER_DAY):
-            self._session.begin_anew()
-            self._open.clear()
+            self._start_day()
         return text.decode("latin-1")
+
+    def _start_day(self) -> None:
+        self._session.begin_anew()
+        self._open.clear()
 
     def _take_message(self, message: Message) -> None:
         if message[b"35"] == b"A":

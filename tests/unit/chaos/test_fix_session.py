@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.chaos.fix_session import KEPT_MAX, BrokenSession, FixSession
+from oms.chaos.fix_session import KEPT_MAX, BrokenSession, FixSession, Recovery
 from oms.wire.fix import Field, Framer, encode, parse
 from oms.wire.fix_values import NS
 
@@ -100,3 +100,29 @@ def test_so_many_messages_can_be_sent_again(session: FixSession) -> None:
     first, *others = said(answer)
     assert first == "35=4 34=1 43=Y 36=5"
     assert len(others) == KEPT_MAX
+
+
+def test_without_tag_789_new_messages_wait_for_the_requested_ones(session):
+    session.recovery = Recovery.RESEND_REQUEST
+    assert said(session.log_on(NOW_NS)) == ["35=A 34=5"]
+    _, request = session.receive(heard(6, b"A") + heard(7, b"8"), NOW_NS)
+    assert b"\x017=5\x0116=5\x01" in request
+    news, _ = session.receive(heard(5, b"8", (b"43", b"Y")), NOW_NS)
+    assert [one[b"34"] for one in news] == [b"5", b"7"]
+
+
+def test_a_logon_with_a_low_number_is_refused(session):
+    session.recovery = Recovery.RESEND_REQUEST
+    session.log_on(NOW_NS)
+    _, answers = session.receive(heard(1, b"A") + heard(2, b"2", (b"7", b"1")), NOW_NS)
+    assert said(answers) == ["35=5 34=6"]
+    assert session.has_old_numbers
+
+
+def test_a_gap_fill_never_replaces_a_request_of_the_same_connection(session):
+    session.recovery, session.sends_again = Recovery.RESEND_REQUEST, False
+    session.log_on(NOW_NS)
+    session.receive(heard(5, b"A"), NOW_NS)
+    session.send(b"D", [(b"11", b"b")], NOW_NS)
+    _, answers = session.receive(heard(6, b"2", (b"7", b"4")), NOW_NS)
+    assert said(answers) == ["35=4 34=4 43=Y 36=6", "35=D 34=6 43=Y 11=b"]
