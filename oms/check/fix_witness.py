@@ -12,13 +12,15 @@ import msgspec
 
 from oms.check.evidence import NEVER_NS, recorded
 from oms.check.fix_evidence import Fields, FixEvidence, FixStories, Line, ReceivedMessage
+from oms.check.fix_resets import ResetWitness
 from oms.check.link_rules import contradiction
 from oms.check.real_time import RealTime
 from oms.check.verdict import Kind, Verdict
 from oms.messages.delivery import FIRST_CARRIED, Marks, marks_at
-from oms.messages.enums import EventKind, OrdStatus, Protocol
-from oms.messages.event_records import OrderName, echo_of, names_at, pick, place_of
+from oms.messages.enums import EventKind, LaterKind, OrdStatus, Protocol, SessionSetting
+from oms.messages.event_records import OrderName, echo_of, names_at, pick, place_of, unpack_event
 from oms.messages.first_orders import FirstOrder, first_order_at
+from oms.messages.rule_versions import RULES_FIX_DAYS
 from oms.messages.scale_marks import marked_scales, marked_scales_at
 from oms.messages.views import Directory
 from oms.wire.fix_values import write_decimal, write_time
@@ -26,6 +28,7 @@ from oms.wire.fix_values import write_decimal, write_time
 Facts = tuple[bytes, ...]  # MsgType and the fields in `_COMPARED`; empty: not compared
 
 _K = EventKind
+RESTARTS: Final = frozenset((_K.DAY_STARTED, _K.ADMIN_APPLIED))  # They can release ClOrdIDs.
 _EXEC_TYPES: Final[dict[int, bytes]] = {
     _K.ORDER_ACCEPTED: b"0", _K.ORDER_REPLACED: b"5", _K.ORDER_REJECTED: b"8",
     _K.ORDER_EXECUTED: b"", _K.ORDER_CANCELED: b"", _K.ORDER_STATUS: b"",
@@ -51,7 +54,6 @@ class _Stream(msgspec.Struct):
     facts: list[Facts] = []  # of message 1, 2 and so on
     logins: dict[int, bytes] = {}  # FIX 52 by number
     names: set[bytes] = set()  # ClOrdIDs with an outcome
-    accepted: set[bytes] = set()
 
 
 class _Session:
@@ -60,12 +62,16 @@ class _Session:
     def __init__(self, evidence: FixEvidence) -> None:
         self.evidence = evidence
         self.streams = [_Stream()]
+        self.accepted: set[bytes] = set()  # Today's ClOrdIDs stay in use through a reset.
+        self.resets = ResetWitness()
         self.originals: list[Facts] = []  # Each message that a later stream can carry over.
         self.line: Line | None = None  # the connection of the last login
         self.by_logon = {(line.number, line.time): line for line in evidence.lines}
 
     def carry(self, count: int, marks: Marks) -> None:
         """Expect the last messages from before the login again, unless they have arrived."""
+        if self.line is not None:
+            self.resets.note_carried(self.line, count + 1)
         del self.originals[-1:]  # This is the login itself.
         carried = [_ANY] * (count - len(self.originals)) + self.originals[-count:]
         for number, facts in enumerate(carried, FIRST_CARRIED):
@@ -84,6 +90,7 @@ class FixWitness:
         self._known: dict[str, int] = {}  # session_id by name
         self._scales: dict[int, tuple[int, int]] = {}
         self._rules_12_since_ns = 0
+        self._may_skip: set[int] = set()  # A reset of these sessions can skip reports silently.
 
     def learn_names(self, directory: Directory) -> None:
         self._rules_12_since_ns = directory.rules_12_since_ns
@@ -94,6 +101,22 @@ class FixWitness:
         sessions = self._stories.sessions
         for session_id, evidence in recorded(directory, Protocol.FIX, sessions, self._known):
             self.sessions[session_id] = _Session(evidence)
+        self._may_skip = {
+            view.session_id
+            for view in directory.sessions
+            if directory.rule_version < RULES_FIX_DAYS
+            or view.settings & SessionSetting.NUMBERS_BEGIN_AT_LOGON
+        }
+
+    def take_restart(self, events: bytes, offset: int) -> None:
+        """Process an event of `RESTARTS`. A test venue's reset also discards unsent reports."""
+        event = unpack_event(events, offset)
+        is_test_reset = event.kind == _K.ADMIN_APPLIED and event.qty == LaterKind.FORGET_NAMES
+        for session in self.sessions.values():
+            if is_test_reset or event.kind == _K.DAY_STARTED:
+                session.accepted.clear()
+            if is_test_reset:
+                session.resets = ResetWitness()
 
     def take(self, events: bytes, offset: int, session_id: int, out_seq: int) -> None:
         """Process a numbered event; its leading records precede `offset`."""
@@ -114,8 +137,13 @@ class FixWitness:
             time = write_time(timestamp_ns)
             stream.logins[out_seq] = time
             session.line = session.by_logon.get((out_seq, time))
+            if session.line is not None:
+                session.resets.note_login(session.line)
         elif own is not None:
-            self._note_outcome(stream, evidence, kind, own.client_order_id)
+            self._note_outcome(session, kind, own.client_order_id)
+            if kind == _K.ORDER_EXECUTED and session_id not in self._may_skip:
+                match_id = _ORDER.unpack_from(events, offset)[-1]
+                session.resets.note_fill(b"%d-%d" % (match_id, side))
             sent = evidence.sent_as_linked.get(own.client_order_id, ())
             is_entry = kind == _K.ORDER_ACCEPTED and evidence.is_complete
             if is_entry and (text := contradiction(sent, events, offset)):
@@ -139,15 +167,16 @@ class FixWitness:
                     self._compare(session.evidence, line, stream)
             self._conclude_orders(session)
 
-    def _note_outcome(self, stream: _Stream, evidence: FixEvidence, kind: int, name: bytes) -> None:
-        stream.names.add(name)
+    def _note_outcome(self, session: _Session, kind: int, name: bytes) -> None:
+        evidence = session.evidence
+        session.streams[-1].names.add(name)
         if kind not in {_K.ORDER_ACCEPTED, _K.ORDER_REPLACED}:
             return
         shown = name.decode("latin-1")
-        if name in stream.accepted:
+        if name in session.accepted:
             text = f"order {shown} was entered twice"
             self._stories.note(Kind.DUPLICATED, evidence, text)
-        stream.accepted.add(name)
+        session.accepted.add(name)
         sent_ns = evidence.sent.get(name)
         if sent_ns is not None:
             self._real_time.note_sent(sent_ns, "order", shown, evidence.user)
@@ -222,6 +251,9 @@ class FixWitness:
             for name in sorted(_passed(line) - outcomes):
                 text = f"order {name.decode('latin-1')} has no response, but a later order has one"
                 self._stories.note(Kind.LOST, evidence, text)
+        for exec_id in session.resets.skipped_fills() if evidence.is_complete else ():
+            text = f"a reset has skipped the fill {exec_id.decode()} without REPORTS_MISSING"
+            self._stories.note(Kind.LOST, evidence, text)
         waiting = evidence.sent.keys() - evidence.answered
         self._verdict.unanswered += len(waiting)
         self._verdict.unknown_resolved += len(waiting & outcomes)

@@ -16,7 +16,7 @@ from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES, SYMBOL_BY
 from oms.check.as_sent import is_linked
 from oms.check.evidence import Day, Evidence, recorded
 from oms.check.fix_evidence import FixStories
-from oms.check.fix_witness import FixWitness
+from oms.check.fix_witness import RESTARTS, FixWitness
 from oms.check.http_evidence import HttpStories
 from oms.check.http_witness import HttpWitness
 from oms.check.link_rules import LinkRules, contradiction
@@ -160,6 +160,8 @@ class Witness:
             if not out_seq or session_id not in users:
                 if out_seq and session_id in by_fix:
                     self._fix.take(events, offset, session_id, out_seq)
+                elif kind in RESTARTS:
+                    self._fix.take_restart(events, offset)
                 continue
             if kind == _SYSTEM and reason == _DAY_START:
                 self._date, self._midnight_ns = date, midnight_ns

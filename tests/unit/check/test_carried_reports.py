@@ -2,6 +2,7 @@
 
 import pytest
 
+from oms.chaos.fix_session import Recovery
 from oms.check.fix_evidence import FixEvidence, FixStories
 from oms.check.fix_recorder import FixRecorder
 from oms.check.history import SUFFIX, FrameKind
@@ -70,3 +71,32 @@ def test_a_repeat_under_another_number_needs_poss_resend():
     assert not found(verdict)
     stories.note_execution(evidence, {b"34": b"2", b"17": b"1-1"})
     assert found(verdict) == {Kind.CONTRADICTED}
+
+
+@pytest.mark.parametrize("is_told", [True, False])
+def test_a_reset_may_skip_a_fill_only_with_a_news(tmp_path, monkeypatch, is_told):
+    if not is_told:  # The gateway wrongly takes every report as confirmed.
+        monkeypatch.setattr("oms.gateways.fix.receipts.Receipts.has_unconfirmed_reports", False)
+
+    async def scenario(served):
+        recorders = [FixRecorder(tmp_path / f"{name}{SUFFIX}", name) for name in ("U1", "U2")]
+        buyer, seller = FixTrader(served, "u1", recorders[0]), FixTrader(served, "u2", recorders[1])
+        buyer.session.recovery = Recovery.RESET
+        await buyer.log_on()
+        await seller.log_on()
+        buyer.send(b"D", *order(b"a", b"1", 100))
+        await buyer.answer()
+        served.lines.remove(buyer)  # It reads no more.
+        seller.send(b"D", *order(b"b", b"2", 30))
+        await served.until(lambda: len(seller.messages) == 3)
+        buyer.drop()
+        await Desk(served).wait_for_end()
+        await buyer.log_on()
+        buyer.send(b"D", *order(b"c", b"1", 100))
+        await served.until(lambda: buyer.messages[-1].get(b"11") == b"c")
+        for recorder in recorders:
+            recorder.close()
+
+    with kept_log(tmp_path / "log.raw"):
+        play(scenario, FIX)
+    assert found(check([tmp_path], tmp_path / "log.raw")) == (set() if is_told else {Kind.LOST})
