@@ -79,6 +79,7 @@ class RestLedger(PollingLedger):
         api = self.api
         orders = api.call("GET", f"/v1/orders?account={self.user}&open=true", api.bearer)
         fills = api.call("GET", f"/v1/executions?account={self.user}", api.bearer)
+        self._paths = [f"/v1/orders/{one['order_id']}" for one in orders["orders"]]
         return [amount(one["leaves_qty"], one["price"]) for one in orders["orders"]], {
             (one["exec_id"], _time_ns(one["time"])): amount(one["last_qty"], one["last_price"])
             for one in fills["executions"]
@@ -88,6 +89,12 @@ class RestLedger(PollingLedger):
     def enter(self, side: str, qty: int, price: int, tif: str) -> None:
         order = {"symbol": SYMBOL, "side": side, "order_qty": str(qty), "price": decimal(price)}
         self.api.call("POST", "/v1/orders", self.api.bearer, order | {"time_in_force": tif})
+
+    def cancel(self, key: int) -> None:
+        self.api.call("DELETE", self._paths[key], self.api.bearer)
+
+    def replace(self, key: int, qty: int) -> None:
+        self.api.call("PATCH", self._paths[key], self.api.bearer, {"order_qty": str(qty)})
 
 
 def _rest_of(total: str, filled: str, price: str) -> Amount:

@@ -1,23 +1,30 @@
-"""The ledger of a FIX client or drop copy, with the session rules of an ordinary FIX engine.
+"""The ledger of a FIX client or drop copy, whose engine resets once a day by its own clock.
 
-It restarts its numbers on each trading day, requests what it has missed, and books messages in the
-order of their numbers. It discards a known ExecID only if the report has PossResend (97).
+It discards a known ExecID only if the report has PossResend (97).
 """
 
-import re
-import time
+from enum import Enum, auto
 from typing import NamedTuple
 
+from oms.messages.rule_versions import RULES_FIX_DAYS
+from tests.ledgers.fix_engine import FixEngine, Message
 from tests.ledgers.ledger import Ledger, amount, decimal
-from tests.ledgers.venue import PASSWORD, SYMBOL, Line, Venue
-from tests.simulation.world import SECOND
+from tests.ledgers.venue import SYMBOL, Booking, Line, Venue
 
-BEGIN_STRINGS = {"4.2": "FIX.4.2", "4.4": "FIX.4.4", "5.0SP2": "FIXT.1.1"}
-MESSAGE = re.compile(rb".*?\x0110=\d{3}\x01", re.DOTALL)
+LOGONS_MAX = 5
+
+
+class ResetTime(Enum):
+    BEFORE_CLOSE = auto()
+    AFTER_CLOSE = auto()
+    AT_START = auto()
+    AFTER_START = auto()  # The engine first tries to log on with its old numbers.
 
 
 class Settings(NamedTuple):
     version: str
+    reset_time: ResetTime
+    has_mishaps: bool  # It loses Logons, and queues orders while it is logged out.
     complete_reports: bool
     resets: bool  # Each Logon has ResetSeqNumFlag (141).
     drop_copy: bool = False
@@ -29,121 +36,115 @@ class FixLedger(Ledger):
         self._comp_id = user + ("COPY" if settings.drop_copy else "FIX")
         self.name = f"{self._comp_id} {settings}"
         self.settings = settings
-        self.survives_lost_bytes = settings.complete_reports
+        self._engine = FixEngine(venue, self._comp_id, settings.version, self._process)
+        self._lines: list[Line] = []
         self._exec_ids: set[str] = set()
+        self._order_ids: dict[str, str] = {}  # The key is the ClOrdID of a new order.
+        self._last_reports: dict[str, Message] = {}  # The key is the OrderID.
         self._logon_day = self._count = 0
-        self._awaited = ""  # This is the TestReqID whose Heartbeat is due.
+        self._is_reset_due = False
         venue.admin.add_session(
-            user, name=self._comp_id, version=settings.version, drop_copy=settings.drop_copy,
+            user,
+            name=self._comp_id,
+            version=settings.version,
+            drop_copy=settings.drop_copy,
             complete_reports=settings.complete_reports,
-        )  # fmt: skip
+        )
 
-    @property
-    def may_return(self) -> bool:
-        """Without the setting, a second reset on one day skips reports, as the manual states."""
-        skips = self.settings.resets and not self.settings.complete_reports
-        return not skips or self._logon_day < self.venue.day
+    def may_lack(self, booking: Booking) -> bool:
+        """A default session is not sent a report again that may have arrived."""
+        field = b"\x01%d=%d-" % (19 if booking.is_bust else 17, booking.match_id)
+        was_written = any(field in line.arrived for line in self._lines)
+        is_uncertain = was_written or self._comp_id in booking.logged_in
+        return super().may_lack(booking) or (is_uncertain and not self.settings.complete_reports)
+
+    def pass_time(self, now: ResetTime) -> None:
+        if self._is_reset_due or now is self.settings.reset_time is not ResetTime.AFTER_START:
+            self._reset()
+        self._is_reset_due = now is self.settings.reset_time is ResetTime.AFTER_START
+
+    def _reset(self) -> None:
+        self.venue.world.note("client resets", self._comp_id)
+        if self.is_connected and not self.line.is_deaf:
+            self.leave()
+        self.cut()
+        self._engine.reset()
+        self._is_reset_due = False
 
     def catch_up(self) -> None:
         if self._logon_day < self.venue.day:
             self.venue.until(lambda: not self.is_connected, f"the daily logout of {self.name}")
-        if not self.is_connected:
-            self._log_on()
-        self._synchronize()
+        if self._is_reset_due:
+            self._send_logon()
+            self._engine.synchronize()
+            self._reset()
+        if self.settings.has_mishaps and not self.is_connected:
+            self._lose_logons()
+        for _ in range(LOGONS_MAX):
+            if not self.is_connected:
+                self._send_logon()
+            if self._engine.synchronize():
+                break
+        assert self.is_connected, f"{self.name} is locked out"
         if self.is_told_of_gap:
             self.orders.clear()
             self._request_open_orders()
-            self._synchronize()
+            assert self._engine.synchronize(), f"{self.name} is logged out"
 
-    def _log_on(self) -> None:
-        version, resets = self.settings.version, self.settings.resets
-        if resets or self._logon_day < self.venue.day:
-            self._sent, self._expected = 0, 1
-        self._logon_day, self._unread = self.venue.day, b""
-        self._queue: dict[int, dict[str, str]] = {}
-        self._is_leaving = False
-        self._logon_number = 0
-        self.line = Line(self.venue, "fix", self._receive)
-        fields = f"98=0|108={self.venue.draw.choice((1, 30))}" + "|141=Y" * resets
-        fields += f"|95={len(PASSWORD)}|96={PASSWORD}" if version == "4.2" else f"|554={PASSWORD}"
-        self._send("A", fields + "|1137=9" * (version == "5.0SP2"))
-        self.venue.until(lambda: 0 < self._logon_number < self._expected, f"{self.name}'s Logon")
+    def _send_logon(self) -> None:
+        self.venue.settle()
+        if not (self._engine.has_logged_out or self.settings.complete_reports):
+            self.has_unconfirmed = True
+        self._logon_day = self.venue.day
+        self.line = self._engine.send_logon(resets=self.settings.resets)
+        self._lines.append(self.line)
 
-    def _synchronize(self) -> None:
-        self._awaited = self._new_id()
-        self._send("1", f"112={self._awaited}")
-        self.venue.until(lambda: not self._awaited, f"a Heartbeat for {self.name}")
+    def _lose_logons(self) -> None:
+        for _ in range(self.venue.draw.choice((0, 0, 1, 2))):
+            if self.venue.draw.random() < 0.5:
+                self.venue.done["lost Logons"] += 1
+                self._engine.lose_logon()
+            else:
+                self.venue.done["lost responses to Logons"] += 1
+                self._send_logon()
+                self.line.is_deaf = True
+                self.venue.until(lambda: self.line.arrived or not self.is_connected, self.name)
+                self.venue.settle()
+                self.cut()
 
     def _request_open_orders(self) -> None:
         if self.settings.version == "4.2":
-            self._send("H", "11=OPEN ORDERS|55=[N/A]|54=7")
+            self._engine.send("H", "11=OPEN ORDERS|55=[N/A]|54=7")
         else:
-            self._send("AF", f"584={self._new_id()}|585=7")
+            self._engine.send("AF", f"584={self._new_id()}|585=7")
 
     def enter(self, side: str, qty: int, price: int, tif: str) -> None:
-        order = f"11={self._new_id()}|21=1|55={SYMBOL}|54={1 if side == 'BUY' else 2}|38={qty}"
-        self._send("D", f"{order}|40=2|44={decimal(price)}|59={int(tif == 'GTC')}|60={self._now()}")
+        terms = f"38={qty}|40=2|44={decimal(price)}|59={int(tif == 'GTC')}"
+        self._request("D", f"21=1|54={1 if side == 'BUY' else 2}|{terms}")
+
+    def cancel(self, key: str) -> None:
+        last = self._last_reports[key]
+        self._request("F", f"41={last['11']}|54={last['54']}|38={last['38']}")
+
+    def replace(self, key: str, qty: int) -> None:
+        last = self._last_reports[key]
+        terms = f"38={qty}|40=2|44={decimal(self.orders[key][1])}|59={last.get('59', 0)}"
+        self._request("G", f"21=1|41={last['11']}|54={last['54']}|{terms}")
+
+    def _request(self, msg_type: str, fields: str) -> None:
+        common = f"11={self._new_id()}|55={SYMBOL}|60={self._engine.now()}"
+        self._engine.send(msg_type, f"{common}|{fields}")
 
     def leave(self) -> None:
-        self._is_leaving = True
-        self._send("5", "58=bye")
-        self.venue.until(lambda: not self.is_connected, f"{self.name}'s Logout")
+        self._engine.log_out()
+        self.has_unconfirmed &= not self._engine.has_logged_out or self.is_told_of_gap
 
     def _new_id(self) -> str:
         self._count += 1
         return f"N{self._count}"
 
-    def _now(self) -> str:
-        return time.strftime("%Y%m%d-%H:%M:%S", time.gmtime(self.venue.world.wall_ns() // SECOND))
-
-    def _send(self, msg_type: str, fields: str, number: int = 0) -> None:
-        self._sent += not number
-        head = f"35={msg_type}|34={number or self._sent}|49={self._comp_id}|52={self._now()}"
-        body = f"{head}|56=QUORATE|{fields}|"
-        self.venue.world.note("client sends", body)
-        text = f"8={BEGIN_STRINGS[self.settings.version]}|9={len(body)}|{body}"
-        data = text.replace("|", "\1").encode()
-        self.line.send(data + b"10=%03d\1" % (sum(data) % 256))
-
-    def _receive(self, data: bytes) -> None:
-        self._unread += data
-        while self.is_connected and (found := MESSAGE.match(self._unread)):
-            self._unread = self._unread[found.end() :]
-            fields = found[0].decode().split("\1")[:-1]
-            self.venue.world.note("client receives", "|".join(fields))
-            self._sort_in(dict(field.split("=", 1) for field in fields))
-
-    def _sort_in(self, message: dict[str, str]) -> None:
-        number = int(message["34"])
-        if number < self._expected:
-            assert message.get("43") == "Y", f"{self.name} expects {self._expected}: {message}"
-            return
-        if message["35"] == "A":
-            self._logon_number = number
-        elif message["35"] == "2":
-            gap_fill = f"43=Y|122={self._now()}|123=Y|36={self._sent + 1}"
-            self._send("4", gap_fill, number=int(message["7"]))
-            if self._awaited:  # The gap fill has replaced the TestRequest.
-                self._send("1", f"112={self._awaited}")
-        if number > self._expected and not any(one > self._expected for one in self._queue):
-            self._send("2", f"7={self._expected}|16=0")
-        self._queue[number] = message
-        while ready := self._queue.pop(self._expected, None):
-            self._expected += 1
-            self._process(ready)
-
-    def _process(self, message: dict[str, str]) -> None:
+    def _process(self, message: Message) -> None:
         match message["35"]:
-            case "0" if message.get("112") == self._awaited:
-                self._awaited = ""
-            case "1":
-                self._send("0", f"112={message['112']}")
-            case "4":
-                self._expected = int(message["36"])
-            case "5":
-                if not self._is_leaving:
-                    self._send("5", "58=bye")
-                self.cut()
             case "B" if message["148"] == "REPORTS_MISSING":
                 self._note_gap()
             case "8":
@@ -158,7 +159,7 @@ class FixLedger(Ledger):
         else:
             self.is_told_of_gap = True
 
-    def _book(self, report: dict[str, str]) -> None:
+    def _book(self, report: Message) -> None:
         exec_id = report["17"]
         if report["150"] != "I" and report.get("20") != "3":
             is_repeat = report.get("97") == "Y"
@@ -168,9 +169,26 @@ class FixLedger(Ledger):
                 self.venue.done["repeats with PossResend"] += 1
                 return
             self._exec_ids.add(exec_id)
+            if report["150"] == "0" and "19" not in report and not self.settings.drop_copy:
+                first = self._order_ids.setdefault(report["11"], report["37"])
+                assert first == report["37"], f"{self.name} has entered an order twice: {report}"
             if "19" in report:
                 self.fills.pop(report["19"], None)
             elif float(report.get("32", 0)):
                 self.book_fill(exec_id, amount(report["32"], report["31"]))
+                self._check_trade_date(report)
+        if report["150"] == "5":  # The replacement of an OUCH order has a new OrderID.
+            for order_id, last in self._last_reports.items():
+                if last.get("11") == report["41"]:
+                    self.orders.pop(order_id, None)
+        self._last_reports[report["37"]] = report
         _, known_price = self.orders.get(report["37"], (0, 0))  # Price (44) is optional.
         self.orders[report["37"]] = amount(report["151"], report.get("44", decimal(known_price)))
+
+    def _check_trade_date(self, fill: Message) -> None:
+        match_id, dates = int(fill["17"].partition("-")[0]), self.venue.trading_dates
+        day = next(one.day for one in self.venue.bookings if one.match_id == match_id)
+        if self.venue.engine.directory().rule_version < RULES_FIX_DAYS:
+            return
+        date = int(fill.get("75", dates[-1]))
+        assert date == dates[day - 1], f"{self.name} books a fill on the wrong date: {fill}"

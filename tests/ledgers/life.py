@@ -1,7 +1,7 @@
 """One seeded life: clients leave, lose bytes and return over several trading days.
 
-In between, orders are filled, busted, split and lowered by dividends, and nodes and gateways are
-killed. Each client's ledger is compared with the venue's record after each return.
+In between, orders are filled, canceled, replaced, busted, split and lowered by dividends, and nodes
+and gateways are killed. Each client's ledger is compared with the venue's record after each return.
 """
 
 import contextlib
@@ -23,9 +23,10 @@ from unittest import mock
 from oms.gateways.api import steps
 from oms.gateways.api.storage.block_file import BLOCKS
 from oms.link.standby import BUSY_EVENTS
-from oms.messages.rule_versions import RULES_KNOWN
+from oms.messages.rule_versions import RULES_CARRIED_REPORTS, RULES_FIX_DAYS, RULES_KNOWN
 from tests.ledgers import api_ledgers as api
-from tests.ledgers.fix_ledger import BEGIN_STRINGS, FixLedger, Settings
+from tests.ledgers.fix_engine import BEGIN_STRINGS
+from tests.ledgers.fix_ledger import FixLedger, ResetTime, Settings
 from tests.ledgers.ledger import Ledger
 from tests.ledgers.ouch_ledgers import OuchLedger, PythonLedger
 from tests.ledgers.venue import PASSWORD, SYMBOL, Venue
@@ -33,7 +34,7 @@ from tests.simulation.member import WatchedLog
 from tests.simulation.world import MS, SECOND, WALL_NS
 
 DAYS = 4
-STEPS_PER_DAY = 24
+STEPS_PER_DAY = 20
 PRICE_STEP = 1_600  # Prices stay on the tick after a split on each night.
 
 
@@ -45,7 +46,9 @@ class Result(NamedTuple):
 
 
 class Life:
-    def __init__(self, venue: Venue, *, has_setting: bool) -> None:
+    def __init__(self, venue: Venue, rule_version: int) -> None:
+        has_setting = rule_version >= RULES_CARRIED_REPORTS
+        self._has_fix_days = rule_version >= RULES_FIX_DAYS
         self.venue, self.draw = venue, venue.draw
         self._middle = 1_280_000
         self._date = dt.datetime.fromtimestamp(WALL_NS // SECOND, dt.UTC).date()
@@ -72,7 +75,18 @@ class Life:
 
     def _fix(self, user: str, **options: bool) -> FixLedger:
         version = self.draw.choice(list(BEGIN_STRINGS))
-        return FixLedger(self.venue, user, Settings(version, **options))
+        reset_time = self.draw.choice(list(ResetTime)) if self._has_fix_days else ResetTime.AT_START
+        settings = Settings(version, reset_time, has_mishaps=self._has_fix_days, **options)
+        return FixLedger(self.venue, user, settings)
+
+    def _pass_time(self, now: ResetTime) -> None:
+        for client in self._clients:
+            if isinstance(client, FixLedger):
+                # Without an earlier Logon on that day, the venue cannot tell that the new numbers
+                # are meant for the next day (tests/README.md).
+                if now is client.settings.reset_time is ResetTime.BEFORE_CLOSE:
+                    self.visit(client)
+                client.pass_time(now)
 
     def run(self) -> None:
         always = [self.visit] * 5 + [self.depart] * 5 + [self.bust] * 2
@@ -80,12 +94,17 @@ class Life:
             self.visit(client)
         for _ in range(DAYS - 1):
             self._take_steps([*always, *[self.trade] * 6], STEPS_PER_DAY)
+            self._pass_time(ResetTime.BEFORE_CLOSE)
+            self._take_steps([self.visit, self.visit, self.trade], 4)
             self._do("end of day")
             self.venue.admin.end_day()
             self._is_open = False
+            self._pass_time(ResetTime.AFTER_CLOSE)
             self._take_steps(always, 4)
             self._corporate_action()
             self._start_day()
+            self._pass_time(ResetTime.AT_START)
+            self._pass_time(ResetTime.AFTER_START)
         self._take_steps([self.trade, self.bust], 4)
         for client in self._clients:
             self.visit(client)
@@ -112,18 +131,35 @@ class Life:
         if client.is_connected and client.line.is_deaf:
             client.cut()
         self.venue.settle()
-        if not (client.is_connected or client.may_return):
-            return
         self._do("visit", client.name)
+        may_queue = isinstance(client, FixLedger) and client.settings.has_mishaps
+        if may_queue and client in self._traders and self.draw.random() < 0.3:
+            self._enter(client, "BUY")
         client.catch_up()
         client.compare()
         if self._is_open and client in self._traders:
-            if client.line and client.survives_lost_bytes:
+            if client.line:
                 client.line.is_deaf = self.draw.random() < 0.15
-            for side, sign in ("BUY", -1), ("SELL", 1):
-                price = self._middle + sign * self.draw.randint(1, 3) * PRICE_STEP
-                tif = self.draw.choice(("DAY", "GTC", "GTC"))
-                client.enter(side, self.draw.randint(10, 200), price, tif)
+            self._cancel_or_replace(client)
+            self._enter(client, "BUY")
+            self._enter(client, "SELL")
+
+    def _enter(self, client: Ledger, side: str) -> None:
+        distance = self.draw.randint(1, 3) * PRICE_STEP
+        price = self._middle + (distance if side == "SELL" else -distance)
+        tif = self.draw.choice(("DAY", "GTC", "GTC"))
+        client.enter(side, self.draw.randint(10, 200), price, tif)
+
+    def _cancel_or_replace(self, client: Ledger) -> None:
+        keys = [key for key, (qty, _) in client.orders.items() if qty]
+        if not keys:
+            return
+        how, key = self.draw.choice(("cancel", "replace")), self.draw.choice(keys)
+        self._do(how, client.name)
+        if how == "cancel":
+            client.cancel(key)
+        else:
+            client.replace(key, self.draw.randint(201, 400))
 
     def depart(self) -> None:
         connected = [one for one in self._clients if one.is_connected]
@@ -134,7 +170,7 @@ class Life:
         self._do(how, client.name)
         if how == "logout":
             client.leave()
-        elif how == "deaf" and client.survives_lost_bytes:
+        elif how == "deaf":
             client.line.is_deaf = True
         else:  # Every report has arrived, but the venue cannot know that.
             self.venue.settle()
@@ -196,9 +232,6 @@ class Life:
         gateway = self.draw.choice(list(self.venue.gateways.values()))
         self._do("restart of a gateway", gateway.name)
         self.venue.settle()
-        for client in self._clients:
-            if client.is_connected and client.line.gateway is gateway:
-                client.has_excuse = not client.survives_lost_bytes
         gateway.kill()
         gateway.start()
         self.venue.wait(20 * MS)
@@ -226,7 +259,7 @@ def play(seed: int, rule_version: int = RULES_KNOWN, trace: TextIO | None = None
         stack.enter_context(mock.patch.multiple(steps, perf_counter=clock, thread_time=clock))
         try:
             venue.start(root)
-            Life(venue, has_setting=rule_version >= 12).run()
+            Life(venue, rule_version).run()
         except Exception:  # noqa: BLE001 - The result carries it to the parent process.
             fault = traceback.format_exc()
     return Result(seed, fault, venue.done, time.process_time() - began_s)

@@ -10,13 +10,19 @@ from oms.wire import open_orders, ouch, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Tag, numbers_of
 from tests.ledgers.ledger import Ledger
-from tests.ledgers.venue import PASSWORD, SYMBOL, Line, Venue
+from tests.ledgers.venue import PASSWORD, SYMBOL, Booking, Line, Venue
 
 LIFETIME_S = 80_000
 LOGINS_MAX = 4
 
 
-class OuchLedger(Ledger):
+class SoupLedger(Ledger):
+    def may_lack(self, booking: Booking) -> bool:
+        """A client whose session has expired continues with the current one."""
+        return booking.day < self.venue.day
+
+
+class OuchLedger(SoupLedger):
     def __init__(self, venue: Venue, user: str) -> None:
         super().__init__(venue, user)
         self._session = self._ended = b""
@@ -57,6 +63,14 @@ class OuchLedger(Ledger):
         )
         self.line.send(soupbin.unsequenced(ouch.encode(order)))
 
+    def cancel(self, key: int) -> None:
+        self.line.send(soupbin.unsequenced(ouch.encode(m.CancelRequest(key, 0))))
+
+    def replace(self, key: int, qty: int) -> None:
+        self._urn += 1
+        request = m.ReplaceRequest(key, self._urn, qty, self.orders[key][1], m.TIF_DAY)
+        self.line.send(soupbin.unsequenced(ouch.encode(request)))
+
     def leave(self) -> None:
         self.line.send(soupbin.LOGOUT_PACKET)
         self.cut()
@@ -87,6 +101,9 @@ class OuchLedger(Ledger):
         match message:
             case m.Accepted():
                 self.orders[urn] = message.qty * (message.state == m.STATE_LIVE), message.price
+            case m.Replaced():
+                self.orders.pop(message.orig_user_ref_num, None)
+                self.orders[urn] = message.qty * (message.state == m.STATE_LIVE), message.price
             case m.Executed():
                 self.orders[urn] = qty - message.qty, price
                 self.book_fill(message.match_id, (message.qty, message.price))
@@ -102,7 +119,7 @@ class OuchLedger(Ledger):
                 self._is_answered = self._next_seq >= self._live_from
 
 
-class PythonLedger(Ledger):
+class PythonLedger(SoupLedger):
     """It uses the session that the blocking and the asyncio client share."""
 
     def __init__(self, venue: Venue, user: str) -> None:
@@ -132,6 +149,17 @@ class PythonLedger(Ledger):
         terms = Terms(lives_s=LIFETIME_S if tif == "GTC" else 0)
         self._session.enter(SYMBOL, side, qty, PriceUnits(price), terms=terms)
         self._flush()
+
+    def cancel(self, key: int) -> None:
+        self._session.cancel(self._open_order(key))
+        self._flush()
+
+    def replace(self, key: int, qty: int) -> None:
+        self._session.replace(self._open_order(key), qty, PriceUnits(self.orders[key][1]))
+        self._flush()
+
+    def _open_order(self, urn: int) -> o.Order:
+        return next(one for one in self._session.open_orders() if one.urn == urn)
 
     def _flush(self) -> None:
         self.line.send(self._session.take(self.venue.world.now_ns))

@@ -17,7 +17,8 @@ def test_every_ledger_equals_the_venue_after_each_return(count: int) -> None:
         assert result.done["comparisons after 1 nights"], command
 
 
-def test_a_fix_ledger_is_wrong_under_rule_version_11() -> None:
+@pytest.mark.parametrize("rule_version", [11, 12])
+def test_a_fix_ledger_is_wrong_under_older_rules(rule_version: int) -> None:
     symptoms = ") lacks the fills", ") has the extra fills", ") has the orders"
-    faults = (result.fault for result in play_each(range(1, 6), rule_version=11))
+    faults = (result.fault for result in play_each(range(1, 6), rule_version))
     assert any(symptom in fault for fault in faults for symptom in symptoms)

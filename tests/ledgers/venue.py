@@ -7,7 +7,7 @@ separate engine that applies the committed log, so it does not depend on any gat
 from collections import defaultdict
 from collections.abc import Callable, Generator
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import msgspec
 
@@ -25,7 +25,7 @@ from oms.gateways.http.main import Gateway as HttpGateway
 from oms.local.new_venue import format_folder
 from oms.local.venue_host import api_secrets_in
 from oms.messages.enums import EventKind
-from oms.messages.event_records import unpack_events
+from oms.messages.event_records import Event, unpack_events
 from tests.simulation.cluster import Cluster
 from tests.simulation.event_loop import VirtualLoop
 from tests.simulation.member import SaidLog
@@ -49,6 +49,17 @@ CONFIG: Final = VenueConfig(
 )  # fmt: skip
 
 Amount = tuple[int, int]  # A quantity and its price.
+
+
+class Booking(NamedTuple):
+    """A fill or its bust. `logged_in` has the names of the sessions that were logged in then."""
+
+    account_id: int
+    match_id: int
+    amount: Amount
+    is_bust: bool
+    day: int
+    logged_in: set[str]
 
 
 class ApiGateway(HttpGateway):
@@ -131,6 +142,8 @@ class Venue(Cluster):
         self.draw = self.world.stream("life")
         self.day_starts_ns: list[int] = []
         self.fills: dict[int, dict[int, Amount]] = defaultdict(dict)  # By account and match.
+        self.trading_dates: list[int] = []
+        self.bookings: list[Booking] = []
         self.bustable: set[int] = set()
         self.engine = Engine()
         self.ends: list[End] = []  # These are the clients' ends of their connections.
@@ -163,13 +176,34 @@ class Venue(Cluster):
                 self._topic_seqs[event.account_id] = event.topic_seq
             if event.kind == EventKind.ORDER_EXECUTED:
                 self.fills[event.account_id][event.match_id] = event.qty, event.price
+                self._note_booking(event)
                 self.bustable.add(event.match_id)
             elif event.kind == EventKind.TRADE_BUSTED:
+                self._note_booking(event)
                 del self.fills[event.account_id][event.match_id]
                 self.bustable.discard(event.match_id)
             elif event.kind == EventKind.DAY_STARTED:
                 self.day_starts_ns.append(event.timestamp_ns)
+                self.trading_dates.append(event.order_id)
                 self.bustable.clear()
+            elif event.kind == EventKind.ORDER_REPLACED:
+                self.done["replaced orders"] += 1
+
+    def _note_booking(self, event: Event) -> None:
+        sessions = self.engine.directory().sessions
+        booking = Booking(
+            account_id=event.account_id,
+            match_id=event.match_id,
+            amount=self.fills[event.account_id][event.match_id],
+            is_bust=event.kind == EventKind.TRADE_BUSTED,
+            day=self.day,
+            logged_in={one.name.strip("\0 ") for one in sessions if one.is_logged_in},
+        )
+        self.bookings.append(booking)
+
+    def bookings_of(self, user: str, start: int) -> list[Booking]:
+        account_id = self._account_id(user)
+        return [one for one in self.bookings[start:] if one.account_id == account_id]
 
     @property
     def day(self) -> int:
@@ -238,6 +272,7 @@ class Line:
     def __init__(self, venue: Venue, kind: str, receive: Callable[[bytes], None]) -> None:
         self.gateway = venue.any_gateway(kind)
         self.is_deaf = False
+        self.arrived = bytearray()  # This includes the lost bytes.
         self._venue = venue
         self._receive = receive
         ends: list[End] = []
@@ -261,6 +296,7 @@ class Line:
         self._end.close()
 
     def _take(self, item: tuple[bytes, ...]) -> bool:
+        self.arrived += item[0]
         if self.is_deaf:
             self._venue.done["bytes lost in flight"] += len(item[0])
         else:

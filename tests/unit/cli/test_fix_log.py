@@ -86,6 +86,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> NodeFolder:
     client.log_on()
     client.enter(b"first")
     client.beat()
+    client.log_out(3)
     client.log_on(FixVersion.FIX42)
     client.enter(b"\x1b[2J")
     day.say(Login(READER, 98, GATEWAY, msg_seq=1))
@@ -256,3 +257,29 @@ def test_a_carried_report_is_shown_after_the_logon(folder, capsys):
     after_logon = capsys.readouterr().out.replace("\x01", "|").partition("|35=A|")[2]
     expired = after_logon.splitlines()[1].split("|")
     assert {"34=2", "11=old", "150=C", "38=100"} <= set(expired)
+
+
+def test_a_stream_that_continues_into_a_new_day(tmp_path, monkeypatch, capsys):
+    """The last reset carries a report from each day's part of that stream."""
+    day = Day(tmp_path / "n1")
+    numbered = int(SessionOption.NUMBERS_LOGINS)
+    day.administer(ac.OpenSession, SESSION, USER, 1, Protocol.FIX, numbered)
+    day.administer(ac.EndDay)
+    client = Client(day)
+    client.log_on()
+    client.enter(b"night")
+    day.roll(TODAY)
+    day.administer(ac.StartDay, TOMORROW, NOW_NS)
+    client.enter(b"morning")
+    client.log_out(1)
+    client.log_on()
+    day.end()
+    read_from(day, monkeypatch)
+    assert fix_log.log(day.folder.path, None, "U1", MessageFilter(), Form.RAW) == 0
+    lines = capsys.readouterr().out.splitlines()
+    assert [re.findall(r"\|(?:34|11|75)=(\w+)", line) for line in lines] == [
+        ["3", "morning"],
+        ["1"],
+        ["2", "night", str(TODAY)],
+        ["3", "morning", str(TOMORROW)],
+    ]
