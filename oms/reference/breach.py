@@ -10,7 +10,7 @@ more right to stay.
 """
 
 from oms.messages.enums import ShortSale, Side
-from oms.reference import close_only, currencies
+from oms.reference import close_only, currencies, less_risk
 from oms.reference.order import Order
 from oms.reference.restriction import check_open_order
 from oms.reference.state import CancelTask, Venue
@@ -18,6 +18,7 @@ from oms.reference.state import CancelTask, Venue
 OF_RESTRICTION = 1
 OF_LIMIT = 2
 OF_TRIP = 3
+OF_LIMIT_AGAIN = 4  # The second pass also takes the orders that protect a position.
 
 
 def is_meant(venue: Venue, task: CancelTask, order: Order) -> bool:
@@ -25,6 +26,8 @@ def is_meant(venue: Venue, task: CancelTask, order: Order) -> bool:
     if task.breach == OF_RESTRICTION:
         is_close_only = bool(close_only.cause_for(venue, order))
         return is_restricted(venue, order) or (is_close_only and _is_surplus(venue, order))
+    if task.breach == OF_LIMIT and less_risk.is_canceled_last(venue, order):
+        return False
     return not task.breach or _is_beyond(venue, order)
 
 

@@ -6,14 +6,15 @@ recent orders and used rates are changed only by commands that pass the order ra
 An order rate is a bucket with room for order_rate - cancel_reserve commands, and a reserve for
 cancel_reserve cancels. Used room is restored evenly, all of it in one window. If the rate of the
 account or of the session is used up, the command is counted in neither. A command that passes this
-check is counted even if it is refused later; one refused before is not.
+check is counted even if it is refused later; one refused before is not. From rule version 13 on, a
+cancel always passes, and uses whatever room is left.
 """
 
 from collections.abc import Sequence
 
 from oms.messages.enums import Side
 from oms.messages.reasons import RejectReason
-from oms.reference import currencies, duplicates
+from oms.reference import currencies, duplicates, less_risk
 from oms.reference.codes import SHORT_FORBIDDEN
 from oms.reference.limit_state import Limits
 from oms.reference.records import OrderRecord
@@ -49,11 +50,11 @@ def check_new(
 
 
 def check_value(
-    venue: Venue, account_id: int, *, side: int, currency_id: int, added: int
+    venue: Venue, account_id: int, *, side: int, currency_id: int, added: int, lowers_risk: bool
 ) -> Refusal | None:
     """Check exposure and short sale; `added`: the value of the order, less what a replace frees."""
     own = venue.account_limits[account_id]
-    if own.max_exposure:
+    if own.max_exposure and not lowers_risk:
         account = venue.accounts[account_id - 1]
         exposure = currencies.exposure(venue, account, currency_id=currency_id, added=added)
         if exposure > own.max_exposure:
@@ -75,12 +76,15 @@ def take_rate(
     for limits in limited:
         give_back(limits, venue.numbers.last_timestamp)
     chosen = [_bucket(limits, is_cancel=is_cancel) for limits in limited]
-    if "" in chosen:
+    if "" in chosen and not (is_cancel and less_risk.applies(venue)):
         full = limited[chosen.index("")]
         limit = full.order_rate - (0 if is_cancel else full.cancel_reserve)
         return Refusal(RejectReason.RATE_LIMIT, limit=limit)
     for limits, used in zip(limited, chosen, strict=True):
-        setattr(limits, used, getattr(limits, used) + limits.rate_window_ns)
+        if used:
+            setattr(limits, used, getattr(limits, used) + limits.rate_window_ns)
+        else:
+            limits.used_orders = (limits.order_rate - limits.cancel_reserve) * limits.rate_window_ns
     return None
 
 

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from oms.bounds import LINK_ORDERS_MAX
 from oms.messages.enums import Phase, Table, TimeInForce, Trigger
 from oms.messages.reasons import LinkFault, RejectReason
-from oms.reference import collateral, fees, limits, link_holds, matcher, risk, stop_terms
+from oms.reference import collateral, fees, less_risk, limits, link_holds, matcher, risk, stop_terms
 from oms.reference.codes import BUY, LIMIT, SELL
 from oms.reference.instrument import Instrument
 from oms.reference.link import Holds
@@ -88,8 +88,10 @@ def check_replace(
     to_come = link.entry.leaves if link.entry and link.closes else 0
     needed = link_holds.needs([new if leg is order else leg for leg in link.legs], to_come=to_come)
     held = link_holds.needs_of(link)
+    closes = not to_come and _only_closes(venue, order, needed.less(held))
+    lowers_risk = closes or asked.only_lowers(venue)
     refusal = (
-        _check_value(venue, order, needed.exposure - held.exposure)
+        _check_value(venue, order, needed.exposure - held.exposure, lowers_risk=lowers_risk)
         or _check_collateral(venue, [new], needed.less(held), may_close=not to_come)
         or _check_cash(venue, order, needed.cash, freed=held.cash)
     )
@@ -222,6 +224,7 @@ def _check_funds(venue: Venue, orders: list[Order], *, has_entry: bool) -> LinkR
     position = venue.position(orders[0].account_id, orders[0].instrument_id)
     free = position.qty - position.held_qty - of_entry.held_qty + to_come
     is_one_sided = len({order.side == BUY for order in orders}) == 1
+    lowers_risk = is_one_sided and _only_closes(venue, orders[0], total)
     for place, leg in enumerate(legs, has_entry):
         refusal = None
         if leg.side == SELL and leg.leaves > free:
@@ -229,7 +232,7 @@ def _check_funds(venue: Venue, orders: list[Order], *, has_entry: bool) -> LinkR
         refusal = (
             refusal
             or _check_position(venue, leg, total)
-            or _check_value(venue, leg, total.exposure)
+            or _check_value(venue, leg, total.exposure, lowers_risk=lowers_risk)
             or _check_collateral(venue, orders, total, may_close=is_one_sided)
             or _check_cash(venue, leg, total.cash, freed=0)
         )
@@ -269,10 +272,20 @@ def _check_position(venue: Venue, leg: Order, added: Holds) -> Refusal | None:
     return Refusal(_R.POSITION_LIMIT, needed=needed, limit=limit) if is_beyond else None
 
 
-def _check_value(venue: Venue, leg: Order, added: int) -> Refusal | None:
+def _only_closes(venue: Venue, leg: Order, added: Holds) -> bool:
+    qty = added.open_buy_qty if leg.side == BUY else added.open_sell_qty
+    return less_risk.only_closes(venue, leg.account_id, leg.instrument_id, side=leg.side, added=qty)
+
+
+def _check_value(venue: Venue, leg: Order, added: int, *, lowers_risk: bool) -> Refusal | None:
     currency_id = venue.instruments[leg.instrument_id - 1].currency_id
     return limits.check_value(
-        venue, leg.account_id, side=leg.side, currency_id=currency_id, added=added
+        venue,
+        leg.account_id,
+        side=leg.side,
+        currency_id=currency_id,
+        added=added,
+        lowers_risk=lowers_risk,
     )
 
 

@@ -28,7 +28,16 @@ from oms.messages.enums import (
 )
 from oms.messages.reasons import CancelReason, RejectReason
 from oms.messages.rule_versions import RULES_COPY_LISTS
-from oms.reference import breach, close_only, links, matcher, numbering, order_sums, removal
+from oms.reference import (
+    breach,
+    close_only,
+    less_risk,
+    links,
+    matcher,
+    numbering,
+    order_sums,
+    removal,
+)
 from oms.reference.budget import Budget
 from oms.reference.draft import Draft
 from oms.reference.order import Order, OrderSummary
@@ -218,7 +227,11 @@ def run(venue: Venue, events: Events, budget: Budget) -> None:
                     _report_state(events, task, summary)
                 else:
                     _cancel_order(venue, events, task, order)
-        if task.next_slot > task.last_slot:
+        if task.next_slot <= task.last_slot:
+            return
+        if task.breach == breach.OF_LIMIT and less_risk.applies(venue):
+            task.breach, task.next_slot = breach.OF_LIMIT_AGAIN, 1
+        else:
             venue.tasks.pop(0)
             _end_task(events, task)
 

@@ -18,6 +18,7 @@ from oms.reference import (
     close_only,
     late_checks,
     ledger,
+    less_risk,
     link_holds,
     matcher,
     phases,
@@ -169,9 +170,9 @@ def _cancel_if_stopped(venue: Venue, events: Events, order: Order) -> bool:
     session = venue.sessions[order.session_id - 1]
     account = venue.accounts[order.account_id - 1]
     instrument = venue.instruments[order.instrument_id - 1]
-    refusal = risk.check_kill(venue, session, account, instrument) or check_open_order(
-        venue, order, freed=0
-    )
+    refusal = risk.check_kill(venue, session, account, instrument)
+    if refusal is None or less_risk.passes_kill(venue, order):
+        refusal = check_open_order(venue, order, freed=0)
     if refusal is None:
         return False
     reason = refusal.reason if refusal.reason == RejectReason.DAY_LIMIT else earlier(refusal.reason)

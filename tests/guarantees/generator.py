@@ -29,6 +29,7 @@ DISTURBANCES = {
     traders.leave: 0.3,
     operators.limit: 1,
     operators.order_limit: 0.5,
+    operators.rate_limit: 0.2,
     operators.officer: 0.3,
     operators.trip: 1,
     operators.squeeze: 1,

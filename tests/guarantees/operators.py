@@ -42,6 +42,10 @@ def limit(dice):
     )
 
 
+def rate_limit(dice):
+    yield f"admin risk {dice.name()} rate={dice.pick(2, 4)}/{dice.pick(0, 1)}/1000000000"
+
+
 def order_limit(dice):
     name = dice.pick("max_value", "max_value", "exposure", "exposure", "long", "short")
     yield f"admin risk alice {name}={dice.choice(LIMITS['risk', name])}"

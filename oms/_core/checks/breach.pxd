@@ -8,6 +8,7 @@ from oms._core.books.link_table cimport is_leg
 from oms._core.books.order_book cimport side_of
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_MUST_CLOSE, Order
 from oms._core.checks.close_only cimport closable_by, close_only_cause, is_protective
+from oms._core.checks.less_risk cimport is_canceled_last
 from oms._core.checks.limit_checks cimport exposure_of, is_position_beyond, is_short
 from oms._core.checks.restriction cimport check_open_order
 from oms._core.layout.types cimport *
@@ -22,6 +23,7 @@ cdef enum:
     BREACH_OF_RESTRICTION = 1
     BREACH_OF_LIMIT = 2
     BREACH_OF_TRIP = 3
+    BREACH_OF_LIMIT_AGAIN = 4  # The second pass also takes the orders that protect a position.
 
 
 cdef inline bint is_breach_meant(
@@ -31,6 +33,8 @@ cdef inline bint is_breach_meant(
     if task.breach == 0:
         return True
     if task.breach == BREACH_OF_LIMIT:
+        return is_beyond(state, order) and not is_canceled_last(state, order)
+    if task.breach == BREACH_OF_LIMIT_AGAIN:
         return is_beyond(state, order)
     return is_restricted(state, order) or (
         close_only_cause(state, order.position) != 0 and is_surplus(state, order)

@@ -13,7 +13,8 @@ from oms._core.checks.bands cimport market_reach
 from oms._core.checks.close_only cimport accepted_stop, closable_by, close_only_cause
 from oms._core.checks.collateral cimport lacks_power, only_closes
 from oms._core.checks.fees cimport fee_at_most
-from oms._core.checks.limit_checks cimport exposure_of
+from oms._core.checks.less_risk cimport passes_kill
+from oms._core.checks.limit_checks cimport exposure_of, is_exposure_waived
 from oms._core.checks.order_value cimport price_against_bid, sale_price
 from oms._core.checks.stop_terms cimport has_limit, is_stop
 from oms._core.checks.terms cimport collar_distance, collar_price
@@ -127,6 +128,8 @@ cdef inline Allowance allowance_of(const State* state, uint32_t slot, int64_t pr
             link_of(&state.links, &state.pool, order).entry_price,
         ):
             return Allowance(0, REJECT_PRICE_COLLAR)
+    if allowed.reason == REJECT_NONE and passes_kill(state, order):
+        allowed.reason = REJECT_ENTRY_OFF
     if allowed.reason:
         allowed.qty = <uint32_t>min(<int64_t>order.leaves, closable_by(state, order))
     if exempt >= allowed.qty:
@@ -176,6 +179,6 @@ cdef inline uint8_t broken_limit(
     if most and has_risen and not order.flags & ORDER_PEG and most < exposure_of(
         state, order.account_id, state.instruments[order.instrument_id].currency_id,
         price * qty - <int64_t>order.price * order.leaves,
-    ):
+    ) and not is_exposure_waived(state, &state.positions.positions[order.position], order.side, 0):
         return REJECT_EXPOSURE_LIMIT
     return REJECT_NONE

@@ -362,7 +362,8 @@ cdef inline bint lacks_money(
     cdef int64_t had = balance.cash - balance.hold + freed_cash
     cdef wide exposure = exposure_of(state, account_id, instrument.currency_id, added_exposure)
     cdef Shortfall shortfall
-    if limit and exposure > limit:
+    cdef bint is_waived = addition.is_closing and state.numbers.rule_version >= RULES_LESS_RISK
+    if limit and exposure > limit and not is_waived:
         exposure = min(exposure, <wide>INT64_MAX)
         return refuses(refusal, REJECT_EXPOSURE_LIMIT, <int64_t>exposure, 0, limit)
     if state.account_limits[account_id].short_sale == SHORT_SALE_FORBIDDEN and is_short(side):

@@ -9,7 +9,7 @@ from libc.string cimport memset
 from oms._core.admin.admin cimport fill_capacities, has_rules, is_within
 from oms._core.admin.capacities cimport are_capacities_good
 from oms._core.admin.tick_admin cimport are_rows_good, settle_grid
-from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_TRIP
+from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_LIMIT_AGAIN, BREACH_OF_TRIP
 from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport set_gates
 from oms._core.image.absence_image cimport read_absences
@@ -450,7 +450,8 @@ cdef inline void read_tasks(State* state, Reader* reader) noexcept nogil:
         expect(reader, task.last_slot <= state.pool.highest and is_scope(task.side))
         expect(reader, task.is_admin <= 1 and task.is_disconnect <= 1)
         is_trip = task.is_disconnect and task.breach == BREACH_OF_TRIP
-        expect(reader, is_trip or task.breach <= BREACH_OF_LIMIT * task.is_admin)
+        if task.breach != BREACH_OF_LIMIT_AGAIN or not task.is_admin:
+            expect(reader, is_trip or task.breach <= BREACH_OF_LIMIT * task.is_admin)
         expect(reader, task.is_question <= 1)
         expect(reader, not task.is_question or task.asked_by <= state.numbers.session_count)
         expect(reader, i == 0 or not task.is_disconnect or task.next_slot == 1)

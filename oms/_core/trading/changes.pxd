@@ -15,6 +15,7 @@ from oms._core.books.order_pool cimport (
 from oms._core.books.timers cimport timer_drop
 from oms._core.checks.fees cimport settle_terms
 from oms._core.checks.hidden cimport first_level, is_hiding
+from oms._core.checks.less_risk cimport SizeLimits, only_lowers, swap_limits
 from oms._core.checks.limit_checks cimport take_rate
 from oms._core.checks.link_checks cimport is_linked_replace_refused
 from oms._core.checks.lots cimport change_closes_odd_lot
@@ -301,6 +302,23 @@ cdef inline bint keeps_auction(const State* state, const OrderRecord* record) no
 
 
 cdef inline bint is_replace_accepted(
+    State* state, const Session* session, uint32_t slot, Terms* terms, const OrderRecord* record
+) noexcept nogil:
+    """Like `passes_checks`. A replace that only lowers the quantity has no limits on its size."""
+    cdef uint32_t account_id = state.pool.orders[slot].account_id
+    cdef bint lowers = only_lowers(state, slot, record)
+    cdef SizeLimits others
+    cdef bint is_accepted
+    if lowers:
+        others = SizeLimits(INT64_MAX, INT64_MAX, INT64_MAX, INT64_MAX, 0)
+        swap_limits(state, account_id, &others)
+    is_accepted = passes_checks(state, session, slot, terms, record)
+    if lowers:
+        swap_limits(state, account_id, &others)
+    return is_accepted
+
+
+cdef inline bint passes_checks(
     State* state, const Session* session, uint32_t slot, Terms* terms, const OrderRecord* record
 ) noexcept nogil:
     """Check a replace, and write its refusal if it fails. A link notes what its order loses."""

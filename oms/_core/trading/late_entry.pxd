@@ -12,6 +12,7 @@ from oms._core.books.timers cimport timer_drop, timer_due
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.gate cimport gate_of
 from oms._core.checks.late_checks cimport entering_price
+from oms._core.checks.less_risk cimport passes_kill
 from oms._core.checks.link_holds cimport correct_holds
 from oms._core.checks.restriction cimport check_open_order
 from oms._core.checks.risk cimport limit_reach
@@ -77,7 +78,7 @@ cdef inline uint8_t why_stopped(const State* state, const Order* order) noexcept
         state, &state.sessions[order.session_id], &state.accounts[order.account_id],
         &state.instruments[order.instrument_id], order.account_id,
     )
-    if gate & (GATE_KILLED | GATE_DISABLED):
+    if gate & (GATE_KILLED | GATE_DISABLED) and not passes_kill(state, order):
         return REJECT_ENTRY_OFF
     return check_open_order(state, order, order.leaves) if gate & GATE_RESTRICTED else REJECT_NONE
 

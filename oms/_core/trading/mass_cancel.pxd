@@ -11,8 +11,8 @@ from libc.string cimport memcpy, memmove, memset
 
 from oms._core.books.order_pool cimport ORDER_NAMED, Order
 from oms._core.checks.breach cimport (
-    BREACH_OF_RESTRICTION, BREACH_OF_TRIP, is_against_trip, is_breach_meant, is_restricted,
-    kept_of_surplus,
+    BREACH_OF_LIMIT, BREACH_OF_LIMIT_AGAIN, BREACH_OF_RESTRICTION, BREACH_OF_TRIP, is_against_trip,
+    is_breach_meant, is_restricted, kept_of_surplus,
 )
 from oms._core.checks.close_only cimport close_only_cause, has_excess, mark_if_close_only
 from oms._core.checks.numbering cimport use_number
@@ -430,5 +430,10 @@ cdef inline void work_on(State* state) noexcept nogil:
                     answer_for(state, task, slot)
                 else:
                     cancel_for(state, task, slot)
-        if task.next_slot > task.last_slot:
+        if task.next_slot <= task.last_slot:
+            return
+        if task.breach == BREACH_OF_LIMIT and state.numbers.rule_version >= RULES_LESS_RISK:
+            task.breach = BREACH_OF_LIMIT_AGAIN
+            task.next_slot = 1
+        else:
             task_done(state)

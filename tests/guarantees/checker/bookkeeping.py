@@ -62,7 +62,8 @@ def _take_terms(record, order, request, event):
     if request.time_in_force == TimeInForce.GTT:
         order.expires_ns += record.now_ns
     order.limit = request.price if order.ord_type in FIXED_LIMITS else 0
-    order.loosest = record.accounts[order.account_id].limits
+    if not record.only_lowers():
+        order.loosest = record.accounts[order.account_id].limits
     order.value = 0
     if event.leaves_qty > order.leaves:
         order.position_limit, order.sized_ns = (

@@ -11,8 +11,18 @@ from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES
 from oms.messages import commands as c
-from oms.messages.enums import EventFlag, KillScope, Policy, Restriction, Side, TimeInForce, Trigger
+from oms.messages.enums import (
+    EventFlag,
+    KillScope,
+    OrdType,
+    Policy,
+    Restriction,
+    Side,
+    TimeInForce,
+    Trigger,
+)
 from oms.messages.event_records import unpack_terms
+from oms.messages.rule_versions import RULES_LESS_RISK
 from tests.guarantees.checker.accounts import NO_LIMITS
 from tests.guarantees.checker.market import INSTRUMENT_ID
 from tests.guarantees.checker.orders import PEGS
@@ -134,6 +144,40 @@ class Record:
         )
         return order.session_id in self.disabled_sessions or not self.kills.isdisjoint(scopes)
 
+    @property
+    def spares_less_risk(self):
+        return self.rule_version >= RULES_LESS_RISK
+
+    def passes_kill(self, order):
+        """Whether a stop-loss is exempt from all kill switches that are on for it."""
+        others = (KillScope.VENUE, 0), (KillScope.INSTRUMENT, INSTRUMENT_ID)
+        is_own = order.session_id not in self.disabled_sessions and self.kills.isdisjoint(others)
+        return self.spares_less_risk and is_own and self.is_killed(order)
+
+    def only_lowers(self):
+        """Whether the request is a replace that lowers its order's quantity at the same prices."""
+        request = self.request
+        if not (self.spares_less_risk and self.target and isinstance(request, c.ReplaceOrder)):
+            return False
+        order = self.target_before
+        has_price = order.limit or order.is_triggered or order.ord_type == OrdType.MARKET_TO_LIMIT
+        price = order.limit if order.ord_type in PEGS else order.price
+        return (
+            request.order_qty < order.filled + order.leaves
+            and request.price in ((price,) if has_price else (0, price))
+            and (request.stop_price in (0, order.stop_price) or order.request.trail)
+        )
+
+    def open_on_side(self, order):
+        """A link counts with its larger leg, less what its entry has yet to open."""
+        quantities = {}
+        for other in self.orders_of(order.account_id):
+            if other.sign == order.sign:
+                key = other.link if other.is_leg else other
+                not_opened = other.entry.leaves if other.closes_entry else 0
+                quantities[key] = max(quantities.get(key, 0), other.leaves - not_opened)
+        return sum(quantities.values())
+
     def closable(self, order):
         """The part of the position that the order's side reduces."""
         return max(-order.sign * self.accounts[order.account_id].position, 0)
@@ -145,6 +189,6 @@ class Record:
         if not order.closes_entry:
             return 0 if order.is_dormant else min(order.leaves, self.closable(order))
         shares = max(order.link.unclosed - order.link.busted_of_entry, 0)
-        if self.is_close_only(order):
+        if self.is_close_only(order) or self.passes_kill(order):
             shares = min(shares, self.closable(order))
         return min(order.leaves, shares)

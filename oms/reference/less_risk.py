@@ -1,0 +1,63 @@
+"""Recognizes the requests and orders that lower an account's risk, from rule version 13 on.
+
+The checks exempt them from limits (docs/rules/risk-limits.md, Lowering risk). Nothing changes here.
+"""
+
+from oms.messages.enums import Trigger
+from oms.messages.rule_versions import RULES_LESS_RISK
+from oms.reference import close_only, collateral, replace_type
+from oms.reference.codes import BUY
+from oms.reference.order import ASKED, CALL_TIMES, LIMITED_STOPS, Order
+from oms.reference.records import OrderRecord
+from oms.reference.state import Venue
+
+
+def applies(venue: Venue) -> bool:
+    return venue.numbers.rule_version >= RULES_LESS_RISK
+
+
+def only_lowers(venue: Venue, order: Order, record: OrderRecord) -> bool:
+    """Whether a replace lowers the quantity, and keeps the prices and the order's auction."""
+    if not applies(venue) or record.order_qty >= order.cum + order.leaves:
+        return False
+    times = {order.time_in_force, record.time_in_force}
+    if len(times) > 1 and times & CALL_TIMES:
+        return False
+    if not order.is_waiting():
+        return record.price == order.price or replace_type.stays_market(venue, order, record)
+    keeps_stop = record.stop_price in {0, order.stop_price} and record.trail in {0, order.trail}
+    return keeps_stop and (record.price == order.price or order.ord_type not in LIMITED_STOPS)
+
+
+def only_closes(
+    venue: Venue, account_id: int, instrument_id: int, *, side: int, added: int
+) -> bool:
+    position = venue.position(account_id, instrument_id)
+    return applies(venue) and collateral.closes(position, is_buy=side == BUY, added=added)
+
+
+def is_stop_loss(venue: Venue, order: Order) -> bool:
+    """This includes a stop-loss that has been triggered."""
+    if not order.accepted_stop():
+        return False
+    _, _, _, _, _, _, trigger, *_ = ASKED.unpack(order.asked)
+    return trigger != Trigger.IF_TOUCHED and close_only.closable(venue, order) > 0
+
+
+def is_canceled_last(venue: Venue, order: Order) -> bool:
+    """The cancel of a leg would also take the stop-loss of its link."""
+    protects = order.link.is_leg and close_only.closable(venue, order) > 0
+    return applies(venue) and (protects or is_stop_loss(venue, order))
+
+
+def passes_kill(venue: Venue, order: Order) -> bool:
+    """Whether this is a stop-loss that only its account's or session's kill switch would stop."""
+    session = venue.sessions[order.session_id - 1]
+    is_killed = session.is_killed or venue.accounts[order.account_id - 1].is_killed
+    is_stopped_otherwise = (
+        venue.numbers.is_killed
+        or venue.instruments[order.instrument_id - 1].is_killed
+        or venue.users[session.user_id - 1].is_disabled
+        or venue.is_disabled(session.user_id, order.account_id)
+    )
+    return applies(venue) and is_killed and not is_stopped_otherwise and is_stop_loss(venue, order)
