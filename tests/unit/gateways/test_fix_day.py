@@ -25,9 +25,9 @@ def test_who_counts_on_is_told_where_the_new_day_begins() -> None:
         assert isinstance(late, FixLine)
         late.next_number = 3
         late.login()
-        refused = await answer(served, late)
-        assert refused[b"35"] == b"5"
-        assert refused[b"58"].startswith(b"MsgSeqNum too high, expecting 1 but received 3")
+        await served.until(lambda: bool(late.messages))
+        check(late.messages[0], "35=A 34=1")
+        late.send(b"5", (b"58", b"MsgSeqNum too low, expecting 4 but received 1"))
         await served.until(lambda: late.is_over)
         check((await logged_on(served)).messages[0], "35=A")
 

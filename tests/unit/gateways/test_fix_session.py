@@ -119,7 +119,7 @@ def test_numbers_begin_anew_where_both_agree() -> None:
         first = await logged_on(served)
         first.enter(1)
         await answer(served, first)
-        first.drop()
+        first.send(b"5")
         await served.until(lambda: not served.listener.connections)
         line = await served.connect()
         assert isinstance(line, FixLine)
@@ -219,6 +219,8 @@ def test_new_day_ends_the_numbers() -> None:
         line.enter(1)
         await answer(served, line)
         served.venue.new_day()
+        await served.until(lambda: bool(line.of_type(b"5")))
+        line.send(b"5")
         await served.until(lambda: line.is_over)
         check(line.messages[-2], "35=8 34=3 150=C 39=C")  # it was for the day
         check(line.messages[-1], "35=5 34=4")

@@ -126,6 +126,8 @@ def test_new_day_ends_the_numbers_and_begins_them_again(protocol: Spoken) -> Non
         line.enter(1)
         await served.until(lambda: len(line.orders) == 1)
         served.venue.new_day()
+        await served.until(lambda: DayOver() in line.heard)
+        served.venue.clock.now_ns += 2 * 10**9  # FIX waits so long for the client's Logout.
         await served.until(lambda: line.is_over)
         assert line.heard[-1] == DayOver()
         again = await served.logged_in()
