@@ -42,7 +42,7 @@ def main() -> None:
     options = parser.parse_args()
     config = load_config(1)
     config = replace(config, capacity=replace(config.capacity, orders_max=4 * options.orders))
-    figures: Figures = {}
+    figures: dict[str, Figures] = {}
     with started_venue(ROOT, config, "--nodes", "1", "--no-history") as venue:
         for number in range(options.rounds):
             # A later round adds one order, so that the node has a new state to save.

@@ -31,6 +31,7 @@ class Proxies:
         """Return the client's address for a request from `peer`. Raises: Refusal."""
         if FORWARDED_FOR not in headers or not self._is_trusted(peer):
             return peer
+        client = peer
         for entry in reversed(headers[FORWARDED_FOR].rsplit(b",", _HOPS_MAX)):
             client = _client_in(entry.strip())
             if not self._is_trusted(client):

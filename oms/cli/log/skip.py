@@ -21,7 +21,7 @@ from oms.cli.up_service import services_files
 from oms.config import SettingsError
 from oms.datadir.folder import is_of_several
 from oms.errors import CommandRejected
-from oms.messages.packing import BATCH_HEADER
+from oms.messages.records import BATCH_HEADER
 from oms.node import skip_orders
 from oms.node.apply_note import read_progress
 from oms.node.skip_orders import HASH_DIGITS, SkipOrder
