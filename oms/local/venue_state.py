@@ -190,10 +190,12 @@ class VenueState(VenueLayout):
             complaint = f"{dead[0]} exited"
         elif time.monotonic() < deadline:
             return
+        ending = self._processes.ending(dead[0]) if dead else None
+        do = "fix the cause in the log lines above, then run `oms down` and `oms up`"
         raise VenueError(
             what=f"the venue in {self.folder.path} is not running correctly",
             why=complaint + "".join(map(self.last_lines, dead or self.names)),
-            do="fix the cause in the log lines above, then run `oms down` and `oms up`",
+            do=ending.do if ending and ending.do else do,
             read=READ_ON_STARTUP,
         )
 
