@@ -43,7 +43,7 @@ class OpeningWatch:
         self.is_tentative = Opening.TENTATIVE in self.flags
         self._may_refuse = has_first_gap and Opening.DECIDED in self.flags
         self._may_have_reset = Opening.MAY_HAVE_RESET in self.flags
-        self.since_ns = now_ns
+        self._since_ns = now_ns
 
     @property
     def is_watching(self) -> bool:
@@ -51,7 +51,7 @@ class OpeningWatch:
 
     def holds_reports(self, now_ns: int) -> bool:
         """A report that is written to a client who then leaves without a word is uncertain."""
-        is_silent = self.is_tentative and self._may_refuse and now_ns - self.since_ns < HOLD_NS
+        is_silent = self.is_tentative and self._may_refuse and now_ns - self._since_ns < HOLD_NS
         return is_silent and Opening.HAS_CARRIED in self.flags
 
     def take(
@@ -67,7 +67,7 @@ class OpeningWatch:
             first = read_number(message.get(b"7"))
             # QuickFIX C++ has also counted each Logout that rejected one of its Logons.
             highest = max(1, receipts.confirmed // 2) if Opening.WAS_LOW in self.flags else 1
-            if 0 < first <= highest and now_ns - self.since_ns < DOUBT_NS:
+            if 0 < first <= highest and now_ns - self._since_ns < DOUBT_NS:
                 return HAS_RESET
         return None
 

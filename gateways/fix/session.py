@@ -49,9 +49,8 @@ LOGON_BEFORE_NS: Final = 10_000_000_000  # from connecting to a complete Logon
 DECIDE_BEFORE_NS: Final = 15_000_000_000  # from the Logon to its answer
 LEAVE_WITHIN_NS: Final = 2_000_000_000  # from our Logout to the end
 # At its daily reset, an engine sends a Logout, discards what arrives, and disconnects. Our Logout
-# waits for that, so that it confirms no such report. Only a short script is answered at once.
-LINGER_NS: Final = 100_000_000
-LINGER_AFTER_NS: Final = 5_000_000_000
+# waits for that, so that it confirms no such report. Engines wait two seconds for the answer.
+LINGER_NS: Final = 500_000_000
 NEW_DAY: Final = "a new trading day has started"
 
 
@@ -102,6 +101,11 @@ class Session(tcp.Session):
     @property
     def _is_stream_over(self) -> bool:
         return self._return_by_ns > 0 and self._awaited is None
+
+    @property
+    def _is_scripted(self) -> bool:
+        """Such a client expects exact numbers, and is not asked to confirm its reports."""
+        return self._terms.begins_anew and not self._terms.repeats_reports
 
     def _set_time(self, now_ns: int, not_after_ns: int) -> None:
         clock_ns = not_after_ns - bounds.COMMAND_TTL_NS - self._shared.log_ahead_ns()
@@ -202,9 +206,9 @@ class Session(tcp.Session):
 
     def _finish(self, conversation: Conversation, actions: list[Action]) -> None:
         """`actions` end with our Logout."""
-        is_long = self._now.now_ns - self._opening.since_ns >= LINGER_AFTER_NS
         is_confirming = conversation.has_client_left and conversation.needs_confirmations
-        if is_long and is_confirming and conversation.outbound.receipts.has_unconfirmed_reports:
+        is_needed = conversation.outbound.receipts.has_unconfirmed_reports and not self._is_scripted
+        if is_confirming and is_needed:
             self._last_words = [one for one in actions if isinstance(one, bytes)]
         if self._last_words and not self.is_closed:
             actions.clear()
@@ -496,11 +500,9 @@ class Session(tcp.Session):
         self, conversation: Conversation, now_ns: int, actions: list[Action]
     ) -> None:
         outbound, receipts = conversation.outbound, conversation.outbound.receipts
-        if outbound.is_resending:
+        if outbound.is_resending or self._is_scripted:
             return
         is_rare = not self._terms.repeats_reports
-        if is_rare and self._terms.begins_anew:
-            return  # A scripted client expects exact numbers.
         if (outbound.has_sent_carried and not is_rare) or (
             receipts.has_unconfirmed_reports
             and self._pulse.take_confirmation_turn(now_ns, is_rare=is_rare)
@@ -553,7 +555,7 @@ class Session(tcp.Session):
             return Farewell(options=int(options | LogoutOption.UNUSED))
         outbound = conversation.outbound
         is_unread = outbound.is_resending or is_tentative or self._last_words
-        if conversation.has_client_left and not is_unread:
+        if conversation.has_client_left and conversation.is_over and not is_unread:
             outbound.receipts.confirm(outbound.logout_number)
         marks, is_incomplete = outbound.receipts.final(
             outbound.sent_up_to, repeats=self._terms.repeats_reports

@@ -68,14 +68,14 @@ class FixNumbers:
             self._begin(logon)
             self.continues |= was_tentative and self.is_begun  # It resets after the day's start.
         elif not is_asked:
-            restarts = self._infer_reset(logon, is_aged=is_aged, is_stale=is_stale)
+            restarts = self._infer_reset(logon, is_stale=is_stale)
         if restarts or not is_used:
             self.began_ns = clock.now_ns
         if self.continues:
             self.opening |= Opening.CONTINUES
         return restarts
 
-    def _infer_reset(self, logon: "Logon", *, is_aged: bool, is_stale: bool) -> bool:
+    def _infer_reset(self, logon: "Logon", *, is_stale: bool) -> bool:
         number, expected, low = logon.number, logon.heard + 1, self.low_msg_seq
         is_low = 0 < number < expected
         is_counting_up = is_low and 0 < low < number and 2 * low <= expected
@@ -85,7 +85,7 @@ class FixNumbers:
             return True
         is_near = expected > FIX_LONG_STREAM and number <= expected + FIX_NEAR_NUMBERS
         if number == expected:  # An engine may have used a second number to answer a Logout.
-            is_doubtful = is_aged or 0 < low >= number - 2
+            is_doubtful = is_stale or 0 < low >= number - 2
         else:
             is_doubtful = number > expected and (is_stale or low > 0)
         if is_doubtful and logon.heard and (low or not is_near):

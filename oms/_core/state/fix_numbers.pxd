@@ -72,9 +72,7 @@ cdef inline void begin_fix_stream(FixNumbers* numbers, const Logon* logon) noexc
         numbers.opening |= OPENING_TENTATIVE
 
 
-cdef inline bint infer_reset(
-    FixNumbers* numbers, const Logon* logon, bint is_aged, bint is_stale
-) noexcept nogil:
+cdef inline bint infer_reset(FixNumbers* numbers, const Logon* logon, bint is_stale) noexcept nogil:
     cdef uint64_t number = logon.number, expected = logon.heard + 1, low = numbers.low_msg_seq
     cdef bint is_near = expected > FIX_LONG_STREAM and number <= expected + FIX_NEAR_NUMBERS
     cdef bint is_low = 0 < number < expected
@@ -86,7 +84,7 @@ cdef inline bint infer_reset(
         numbers.continues = 1
         return True
     if number == expected:
-        is_doubtful = is_aged or (low > 0 and low + 2 >= number)
+        is_doubtful = is_stale or (low > 0 and low + 2 >= number)
     else:
         is_doubtful = number > expected and (is_stale or low > 0)
     if is_doubtful and logon.heard and (low or not is_near):
@@ -116,7 +114,7 @@ cdef inline bint decide_opening(FixNumbers* numbers, const Logon* logon) noexcep
         begin_fix_stream(numbers, logon)
         numbers.continues |= was_tentative and numbers.is_begun != 0
     elif not is_asked:
-        restarts = infer_reset(numbers, logon, is_aged, is_stale)
+        restarts = infer_reset(numbers, logon, is_stale)
     if restarts or not is_used:
         numbers.began_ns = logon.now_ns
     if numbers.continues:

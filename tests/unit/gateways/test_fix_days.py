@@ -64,17 +64,22 @@ def test_the_time_of_the_daily_reset_does_not_matter(steps, dialect):
 
 
 @pytest.mark.parametrize("lost", [1, 5, 12, 13, 14, 15, 16, 17, 40])
-@pytest.mark.parametrize("has_schedule", [True, False])
-def test_lost_logons_do_no_harm(has_schedule, lost):
+@pytest.mark.parametrize("when", ["next day", "no schedule", "after the close"])
+def test_lost_logons_do_no_harm(when, lost):
     floor, engine = with_bid()
     engine.reset()
     floor.sell(2)
-    floor.wait(24 * HOUR_S)
-    if has_schedule:
-        floor.night()
     engine.next_out += lost
+    if when == "after the close":
+        floor.end_day()
+        assert engine.connect(4)
+        floor.start_day()
+    else:
+        floor.wait(24 * HOUR_S)
+    if when == "next day":
+        floor.night()
     # A client with at least half of its old number may have wanted a replay, so it is told.
-    assert_trades(floor, [1, 2], attempts=4, news=int(lost > 5 and not has_schedule))
+    assert_trades(floor, [1, 2], attempts=4, news=int(lost > 5 and when != "next day"))
 
 
 @pytest.mark.parametrize("dialect", DIALECTS)
@@ -204,6 +209,22 @@ def test_a_logout_confirms_a_crossing_fill_only_if_the_client_waits(waits):
     assert (engine.fills, engine.news) == (([1, 2], 0) if waits else ([1], 1))
 
 
+@pytest.mark.parametrize("gap", [0, 3])
+def test_a_logout_right_after_the_logon_confirms_no_unread_fill(gap):
+    floor, engine = with_bid()
+    engine.cut()
+    assert engine.connect()
+    floor.trade(2, 2)
+    engine.next_out += gap
+    engine.send("5")
+    floor.settle()
+    floor.clock.now_ns += 300_000_000  # A busy engine can take this long to disconnect.
+    engine.wire.connection.tick(floor.clock.now_ns)
+    engine.cut()
+    engine.resets = True
+    assert_trades(floor, [1], news=1)
+
+
 def test_a_store_that_has_lost_its_tail_is_not_taken_for_a_reset():
     floor, engine = with_bid(heartbeats=100)
     engine.cut()
@@ -212,9 +233,9 @@ def test_a_store_that_has_lost_its_tail_is_not_taken_for_a_reset():
     assert_trades(floor, [1], attempts=4)
 
 
-@pytest.mark.parametrize(("heartbeats", "hours"), [(10, 0), (100, 24)])
-def test_a_client_can_still_request_the_whole_day_after_the_close(heartbeats, hours):
-    floor, engine = with_bid(heartbeats=heartbeats)
+@pytest.mark.parametrize("hours", [0, 24])
+def test_a_client_can_still_request_the_whole_day_after_the_close(hours):
+    floor, engine = with_bid(heartbeats=100)
     engine.cut()
     floor.end_day()
     floor.wait(hours * HOUR_S)
