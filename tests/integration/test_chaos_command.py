@@ -23,6 +23,7 @@ from oms.wire.soupbin import parse_login_accepted
 from tests.support import troubles
 from tests.support.leftovers import processes_of, wait_for_nothing
 from tests.support.oms_command import oms_here
+from tests.support.production import on_template, open_with_bands
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 
@@ -176,6 +177,21 @@ def test_a_venue_that_does_not_sync_is_found_out(tmp_path, monkeypatch):
     outcome = run_in(tmp_path, ["cut-power-all"], troubles.MODULE)
     assert outcome.verdict.lost > 0, outcome
     assert outcome.broken()
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(900)
+def test_a_production_venue_loses_nothing(tmp_path):
+    config = on_template(chaos_config(SEED), order_rate=30)
+    names = ["kill-leader", "kill-all", "kill-gateways", "kill-at-midnight", "isolate-leader"]
+    names += ["pause-gateway", "flap-clients", "stall-clients", "login-twice"]
+    with arena(tmp_path / "venue", config) as running:
+        open_with_bands(running.venue.administrator, config)
+        run = Run(running, config, Plan(math.inf, SEED, 200, names, tmp_path, rounds=2), print)
+        outcome = asyncio.run(run.run(asyncio.Event()))
+    run.judge(outcome)
+    print(outcome.report())
+    assert (outcome.broken(), outcome.proves_nothing()) == ([], []), outcome.verdict
 
 
 def run_in(folder, names, node_module):

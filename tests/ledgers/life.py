@@ -29,10 +29,12 @@ from tests.ledgers.fix_engine import BEGIN_STRINGS
 from tests.ledgers.fix_ledger import FixLedger, ResetTime, Settings
 from tests.ledgers.ledger import Ledger
 from tests.ledgers.ouch_ledgers import OuchLedger, PythonLedger
-from tests.ledgers.venue import PASSWORD, SYMBOL, Venue
+from tests.ledgers.venue import CONFIG, PASSWORD, SYMBOL, Venue
 from tests.simulation.member import WatchedLog
 from tests.simulation.world import MS, SECOND, WALL_NS
+from tests.support.production import on_template, open_with_bands
 
+PRODUCTION_EVERY = 3  # Every third seed uses the production template.
 DAYS = 4
 STEPS_PER_DAY = 20
 PRICE_STEP = 1_600  # Prices stay on the tick after a split on each night.
@@ -46,7 +48,7 @@ class Result(NamedTuple):
 
 
 class Life:
-    def __init__(self, venue: Venue, rule_version: int) -> None:
+    def __init__(self, venue: Venue, rule_version: int, *, is_production: bool) -> None:
         has_setting = rule_version >= RULES_CARRIED_REPORTS
         self._has_fix_days = rule_version >= RULES_FIX_DAYS
         self.venue, self.draw = venue, venue.draw
@@ -55,8 +57,17 @@ class Life:
         self._is_open = True
         for user in "TAKE", "OUCH", "PY", "API", "F0", "F1", "F2", "F3":
             venue.admin.add_trader(
-                user, cash="90000000", shares={SYMBOL: 90_000}, password=PASSWORD
+                user,
+                participant=CONFIG.participants[0],
+                cash="90000000",
+                shares={SYMBOL: 90_000},
+                password=PASSWORD,
+                cancel_on_disconnect=is_production,
             )
+            if is_production:
+                venue.admin.assign_fees(user, 1)
+        if is_production:
+            open_with_bands(venue.admin, CONFIG)
         venue.admin.set_phase("all", "CONTINUOUS")
         self._taker = OuchLedger(venue, "TAKE")
         http = api.Api(venue, "API")
@@ -258,8 +269,9 @@ def play(seed: int, rule_version: int = RULES_KNOWN, trace: TextIO | None = None
         clock = itertools.count(step=steps.STEP_S / 4).__next__
         stack.enter_context(mock.patch.multiple(steps, perf_counter=clock, thread_time=clock))
         try:
-            venue.start(root)
-            Life(venue, rule_version).run()
+            is_production = seed % PRODUCTION_EVERY == 0 and rule_version == RULES_KNOWN
+            venue.start(root, on_template(CONFIG, order_rate=5) if is_production else CONFIG)
+            Life(venue, rule_version, is_production=is_production).run()
         except Exception:  # noqa: BLE001 - The result carries it to the parent process.
             fault = traceback.format_exc()
     return Result(seed, fault, venue.done, time.process_time() - began_s)

@@ -138,7 +138,7 @@ class Operator(Asker):
 
 
 class Venue(Cluster):
-    def start(self, root: Path) -> None:
+    def start(self, root: Path, config: VenueConfig = CONFIG) -> None:
         self.draw = self.world.stream("life")
         self.day_starts_ns: list[int] = []
         self.fills: dict[int, dict[int, Amount]] = defaultdict(dict)  # By account and match.
@@ -149,7 +149,7 @@ class Venue(Cluster):
         self.ends: list[End] = []  # These are the clients' ends of their connections.
         self._topic_seqs: dict[int, int] = {}
         others = ["fix", "fix", "http", "http"]
-        folder = format_folder(root / "venue", CONFIG, gateway_count=2, others=others)
+        folder = format_folder(root / "venue", config, gateway_count=2, others=others)
         for node in folder.venue.nodes:
             settings = folder.node_settings(node.node_id)
             self.nodes[node.node_id] = NodeProcess(self.seams, node.node_id, settings, self._apply)
@@ -188,6 +188,10 @@ class Venue(Cluster):
                 self.bustable.clear()
             elif event.kind == EventKind.ORDER_REPLACED:
                 self.done["replaced orders"] += 1
+            elif event.kind == EventKind.ORDER_REJECTED:
+                self.done["rejected orders"] += 1
+            elif event.kind == EventKind.ORDER_CANCELED:
+                self.done[f"cancels with the reason {chr(event.reason)}"] += 1
 
     def _note_booking(self, event: Event) -> None:
         sessions = self.engine.directory().sessions
