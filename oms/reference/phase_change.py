@@ -14,6 +14,7 @@ from oms.bounds import TIMESTAMP_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, EventFlag, EventKind, Phase, Side
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_LESS_RISK
 from oms.reference import bands, peg_book, phases
 from oms.reference.budget import Budget
 from oms.reference.call_price import find
@@ -125,14 +126,28 @@ def move(venue: Venue, events: Events, instrument: Instrument, phase: int) -> No
     """Change the phase, after an uncross where one is due."""
     call = instrument.call
     is_closed = instrument.phase in phases.CALLS and phase == Phase.CLOSED
+    is_end = phase == Phase.CONTINUOUS or is_closed
     if call.stage:
         call.next_phase = phase
-    elif (phase == Phase.CONTINUOUS or is_closed) and (
-        has_left(venue, instrument) or instrument.dormant.due_in(instrument.phase)
-    ):
+    elif is_end and _is_held(venue, instrument):
+        change(venue, events, instrument, Phase.CLOSED if is_closed else Phase.HALTED)
+    elif is_end and (has_left(venue, instrument) or instrument.dormant.due_in(instrument.phase)):
         _queue_uncross(venue, instrument, phase)
     else:
         change(venue, events, instrument, phase)
+
+
+def _is_held(venue: Venue, instrument: Instrument) -> bool:
+    """Whether a kill switch is on, and opening the instrument could trade or cancel an order."""
+    is_killed = instrument.is_killed or venue.numbers.is_killed
+    if not is_killed or venue.numbers.rule_version < RULES_LESS_RISK:
+        return False
+    return instrument.phase != Phase.CONTINUOUS and bool(
+        has_left(venue, instrument)
+        or instrument.dormant.orders()
+        or venue.stops_of(instrument.instrument_id).count
+        or venue.pegs_of(instrument.instrument_id).orders
+    )
 
 
 def change(venue: Venue, events: Events, instrument: Instrument, phase: int) -> None:

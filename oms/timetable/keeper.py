@@ -8,11 +8,12 @@ before a command has an outcome, the command has no effect, and the next turn ch
 from collections.abc import Callable
 from typing import NamedTuple
 
+from oms.admin import halt_notes
 from oms.admin.genesis import ADMIN_SESSION_ID
 from oms.admin.requests import Asks
 from oms.admin.session import AdminSession
 from oms.messages import link, views
-from oms.messages.admin_commands import SetPhase
+from oms.messages.admin_commands import AdminCommand, EndDay, SetPhase
 from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import Event, unpack_stream
 from oms.runtime.process_log import Log
@@ -80,6 +81,19 @@ def keep(asks: Asks, current: Callable[[], Timetable | None], clock: Clock, say:
                 concerned=event.order_id,
                 event_seq=event.event_seq,
             )
+            _log_halts(command, directory, say)
+
+
+def _log_halts(command: AdminCommand, directory: views.Directory, say: Log) -> None:
+    """Name the halts that the command has ended. `directory` is from before the command."""
+    if isinstance(command, EndDay):
+        halted = halt_notes.halted(directory)
+    elif isinstance(command, SetPhase) and command.phase not in halt_notes.HALTS:
+        halted = halt_notes.halted(directory, command.instrument_id)
+    else:
+        return
+    if ended := [one for one in halted if not halt_notes.is_held(directory, one)]:
+        say.warning("halt_ended", symbols=halt_notes.symbols_of(ended))
 
 
 def read_venue_day(session: AdminSession, directory: views.Directory) -> VenueDay:

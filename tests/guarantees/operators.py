@@ -126,6 +126,11 @@ def auction(dice):
         yield f"admin phase AAPL {dice.pick('HALTED', 'HALTED', 'CANCEL_ONLY')}"
     if dice.chance(0.4):
         yield f"admin phase AAPL {dice.pick(phase, 'CLOSED', *AUCTIONS)}"
+    if dice.chance(0.1):
+        scope = dice.pick("instrument AAPL", "venue")
+        yield f"admin kills {scope}"
+        yield f"admin phase AAPL {dice.pick('CONTINUOUS', 'CLOSED')}"
+        yield f"admin revives {scope}"
 
 
 def halt(dice):

@@ -72,6 +72,19 @@ cdef inline void change_phase(State* state, uint32_t instrument_id, uint8_t phas
     write_phase(state, instrument_id)
 
 
+cdef inline bint is_held_by_kill(const State* state, uint32_t instrument_id) noexcept nogil:
+    """Whether a kill switch is on, and opening the instrument could trade or cancel an order."""
+    cdef const Instrument* instrument = &state.instruments[instrument_id]
+    cdef bint is_killed = instrument.is_killed != 0 or state.numbers.is_killed != 0
+    if not is_killed or state.numbers.rule_version < RULES_LESS_RISK:
+        return False
+    return instrument.phase != PHASE_CONTINUOUS and (
+        has_left(state, instrument_id)
+        or state.dormant[instrument_id].count != 0
+        or instrument.followers != 0
+    )
+
+
 cdef inline void move_phase(State* state, uint32_t instrument_id, uint8_t phase) noexcept nogil:
     """Change the phase, after an uncross where one is due."""
     cdef Call* call = &state.calls.calls[instrument_id]
@@ -79,6 +92,8 @@ cdef inline void move_phase(State* state, uint32_t instrument_id, uint8_t phase)
     cdef bint is_end = phase == PHASE_CONTINUOUS or (phase == PHASE_CLOSED and is_call(present))
     if call.stage != STAGE_NONE:
         call.next_phase = phase
+    elif is_end and is_held_by_kill(state, instrument_id):
+        change_phase(state, instrument_id, PHASE_CLOSED if phase == PHASE_CLOSED else PHASE_HALTED)
     elif is_end and (
         has_left(state, instrument_id) or due_in(&state.dormant[instrument_id], present)
     ):

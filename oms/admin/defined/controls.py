@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import Annotated, Final
 
+from oms.admin import halt_notes
 from oms.admin.common_fields import Account, Cancel, Symbol
 from oms.admin.defined.limits import account_read
 from oms.admin.defined.user_status import STAYS_DISABLED
@@ -15,7 +16,7 @@ from oms.admin.operation import About, Facts, Operation, Plan, Read, Result, Rol
 from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
 from oms.messages import views
-from oms.messages.directory_parts import RowSelection
+from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import KillScope, LimitOption, Restriction
 
 _SCOPES: Final = ("venue", "user", "account", "instrument")
@@ -67,6 +68,8 @@ class Unkill(Operation[Result], frozen=True, kw_only=True):
     name: Name = ""
 
     def wanted(self) -> RowSelection | None:
+        if self.scope == "venue":
+            return RowSelection(also=Also.ALL_INSTRUMENTS)
         return _killed_rows(self)
 
     def reads(self, names: Names) -> Sequence[Read]:
@@ -77,6 +80,10 @@ class Unkill(Operation[Result], frozen=True, kw_only=True):
     def plan(self, facts: Facts) -> Plan[Result]:
         is_tripped = any(one.day_limits.tripped_by for one in facts.views(views.AccountView))
         note = "the account's trip by a daily limit is cleared too" if is_tripped else ""
+        if self.scope in {"venue", "instrument"}:
+            is_one = self.scope == "instrument" and self.name
+            one = facts.names.instrument(self.name, "name").instrument_id if is_one else 0
+            note = "".join(halt_notes.still_halted(facts.directory, one))
         return _set_kill(facts.names, self.scope, self.name, is_killed=False, note=note)
 
 
@@ -102,6 +109,8 @@ def _set_kill(
     elif where == "instrument":
         scope, ids = KillScope.INSTRUMENT, [names.instrument(name, "name").instrument_id]
     effect = f"new orders are {'rejected' if is_killed else 'accepted again'}"
+    if where in {"venue", "instrument"} and note:  # A halt still rejects orders.
+        effect = "the kill switch is off"
     if where == "user" and not is_killed and names.user(name, "name").is_disabled:
         effect, note = "the kill switch is off", STAYS_DISABLED
     return one_step(

@@ -5,6 +5,7 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
+from oms.admin import halt_notes
 from oms.admin.closed_day import closed_day_notes
 from oms.admin.common_fields import Symbol
 from oms.admin.defined.money import Key, Posted
@@ -90,7 +91,14 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
         if is_all and phase is not Phase.CLOSED and _has_delisted(facts):
             notes.append("delisted instruments stay CLOSED")
         sentence = f"the phase of {'all instruments' if is_all else self.symbol} is {phase.name}"
-        if phase is Phase.CONTINUOUS and _can_stay_paused(facts, one):
+        if phase in halt_notes.HALTS:
+            notes.append(halt_notes.HALT_IS_TEMPORARY)
+        elif is_all and not _is_all_halted(facts):
+            notes += halt_notes.ended_halts(facts.directory)
+        if phase is Phase.CONTINUOUS and halt_notes.held(facts.directory, one):
+            sentence += ", but a killed instrument whose orders could trade is HALTED"
+            notes += halt_notes.still_killed(facts.directory, one)
+        elif phase is Phase.CONTINUOUS and _can_stay_paused(facts, one):
             sentence += ", unless orders still cross outside the price band"
             notes.append(
                 "such orders begin a further volatility auction; widen the band to let them trade"
@@ -100,6 +108,11 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             ac.SetPhase(*UNSIGNED, one, phase, round(self.seconds * _NS_PER_S)),
             notes=notes,
         )
+
+
+def _is_all_halted(facts: Facts) -> bool:
+    instruments = facts.directory.instruments
+    return all(one.is_delisted or one.phase in halt_notes.HALTS for one in instruments)
 
 
 def _has_delisted(facts: Facts) -> bool:
@@ -168,7 +181,12 @@ class StartDay(Operation[DayStarted], frozen=True, kw_only=True):
                 " CONTINUOUS before the day started"
             )
         step = Step([ac.StartDay(*UNSIGNED, day, midnight_ns)], f"started the trading day {day}")
-        return Plan([step], DayStarted(trading_date=day, notes=(note,)))
+        notes = (
+            note,
+            *halt_notes.still_halted(facts.directory),
+            *halt_notes.still_killed(facts.directory),
+        )
+        return Plan([step], DayStarted(trading_date=day, notes=notes))
 
 
 class EndDay(Operation[Result], frozen=True, kw_only=True):
@@ -176,9 +194,15 @@ class EndDay(Operation[Result], frozen=True, kw_only=True):
 
     about = About(name="end-day", words="day end", group="Trading", is_destructive=True)
 
+    def wanted(self) -> RowSelection | None:
+        return RowSelection(also=Also.ALL_INSTRUMENTS)
+
     def plan(self, facts: Facts) -> Plan[Result]:
-        del facts
-        return one_step("ended the trading day; DAY orders expire", ac.EndDay(*UNSIGNED))
+        return one_step(
+            "ended the trading day; DAY orders expire",
+            ac.EndDay(*UNSIGNED),
+            notes=halt_notes.ended_halts(facts.directory),
+        )
 
 
 class Split(Operation[Posted], frozen=True, kw_only=True):

@@ -189,7 +189,7 @@ def test_an_example_gets_no_more_rows_in_a_larger_venue(tmp_path):
         tables = part.instruments, part.participants, part.accounts, part.users, part.sessions
         return [len(table) for table in tables]
 
-    of_all = {"directory", "risk", "start-day", "add-instrument"}
+    of_all = {"directory", "risk", "start-day", "end-day", "add-instrument"}
     examples = [*(one for one in EXAMPLES.items() if one[0] not in of_all), *FURTHER_EXAMPLES]
     venue = Venue()
     before = [rows(*one) for one in examples]

@@ -66,12 +66,13 @@ class Venue(FakeVenue):
         self.given: list[str] = []
         self.before: list[Callable[[], object]] = []  # what happens before each next command
         self.path = written(folder, text)
+        self.log = io.StringIO()
         self.follower = self.another()
 
     def another(self) -> Follower:
         """Start the process anew."""
         clock = Clock(lambda: self.now_ns, self.sleep)
-        return Follower(self.path, "UTC", self, clock, Log("timetable", io.StringIO()))
+        return Follower(self.path, "UTC", self, clock, Log("timetable", self.log))
 
     def sleep(self, seconds: float) -> None:
         """Let time pass."""
@@ -166,6 +167,17 @@ def test_days_and_phases_change_when_they_are_due(venue: Venue) -> None:
     assert venue.phase(ONE) == "PRE_OPEN"
     assert venue.engine.directory().midnight_ns == at(2026, 9, 22)
     assert venue.go(2026, 9, 22, 8, 50) == ["OPENING_AUCTION"]
+
+
+def test_the_log_names_each_halt_that_a_change_ends(venue: Venue) -> None:
+    venue.go(*MONDAY, 16, 30)
+    symbol = venue.engine.directory().instruments[0].symbol.strip()
+    for count, time in enumerate([(17, 30), (17, 35), (18, 0)], start=1):
+        venue.by_hand(set_phase(ONE, Phase.HALTED))
+        venue.go(*MONDAY, *time)
+        lines = [line for line in venue.log.getvalue().splitlines() if "halt_ended" in line]
+        assert len(lines) == count
+        assert symbol in lines[-1]
 
 
 @pytest.mark.parametrize("loses_role", [False, True])

@@ -1,0 +1,75 @@
+"""Tells an operator which halts a command ends, and which instruments a kill switch holds.
+
+The operations on phases, days and kill switches use it, and so does the schedule. It is pure.
+"""
+
+from collections.abc import Iterable
+from typing import Final
+
+from oms.admin.names import BLANKS
+from oms.messages.enums import Phase
+from oms.messages.rule_versions import RULES_LESS_RISK
+from oms.messages.views import Directory, InstrumentView
+
+HALTS: Final = frozenset((Phase.HALTED, Phase.CANCEL_ONLY))
+HALT_IS_TEMPORARY: Final = (
+    "a halt ends with the day or the next scheduled change; `oms admin kill` lasts beyond both"
+)
+_SYMBOLS_SHOWN: Final = 10
+
+
+def halted(directory: Directory, instrument_id: int = 0) -> list[InstrumentView]:
+    """An `instrument_id` of 0 selects all instruments, here and below."""
+    return [one for one in _selected(directory, instrument_id) if one.phase in HALTS]
+
+
+def symbols_of(instruments: Iterable[InstrumentView]) -> str:
+    symbols = [one.symbol.strip(BLANKS) for one in instruments]
+    more = len(symbols) - _SYMBOLS_SHOWN
+    return ", ".join(symbols[:_SYMBOLS_SHOWN]) + (f" and {more:,} more" if more > 0 else "")
+
+
+def is_held(directory: Directory, instrument: InstrumentView) -> bool:
+    """Whether a kill switch keeps a phase change from trading the instrument's orders."""
+    is_killed = directory.is_killed or instrument.is_killed
+    return is_killed and directory.rule_version >= RULES_LESS_RISK
+
+
+def held(directory: Directory, instrument_id: int = 0) -> list[InstrumentView]:
+    return [
+        one
+        for one in _selected(directory, instrument_id)
+        if is_held(directory, one) and one.phase != Phase.CONTINUOUS
+    ]
+
+
+def ended_halts(directory: Directory) -> list[str]:
+    """Return the notes for a command that changes the phase of every instrument."""
+    ended = [one for one in halted(directory) if not is_held(directory, one)]
+    if not ended:
+        return []
+    advice = "to keep an instrument from trading, run `oms admin kill instrument SYMBOL`"
+    return [f"this ends the halt of {symbols_of(ended)}; {advice}"]
+
+
+def still_killed(directory: Directory, instrument_id: int = 0) -> list[str]:
+    killed = held(directory, instrument_id)
+    if not killed:
+        return []
+    return [f"a kill switch is on for {symbols_of(killed)}; turn it off with `oms admin unkill`"]
+
+
+def still_halted(directory: Directory, instrument_id: int = 0) -> list[str]:
+    instruments = halted(directory, instrument_id)
+    if not instruments:
+        return []
+    advice = "resume it with `oms admin phase SYMBOL CONTINUOUS`, or with an auction"
+    return [f"trading is still halted in {symbols_of(instruments)}; {advice}"]
+
+
+def _selected(directory: Directory, instrument_id: int) -> list[InstrumentView]:
+    return [
+        one
+        for one in directory.instruments
+        if instrument_id in (0, one.instrument_id) and not one.is_delisted
+    ]
