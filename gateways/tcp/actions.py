@@ -15,7 +15,7 @@ from oms.link.directory import Credentials, DirectoryIndex
 from oms.link.window import Farewell, LoggedIn
 from oms.messages.commands import OrderCommand
 from oms.messages.link import Orders, Records
-from oms.messages.views import AccountView, OrderView
+from oms.messages.views import AccountView, InstrumentView, OrderView
 
 
 class CheckPassword(msgspec.Struct, frozen=True, gc=False):
@@ -68,6 +68,13 @@ class ReadAccount(msgspec.Struct, frozen=True, gc=False):
     """Fetch an account with the effect of all delivered events, then call `account_read`."""
 
     account_id: int
+    unsent: Replay | None = None  # If it is set, the account's place in this stream is needed.
+
+
+class ReadInstruments(msgspec.Struct, frozen=True, gc=False):
+    """Fetch these instruments with their last prices, then call `instruments_read`."""
+
+    instrument_ids: tuple[int, ...]
 
 
 class PauseReading(msgspec.Struct, frozen=True, gc=False):
@@ -95,6 +102,7 @@ Action = (
     | ReplayPreviousDay
     | ListOrders
     | ReadAccount
+    | ReadInstruments
     | PauseReading
     | ResumeReading
     | Close
@@ -147,9 +155,14 @@ class Session(Protocol):
         del found
         return []
 
-    def account_read(self, account: AccountView) -> list[Action]:
+    def account_read(self, account: AccountView, out_seq: int | None) -> list[Action]:
         """The answer to ReadAccount, which most protocols never return."""
-        del account
+        del account, out_seq
+        return []
+
+    def instruments_read(self, instruments: list[InstrumentView]) -> list[Action]:
+        """The answer to ReadInstruments, which most protocols never return."""
+        del instruments
         return []
 
     def deliver(self, data: bytes, offset: int, out_seq: int) -> list[Action]:
@@ -168,6 +181,10 @@ class Session(Protocol):
 
     def use_directory(self, directory: DirectoryIndex) -> None:
         """The directory changed."""
+
+    def announce_directory(self) -> list[Action]:
+        """Return what the client receives after `use_directory`. Most protocols send nothing."""
+        return []
 
     def use_hooks(self, hooks: Hooks) -> None:
         """Receive the gateway's hooks. Most protocols need nothing but their transport."""

@@ -59,6 +59,7 @@ class Broker:
             seen.instruments = {**directory.instruments, alias: ALIAS_ID}
             seen.symbols = {**directory.symbols, ALIAS_ID: alias.ljust(SYMBOL_BYTES_MAX)}
             seen.scales = {**directory.scales, ALIAS_ID: directory.scales[FIRST_ID]}
+            seen.aliases = {FIRST_ID: alias}
         return seen
 
     def to_engine(self, command: Command) -> Command:

@@ -17,6 +17,7 @@ from oms.gateways.tcp.actions import (
     Close,
     ListOrders,
     ReadAccount,
+    ReadInstruments,
     Replay,
     ReplayPreviousDay,
     StartLogin,
@@ -25,6 +26,7 @@ from oms.lab.venue import Member, Venue
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
+from oms.messages.directory_parts import RowSelection
 from oms.messages.link import GetAccount, GetOpenOrders, Orders, Records, ReplaySession
 from oms.messages.signed import Signed
 from oms.messages.views import AccountView
@@ -33,6 +35,7 @@ from oms.testvenue.faults.queue import FaultConnection, FaultQueue
 from oms.testvenue.faults.responses import Passed
 from oms.transport.keys import Role
 from oms.wire.event_runs import numbered
+from oms.wire.extensions import SCALE
 
 TICK_NS: Final = 500_000_000  # between two heartbeat checks of the gateway's session
 LATENCY_MS_MAX: Final = 10_000
@@ -70,6 +73,7 @@ class Wire(FaultConnection, Member):
         self._faults = faults or FaultQueue("binary")
         self._faults.use_directory(venue.directory.views)
         self._inbox: list[bytes] = []
+        self._has_scales = False  # The inbox contains a quantity scale.
         self._is_over = False  # the end of the connection was sent to the client
         self._is_cut = False  # bytes under way never arrive
         self._there_ns = self._back_ns = 0  # when the last bytes under way arrive
@@ -79,6 +83,9 @@ class Wire(FaultConnection, Member):
     def has_news(self) -> bool:
         """Whether there are bytes to read, or the end of the connection."""
         return bool(self._inbox) or self._is_over
+
+    def may_have_scales(self) -> bool:
+        return self._has_scales
 
     def has_ended(self) -> bool:
         return self._is_over
@@ -99,6 +106,7 @@ class Wire(FaultConnection, Member):
     def receive(self) -> bytes:
         data = b"".join(self._inbox)
         self._inbox.clear()
+        self._has_scales = False
         return data
 
     def close(self) -> None:
@@ -162,6 +170,8 @@ class Wire(FaultConnection, Member):
                 self._list_orders(action)
             elif isinstance(action, ReadAccount):
                 self._read_account(action)
+            elif isinstance(action, ReadInstruments):
+                self._read_instruments(action)
             elif isinstance(action, Close):
                 self._venue.submit(commands)
                 commands = []
@@ -201,7 +211,14 @@ class Wire(FaultConnection, Member):
     def _read_account(self, wanted: ReadAccount) -> None:
         account = self._venue.queries.answer(GetAccount(wanted.account_id), Role.GATEWAY)
         assert isinstance(account, AccountView), "that is the answer to it"
-        self._carry_out(self._session.account_read(account))
+        # The session has already been sent every event that the engine has produced.
+        out_seq = wanted.unsent.from_out_seq - 1 if wanted.unsent else None
+        self._carry_out(self._session.account_read(account, out_seq))
+
+    def _read_instruments(self, wanted: ReadInstruments) -> None:
+        rows = RowSelection(instrument_ids=wanted.instrument_ids)
+        found = self._venue.engine.directory_part(rows)
+        self._carry_out(self._session.instruments_read(found.instruments))
 
     def _seen(self, directory: DirectoryIndex) -> DirectoryIndex:
         broker = self._venue.broker
@@ -227,6 +244,7 @@ class Wire(FaultConnection, Member):
             return
         if data:
             self._inbox.append(data)
+            self._has_scales = self._has_scales or SCALE in data
         else:
             self._is_over = True
 
@@ -255,3 +273,4 @@ class Wire(FaultConnection, Member):
     def use_directory(self, directory: DirectoryIndex) -> None:
         self._faults.use_directory(directory.views)
         self._session.use_directory(self._seen(directory))
+        self._carry_out(self._session.announce_directory())

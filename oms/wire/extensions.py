@@ -1,4 +1,4 @@
-"""Reject reasons, account statements and skipped sessions: Quorate extensions in Debug packets.
+"""Reject reasons, accounts, scales and skipped sessions: Quorate extensions in Debug packets.
 
 Called by the OUCH gateway, which writes them, and by the client, which reads them. Pure. Only a
 connection that requests them receives them. Debug packets take no sequence numbers, so the stream
@@ -24,12 +24,18 @@ CASH: Final = b"+cash "
 POSITION: Final = b"+position "
 ACCOUNT_END: Final = b"+end of account "
 ACCOUNT_DENIED: Final = b"+account denied"
+ENABLE_ACCOUNT_SEQ: Final = b"+enable account sequence"
+ACCOUNT_SEQ: Final = b"+account as of "
+ENABLE_SCALES: Final = b"+enable scales"
+SCALE: Final = b"+scale "
+SCALES_END: Final = b"+end of scales"
 AFTER_SESSION: Final = b"+after session "
 NONE_SKIPPED: Final = b"+no session skipped"
 MAYBE_SKIPPED: Final = b"+sessions may be missing"
 NO_CODE: Final = "-"  # The venue's first currency has no code until an operator sets one.
 _REASON_FRAME: Final = re.compile(re.escape(REASON) + rb"(\d{1,20}) (\d{1,3})")
 _AMOUNTS_FRAME: Final = re.compile(re.escape(AMOUNTS) + rb"(\d{1,20}) (\d{1,18}) (-?\d{1,18})")
+_SCALE_FRAME: Final = re.compile(re.escape(SCALE) + rb"([0-4]) (\d{1,18}) ([ -~]+)")
 _BLANKS: Final = " \0"
 _REASONS: Final = pick("kind", "reason", "out_seq", "reject_reason")
 _REJECTIONS: Final = frozenset((int(EventKind.ORDER_REJECTED), int(EventKind.CANCEL_REJECTED)))
@@ -62,6 +68,17 @@ def parse_amounts(frame: bytes) -> dict[int, tuple[int, int]]:
     return {int(found[1]): (int(found[2]), int(found[3]))} if found else {}
 
 
+def write_scale(symbol: bytes, *, scale: int, price: int) -> bytes:
+    """The packet with an instrument's quantity scale, and its last or reference price."""
+    return packet(SCALE + b"%d %d %b" % (scale, price, symbol))
+
+
+def parse_scale(frame: bytes) -> tuple[str, int, int] | None:
+    """The symbol, the quantity scale and the price, or None for any other Debug packet."""
+    found = _SCALE_FRAME.fullmatch(frame)
+    return (found[3].decode(), int(found[1]), int(found[2])) if found else None
+
+
 def write_skipped(*, is_continuous: bool) -> bytes:
     """The response to AFTER_SESSION."""
     return packet(NONE_SKIPPED if is_continuous else MAYBE_SKIPPED)
@@ -74,9 +91,9 @@ def has_names(account: AccountView, directory: Directory) -> bool:
     )
 
 
-def write_account(account: AccountView, directory: Directory) -> bytes:
-    """The packets with an account's cash and positions."""
-    frames = []
+def write_account(account: AccountView, directory: Directory, out_seq: int | None = None) -> bytes:
+    """The packets with an account's cash and positions, as of the message `out_seq`."""
+    frames = [] if out_seq is None else [ACCOUNT_SEQ + b"%d" % out_seq]
     for balance in account.balances:
         code = directory.currencies[balance.currency_id - 1].code.strip(_BLANKS) or NO_CODE
         reserved = balance.hold + balance.collateral
