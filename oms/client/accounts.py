@@ -6,7 +6,7 @@ at a time, and a request is repeated on a new connection.
 """
 
 from collections import deque
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from decimal import Decimal
 
 from oms.client.errors import AccountUnavailable
@@ -28,6 +28,9 @@ class Account:
         positions: The positions by symbol, in each instrument's smallest unit (normally one share).
             A short position is negative. Instruments without a position are omitted.
         balances: The balance in each currency, by its code. A currency without a code is omitted.
+        seq: The sequence number of the session's last message whose effect is included. A fill of
+            the same trading day with a higher `seq` is not included. Comparisons of accounts ignore
+            this attribute.
     """
 
     firm: str
@@ -35,6 +38,7 @@ class Account:
     available_cash: Decimal
     positions: dict[str, int]
     balances: dict[str, Decimal]
+    seq: int = field(default=0, compare=False, repr=False)
 
 
 @dataclass(slots=True, eq=False)
@@ -63,6 +67,7 @@ class AccountRequests:
         self._is_offered = self._is_sent = False
         self._cash: list[tuple[str, int, int]] = []  # currency, balance and hold
         self._positions: dict[str, int] = {}
+        self._seq: int | None = None
 
     def take(self, settled: int) -> bytes:
         """The packet to send, if any, now that the requests up to `settled` have outcomes."""
@@ -76,37 +81,48 @@ class AccountRequests:
             )
         return b""
 
-    def receive(self, frame: bytes) -> None:
-        """Take a Debug packet, which may have any other text. Raises: ProtocolError."""
+    def receive(self, frame: bytes, *, last_seq: int) -> None:
+        """Take a Debug packet with any text, after message `last_seq`. Raises: ProtocolError."""
         if frame == extensions.ENABLED:
             self._is_offered = True
         elif self._is_sent:
             try:
-                self._read(frame)
+                self._read(frame, last_seq)
             except (ValueError, IndexError):
                 raise ProtocolError(0, f"invalid line of an account: {frame!r}") from None
 
-    def _read(self, frame: bytes) -> None:
+    def _read(self, frame: bytes, last_seq: int) -> None:
         if frame.startswith(extensions.CASH):
             _, cash, hold, code = frame.decode().split(maxsplit=3)
             self._cash.append((code, int(cash), int(hold)))
         elif frame.startswith(extensions.POSITION):
             _, qty, symbol = frame.decode().split(maxsplit=2)
             self._positions[symbol] = int(qty)
+        elif frame.startswith(extensions.ACCOUNT_SEQ):
+            self._seq = int(frame.removeprefix(extensions.ACCOUNT_SEQ))
         elif frame.startswith(extensions.ACCOUNT_END):
-            self._finish(self._account(frame.removeprefix(extensions.ACCOUNT_END).decode()))
+            seq = last_seq if self._seq is None else self._seq  # An older gateway sends none.
+            self._finish(self._account(frame.removeprefix(extensions.ACCOUNT_END).decode(), seq))
         elif frame == extensions.ACCOUNT_DENIED:
             firm = self.waiting[0].firm
             name = f"account {firm!r}" if firm else "the session's default account"
             why = "it must exist, and the user needs READ, DROP_COPY, or ENTER with CANCEL"
             self._finish(AccountUnavailable(f"cannot read {name}: {why}"))
 
-    def _account(self, firm: str) -> Account:
+    def _account(self, firm: str, seq: int) -> Account:
         _, cash, hold = self._cash[0]
         balances = {code: as_decimal(units) for code, units, _ in self._cash}
         balances.pop(extensions.NO_CODE, None)
-        return Account(firm, as_decimal(cash), as_decimal(cash - hold), self._positions, balances)
+        return Account(
+            firm=firm,
+            cash=as_decimal(cash),
+            available_cash=as_decimal(cash - hold),
+            positions=self._positions,
+            balances=balances,
+            seq=seq,
+        )
 
     def _finish(self, outcome: Account | AccountUnavailable) -> None:
         self.waiting.popleft().outcome = outcome
         self._is_sent, self._cash, self._positions = False, [], {}
+        self._seq = None

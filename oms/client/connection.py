@@ -17,6 +17,7 @@ from oms.bounds import CLIENT_HEARTBEAT_NS, SERVER_SILENT_NS, SOUP_PASSWORD_BYTE
 from oms.client.accounts import AccountRequests
 from oms.client.errors import LoginRejected, VenueRestored
 from oms.client.listing import Listing
+from oms.client.scales import Scales
 from oms.messages.history import DATE_DIGITS
 from oms.wire import extensions, open_orders, soupbin
 from oms.wire.errors import ProtocolError
@@ -88,6 +89,7 @@ class Connection:
         self.goes_on = goes_on
         self.listing = Listing()
         self.accounts = AccountRequests()
+        self.scales = Scales()
         self.reasons: dict[int, int] = {}  # The exact reject reasons, by sequence number.
         self.amounts: dict[int, tuple[int, int]] = {}  # The required and available cash, likewise.
         self._held: list[bytes] = []  # sequenced frames that wait for the list of open orders
@@ -101,6 +103,7 @@ class Connection:
         self.wants_past = False
         self.listing, self._held = Listing(), []
         self.accounts.begin_connection()
+        self.scales.begin_connection()
         self.reasons.clear()
         self.amounts.clear()
         self._splitter = soupbin.FrameSplitter()
@@ -178,7 +181,8 @@ class Connection:
             return
         if packet_type == soupbin.DEBUG:
             self.listing.receive(frame)
-            self.accounts.receive(frame)
+            self.accounts.receive(frame, last_seq=self.next_seq + len(self._held) - 1)
+            self.scales.receive(frame)
             if frame == extensions.NONE_SKIPPED:
                 self.may_have_skipped = False
             self.reasons.update(extensions.parse_reason(frame))

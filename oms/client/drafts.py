@@ -9,6 +9,7 @@ from oms.client.orders import Order
 from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units, whole_number
 from oms.client.replace_checks import check_type
 from oms.client.requests import replace_packet
+from oms.client.scales import Scales
 from oms.client.terms import CROSS_OF_TIME, NO_TERMS, SIDE_OF_CODE, Terms, side_code
 from oms.messages.enums import Side
 from oms.wire import ouch_messages as m
@@ -19,10 +20,11 @@ OrderT = TypeVar("OrderT", bound=Order)
 class Drafts(Generic[OrderT]):
     """Makes the orders of one session. A wrong argument raises ValueError."""
 
-    def __init__(self, make_order: Callable[[int], OrderT]) -> None:
+    def __init__(self, make_order: Callable[[int], OrderT], scales: Scales) -> None:
         self._make_order = make_order
         self.strict_prices = False
-        self.quantity_scales: dict[str, int] = {}
+        self.scales = scales
+        self.quantity_scales = scales.for_printing
 
     def entry(
         self, urn: int, symbol: str, side: Side | str, qty: int, price: Price | None, tif: str,
@@ -32,7 +34,7 @@ class Drafts(Generic[OrderT]):
         order.symbol = symbol
         order.side = SIDE_OF_CODE[side_code(side)]
         order.order_qty = order.leaves_qty = whole_number(qty, "qty")
-        order.price = self._read_limit(symbol, price, terms)
+        order.price = self._read_limit(order, price, terms)
         tif = tif.upper()
         is_at_once = price is None and not (terms.stop_price or terms.is_trailing)
         order.time_in_force = "IOC" if is_at_once and tif == "DAY" else tif
@@ -54,13 +56,13 @@ class Drafts(Generic[OrderT]):
         replacement.side = order.side
         replacement.order_qty = whole_number(qty, "qty")
         replacement.leaves_qty = replacement.order_qty
-        replacement.price = self._read_limit(order.symbol, price, terms)
+        replacement.original = order
+        replacement.price = self._read_limit(replacement, price, terms)
         replacement.firm, replacement.link = order.firm, order.link
         replacement.time_in_force = order.time_in_force if is_for_auction else "DAY"
         replacement.cl_ord_id = cl_ord_id
         replacement.terms = terms
         replacement.has_lost_display = terms.display_qty > replacement.order_qty
-        replacement.original = order
         replacement.has_stop_limit = None if order.is_triggered else order.has_stop_limit
         if order.is_open:
             check_type(replacement, order)
@@ -89,10 +91,11 @@ class Drafts(Generic[OrderT]):
         order.quantity_scales = self.quantity_scales
         return order
 
-    def _read_limit(self, symbol: str, price: Price | None, terms: Terms) -> PriceUnits:
+    def _read_limit(self, order: Order, price: Price | None, terms: Terms) -> PriceUnits:
         """Convert a limit price, and note the instrument's scale if the price reveals it."""
         if self.strict_prices:
             check_strictly(terms, price=price)
         if isinstance(price, ScaledPrice):
-            self.quantity_scales.setdefault(symbol.strip(), price.quantity_scale)
+            self.quantity_scales.setdefault(order.symbol.strip(), price.quantity_scale)
+        self.scales.check_order(order, price, terms)
         return limit_units(price)

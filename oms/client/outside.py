@@ -9,6 +9,7 @@ from os import PathLike, fspath
 from typing import Final, Protocol
 
 Trust = ssl.SSLContext | str | PathLike[str] | bool | None
+UNREAD_S_MAX: Final = 0.05  # The orders of a burst do not each pay for a read.
 DIAL_S: Final = 2.0
 READ_BYTES: Final = 1 << 18
 UNHEARD_MS: Final = 600  # a client sends something every second
@@ -35,6 +36,9 @@ class Line(Protocol):
     @property
     def has_news(self) -> bool:
         """Whether there are bytes to read, or the end of the connection."""
+
+    def may_have_scales(self) -> bool:
+        """Whether the client must read before a new order, because a scale may have changed."""
 
     def wait(self, wait_s: float, *, wants_room: bool) -> tuple[bool, bool]:
         """Wait for received bytes, or room to write if wanted. Returns which of them there is."""
@@ -73,12 +77,16 @@ class _Socket:
         self._connection = connection
         self.send: Callable[[bytes], int] = connection.send
         self.close = connection.close
+        self._read_s = time.monotonic()
         self._hang_up = select.poll()
         self._hang_up.register(connection, getattr(select, "POLLRDHUP", select.POLLHUP))
 
     @property
     def has_news(self) -> bool:
         return self.wait(0, wants_room=False)[0]
+
+    def may_have_scales(self) -> bool:
+        return time.monotonic() - self._read_s >= UNREAD_S_MAX and self.has_news
 
     def has_ended(self) -> bool:
         return bool(self._hang_up.poll(0))
@@ -90,6 +98,7 @@ class _Socket:
         return bool(happened & ~select.POLLOUT), bool(happened & select.POLLOUT)
 
     def receive(self) -> bytes:
+        self._read_s = time.monotonic()
         return self._connection.recv(READ_BYTES)
 
 

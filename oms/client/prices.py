@@ -6,13 +6,14 @@ taken as units; the first one is logged as a warning, because it may be meant as
 """
 
 import logging
+import operator
 from collections.abc import Callable
 from decimal import Decimal
-from operator import index
-from typing import Final
+from typing import TYPE_CHECKING, Final, cast
 
 import msgspec
 
+from oms.client.computed_prices import CountsUnits, compute, factor_of, is_unconverted
 from oms.manual import with_full_paths
 from oms.messages.decimals import fixed_text, parse_scaled
 from oms.messages.printing import price_text
@@ -24,15 +25,17 @@ _MARKET_UNITS: Final = frozenset((m.PRICE_MARKET, m.PRICE_MARKET_ROUND, m.PRICE_
 _MARKET_FROM: Final = min(_MARKET_UNITS)
 _UNITS_MAX: Final = m.PRICE_MARKET_U64
 NUMBER_MAX: Final = (1 << 32) - 1  # of a quantity and other fields of four bytes
+_DIVISOR_MIN: Final = 10  # A smaller divisor makes an average, not a coarser unit.
 _has_warned: list[bool] = []  # has one member after the warning
 
 
-class PriceUnits(int):
+class PriceUnits(CountsUnits, int):
     """A price as an integer number of price units: ``PriceUnits(900_000)`` is 90.00.
 
     A unit is 0.0001. For an instrument whose quantities have N decimals, a unit is 10**N times
     larger. The client returns prices as this subclass of int, and accepts it without the warning
     that a plain int causes. Addition, subtraction and floor division return `PriceUnits` too.
+    A result such as ``price * 1.01`` still counts units, so sending it raises ValueError.
 
     ``price.text`` is the decimal price, such as "90.00", which `repr()` also shows. As for any int,
     `str()` gives the number of units. Convert it with `int()` before you encode it with msgspec.
@@ -72,15 +75,29 @@ class PriceUnits(int):
         return getattr(self, "quantity_scale", 0)
 
     def __add__(self, other: int) -> "PriceUnits":
-        return _in_units(int.__add__(self, other))
+        return _in_units(operator.add, self, other)
 
     __radd__ = __add__
 
     def __sub__(self, other: int) -> "PriceUnits":
-        return _in_units(int.__sub__(self, other))
+        return _in_units(operator.sub, self, other)
 
     def __floordiv__(self, other: int) -> "PriceUnits":
-        return _in_units(int.__floordiv__(self, other))
+        return _in_units(operator.floordiv, self, other)
+
+    if not TYPE_CHECKING:  # The types of the results are those of an int.
+
+        def __mul__(self, other: object) -> object:
+            if isinstance(other, int):
+                return int.__mul__(self, other)
+            return compute(operator.mul, self, other)
+
+        def __truediv__(self, other: object) -> object:
+            return compute(operator.truediv, self, other)
+
+
+class _DividedPrice(PriceUnits):
+    """A result such as `price // 100`, which a further division can turn into a decimal price."""
 
 
 class ScaledPrice(PriceUnits):
@@ -109,9 +126,30 @@ def whole_number(value: float, what: str) -> int:
     return number
 
 
-def _in_units(result: int) -> PriceUnits:
-    """The result as PriceUnits, unless Python has to try the other operand."""
-    return result if result is NotImplemented else PriceUnits(result)
+def _in_units(operation: Callable[[int, int], int], price: PriceUnits, other: object) -> PriceUnits:
+    """The result as PriceUnits if the other operand is an integer."""
+    if not isinstance(other, int):
+        return cast("PriceUnits", compute(operation, price, other))
+    result, factor = operation(int(price), int(other)), factor_of(price)
+    if operation is operator.floordiv and abs(other) >= _DIVISOR_MIN:
+        factor *= 1 / abs(other)
+    if factor == 1:
+        return PriceUnits(result)
+    divided = _DividedPrice(result)
+    vars(divided)["_factor"] = factor
+    return divided
+
+
+def counts_units_error(price: object) -> ValueError:
+    """The error for a float or Decimal that is a number of price units.
+
+    :meta private:
+    """
+    return ValueError(
+        f"{price} appears to count price units, but would be read as a decimal price; pass"
+        " PriceUnits(round(value)), compute from price.decimal, or pass a string if you mean that"
+        " price"
+    )
 
 
 def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
@@ -128,7 +166,7 @@ def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
 
     Raises:
         ValueError: The price is not a number, has too many decimals, or equals a value that OUCH
-            reserves for market orders.
+            reserves for market orders. A result such as ``order.price * 1.01`` is also invalid.
     """
     if price is None:
         return _MARKET
@@ -136,8 +174,14 @@ def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
         units = price
     else:
         try:
-            units = PriceUnits(index(price))  # type: ignore[arg-type]  # numpy's, too
+            units = PriceUnits(operator.index(price))  # type: ignore[arg-type]  # numpy's, too
         except TypeError:
+            if (
+                isinstance(price, CountsUnits)
+                and price
+                and is_unconverted(factor_of(price), decimals)
+            ):
+                raise counts_units_error(price) from None
             units = _units_of_text(str(price), decimals)
         else:
             if not _has_warned:

@@ -46,6 +46,13 @@ def price_to_send(replacement: Order, original: Order) -> int:
     return m.PRICE_MARKET if is_moved and original.has_stop_limit is False else replacement.price
 
 
+def drops_stop_lifetime(replacement: Order, original: Order) -> bool:
+    """Whether a replace turns a waiting stop order with a lifetime into a DAY order."""
+    has_lifetime = bool(original.terms.lives_s) or original.outlives_day
+    is_day_order = replacement.is_open and not replacement.terms.lives_s
+    return has_lifetime and is_day_order and is_waiting_stop(original)
+
+
 def is_waiting_stop(order: Order) -> bool:
     is_stop = order.terms.stop_price or order.terms.is_trailing or order.has_stop_limit is not None
     return bool(is_stop) and not order.is_triggered

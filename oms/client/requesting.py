@@ -14,6 +14,7 @@ from oms.client.errors import ClientError, ConnectionLost, EventsOverrun, LoginS
 from oms.client.links import ENTRY_NAME, Link, OrderRequest, bracket_legs, link_requests
 from oms.client.orders import AnyEvent, Order
 from oms.client.prices import Price
+from oms.client.replace_checks import drops_stop_lifetime
 from oms.client.retrying import Retrying
 from oms.client.session import CLOSED, SHARED, Session, SessionState
 from oms.client.successors import missed_order
@@ -46,6 +47,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
         self._why_lost = ""  # why the last connection ended, or could not be made
         self._events: deque[AnyEvent] = deque()
         self._lost_events = 0
+        self._has_warned_of_legs = False
         self._failure: ClientError | None = None
 
     @abstractmethod
@@ -65,6 +67,10 @@ class Requesting(ABC, Generic[_Order, _Link]):
     def _read_arrived(self) -> None:
         """Process the messages that have already arrived, without waiting."""
 
+    def _prepare_entry(self) -> None:
+        """Check that a new order is possible. Raises: ClientError."""
+        self._be_ready()
+
     def enter(
         self, symbol: str, side: Side | str, qty: int, price: Price | None, *, tif: str = "DAY",
         firm: str = "", cl_ord_id: str = "", terms: Terms = NO_TERMS,
@@ -80,7 +86,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
             qty: The quantity, in the instrument's smallest unit (normally one share).
             price: The limit price as a string or Decimal, such as "90.00", or None for a market
                 order. An int is read in units of 0.0001, so 100 means 0.01. A price is never
-                rounded.
+                rounded. For an instrument with fractional quantities, use `price_units`.
             tif: The time in force: "DAY", "IOC", "FOK", "AT_THE_OPEN" or "AT_THE_CLOSE". A market
                 order with "DAY" is sent as "IOC", unless it is a stop order.
             firm: The account, up to 4 characters. The default is the session's default account.
@@ -95,7 +101,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
             ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
                 requests.
         """
-        self._be_ready()
+        self._prepare_entry()
         order = self.session.enter(
             symbol, side, qty, price, tif=tif, firm=firm, cl_ord_id=cl_ord_id, terms=terms
         )
@@ -122,8 +128,8 @@ class Requesting(ABC, Generic[_Order, _Link]):
             stop_loss: The stop price of the stop-loss leg.
             stop_limit: The limit price of the stop-loss leg. By default, it is a stop market order.
             legs_live_s: The number of seconds after acceptance at which the legs expire. By
-                default, they expire at the end of the day. It is required if the entry has
-                `lives_s` or is for an auction.
+                default, they expire at the end of the day, and the first such bracket logs a
+                warning. It is required if the entry has `lives_s` or is for an auction.
             tif: The time in force of the entry, as for `enter`.
             firm: The account of all orders. The default is the session's default account.
             cl_ord_id: Your own order ID for the entry, up to 14 ASCII characters.
@@ -137,11 +143,12 @@ class Requesting(ABC, Generic[_Order, _Link]):
             ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
                 requests.
         """
-        self._be_ready()
+        self._prepare_entry()
         if self.session.drafts.strict_prices:
             check_strictly(
                 terms, take_profit=take_profit, stop_loss=stop_loss, stop_limit=stop_limit
             )
+        self.session.drafts.scales.check_price(symbol.strip(), "stop_loss", stop_loss)
         entry = OrderRequest(
             symbol, side, qty, price, tif=tif, firm=firm, cl_ord_id=cl_ord_id, terms=terms
         )
@@ -154,6 +161,13 @@ class Requesting(ABC, Generic[_Order, _Link]):
             names=[ENTRY_NAME, *legs],
         )  # fmt: skip
         self._flush()
+        if not legs_live_s and not self._has_warned_of_legs:
+            self._has_warned_of_legs = True
+            _LOG.warning(
+                "the legs of the bracket of order %d expire at the end of the day; to protect a"
+                " position overnight, pass legs_live_s. Each client logs this warning only once.",
+                link.orders[0].urn,
+            )
         return cast("_Link", link)
 
     def link(
@@ -177,7 +191,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
             ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
                 requests.
         """
-        self._be_ready()
+        self._prepare_entry()
         link = self.session.link(
             link_requests(entry, legs), has_entry=entry is not None, reduces=reduces,
             protects=protects,
@@ -203,7 +217,8 @@ class Requesting(ABC, Generic[_Order, _Link]):
             terms: The attributes of the replacement. Only a stop price, a trail and a peg are
                 inherited, so pass `order.terms` to keep the others. The stop terms of an order that
                 has been triggered are left out. A trailing stop keeps its present stop price,
-                unless you pass a different one.
+                unless you pass a different one. Dropping the lifetime of a stop order logs a
+                warning.
 
         Returns:
             The replacement, which is a new order object. Its state becomes IGNORED if the original
@@ -221,6 +236,13 @@ class Requesting(ABC, Generic[_Order, _Link]):
         self._be_ready()
         replacement = self.session.replace(order, qty, price, terms=terms)
         self._flush()
+        if drops_stop_lifetime(replacement, order):
+            _LOG.warning(
+                "the replace of stop order %d drops its lifetime, so order %d expires at the end of"
+                " the day; pass lives_s in terms, or move the stop with amend",
+                order.urn,
+                replacement.urn,
+            )
         return replacement
 
     def amend(
@@ -315,10 +337,9 @@ class Requesting(ABC, Generic[_Order, _Link]):
     def quantity_scales(self) -> dict[str, int]:
         """The number of decimals of each instrument's quantities, by symbol, for printing.
 
-        OUCH does not transmit an instrument's scale, so orders and events are printed with scale 0
-        unless this dict has their symbol. The client adds a symbol when you send a price from
-        `price_units` with fewer than four decimals. You can also add entries yourself. They do not
-        affect how arguments are read.
+        The gateway sends the scales at login and after a change. A symbol that is missing has the
+        scale 0. For a gateway that is too old to send them, you can add entries yourself. Your
+        entries do not affect how arguments are read.
         """
         return self.session.drafts.quantity_scales
 

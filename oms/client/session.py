@@ -60,6 +60,7 @@ CLOSED: Final = "the client was closed"
 DAY_OVER: Final = "the trading day has ended"
 MAKING_SURE: Final = "logging in again to find the end of the replayed messages"
 SHARED: Final = "another client took over the session"
+_EXTENSIONS: Final = (extensions.ENABLE, extensions.ENABLE_SCALES, extensions.ENABLE_ACCOUNT_SEQ)
 FALLBACKS_MAX: Final = 3  # An amendment survives the rejection of this many before it in a row.
 
 
@@ -94,7 +95,7 @@ class Session(Generic[OrderT]):
             user, password, next_seq=from_seq, silent_ns=silent_ns, goes_on=goes_on
         )
         self.state = SessionState.DOWN
-        self.drafts = Drafts(make_order)
+        self.drafts = Drafts(make_order, self.connection.scales)
         self.orders = OrderTable(self.drafts.empty, make_link)
         self.unacknowledged = Unacknowledged(self.orders)
         self.abandoned: list[Order] = []  # orders that became UNKNOWN when the session was closed
@@ -115,7 +116,7 @@ class Session(Generic[OrderT]):
         self.state = SessionState.LOGIN
         self.why_down = MAKING_SURE
         self._out.append(self.connection.login(now_ns))
-        self._out.append(open_orders.packet(extensions.ENABLE))
+        self._out.extend(map(open_orders.packet, _EXTENSIONS))
         self._out.append(self.connection.ask_about_skipped())
 
     def disconnected(self, reason: str) -> list[AnyEvent]:
@@ -404,6 +405,8 @@ class Session(Generic[OrderT]):
             case o.Accepted(order=order) | o.Rejected(order=order) | o.Replaced(order=order):
                 order.answer = event
                 self.unacknowledged.answered(order, events)
+            case o.Executed():
+                self.connection.scales.note_fill(event)
             case o.Canceled(order=order, reason="U") if order.cancel_numbers:
                 # One of these cancels was confirmed; all before it are done, too.
                 self.unacknowledged.settle(order.cancel_numbers[0], events)
