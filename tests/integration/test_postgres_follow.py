@@ -10,7 +10,7 @@ import psycopg
 import pytest
 
 from oms.admin.samples import replay_config
-from oms.client import Client
+from oms.client import Client, price_units
 from oms.datadir.ports import free_ports
 from oms.datadir.processes import HISTORY
 from oms.local.venue import LocalVenue
@@ -76,11 +76,11 @@ def admin(venue, words):
     oms("admin", *words.split(), *place(venue))
 
 
-def trade(venue, quantity, symbol="ALDER"):
+def trade(venue, quantity, symbol="ALDER", price="10.00"):
     user = CONFIG.users[0]
     with Client.connect(venue.gateway_addresses, user.name, user.password) as client:
-        client.enter(symbol, "BUY", quantity, "10.00", firm=BUYER).outcome(timeout=60)
-        client.enter(symbol, "SELL", quantity, "10.00", firm=SELLER).wait(timeout=60)
+        client.enter(symbol, "BUY", quantity, price, firm=BUYER).outcome(timeout=60)
+        client.enter(symbol, "SELL", quantity, price, firm=SELLER).wait(timeout=60)
 
 
 @contextlib.contextmanager
@@ -148,7 +148,7 @@ def follow_through_failures(server, venue, exporter, backup):
     check(6)
     for words in SCALED_INSTRUMENT:
         admin(venue, words)
-    trade(venue, 700, "OAK")
+    trade(venue, 700, "OAK", price_units("10.00", 2))
     check(7)
 
     oms("backup", backup, *place(venue))
