@@ -7,6 +7,7 @@ priority in the market.
 from cpython.bytes cimport PyBytes_FromStringAndSize
 from libc.stdlib cimport free
 
+from oms._core.books.calls cimport Call
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
 from oms._core.books.link_table cimport Link
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
@@ -115,6 +116,7 @@ cdef uint32_t _ticks(uint32_t collar) noexcept nogil:
 cdef object _instrument_view(State* state, uint32_t instrument_id):
     cdef const Instrument* instrument = &state.instruments[instrument_id]
     cdef const EarlierScales* earlier = &state.earlier_scales[instrument_id]
+    cdef const Call* call = &state.calls.calls[instrument_id]
     cdef uint64_t i
     return InstrumentView(
         instrument_id=instrument_id,
@@ -141,6 +143,9 @@ cdef object _instrument_view(State* state, uint32_t instrument_id):
         ),
         is_delisted=instrument.is_delisted != 0,
         dividend_count=instrument.dividend_count,
+        has_bands=instrument.has_bands != 0,
+        volatility_auction_ns=call.pause_ns,
+        has_auction_end=timer_due(&state.calls.timers, instrument_id) != 0 or call.stage != 0,
     )
 
 

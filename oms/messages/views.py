@@ -126,6 +126,10 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     earlier_scales: tuple[tuple[int, int], ...] = ()
     is_delisted: bool = False
     dividend_count: int = 0  # It changes with each dividend. After 65,535, it continues at 1.
+    # A node of release 0.37.0 does not report the following fields, which are then None.
+    has_bands: bool | None = None
+    volatility_auction_ns: int | None = None  # The duration that was set with the bands, or 0.
+    has_auction_end: bool | None = None  # The present auction has an end time, or is ending.
 
     def __eq__(self, other: object) -> bool:
         """Compare only the present state, so that an instrument equals itself after a reset."""
@@ -138,7 +142,14 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
         return hash(self._present())
 
     def _present(self) -> tuple[object, ...]:
-        present = msgspec.structs.replace(self, earlier_scales=(), dividend_count=0)
+        present = msgspec.structs.replace(
+            self,
+            earlier_scales=(),
+            dividend_count=0,
+            has_bands=None,
+            volatility_auction_ns=None,
+            has_auction_end=None,
+        )
         return msgspec.structs.astuple(present)
 
     def quantity_scale_at(self, time_ns: int) -> int:
@@ -401,6 +412,7 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
         day_limits: The daily limits and their usage, as a `DayLimitsView`.
         event_seq: The sequence number of the last event that this state includes.
         collateral: The part of `cash` that is reserved for short sales, in addition to `hold`.
+        self_trade: The number of the account's self-trade prevention mode, or 0 if it has none.
     """
 
     account_id: int
@@ -422,6 +434,7 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
     day_limits: DayLimitsView = DayLimitsView()
     event_seq: int = 0
     collateral: int = 0
+    self_trade: int = 0
 
     @property
     def buying_power(self) -> int:
