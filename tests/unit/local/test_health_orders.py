@@ -127,5 +127,6 @@ def test_the_result_follows_a_change_of_the_leader_during_the_probes(
     looks = [judge(statuses, {}, compared_at=0) for statuses in states]
     monkeypatch.setattr(health, "_look_once", Mock(side_effect=looks))
     requests = Mock(ask_all=Mock(return_value={"n1": states[1]["n1"]}))
+    monkeypatch.setattr(health, "gather_warnings", lambda *_: [])
     found = health.look(Mock(), requests, health.Criteria(lag_max=0))
     assert found.verdict is (Verdict.DEGRADED if is_repaired else Verdict.NOT_ACCEPTING)
