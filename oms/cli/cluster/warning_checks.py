@@ -9,12 +9,17 @@ import shutil
 from typing import Final
 
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
+from oms.cli.cluster.endless_states import endless_auctions, endless_day
+from oms.cli.cluster.market import READ_S
 from oms.cli.cluster.probes import ANSWER_S
-from oms.local.health import FENCED, Health
+from oms.config.venue_kind import is_test_venue
+from oms.local.health import FENCED, Health, leader_of
 from oms.local.health_finding import Finding, unanswered
 from oms.local.health_resources import resource_warnings
 from oms.local.venue import LocalVenue
-from oms.messages import link
+from oms.messages import link, views
+from oms.messages.directory_parts import Also, RowSelection
+from oms.timetable.timetable_file import suspension
 
 _UNKNOWN_REQUEST: Final = "invalid request"  # Release 0.37.0 rejects GetResources in these words.
 
@@ -50,4 +55,22 @@ def _local_disks(venue: LocalVenue) -> dict[str, link.Resources]:
     return reports
 
 
-_CHECKS: Final = (_check_resources,)
+def _check_endless_states(
+    venue: LocalVenue, requests: NodeRequests, found: Health
+) -> list[Finding]:
+    leader = leader_of(one.status for one in found.nodes if one.node_id == found.leader_id)
+    if leader is None:
+        return []
+    request = link.GetDirectory(wanted=RowSelection(also=Also.ALL_INSTRUMENTS))
+    try:
+        directory = requests.ask(leader.node_id, request, views.Directory, READ_S)
+    except (NoAnswer, RequestRefused):
+        return [unanswered(leader.node_id, "its auctions and its trading day")]
+    warnings = list(endless_auctions(directory))
+    if not is_test_venue(venue.folder.path):
+        has_schedule = venue.timetable.exists() and not suspension(venue.timetable).exists()
+        warnings += endless_day(directory, link.log_time_ns(leader), has_schedule=has_schedule)
+    return warnings
+
+
+_CHECKS: Final = (_check_resources, _check_endless_states)

@@ -1,0 +1,42 @@
+"""Finds the volatility auctions and the trading day that nothing is going to end. Pure.
+
+Called by `warning_checks.py`. An operator may intend either state, so both are only warnings.
+"""
+
+import shlex
+from collections.abc import Iterator
+from typing import Final
+
+from oms.admin.names import BLANKS
+from oms.admin.trading_day import NS, date_of
+from oms.local.health_finding import Finding
+from oms.messages import views
+from oms.messages.enums import Phase
+
+_DAY_NS: Final = 24 * 3_600 * NS
+
+
+def endless_auctions(directory: views.Directory) -> Iterator[Finding]:
+    for instrument in directory.instruments:
+        if instrument.phase == Phase.VOLATILITY_AUCTION and instrument.has_auction_end is False:
+            symbol = instrument.symbol.strip(BLANKS)
+            yield Finding(
+                f"instrument {symbol}",
+                "its volatility auction has no end",
+                f"end it with `oms admin phase {shlex.quote(symbol)} CONTINUOUS`, and give later"
+                " auctions a duration with the option --for of `oms admin bands`",
+            )
+
+
+def endless_day(
+    directory: views.Directory, now_ns: int, *, has_schedule: bool
+) -> Iterator[Finding]:
+    """A scheduled day can start in the evening, and last until the next evening."""
+    days = 2 if has_schedule else 1
+    if directory.is_day_open and now_ns - directory.midnight_ns > days * _DAY_NS:
+        yield Finding(
+            f"trading day {date_of(directory.trading_date)}",
+            "it has not ended, so day orders do not expire and daily limits are not reset",
+            "run `oms admin day end` and `oms admin day start`, or let a trading schedule do so"
+            " (`oms admin timetable`)",
+        )
