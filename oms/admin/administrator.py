@@ -123,7 +123,8 @@ class Administrator(Performer):
             short_collateral: Whether a short sale uses buying power, and its proceeds stay
                 reserved. It cannot change while the account has open orders.
             password: The user's password (default: a generated one).
-            cancel_on_disconnect: Cancel the open orders of a session when it is logged out.
+            cancel_on_disconnect: Cancel the open orders of an OUCH or FIX session when it is logged
+                out.
 
         Returns:
             The `TraderAdded`.
@@ -230,7 +231,8 @@ class Administrator(Performer):
                 protocols 16.
             accounts: The accounts that the user may trade for. The first is the default account.
             password: The user's password (default: a generated one).
-            cancel_on_disconnect: Cancel the open orders of a session when it is logged out.
+            cancel_on_disconnect: Cancel the open orders of an OUCH or FIX session when it is logged
+                out.
             role: The user's role: admin, risk or read. Only the venue's owner can give a role.
             participant: The name or number of the user's participant (default: the owner of the
                 accounts, or else the operator).
@@ -382,7 +384,8 @@ class Administrator(Performer):
     ) -> SessionAdded:
         """Add a session for a user.
 
-        The session uses the user's password and permissions.
+        The session uses the user's password and permissions, and inherits the user's kill switch
+        and limits.
 
         The equivalent command is `oms admin session add`.
 
@@ -390,7 +393,7 @@ class Administrator(Performer):
             user: The user's name (not case-sensitive).
             account: The default account, for orders that specify none.
             cancel_on_disconnect: Whether the session's open orders are canceled when it is logged
-                out. A new session keeps them.
+                out. A new order entry session has its user's setting.
             reset_seq_on_logon: Whether both FIX sequence numbers are reset to 1 at each Logon. A
                 new session continues them through the trading day.
             drop_copy: Whether this is a FIX drop copy session, which receives the execution reports
@@ -450,7 +453,7 @@ class Administrator(Performer):
             session: The session's name or number, as listed by `directory`.
             account: The default account, for orders that specify none.
             cancel_on_disconnect: Whether the session's open orders are canceled when it is logged
-                out. A new session keeps them.
+                out. A new order entry session has its user's setting.
             reset_seq_on_logon: Whether both FIX sequence numbers are reset to 1 at each Logon. A
                 new session continues them through the trading day.
             drop_copy: Whether this is a FIX drop copy session, which receives the execution reports
@@ -792,7 +795,7 @@ class Administrator(Performer):
                 no limit).
             order_rate: The rate limit, in requests per rate window (0: no limit).
             cancel_reserve: How many requests of the rate limit are reserved for cancels (new rate
-                limit: 0).
+                limit: 0). The cancel of an open order is accepted even without a reserve.
             rate_window_ms: The length of the rate window in milliseconds (new rate limit: 1000).
             duplicate_window_ms: Reject an order that repeats another within this many milliseconds
                 (0: no check).
@@ -807,7 +810,8 @@ class Administrator(Performer):
             day_loss_from_close: Whether the daily loss is measured from the previous close, and not
                 from the cost of the shares.
             follow: Reset these limits to the venue's defaults, for example order-rate,max-exposure.
-            cancel: Also cancel the open orders that violate the new setting.
+            cancel: Also cancel the open orders that violate the new setting. A limit takes
+                stop-losses last.
 
         Returns:
             The `Result`.
@@ -843,7 +847,8 @@ class Administrator(Performer):
     ) -> Result:
         """Turn on a kill switch, which rejects new orders.
 
-        Replace requests are also rejected. Open orders stay in the book and can be canceled.
+        Replace requests are also rejected. Open orders stay in the book and can be canceled. Under
+        the switch of a user or an account, a triggered stop-loss still closes its position.
 
         The equivalent command is `oms admin kill`.
 
@@ -906,7 +911,8 @@ class Administrator(Performer):
             no_short: Reject short sales.
             close_only: Accept only orders that reduce a position.
             lift: Remove the restriction.
-            cancel: Also cancel the open orders that violate the new setting.
+            cancel: Also cancel the open orders that violate the new setting. A limit takes
+                stop-losses last.
 
         Returns:
             The `Result`.
@@ -1252,11 +1258,12 @@ class Administrator(Performer):
         *,
         static: int = 0,
         dynamic: int = 0,
-        seconds: float = 0.0,
+        seconds: float | None = None,
     ) -> Result:
         """Set the price bands that trigger a volatility auction.
 
-        Both bands and the duration are replaced together, so an omitted band is removed.
+        Both bands are replaced together, so an omitted band is removed. An omitted duration is
+        kept.
 
         The equivalent command is `oms admin bands`.
 

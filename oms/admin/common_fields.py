@@ -28,4 +28,9 @@ ShortLimit = Annotated[
         le=I64_MAX,
     ),
 ]
-Cancel = Annotated[bool, described("Also cancel the open orders that violate the new setting.")]
+Cancel = Annotated[
+    bool,
+    described(
+        "Also cancel the open orders that violate the new setting. A limit takes stop-losses last."
+    ),
+]

@@ -34,7 +34,7 @@ def fix_sessions(
             user_id=user_ids[user],
             default_account_id=_default_account(config, session, users[user]),
             protocol=Protocol.FIX,
-            options=_options(session),
+            options=_options(session, users[user]),
             version=_version(session),
             time_digits=session.time_digits,
             settings=_settings(session),
@@ -74,9 +74,10 @@ def _version(session: FixSessionConfig) -> FixVersion:
     return version
 
 
-def _options(session: FixSessionConfig) -> int:
+def _options(session: FixSessionConfig, user: UserConfig) -> int:
     options = SessionOption.NUMBERS_LOGINS
-    if session.cancel_on_disconnect:
+    inherits = session.cancel_on_disconnect is None and not session.drop_copy
+    if session.cancel_on_disconnect or (inherits and user.cancel_on_disconnect):
         options |= SessionOption.CANCEL_ON_DISCONNECT
     if session.drop_copy:
         options |= SessionOption.READS_COPIES

@@ -1,6 +1,7 @@
 """`oms gateway add`: adds a gateway to a venue, on this machine or on another one of the venue."""
 
 import contextlib
+from collections import defaultdict
 from typing import Annotated, Final
 
 import msgspec
@@ -8,6 +9,7 @@ import typer
 
 from oms.admin.capacity import check_capacity
 from oms.admin.genesis import sessions_for
+from oms.admin.inheritance import inherited_controls
 from oms.admin.instruments import UNSIGNED
 from oms.admin.operation import Facts
 from oms.admin.session import AdminSession
@@ -161,6 +163,12 @@ def open_sessions(admin: AdminSession, gateway: Gateway) -> list[str]:
     ]
     check_capacity(Facts(directory), wanted)
     names = {view.user_id: view.name.strip(_BLANKS) for view in directory.users}
+    earlier = defaultdict[int, list[views.SessionView]](list)
+    for view in directory.sessions:
+        earlier[view.user_id].append(view)
     for number, command in enumerate(wanted, len(directory.sessions) + 1):
         admin.execute(msgspec.structs.replace(command, opened_session_id=number))
+        if not command.name:  # A named session is the gateway's own, and serves all users.
+            for control in inherited_controls(earlier[command.user_id], number).values():
+                admin.execute_when_free(control)
     return [names[command.user_id] for command in wanted if not command.name]

@@ -34,6 +34,7 @@ class FixSessionConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         needs_password: Whether Username (553) and the password of a Logon are checked. Only a test
             venue on one host accepts false.
         cancel_on_disconnect: Whether the session's open orders are canceled when it is logged out.
+            If the key is omitted, an order entry session has its user's setting.
         reset_seq_on_logon: Whether both sequence numbers are reset to 1 at each Logon.
         drop_copy: Whether the session receives the execution reports of the user's accounts instead
             of entering orders.
@@ -49,7 +50,7 @@ class FixSessionConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     user: str
     account: str = ""
     needs_password: bool = True
-    cancel_on_disconnect: bool = False
+    cancel_on_disconnect: bool | None = None
     reset_seq_on_logon: bool = False
     drop_copy: bool = False
     keep_user_tags: bool = False

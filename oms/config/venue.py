@@ -157,7 +157,8 @@ class UserConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             account.
         protocol: The protocol of the user's session. With OUCH, the user also gets a session for
             the protocol of each other gateway.
-        cancel_on_disconnect: Whether the session's orders are canceled when it is logged out.
+        cancel_on_disconnect: Whether the orders of the user's OUCH and FIX sessions are canceled
+            when their session is logged out.
         role: The user's role in remote administration: admin, risk (the risk officer of the user's
             participant) or read (an auditor). A user with a role needs no account.
     """

@@ -29,7 +29,8 @@ Name = Annotated[
 class Kill(Operation[Result], frozen=True, kw_only=True):
     """Turn on a kill switch, which rejects new orders.
 
-    Replace requests are also rejected. Open orders stay in the book and can be canceled.
+    Replace requests are also rejected. Open orders stay in the book and can be canceled. Under the
+    switch of a user or an account, a triggered stop-loss still closes its position.
 
     Example: oms admin kill account GST
     """
@@ -185,7 +186,7 @@ class SetSelfTrade(Operation[Result], frozen=True, kw_only=True):
     The mode and the group are replaced together, so an omitted --group removes the account from
     its group.
 
-    Example: oms admin self-trade GST newest
+    Example: oms admin self-trade GST oldest
     """
 
     about = About(

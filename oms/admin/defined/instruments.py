@@ -5,6 +5,7 @@ from collections import Counter
 from typing import Annotated, Final
 
 from msgspec import Meta
+from msgspec.structs import replace
 
 from oms.admin.common_fields import Currency, Symbol
 from oms.admin.defined.trading import PHASES, phase_named
@@ -12,6 +13,8 @@ from oms.admin.fields import U32_MAX, described, nothing_named
 from oms.admin.instruments import UNSIGNED, add_instrument, set_table
 from oms.admin.invalid import usable, wrong
 from oms.admin.limits_and_fees import smallest_units
+from oms.admin.missing_prices import collar_warnings
+from oms.admin.missing_protections import SAMPLE_SIZE, instrument_notes
 from oms.admin.names import BLANKS, price_of, quantity_of
 from oms.admin.new_names import check_new_name
 from oms.admin.operation import About, Definition, Facts, Operation, Plan, Result, Step, one_step
@@ -111,7 +114,7 @@ class InstrumentAdded(Result, frozen=True, kw_only=True):
 class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_only=True):
     """Add an instrument.
 
-    Example: oms admin instrument add YEW --reference-price 25.00 --tick-size 0.01
+    Example: oms admin instrument add YEW --reference-price 25.00 --price-collar-bps 1000
     """
 
     about = About(
@@ -134,7 +137,10 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
     decimals: Decimals = 0
 
     def wanted(self) -> RowSelection | None:
-        return RowSelection(also=Also.ALL_INSTRUMENTS) if self.phase is None else super().wanted()
+        if self.phase is None:
+            return RowSelection(also=Also.ALL_INSTRUMENTS)
+        named = super().wanted()
+        return named and replace(named, instrument_ids=tuple(range(1, SAMPLE_SIZE + 1)))
 
     def plan(self, facts: Facts) -> Plan[InstrumentAdded]:
         directory, defaults = facts.directory, InstrumentConfig(self.symbol)
@@ -161,15 +167,18 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
             match = _FIELD_IN_MESSAGE.search(str(error))
             field = "symbol" if match is None else match[1].replace(" collar", "_collar_ticks")
             raise wrong("cannot add the instrument", str(error), field) from error
+        others = directory.instruments[: None if self.phase is None else SAMPLE_SIZE]
+        collar = command.price_collar_bps or command.price_collar_ticks
+        notes += _unit_notes(self.symbol, self.decimals)
+        notes += instrument_notes(self.symbol, others, has_collar=bool(collar))
+        notes += collar_warnings(self.symbol, collar=collar, price=command.reference_price)
         state = f"its phase is {phase.name}"
         if phase is Phase.CONTINUOUS:
             is_open = directory.is_day_open
             state = "trading is open" if is_open else "trading opens when a trading day starts"
         return Plan(
             [Step([command], f"added instrument {number} {self.symbol}: {state}")],
-            InstrumentAdded(
-                instrument_id=number, notes=notes + _unit_notes(self.symbol, self.decimals)
-            ),
+            InstrumentAdded(instrument_id=number, notes=notes),
         )
 
 
@@ -245,8 +254,12 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
             price_collar_ticks=price_ticks,
             market_collar_ticks=market_ticks,
         )
+        price = now.last_price or command.reference_price
+        notes = collar_warnings(self.symbol, collar=price_bps or price_ticks, price=price)
         # The engine can still reject this command, so it goes first and nothing is half applied.
-        return Plan([Step([command], f"changed instrument {self.symbol}"), *steps], Result())
+        return Plan(
+            [Step([command], f"changed instrument {self.symbol}"), *steps], Result(notes=notes)
+        )
 
 
 def _collar(given: tuple[int | None, int | None], now: tuple[int, int]) -> tuple[int, int]:
@@ -306,7 +319,12 @@ class SetLastPrice(Operation[Result], frozen=True, kw_only=True):
         now = facts.names.instrument(self.symbol)
         facts.names.require_rules(ac.RULES_OF_LAST_PRICE)
         command = ac.SetLastPrice(*UNSIGNED, now.instrument_id, price_of(self.price, now, "price"))
-        return one_step(f"{self.symbol}: the last price is {self.price}", command)
+        notes = collar_warnings(
+            self.symbol,
+            collar=now.price_collar_bps or now.price_collar_ticks,
+            price=command.last_price or now.reference_price,
+        )
+        return one_step(f"{self.symbol}: the last price is {self.price}", command, notes=notes)
 
 
 class SetTickTable(Operation[Result], frozen=True, kw_only=True):

@@ -9,6 +9,7 @@ from oms.admin.fields import I64_MAX, U32_MAX, described, nothing_named
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import usable, wrong
 from oms.admin.limits_and_fees import smallest_units
+from oms.admin.missing_prices import holding_warnings
 from oms.admin.names import BLANKS, Names, units
 from oms.admin.new_names import DEFAULT
 from oms.admin.operation import (
@@ -82,7 +83,8 @@ OrderRate = Annotated[
 CancelReserve = Annotated[
     int,
     described(
-        "How many requests of the rate limit are reserved for cancels (new rate limit: 0).",
+        "How many requests of the rate limit are reserved for cancels (new rate limit: 0). The"
+        " cancel of an open order is accepted even without a reserve.",
         ge=0,
         le=U32_MAX,
     ),
@@ -234,7 +236,8 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         if self.account == DEFAULT:
             return [account_read(names, one.account_id) for one in names.directory.accounts]
         account_id = names.account(self.account).account_id
-        return [account_read(names, account_id)] if self._sets_rate() or self.short_limit else []
+        is_needed = self._sets_rate() or self.short_limit or self.max_day_loss
+        return [account_read(names, account_id)] if is_needed else []
 
     def plan(self, facts: Facts) -> Plan[Result]:
         if (self.account is None) == (self.user is None):
@@ -270,6 +273,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         notes += collateral_notes(
             facts.directory, limits, short_limit=self.short_limit, setting=self.short_collateral
         )
+        notes += holding_warnings(facts, daily)
         return one_step(f"changed the limits of {whose}", *commands, notes=notes)
 
     def command(

@@ -22,6 +22,8 @@ from oms.admin.fields import I64_MAX, described
 from oms.admin.genesis import add_account
 from oms.admin.instruments import UNSIGNED, ascii_name
 from oms.admin.invalid import of_item, usable, wrong
+from oms.admin.missing_prices import deposit_warnings
+from oms.admin.missing_protections import account_notes, compared_accounts
 from oms.admin.names import BLANKS, Names, quantity_of
 from oms.admin.new_names import account_names, check_new_name, default_account_name, likely_accounts
 from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Read, Result, Step
@@ -135,8 +137,8 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         )
 
     def reads(self, names: Names) -> Sequence[Read]:
-        del names
-        return [] if self.cash == "0" else [_issued_read(())]
+        others = compared_accounts(names.directory)
+        return others if self.cash == "0" else [*others, _issued_read(())]
 
     def plan(self, facts: Facts) -> Plan[AccountAdded]:
         number = facts.names.participant_id(self.participant)
@@ -186,6 +188,9 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
             short_limit=self.short_limit,
             setting=self.short_collateral,
         )
+        given = [name for name in self.__struct_fields__ if getattr(self, name) is not None]
+        others = facts.views(views.AccountView)
+        notes += account_notes(f"account {self.account}", directory, others, given=given)
         return Plan(steps, AccountAdded(account_id=number, notes=notes))
 
     def _command(self, number: int, participant_id: int) -> ac.AddAccount:
@@ -282,13 +287,14 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
         )
 
     def reads(self, names: Names) -> Sequence[Read]:
+        others = compared_accounts(names.directory)
         if self.cash == "0" and not self.shares:
-            return []
+            return others
         instruments = names.directory.instruments
         named = (
             one.instrument_id for one in instruments if one.symbol.strip(BLANKS) in self.shares
         )
-        return [_issued_read(named), *position_reads(names.directory, len(self.shares))]
+        return [*others, _issued_read(named), *position_reads(names.directory, len(self.shares))]
 
     def plan(self, facts: Facts) -> Plan[TraderAdded]:
         names, user = facts.names, self.name.upper()
@@ -317,6 +323,9 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             facts, self.name, participant_id, [account], owner=owner,
             cancel_on_disconnect=self.cancel_on_disconnect,
         )  # fmt: skip
+        notes += of_account.details.notes
+        commands = (command for step in steps for command in step.commands)
+        notes += deposit_warnings(firm, commands, facts.directory.day_limit_defaults.max_day_loss)
         added = TraderAdded(
             user_id=counts_of(facts.directory).users + 1,
             user=user,
@@ -324,7 +333,7 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             account=firm,
             account_id=account.account_id,
             participant_id=participant_id,
-            notes=notes + of_account.details.notes,
+            notes=notes,
         )
         return Plan(steps, added)
 

@@ -6,6 +6,7 @@ from msgspec import Meta
 
 from oms.admin.common_fields import User
 from oms.admin.fields import described, nothing_named
+from oms.admin.inheritance import cancels_on_disconnect, inherited_controls
 from oms.admin.instruments import UNSIGNED, ascii_name
 from oms.admin.invalid import usable, wrong
 from oms.admin.names import BLANKS, Names
@@ -38,8 +39,8 @@ DefaultAccount = Annotated[str, described("The default account, for orders that 
 CancelOnDisconnect = Annotated[
     bool,
     described(
-        "Whether the session's open orders are canceled when it is logged out. A new session keeps"
-        " them.",
+        "Whether the session's open orders are canceled when it is logged out. A new order entry"
+        " session has its user's setting.",
         flags=("--cancel-on-disconnect/--keep-orders",),
     ),
 ]
@@ -161,7 +162,8 @@ class SessionAdded(Result, frozen=True, kw_only=True):
 class AddSession(_Settings, Operation[SessionAdded], frozen=True, kw_only=True):
     """Add a session for a user.
 
-    The session uses the user's password and permissions.
+    The session uses the user's password and permissions, and inherits the user's kill switch and
+    limits.
 
     Example: oms admin session add ANNA --name ANNA2
     """
@@ -183,12 +185,19 @@ class AddSession(_Settings, Operation[SessionAdded], frozen=True, kw_only=True):
             what = f"cannot add a session for the protocol {self.protocol!r}"
             raise wrong(what, f"the protocols are {', '.join(_PROTOCOLS)}", "protocol")
         user_id, known = facts.names.user(self.user).user_id, facts.directory.sessions
-        default = next((one.default_account_id for one in known if one.user_id == user_id), 0)
+        earlier = [one for one in known if one.user_id == user_id]
+        default = earlier[0].default_account_id if earlier else 0
+        options: int = SessionOption.NUMBERS_LOGINS if protocol is Protocol.FIX else 0
+        inherited = []
+        may_inherit = self.cancel_on_disconnect is None and not self.drop_copy
+        if may_inherit and cancels_on_disconnect(earlier):
+            options |= SessionOption.CANCEL_ON_DISCONNECT
+            inherited.append("cancel on disconnect")
         new = views.SessionView(
             session_id=counts_of(facts.directory).sessions + 1, user_id=user_id, protocol=protocol,
             default_account_id=default, conn_epoch=0, is_logged_in=False, client_seq=0, out_seq=0,
             last_user_ref_num=0,
-            options=SessionOption.NUMBERS_LOGINS if protocol is Protocol.FIX else 0,
+            options=options,
         )  # fmt: skip
         settled = self._changed(new, facts.names, self.name)
         command = ac.OpenSession(
@@ -207,7 +216,13 @@ class AddSession(_Settings, Operation[SessionAdded], frozen=True, kw_only=True):
             f"added session {new.session_id} of {self.user.upper()} for {protocol.name}:"
             f" {self.name}"
         )
-        return Plan([Step([command], sentence)], SessionAdded(session_id=new.session_id))
+        controls = inherited_controls(earlier, new.session_id)
+        inherited += controls
+        notes = (
+            (f"the session inherits from its user: {', '.join(inherited)}",) if inherited else ()
+        )
+        step = Step([command, *controls.values()], sentence)
+        return Plan([step], SessionAdded(session_id=new.session_id, notes=notes))
 
 
 class SetSession(_Settings, Operation[Result], frozen=True, kw_only=True):

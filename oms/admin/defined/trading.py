@@ -245,7 +245,7 @@ class Split(Operation[Posted], frozen=True, kw_only=True):
 class SetBands(Operation[Result], frozen=True, kw_only=True):
     """Set the price bands that trigger a volatility auction.
 
-    Both bands and the duration are replaced together, so an omitted band is removed.
+    Both bands are replaced together, so an omitted band is removed. An omitted duration is kept.
 
     Example: oms admin bands ALDER --static 1000 --dynamic 300 --for 120
     """
@@ -269,22 +269,32 @@ class SetBands(Operation[Result], frozen=True, kw_only=True):
             le=U32_MAX,
         ),
     ] = 0
-    seconds: Annotated[
-        float,
-        described(
-            "The duration of a volatility auction, in seconds (0: until the next phase change).",
-            ge=0,
-            le=_SECONDS_MAX,
-            flags=("--for",),
-        ),
-    ] = 0.0
+    seconds: (
+        Annotated[
+            float,
+            described(
+                "The duration of a volatility auction, in seconds (0: until the next phase"
+                " change).",
+                ge=0,
+                le=_SECONDS_MAX,
+                flags=("--for",),
+            ),
+        ]
+        | None
+    ) = None
 
     def plan(self, facts: Facts) -> Plan[Result]:
-        one = facts.names.instrument(self.symbol).instrument_id
+        now = facts.names.instrument(self.symbol)
+        kept_ns = now.volatility_auction_ns or 0
+        duration_ns = kept_ns if self.seconds is None else round(self.seconds * _NS_PER_S)
+        note = f"a volatility auction lasts {duration_ns / _NS_PER_S:,.10g} s"
+        if not duration_ns:
+            note = "warning: a volatility auction lasts until the next phase change; set --for"
         return one_step(
             f"price bands of {self.symbol}: static {self.static}, dynamic {self.dynamic} basis"
             " points",
-            ac.SetBands(*UNSIGNED, one, self.static, self.dynamic, round(self.seconds * _NS_PER_S)),
+            ac.SetBands(*UNSIGNED, now.instrument_id, self.static, self.dynamic, duration_ns),
+            notes=[note] if self.static or self.dynamic else [],
         )
 
 

@@ -38,7 +38,7 @@ GeneratedPassword = Annotated[
     str | None, Meta(description="The generated password. It is not shown again.")
 ]
 CancelOnDisconnect = Annotated[
-    bool, described("Cancel the open orders of a session when it is logged out.")
+    bool, described("Cancel the open orders of an OUCH or FIX session when it is logged out.")
 ]
 
 

@@ -19,6 +19,8 @@ from oms.admin.defined.members import AddTrader
 from oms.admin.importing.checking import RowChecker
 from oms.admin.importing.password_file import Entry, import_id, new_password
 from oms.admin.importing.sheet import Problem, Sheet
+from oms.admin.missing_prices import deposit_warnings
+from oms.admin.missing_protections import account_notes, compared_accounts
 from oms.admin.names import BLANKS
 from oms.admin.new_names import account_names, numbered_accounts, preferred_accounts
 from oms.admin.operation import Facts
@@ -98,6 +100,7 @@ class ImportPlan:
                 problems.append(Problem(number, conflict.column, conflict.text))
         problems += [*self._excess_deposits(), *self._row_of_totals()]
         self.notes += dict.fromkeys(self._collateral_notes())
+        self.notes += self._protection_notes()
         self.shortages = self._shortages()
         self.errors = [*map(str, sorted(problems, key=lambda one: one.row)), *self.shortages]
 
@@ -256,6 +259,19 @@ class ImportPlan:
                     short_limit=work.trader.short_limit,
                     setting=work.trader.short_collateral,
                 )
+
+    def _protection_notes(self) -> Iterator[str]:
+        directory, pending = self._directory, [work for work in self.work if work.commands]
+        if not pending:
+            return
+        reads = compared_accounts(directory)
+        others = [self._session.read(read.request, views.AccountView) for read in reads]
+        is_given = all(work.trader.short_collateral is not None for work in pending)
+        given = ["short_collateral"] if is_given else []
+        yield from account_notes("an imported account", directory, others, given=given)
+        commands = (command for work in pending for command in work.commands)
+        max_day_loss = directory.day_limit_defaults.max_day_loss
+        yield from deposit_warnings("imported accounts", commands, max_day_loss)
 
     def _row_of_totals(self) -> Iterator[Problem]:
         """Recognize a total by its amount, because its label can be in any language."""

@@ -123,7 +123,7 @@ def test_a_numbered_account_does_not_take_the_name_of_a_later_trader(tmp_path):
 def test_an_account_keeps_its_traders_number_and_an_existing_participant_is_marked(tmp_path):
     content = "sep=;\nname;cash\nWEST; -   € \nSTUD00;\nSTUD01;\nSTUD10;\n"
     lines = ImportVenue().run(tmp_path, content)
-    assert lines[0] == "row 3: added WEST (account WEST, existing participant WEST, cash 0.00)"
+    assert lines[1] == "row 3: added WEST (account WEST, existing participant WEST, cash 0.00)"
     assert [one["account"] for one in saved(tmp_path / "out.csv")[1:]] == ["STUD", "ST01", "ST10"]
 
 
@@ -227,7 +227,7 @@ def test_the_instrument_and_currency_decide_what_a_number_can_mean(tmp_path):
     venue = ImportVenue(coins_config())
     assert "ambiguous" in errors(venue, tmp_path, 'name,shares\nA,"BTCUSDT=1,125"')
     lines = venue.run(tmp_path, 'name,cash,shares,shares\nA,"1,125",btcusdt=1.125,SOLUSDT=2')
-    assert "cash 1,125.00, 1.125 BTCUSDT, 2 SOLUSDT" in lines[0]
+    assert "cash 1,125.00, 1.125 BTCUSDT, 2 SOLUSDT" in lines[1]
     venue.admin.add_currency("USD")
     assert "first currency, USD" in errors(venue, tmp_path, "name,cash\nB,5 €")
 
@@ -236,6 +236,10 @@ def test_a_dry_run_prints_titles_and_accounts_and_changes_nothing(tmp_path):
     venue = ImportVenue()
     assert venue.run(tmp_path, "ZOE,\nname,account\nMARIA,\nBEN,MARI\n", is_dry_run=True) == [
         "skipped row 1 above the header as a title: 'ZOE'",
+        (
+            "an imported account lacks what other accounts have: a lower max-order-value, set with"
+            " `oms admin set-risk`"
+        ),
         "row 3: would add MARIA (account MA10, participant MARIA, cash 0.00)",
         "row 4: would add BEN (account MARI, participant BEN, cash 0.00)",
         "would import 2 traders with 0.00 in cash; nothing was changed",

@@ -17,6 +17,7 @@ from tests.unit.cli.typed import admin, refused
 # This is the output of command_tree.py for version 0.28.0.
 RELEASED = json.loads(Path(__file__).with_name("admin_commands_0_28.json").read_text())
 RELAXED = {
+    ("bands", "--for"): {"default": None},  # An omitted duration is kept.
     ("user add", "--account"): {"required": False},  # A user with a role needs no account.
     ("capacity", "--client-order-ids"): {"required": False},  # There are other sizes.
     ("set-risk", "--cancel-reserve"): {"default": None},  # The plan applies the same defaults.

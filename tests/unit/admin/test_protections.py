@@ -1,0 +1,184 @@
+"""Later sessions inherit their user's controls, and a missing protection is reported."""
+
+from types import SimpleNamespace
+
+import pytest
+from msgspec.structs import replace
+
+from oms.admin.missing_prices import configured_warnings
+from oms.cli.cluster.warning_checks import gather_warnings
+from oms.cli.gateway_add import open_sessions
+from oms.config import UserConfig, VenueConfig, load
+from oms.config.fix import FixConfig, FixSessionConfig
+from oms.config.venue_kind import RESET_FILE
+from oms.lab import Market
+from oms.local.health import Health, NodeHealth, Verdict
+from oms.messages import link
+from oms.messages.enums import SessionOption
+from oms.reference.engine import Engine as ReferenceEngine
+from oms.timetable.timetable_file import suspension
+from tests.unit.admin.import_venue import GATEWAYS, ImportVenue, quick_hashes  # noqa: F401
+from tests.unit.admin.test_first_user import TEMPLATE
+
+CONFIG = load(TEMPLATE, VenueConfig)
+TOM = UserConfig("TOM", "YOUR FIRM", "WORD", ["HOUS"])
+S = 1_000_000_000
+
+
+def test_later_sessions_have_the_users_kill_switch_and_limits():
+    venue = ImportVenue(replace(CONFIG, users=[TOM, replace(TOM, name="LENA")]), gateways=())
+    admin = venue.admin
+    admin.kill("user", "TOM")
+    admin.set_risk(user="TOM", order_rate=9, cancel_reserve=2, rate_window_ms=50, max_open_orders=3)
+    for gateway in GATEWAYS:
+        open_sessions(venue.session(), gateway)
+    assert "kill switch" in admin.add_session("TOM", name="TOM2", protocol="ouch").notes[0]
+    assert admin.add_session("LENA", name="LENA2").notes == ()
+    admin.set_risk(user="default", max_open_orders=70)
+    sessions = admin.directory().sessions
+    toms = [(one.is_killed, one.limits) for one in sessions if one.user_id == 2]
+    assert toms == [(True, sessions[1].limits)] * 4
+    others = {(one.is_killed, one.limits.max_open_orders) for one in sessions if one.user_id != 2}
+    assert others == {(False, 70)}
+
+
+@pytest.mark.parametrize(
+    ("of_user", "own", "expected"),
+    [
+        (True, {}, True),
+        (True, {"cancel_on_disconnect": False}, False),
+        (True, {"drop_copy": True}, False),
+        (False, {}, False),
+        (False, {"cancel_on_disconnect": True}, True),
+    ],
+)
+def test_an_order_session_inherits_cancel_on_disconnect(of_user, own, expected):
+    fix = FixConfig(sessions=[FixSessionConfig("CONFIGURED", "TOM", **own)])
+    users = [replace(TOM, cancel_on_disconnect=of_user)]
+    admin = ImportVenue(replace(CONFIG, users=users, fix=fix)).admin
+    admin.add_session("TOM", name="ADDED", **own)
+    admin.add_session("TOM", name="PLAIN")
+    bit = SessionOption.CANCEL_ON_DISCONNECT
+    found = {one.name: bool(one.options & bit) for one in admin.directory().sessions[-3:]}
+    assert found == {"CONFIGURED": expected, "ADDED": expected, "PLAIN": of_user}
+
+
+@pytest.mark.parametrize("phase", [None, "HALTED"])
+def test_a_new_instrument_names_what_it_lacks(phase):
+    admin = ImportVenue(CONFIG).admin
+    (note,) = admin.add_instrument("A", reference_price=25, phase=phase).notes
+    assert note.startswith("A lacks what other instruments have: a price collar")
+    safe = {"reference_price": 25, "price_collar_ticks": 9, "phase": phase}
+    assert admin.add_instrument("B", **safe).notes == ()
+    admin.set_bands("ABC", static=500)
+    assert admin.add_instrument("C", **safe).notes == (
+        "C lacks what other instruments have: price bands, set with `set_bands`",
+    )
+
+
+def test_a_new_account_names_what_it_lacks(tmp_path):
+    venue = ImportVenue(CONFIG)
+    admin = venue.admin
+    admin.set_fees(1, to="HOUS", taker=1)
+    admin.assign_fees("HOUS", 1)
+    admin.set_risk(account="HOUS", order_rate=5, max_day_loss=9)
+    expected = "order-qty", "order-value", "long-limit", "order-rate", "day-loss", "self-", "fees"
+    for note in admin.add_trader("TOM").notes[0], venue.run(tmp_path, "name\nLENA\n")[0]:
+        assert [word for word in expected if word not in note] == []
+        assert "collateral" not in note
+    assert admin.account("TOM").limits.short_collateral
+    admin.set_risk(account="default", max_order_qty=20_000, order_rate=50, max_day_loss=90)
+    note = admin.add_account("NEW", participant="TOM", long_limit=900_000).notes[-1]
+    assert [word for word in expected if word in note] == ["order-value", "self-", "fees"]
+
+
+def test_a_collar_without_a_price_causes_a_warning():
+    admin = ImportVenue(CONFIG).admin
+    warning = admin.add_instrument("NEW", price_collar_bps=100).notes
+    assert "collar of NEW has no effect" in warning[0]
+    assert admin.set_instrument("NEW", price_collar_ticks=5).notes == warning
+    assert admin.set_last_price("NEW", 10).notes == ()
+    assert admin.set_last_price("NEW", 0).notes == warning
+    assert admin.set_instrument("NEW", reference_price=10).notes == ()
+
+
+def test_shares_without_a_cost_cause_a_warning_under_a_loss_limit():
+    admin = ImportVenue(CONFIG).admin
+    assert admin.deposit_shares("HOUS", "ABC", 10).notes == ()
+    warning = admin.set_risk(account="HOUS", max_day_loss=5_000).notes
+    assert "shares of HOUS have no cost" in warning[0]
+    assert admin.deposit_shares("HOUS", "ABC", 10).notes == warning
+    assert admin.deposit_shares("HOUS", "ABC", -20).notes == ()
+    assert admin.deposit_shares("HOUS", "ABC", 10, cost=1_000).notes == ()
+    admin.set_risk(account="default", max_day_loss=5_000)
+    admin.add_instrument("NEW")
+    assert "no cost" in admin.add_trader("TOM", shares={"NEW": 1}).notes[-1]
+    assert "no cost" not in admin.add_trader("LENA", shares={"ABC": 1}).notes[-1]
+
+
+def test_a_configuration_without_a_price_causes_both_warnings():
+    config = replace(CONFIG, accounts=[replace(CONFIG.accounts[0], all_shares=1, max_day_loss="5")])
+    assert configured_warnings(config) == []
+    unpriced = [replace(CONFIG.instruments[0], reference_price="0")]
+    collar, cost = configured_warnings(replace(config, instruments=unpriced))
+    assert "collar of ABC has no effect" in collar
+    assert "shares of HOUS have no cost" in cost
+
+
+def test_bands_keep_an_omitted_duration():
+    market = Market()
+    market.admin("bands", "OAK", "--static", 1_000, "--for", 120)
+    assert "lasts 120 s" in market.admin("bands", "OAK", "--dynamic", 300)
+    assert "lasts 120 s" in market.administrator.set_bands("OAK", dynamic=200).notes[0]
+    assert "until the next phase" in market.admin("bands", "OAK", "--dynamic", 300, "--for", 0)
+
+
+def test_both_engines_report_the_protections(monkeypatch):
+    compiled = ImportVenue(CONFIG)
+    monkeypatch.setattr("tests.unit.admin.import_venue.Engine", ReferenceEngine)
+    for admin in compiled.admin, ImportVenue(CONFIG).admin:
+        admin.set_bands("ABC", dynamic=300, seconds=7)
+        admin.set_phase("ABC", "OPENING_AUCTION", seconds=60)
+        (one,) = admin.directory().instruments
+        assert (one.has_bands, one.volatility_auction_ns, one.has_auction_end) == (
+            True,
+            7 * S,
+            True,
+        )
+        assert admin.account("HOUS").self_trade
+
+
+def health_warnings(venue, data):
+    status = venue.ask(venue.leader, link.GetStatus(), link.Status, 1)
+    found = Health(Verdict.HEALTHY, [], venue.leader, 0, [NodeHealth(venue.leader, status, 0, "")])
+    folder = SimpleNamespace(is_operators=True, path=data)
+    local = SimpleNamespace(folder=folder, timetable=data / "timetable.toml")
+    requests = SimpleNamespace(ask=venue.ask, ask_all=lambda *_: {})
+    return [str(one) for one in gather_warnings(local, requests, found)]
+
+
+@pytest.mark.parametrize("seconds", [0, 60])
+def test_health_warns_of_a_volatility_auction_without_an_end(tmp_path, seconds):
+    venue = ImportVenue(CONFIG)
+    venue.admin.set_phase("ABC", "CONTINUOUS")
+    venue.admin.set_phase("ABC", "VOLATILITY_AUCTION", seconds=seconds)
+    expected = [] if seconds else ["instrument ABC: its volatility auction has no end"]
+    assert health_warnings(venue, tmp_path) == expected
+
+
+def test_health_warns_of_a_production_day_that_does_not_end(tmp_path):
+    def warns_at(hours):
+        venue.now_ns = venue.engine.directory().midnight_ns + round(hours * 3_600) * S
+        return any("has not ended" in line for line in health_warnings(venue, tmp_path))
+
+    venue, schedule = ImportVenue(CONFIG), tmp_path / "timetable.toml"
+    assert (warns_at(23.99), warns_at(24.01)) == (False, True)
+    schedule.touch()
+    assert (warns_at(47.99), warns_at(48.01)) == (False, True)
+    suspension(schedule).touch()
+    assert warns_at(25)
+    (tmp_path / RESET_FILE).touch()
+    assert not warns_at(99)
+    (tmp_path / RESET_FILE).unlink()
+    venue.admin.end_day()
+    assert not warns_at(100)
