@@ -76,7 +76,7 @@ def _is_beyond(venue: Venue, order: Order) -> bool:
     live_of_session = venue.sessions[order.session_id - 1].live_orders
     return (
         order.leaves > in_shares(account.max_order_qty)
-        or order.price * order.leaves > account.max_order_value
+        or order.counted_price() * order.leaves > account.max_order_value
         or held > in_shares(limit)
         or (own.max_open_orders > 0 and account.live_orders > own.max_open_orders)
         or (session.max_open_orders > 0 and live_of_session > session.max_open_orders)

@@ -458,6 +458,8 @@ def order_words(venue: Venue, o: Order) -> Iterator[int]:
             yield from (venue.link_of(o).opened, venue.link_of(o).entry_price, o.given_stop)
     if o.sums is not None:
         yield from msgspec.structs.astuple(o.sums)
+    if o.valuation:
+        yield from (3, o.valuation)
     if o.must_close:
         yield 2
     if o.is_dormant:

@@ -46,7 +46,7 @@ def check_link(
     for place, record in enumerate(records):
         if has_entry and place == 0:
             refusal = risk.check_new(venue, session, record, records)
-            asked = refusal or _entry_as_asked(venue, record)
+            asked = refusal or risk.as_asked(venue, record)
         else:
             ahead = instrument_at_release(venue, drafts[0]) if has_entry else None
             asked = risk.check_before_funds(venue, session, record, records, ahead)
@@ -83,7 +83,7 @@ def check_replace(
     if asked.qty == 0:
         return None
     link = venue.link_of(order)
-    new = replace(order, price=asked.valued_at(venue), leaves=asked.qty)
+    new = replace(order, price=asked.valued_at(venue), valuation=0, leaves=asked.qty)
     fees.settle_terms(venue, new)
     to_come = link.entry.leaves if link.entry and link.closes else 0
     needed = link_holds.needs([new if leg is order else leg for leg in link.legs], to_come=to_come)
@@ -165,16 +165,10 @@ def _check_leg(record: OrderRecord, ord_type: int) -> Refusal | None:
     return _fault(LinkFault.LEG_ATTRIBUTE) if record.min_qty or risk.is_hiding(record) else None
 
 
-def _entry_as_asked(venue: Venue, record: OrderRecord) -> risk.Asked:
-    account = venue.accounts[record.account_id - 1]
-    instrument = venue.instruments[record.instrument_id - 1]
-    side, qty = record.side, record.order_qty
-    return risk.Asked(account, instrument, record, side, record.ord_type, qty, None)
-
-
 def _draft_of(venue: Venue, asked: risk.Asked) -> Order:
     order = matcher.draft_of(venue, asked.record)
     order.price = asked.worst(venue)
+    order.valuation = asked.valuation(venue)
     if order.ord_type in STOP_TYPES:
         order.stop_price, order.trail, _, order.first_stop = asked.stop_terms(venue)
     return order

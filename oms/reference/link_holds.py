@@ -45,7 +45,7 @@ def largest(orders: Sequence[Order]) -> int:
 
 
 def _value(orders: Sequence[Order]) -> int:
-    return max((order.price for order in orders), default=0) * largest(orders)
+    return max((order.counted_price() for order in orders), default=0) * largest(orders)
 
 
 def correct(venue: Venue, link: Link) -> None:

@@ -1,9 +1,11 @@
 """The price at which a sale is valued for the limits on order value and exposure.
 
 The limit of a sale is only a lower bound of its proceeds. From rule version 10 on, the market
-price therefore counts if it is higher. This module changes nothing.
+price therefore counts if it is higher. From version 13 on, an open sale keeps that price as its
+valuation. This module changes nothing.
 """
 
+from oms.messages.rule_versions import RULES_SALE_VALUES
 from oms.reference import ticks
 from oms.reference.codes import CONTINUOUS, SELL
 from oms.reference.instrument import Instrument
@@ -21,6 +23,22 @@ def price_against_bid(
 ) -> int:
     """The best bid if the sale reaches it, or the next price for a post-only order."""
     bid = venue.book(instrument.instrument_id).first_opposite(SELL, limit)
-    if bid is None or instrument.phase != CONTINUOUS:
+    if bid is None:
         return limit
+    if instrument.phase != CONTINUOUS:
+        return bid.stands_at() if is_unpriced(venue, instrument) else limit
     return ticks.price_up(instrument, bid.stands_at()) if is_post_only else bid.stands_at()
+
+
+def is_kept(venue: Venue) -> bool:
+    return venue.numbers.rule_version >= RULES_SALE_VALUES
+
+
+def is_unpriced(venue: Venue, instrument: Instrument) -> bool:
+    """Whether only the book can value a sale, because there is no last or reference price."""
+    return is_kept(venue) and not instrument.reference()
+
+
+def valuation_of(venue: Venue, valued: int, *, limit: int) -> int:
+    """What an order keeps of the price at which it is valued."""
+    return valued if valued > limit and is_kept(venue) else 0

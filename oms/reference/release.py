@@ -21,6 +21,7 @@ from oms.reference import (
     less_risk,
     link_holds,
     matcher,
+    order_value,
     phases,
     removal,
     risk,
@@ -118,6 +119,10 @@ def take_for_entry(venue: Venue, events: Events, order: Order) -> bool:
     if _cancel_if_stopped(venue, events, order):
         return False
     order.price = price
+    if order.side != BUY and not order.waits_for_slice():
+        instrument = venue.instruments[order.instrument_id - 1]
+        valued = order_value.sale_price(venue, instrument, price, is_post_only=False)
+        order.valuation = max(order.valuation, order_value.valuation_of(venue, valued, limit=price))
     return True
 
 

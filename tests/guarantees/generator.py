@@ -16,6 +16,7 @@ TRADING = {
     traders.pair: 3,
     traders.bracket: 7,
     traders.near_limit: 2,
+    traders.cheap_sales: 0.5,
     traders.moved_entry: 0.5,
     traders.repeat: 2,
     traders.change: 3,

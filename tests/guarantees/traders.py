@@ -45,6 +45,14 @@ def near_limit(dice):
         yield _request(dice, account_id, [draft])
 
 
+def cheap_sales(dice):
+    """A program repeats a sale far below the market, which mostly waits for an auction."""
+    account_id, price = dice.trader(), dice.price(dice.pick(-2, -9, -90))
+    time = dice.pick("day", *AUCTION_TIMES)
+    for _ in range(3):
+        yield _request(dice, account_id, [Draft("short", dice.qty(), price, time)])
+
+
 def auction_order(dice):
     account_id, sign = dice.trader(), dice.pick(1, -1)
     yield _request(dice, account_id, [_for_auction(dice, _draft(dice, account_id, sign), sign)])

@@ -91,7 +91,7 @@ MONEY: Final = [
         "removal.pxd",
         "balance_of(state, order)", "&state.accounts[order.account_id]",
         "balance_of(state, order), &state.positions.positions[order.position],\n"
-        "        order, -<int64_t>order.leaves,",
+        "        &state.pool, order, -<int64_t>order.leaves,",
     ),
     Change(
         "paid in another currency", "an incoming order pays, or is paid, in the first currency",

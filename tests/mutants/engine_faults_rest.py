@@ -128,8 +128,8 @@ CHECKS: Final = [
     Change(
         "own hold in the way", "a replace does not give its own hold back first",
         "risk_replace.pxd",
-        "<int64_t>original.price * original.leaves", "0",
-        "freed = <int64_t>original.price * original.leaves",
+        "counted_price(&state.pool, original) * original.leaves", "0",
+        "freed = counted_price(&state.pool, original) * original.leaves",
     ),
     Change(
         "lot not checked", "any quantity is a multiple of the lot", "risk.pxd",

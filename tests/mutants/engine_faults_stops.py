@@ -33,7 +33,7 @@ STOPS: Final = [
     Change(
         "stop hold kept", "a stop order that enters does not give back what it held", "removal.pxd",
         "-<int64_t>order.leaves", "(0 if order.flags & ORDER_STOP else -<int64_t>order.leaves)",
-        "positions[order.position],\n        order, -<int64_t>order.leaves,",
+        "positions[order.position],\n        &state.pool, order, -<int64_t>order.leaves,",
     ),
     Change(
         "cascade without end", "an entry lets in as many stop orders as are elected", "stops.pxd",

@@ -150,7 +150,7 @@ def _check_state(venue, stories):
     assert links.keys() == stories.keys(), "the events and the engine know different links"
     for link in links.values():
         if len({(leg.side, leg.leaves) for leg in link.legs}) == 1:
-            values = [leg.price * leg.leaves for leg in link.legs]
+            values = [leg.counted_price() * leg.leaves for leg in link.legs]
             assert sum(values) + link.correction.exposure == max(values), "not the larger leg"
             offered = sum(leg.leaves for leg in link.legs if leg.side == Side.SELL)
             assert offered + link.correction.held_qty <= link.legs[0].leaves, "shares held twice"

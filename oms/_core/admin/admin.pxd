@@ -29,6 +29,7 @@ from oms._core.trading.day_limits cimport clear_day_usage
 from oms._core.trading.last_price cimport correct_last_price
 from oms._core.trading.logins cimport begin_fix_days, begin_marks, restart_fix_numbers
 from oms._core.trading.movement_notes cimport note_price
+from oms._core.trading.revaluation cimport value_open_sales
 
 
 cdef inline bint is_within(uint32_t value, uint32_t bound) noexcept nogil:
@@ -126,6 +127,8 @@ cdef inline uint8_t apply_set_rules(State* state, const RulesRecord* record) noe
         begin_marks(state)
     if record.rule_version == RULES_FIX_DAYS:
         begin_fix_days(state)
+    if record.rule_version == RULES_SALE_VALUES:
+        value_open_sales(state)
     review_close_only(state)
     for i in range(1, state.numbers.instrument_count + 1):
         if stray_order(state, i):

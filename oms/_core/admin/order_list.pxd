@@ -76,7 +76,7 @@ cdef inline void take_out(State* state, uint32_t slot) noexcept nogil:
     cdef Order* order = &state.pool.orders[slot]
     ledger_hold(
         &state.positions, balance_of(state, order), &state.positions.positions[order.position],
-        order, -<int64_t>order.leaves,
+        &state.pool, order, -<int64_t>order.leaves,
     )
     hold_fees(state, order, 0)
     if order.flags & ORDER_DORMANT:
@@ -98,7 +98,7 @@ cdef inline void put_back(State* state, uint32_t slot, uint32_t shown) noexcept 
     cdef const Stop* stop = &state.triggers.stops[slot]
     ledger_hold(
         &state.positions, balance_of(state, order), &state.positions.positions[order.position],
-        order, order.leaves,
+        &state.pool, order, order.leaves,
     )
     hold_fees(state, order, order.leaves)
     if order.flags & ORDER_DORMANT:

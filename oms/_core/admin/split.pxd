@@ -351,6 +351,9 @@ cdef inline void change_order(
     order.leaves = found.leaves
     order.cum = <uint32_t>(order.cum * its.new_shares // its.old_shares)
     order.price = <uint32_t>valid_in(state, its, order.price, is_buy)
+    state.pool.valuations[slot] = <uint32_t>min(
+        price_up_in(its, state.pool.valuations[slot]), <int64_t>PRICE_MAX
+    )
     if order.flags & ORDER_PEG:
         state.pegs.pegs[slot].offset = <int32_t>price_in(its, state.pegs.pegs[slot].offset)
     if order.flags & ORDER_STOP:

@@ -110,6 +110,9 @@ cdef struct OrderPool:
     uint32_t orders_max
     uint32_t live  # live orders; the one that a replace is entering again is still counted
     OrderSums* sums  # They are indexed like `fees`.
+    # The price at which a sale was valued if that was above its limit, or 0. Every order has an
+    # entry, indexed like `fees`.
+    uint32_t* valuations
 
 
 cdef inline void pool_open(OrderPool* pool, uint32_t orders_max) noexcept nogil:
@@ -120,6 +123,7 @@ cdef inline void pool_open(OrderPool* pool, uint32_t orders_max) noexcept nogil:
     pool.public_ids = <uint64_t*>take_pages((<size_t>orders_max + 1) * sizeof(uint64_t))
     pool.fees = <FeeTerms*>take_pages((<size_t>orders_max + 1) * sizeof(FeeTerms))
     pool.sums = <OrderSums*>take_pages((<size_t>orders_max + 1) * sizeof(OrderSums))
+    pool.valuations = <uint32_t*>take_pages((<size_t>orders_max + 1) * sizeof(uint32_t))
     pool.terms = <OrderTerms*>take_pages((<size_t>orders_max + 1) * sizeof(OrderTerms))
 
 
@@ -129,6 +133,7 @@ cdef inline void pool_close(OrderPool* pool) noexcept nogil:
     release_pages(pool.public_ids, (<size_t>pool.orders_max + 1) * sizeof(uint64_t))
     release_pages(pool.fees, (<size_t>pool.orders_max + 1) * sizeof(FeeTerms))
     release_pages(pool.sums, (<size_t>pool.orders_max + 1) * sizeof(OrderSums))
+    release_pages(pool.valuations, (<size_t>pool.orders_max + 1) * sizeof(uint32_t))
     release_pages(pool.terms, (<size_t>pool.orders_max + 1) * sizeof(OrderTerms))
 
 
@@ -180,3 +185,8 @@ cdef inline size_t slot_of_any(const OrderPool* pool, const Order* order) noexce
 cdef inline FeeTerms* fees_of(const OrderPool* pool, const Order* order) noexcept nogil:
     """The fees of an order with the flag, live or incoming."""
     return &pool.fees[slot_of_any(pool, order)]
+
+
+cdef inline int64_t counted_price(const OrderPool* pool, const Order* order) noexcept nogil:
+    """The price at which an order in the slab counts toward the limits on value and exposure."""
+    return max(order.price, pool.valuations[order - <const Order*>pool.orders])

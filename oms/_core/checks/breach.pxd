@@ -6,7 +6,7 @@ examined, so that each canceled order makes room for the others.
 
 from oms._core.books.link_table cimport is_leg
 from oms._core.books.order_book cimport side_of
-from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_MUST_CLOSE, Order
+from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_MUST_CLOSE, Order, counted_price
 from oms._core.checks.close_only cimport closable_by, close_only_cause, is_protective
 from oms._core.checks.less_risk cimport is_canceled_last
 from oms._core.checks.limit_checks cimport exposure_of, is_position_beyond, is_short
@@ -54,7 +54,7 @@ cdef inline bint is_beyond(const State* state, const Order* order) noexcept nogi
     cdef const Limits* its = &state.session_limits[order.session_id]
     return (
         is_above(instrument, order.leaves, account.max_order_qty)
-        or <int64_t>order.price * order.leaves > account.max_order_value
+        or counted_price(&state.pool, order) * order.leaves > account.max_order_value
         or is_position_beyond(
             account, instrument, &state.positions.positions[order.position],
             order.side == SIDE_BUY, 0,

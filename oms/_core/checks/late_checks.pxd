@@ -161,6 +161,7 @@ cdef inline uint8_t broken_limit(
     cdef int64_t most = state.account_limits[order.account_id].max_exposure
     cdef int64_t accepted = order.price
     cdef int64_t valued = price
+    cdef int64_t counted = max(order.price, state.pool.valuations[slot])
     cdef bint has_risen
     if state.numbers.rule_version < RULES_GUARANTEES:
         return REJECT_NONE
@@ -173,12 +174,14 @@ cdef inline uint8_t broken_limit(
         valued * (order.cum + qty) > state.accounts[order.account_id].max_order_value
     ):
         return REJECT_VALUE_ABOVE_MAX
-    has_risen = price > order.price or (
+    if order.side != SIDE_BUY and state.numbers.rule_version >= RULES_SALE_VALUES:
+        price = max(valued, counted)
+    has_risen = price > counted or (
         order.flags & ORDER_STOP and stop.trail and stop.price > accepted_stop(state, order)
     )
     if most and has_risen and not order.flags & ORDER_PEG and most < exposure_of(
         state, order.account_id, state.instruments[order.instrument_id].currency_id,
-        price * qty - <int64_t>order.price * order.leaves,
+        price * qty - counted * order.leaves,
     ) and not is_exposure_waived(state, &state.positions.positions[order.position], order.side, 0):
         return REJECT_EXPOSURE_LIMIT
     return REJECT_NONE

@@ -6,7 +6,7 @@ know whether an order is linked. oms/reference/link_holds.py has the rule.
 
 from oms._core.books.link_table cimport Holds, Link, entry_slot, leg_slots
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
-from oms._core.books.order_pool cimport ORDER_HAS_FEES, Order
+from oms._core.books.order_pool cimport ORDER_HAS_FEES, Order, counted_price
 from oms._core.checks.fees cimport fee_at_most
 from oms._core.layout.types cimport *
 from oms._core.state.ledger cimport Account, Position, position_find, update_collateral
@@ -34,7 +34,7 @@ cdef inline Claim claim_at(const State* state, uint32_t slot) noexcept nogil:
     cdef int32_t fee_rate = 0
     if order.flags & ORDER_HAS_FEES:
         fee_rate = max(state.pool.fees[slot].maker_rate, state.pool.fees[slot].taker_rate)
-    return Claim(order.price, order.leaves, fee_rate, order.side)
+    return Claim(counted_price(&state.pool, order), order.leaves, fee_rate, order.side)
 
 
 cdef inline uint32_t leg_claims(
@@ -107,7 +107,7 @@ cdef inline Holds correction_of(const State* state, const Link* link) noexcept n
     cdef uint32_t i
     for i in range(leg_slots(&state.links, &state.pool, link, slots)):
         leg = &state.pool.orders[slots[i]]
-        correction.exposure -= <int64_t>leg.price * leg.leaves
+        correction.exposure -= counted_price(&state.pool, leg) * leg.leaves
         if leg.side == SIDE_BUY:
             correction.cash -= <int64_t>leg.price * leg.leaves
             if leg.flags & ORDER_HAS_FEES:

@@ -14,6 +14,24 @@ from oms._core.state.ledger cimport Account
 from oms._core.state.state cimport State
 
 
+cdef inline bint is_unpriced(const State* state, const Instrument* instrument) noexcept nogil:
+    """Whether only the book can value a sale, because there is no last or reference price."""
+    return reference_of(instrument) == 0 and state.numbers.rule_version >= RULES_SALE_VALUES
+
+
+cdef inline uint32_t valuation_of(const State* state, int64_t valued, int64_t limit) noexcept nogil:
+    """What an order keeps of the price at which it is valued. It needs no branch."""
+    cdef uint32_t is_kept = (valued > limit) & (state.numbers.rule_version >= RULES_SALE_VALUES)
+    return <uint32_t>valued * is_kept
+
+
+cdef inline uint32_t resting_valuation(
+    const State* state, const Instrument* instrument, uint8_t side, int64_t limit
+) noexcept nogil:
+    """The valuation of a limit order that reaches no opposite order."""
+    return valuation_of(state, reference_of(instrument) * (side != SIDE_BUY), limit)
+
+
 cdef inline int64_t price_against_bid(
     const State* state, uint32_t instrument_id, int64_t limit, bint is_post_only
 ) noexcept nogil:
@@ -22,8 +40,10 @@ cdef inline int64_t price_against_bid(
     cdef int64_t bid = state.levels.levels[instrument.book.ladders[BOOK_BIDS].best].price
     if UNLIKELY(instrument.gate & GATE_HIDDEN):
         bid = state.levels.levels[first_level(state, instrument_id, BOOK_BIDS, limit)].price
-    if bid < limit or instrument.phase != PHASE_CONTINUOUS:
+    if bid < limit:
         return limit
+    if instrument.phase != PHASE_CONTINUOUS:
+        return bid if is_unpriced(state, instrument) else limit
     return price_up(state, instrument, bid) if UNLIKELY(is_post_only) else bid
 
 
@@ -48,13 +68,12 @@ cdef inline int64_t valued_at(
 
 cdef inline uint8_t check_order_value(
     const State* state, const Account* account, uint32_t instrument_id, bint is_buy,
-    uint8_t ord_type, const OrderRecord* record, const Terms* terms,
+    uint8_t ord_type, const OrderRecord* record, Terms* terms,
 ) noexcept nogil:
-    """Check the value of an order whose other terms are valid."""
-    cdef int64_t price
-    if <int64_t>record.order_qty << 32 <= account.max_order_value:  # No price has 32 bits.
-        return REJECT_NONE
-    price = valued_at(state, instrument_id, is_buy, ord_type, record, terms)
+    """Check the value of an order whose other terms are valid, and add it to its terms."""
+    cdef int64_t price = valued_at(state, instrument_id, is_buy, ord_type, record, terms)
+    terms.valued = price
+    terms.valuation = valuation_of(state, price, terms.worst)
     if price * record.order_qty > account.max_order_value:
         return REJECT_VALUE_ABOVE_MAX
     return REJECT_NONE

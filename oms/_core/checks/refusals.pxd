@@ -7,7 +7,9 @@ for it. Promises: changes nothing; `terms` is as the checks have left it
 """
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
-from oms._core.books.order_pool cimport ORDER_HAS_FEES, ORDER_STOP, Order, fees_of, is_lasting
+from oms._core.books.order_pool cimport (
+    ORDER_HAS_FEES, ORDER_STOP, Order, counted_price, fees_of, is_lasting,
+)
 from oms._core.books.triggers cimport Stop, Watch, waits_for_rise
 from oms._core.checks.collateral cimport Shortfall, order_lacks_power
 from oms._core.checks.fees cimport fee_asked
@@ -389,7 +391,7 @@ cdef inline void measure_money(
     cdef wide exposure
     cdef Shortfall shortfall
     if original != NULL:
-        freed = <int64_t>original.price * original.leaves
+        freed = counted_price(&state.pool, original) * original.leaves
     if refusal.reason == REJECT_EXPOSURE_LIMIT:
         value = valued_price(state, case) * case.qty
         exposure = exposure_of(state, case.account_id, case.instrument.currency_id, value - freed)

@@ -10,6 +10,8 @@ from oms._core.state.state cimport State
 
 cdef struct Terms:
     int64_t worst  # the worst price at which it trades: its limit, or its collar
+    int64_t valued  # The price that counts for the limits on value and exposure.
+    uint32_t valuation  # What the order keeps of that price (`OrderPool.valuations`).
     uint32_t price_key  # of the limit (directory.pxd); market orders: not set
     uint32_t rests_at  # the price where it rests in a call; else not set
     uint32_t position  # slot; 0: there is none yet

@@ -221,6 +221,8 @@ cdef inline void hash_order(Hash* hash_, const State* state, uint32_t slot) noex
             each(take, hash_, link.opened, link.entry_price, given_stop_of(&state.links, slot)[0])
     if order.flags & ORDER_HAS_SUMS:
         hash_order_sums(hash_, &state.pool.sums[slot])
+    if state.pool.valuations[slot]:
+        each(take, hash_, 3, state.pool.valuations[slot])
     if order.flags & ORDER_MUST_CLOSE:
         take(hash_, 2)
     if order.flags & ORDER_DORMANT:

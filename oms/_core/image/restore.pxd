@@ -31,6 +31,7 @@ from oms._core.image.snapshot_identities cimport begin_identities, read_identiti
 from oms._core.image.snapshot_links cimport read_day_limits, read_links
 from oms._core.image.snapshot_names cimport pass_last_names, read_names
 from oms._core.image.sums_image cimport read_order_sums
+from oms._core.image.valuations_image cimport read_valuations
 from oms._core.image.walk cimport broken_promise
 from oms._core.image.scales_image cimport read_earlier_scales
 from oms._core.layout.types cimport *
@@ -171,6 +172,8 @@ cdef inline bint read_snapshot(
         expect(&reader, state.next_trades_max == 0 or state.next_trades_max > state.trades_max)
     if reader.is_sound and state.numbers.rule_version >= RULES_CARRIED_REPORTS:
         read_absences(state, &reader)
+    if reader.is_sound and state.numbers.rule_version >= RULES_SALE_VALUES:
+        read_valuations(state, &reader)
     if reader.is_sound:
         read_sale_prices(state, &reader)
     if not reader.is_sound or reader.at != reader.count:

@@ -100,7 +100,7 @@ cdef inline void read_order(State* state, Reader* reader, uint8_t* is_seen) noex
         )
     ledger_hold(
         &state.positions, balance_of(state, order), &state.positions.positions[order.position],
-        order, order.leaves,
+        &state.pool, order, order.leaves,
     )
     index_add(&state.index, state.pool.orders, slot)
     if has_time(order.time_in_force):

@@ -29,6 +29,7 @@ from oms._core.image.snapshot_identities cimport write_identities
 from oms._core.image.snapshot_links cimport write_day_limits, write_links
 from oms._core.image.snapshot_names cimport pass_last_names, write_names
 from oms._core.image.sums_image cimport write_order_sums
+from oms._core.image.valuations_image cimport write_valuations
 from oms._core.image.writer cimport Writer, put, put_block
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
@@ -133,6 +134,8 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
             put(writer, state.next_trades_max)
         if state.numbers.rule_version >= RULES_CARRIED_REPORTS:
             write_absences(writer, state)
+        if state.numbers.rule_version >= RULES_SALE_VALUES:
+            write_valuations(writer, state)
         write_sale_prices(writer, state)
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)

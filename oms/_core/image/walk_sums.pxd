@@ -5,7 +5,7 @@ Called by the walk for each order. Promises: changes nothing but the sums.
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.books.order_pool cimport (
-    FeeTerms, ORDER_HAS_FEES, ORDER_LINKED, Order, fees_of, has_time,
+    FeeTerms, ORDER_HAS_FEES, ORDER_LINKED, Order, counted_price, fees_of, has_time,
 )
 from oms._core.books.timers cimport Timer, is_earlier
 from oms._core.checks.fees cimport fee_at_most
@@ -44,7 +44,7 @@ cdef inline void add_to_sums(const State* state, Sums* sums, const Order* order)
     sums.linked += order.flags & ORDER_LINKED != 0
     sums.live_orders[order.session_id] += 1
     sums.live_of_accounts[order.account_id] += 1
-    sums.exposures[place] += <int64_t>order.price * order.leaves
+    sums.exposures[place] += counted_price(&state.pool, order) * order.leaves
     if order.side == SIDE_BUY:
         sums.holds[place] += <int64_t>order.price * order.leaves
         if order.flags & ORDER_HAS_FEES:

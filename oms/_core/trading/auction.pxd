@@ -36,6 +36,7 @@ from oms._core.trading.phase_change cimport change_phase, extend_call
 from oms._core.trading.release cimport prepare_call
 from oms._core.trading.removal cimport remove_order
 from oms._core.trading.reserve cimport refresh, shown_of
+from oms._core.trading.revaluation cimport cancel_at_first_price
 from oms._core.trading.self_trade cimport is_same_owner
 
 
@@ -57,6 +58,9 @@ cdef inline void settle_calls(State* state) noexcept nogil:
                 prepare_call(state, instrument_id)
                 settle_links(state)
                 continue
+            if cancel_at_first_price(state, instrument_id):
+                state.calls.steps_left = 0  # An entry walks this book only once.
+                return
             price_call(state, instrument_id)
             call.stage = STAGE_TRADING
         if call.stage == STAGE_TRADING:
@@ -177,7 +181,7 @@ cdef inline void fill_one(
         liquidity = LIQUIDITY_CLOSING
     ledger_hold(
         &state.positions, &instrument.balances[order.account_id],
-        &state.positions.positions[order.position], order, -<int64_t>qty,
+        &state.positions.positions[order.position], &state.pool, order, -<int64_t>qty,
     )
     if state.trades_max:
         note_position(

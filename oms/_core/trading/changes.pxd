@@ -47,6 +47,7 @@ from oms._core.trading.removal cimport (
     order_freed, reduce_in_place, release_and_unlink, remove_order,
 )
 from oms._core.trading.reserve cimport peak_of
+from oms._core.trading.revaluation cimport revalue
 from oms._core.trading.sliced_orders cimport wait_for_slice, waits_for_slice
 from oms._core.trading.stops cimport replace_stop
 from oms._core.trading.unchanged cimport complete_replace, unchanged_fields
@@ -304,7 +305,7 @@ cdef inline bint keeps_auction(const State* state, const OrderRecord* record) no
 cdef inline bint is_replace_accepted(
     State* state, const Session* session, uint32_t slot, Terms* terms, const OrderRecord* record
 ) noexcept nogil:
-    """Like `passes_checks`. A replace that only lowers the quantity has no limits on its size."""
+    """Like `passes_checks`. A pure reduction has no limits on its size, and keeps its valuation."""
     cdef uint32_t account_id = state.pool.orders[slot].account_id
     cdef bint lowers = only_lowers(state, slot, record)
     cdef SizeLimits others
@@ -315,6 +316,8 @@ cdef inline bint is_replace_accepted(
     is_accepted = passes_checks(state, session, slot, terms, record)
     if lowers:
         swap_limits(state, account_id, &others)
+    elif is_accepted:
+        revalue(state, slot, terms.valuation)
     return is_accepted
 
 

@@ -9,7 +9,7 @@ money as `match_once`, which handles all other orders.
 from oms._core.books.levels cimport Level, level_drop
 from oms._core.books.order_book cimport side_of
 from oms._core.books.order_index cimport index_home, index_remove_from
-from oms._core.books.order_pool cimport Order, OrderWords
+from oms._core.books.order_pool cimport Order, OrderWords, counted_price
 from oms._core.events.order_events cimport both
 from oms._core.layout.event_buffer cimport buffer_take_three
 from oms._core.layout.types cimport *
@@ -168,7 +168,10 @@ cdef inline void fill(
     if UNLIKELY(state.trades_max != 0):
         note_fill(state, instrument, <const Order*>resting, incoming, price, qty)
     position = &state.positions.positions[<uint32_t>resting.terms]
-    ledger_fill(&instrument.balances[<uint32_t>resting.owner], position, <uint8_t>side, price, qty)
+    ledger_fill(
+        &instrument.balances[<uint32_t>resting.owner], position, <uint8_t>side, price, qty,
+        counted_price(&state.pool, <const Order*>resting),
+    )
     if UNLIKELY(position.has_collateral):  # The taker has none (`is_plain` in matcher.pxd).
         hold_collateral(&state.positions, position, <const Order*>resting, -<int64_t>qty)
     position_move(taker.position, qty if taker.is_buy else -<int64_t>qty, price)

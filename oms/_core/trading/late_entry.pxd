@@ -7,13 +7,14 @@ from libc.string cimport memset
 
 from oms._core.books.link_table cimport link_of
 from oms._core.books.order_index cimport index_remove
-from oms._core.books.order_pool cimport ORDER_LINKED, Order, has_time, is_lasting
+from oms._core.books.order_pool cimport ORDER_LINKED, Order, counted_price, has_time, is_lasting
 from oms._core.books.timers cimport timer_drop, timer_due
 from oms._core.books.triggers cimport Stop
 from oms._core.checks.gate cimport gate_of
 from oms._core.checks.late_checks cimport entering_price
 from oms._core.checks.less_risk cimport passes_kill
 from oms._core.checks.link_holds cimport correct_holds
+from oms._core.checks.order_value cimport sale_price, valuation_of
 from oms._core.checks.restriction cimport check_open_order
 from oms._core.checks.risk cimport limit_reach
 from oms._core.checks.terms cimport Terms, collar_price
@@ -29,7 +30,7 @@ from oms._core.trading.matcher cimport (
 )
 from oms._core.trading.phase_change cimport pause_trading
 from oms._core.trading.removal cimport order_freed, release_and_unlink
-from oms._core.trading.sliced_orders cimport show_anew, wait_for_slice
+from oms._core.trading.sliced_orders cimport show_anew, wait_for_slice, waits_for_slice
 
 
 cdef inline void protect_sale(State* state, uint32_t slot, uint32_t triggered_by) noexcept nogil:
@@ -44,8 +45,9 @@ cdef inline void protect_sale(State* state, uint32_t slot, uint32_t triggered_by
         if state.numbers.rule_version >= RULES_GUARANTEES:
             price = collar_price(state, instrument, False, stop.price)
     price = min(price, collar_price(state, instrument, False, triggered_by))
-    balance_of(state, order).exposure += (price - order.price) * order.leaves
+    balance_of(state, order).exposure -= counted_price(&state.pool, order) * order.leaves
     order.price = <uint32_t>price
+    balance_of(state, order).exposure += counted_price(&state.pool, order) * order.leaves
     if order.flags & ORDER_LINKED:
         correct_holds(state, link_of(&state.links, &state.pool, order))
 
@@ -67,6 +69,11 @@ cdef inline bint take_for_entry(State* state, uint32_t slot, OrderRecord* record
         record.time_in_force = TIF_GTD
         record.expire_ns = timer_due(&state.timers, slot)
     release_and_unlink(state, slot)
+    if order.side != SIDE_BUY and not waits_for_slice(state, slot):
+        state.pool.valuations[slot] = max(
+            state.pool.valuations[slot],
+            valuation_of(state, sale_price(state, order.instrument_id, price, False), price),
+        )
     index_remove(&state.index, state.pool.orders, slot)
     timer_drop(&state.timers, slot)
     return True

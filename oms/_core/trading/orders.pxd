@@ -121,7 +121,7 @@ cdef inline void accept_order(
     if may_rest and not best:
         slot = take_slot(state, session, &state.accounts[record.account_id])
         order = &state.pool.orders[slot]
-    write_order(state, order, record, terms.position)
+    write_order(state, order, record, terms)
     if UNLIKELY(state.accounts[record.account_id].fee_schedule != 0):
         settle_terms(state, order, True)
     if UNLIKELY(record.ord_type == TYPE_MARKET_TO_LIMIT):
@@ -169,7 +169,7 @@ cdef inline void new_stop(
     rare()
     limited.price = terms.worst
     limited.stop_price = terms.stop_price
-    write_order(state, order, &limited, terms.position)
+    write_order(state, order, &limited, terms)
     order.flags |= ORDER_STOP
     if state.accounts[record.account_id].fee_schedule:
         settle_terms(state, order, True)
@@ -191,7 +191,7 @@ cdef inline void new_dormant(
     cdef Top before
     rare()
     top_of(&before, state, instrument)
-    write_order(state, order, record, terms.position)
+    write_order(state, order, record, terms)
     order.flags |= ORDER_DORMANT
     if state.accounts[record.account_id].fee_schedule:
         settle_terms(state, order, True)
@@ -215,7 +215,7 @@ cdef inline void new_peg(
     cdef uint32_t slot, price
     rare()
     top_of(&before, state, instrument)
-    write_order(state, order, record, terms.position)
+    write_order(state, order, record, terms)
     order.flags |= ORDER_PEG
     if state.accounts[record.account_id].fee_schedule:
         settle_terms(state, order, True)

@@ -85,7 +85,7 @@ cdef inline void rest_peg(
     rare()
     ledger_hold(
         &state.positions, balance_of(state, order), &state.positions.positions[order.position],
-        order, order.leaves,
+        &state.pool, order, order.leaves,
     )
     hold_fees(state, order, order.leaves)
     index_add(&state.index, state.pool.orders, slot)
@@ -248,14 +248,14 @@ cdef inline void trade_peg(State* state, uint32_t slot) noexcept nogil:
     record.self_trade = peg.self_trade
     ledger_hold(
         &state.positions, balance_of(state, order), &state.positions.positions[order.position],
-        order, -<int64_t>order.leaves,
+        &state.pool, order, -<int64_t>order.leaves,
     )
     hold_fees(state, order, 0)
     price = match_peg(state, order, peg, &record)
     if order.leaves:
         ledger_hold(
             &state.positions, balance_of(state, order), &state.positions.positions[order.position],
-            order, order.leaves,
+            &state.pool, order, order.leaves,
         )
         hold_fees(state, order, order.leaves)
         peg_stand(state, slot, price, 0)

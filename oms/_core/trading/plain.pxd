@@ -11,8 +11,10 @@ from oms._core.books.ladder cimport Ladder
 from oms._core.books.levels cimport level_at
 from oms._core.books.order_book cimport book_unlink, reach_to, side_of, tradable_level
 from oms._core.books.order_index cimport index_make_room, index_take_out
-from oms._core.books.order_pool cimport Order
-from oms._core.checks.order_value cimport is_entry_value_safe, is_resting_value_safe
+from oms._core.books.order_pool cimport Order, counted_price
+from oms._core.checks.order_value cimport (
+    is_entry_value_safe, is_resting_value_safe, resting_valuation,
+)
 from oms._core.checks.risk cimport check_funds, check_terms, more_terms
 from oms._core.checks.terms cimport Terms
 from oms._core.events.order_events cimport book_top
@@ -77,7 +79,7 @@ cdef inline bint enter_plainly(
     cdef Instrument* instrument = &state.instruments[record.instrument_id]
     cdef uint32_t book_side = side_of(record.side)
     cdef Terms terms
-    cdef uint32_t position, slot, level_slot
+    cdef uint32_t position, slot, level_slot, valuation
     terms.may_be_odd = False
     if not (
         is_plain_entry(record)
@@ -101,9 +103,10 @@ cdef inline bint enter_plainly(
         record.order_qty, record.price, 0, 0,
     ) != REJECT_NONE:
         return False
+    valuation = resting_valuation(state, instrument, record.side, record.price)
     ledger_change(
         balance, &state.positions.positions[position], record.side,
-        record.price * record.order_qty, record.order_qty,
+        max(record.price, <int64_t>valuation) * record.order_qty, record.order_qty,
     )
     level_slot = level_at(
         &state.levels, &instrument.book.ladders[book_side], book_side, terms.price_key,
@@ -111,6 +114,7 @@ cdef inline bint enter_plainly(
     )
     index_make_room(&state.index, state.pool.orders)
     slot = take_slot(state, session, account)
+    state.pool.valuations[slot] = valuation
     accept_words(state, session, account, slot, level_slot, position, record)
     if instrument.book.ladders[book_side].best == level_slot:
         book_top(state, instrument, record.instrument_id)
@@ -129,7 +133,7 @@ cdef inline bint replace_plainly(
     cdef Instrument* instrument = &state.instruments[order.instrument_id]
     cdef const Ladder* ladder = &instrument.book.ladders[side_of(order.side)]
     cdef int64_t qty = <int64_t>record.order_qty - order.cum
-    cdef int64_t before
+    cdef int64_t before, after
     cdef bint is_moved, was_best
     cdef uint32_t book_side = side_of(order.side)
     cdef uint32_t level_slot
@@ -150,7 +154,7 @@ cdef inline bint replace_plainly(
     ):
         return False
     balance = &instrument.balances[order.account_id]
-    before = <int64_t>order.price * order.leaves
+    before = counted_price(&state.pool, order) * order.leaves
     if check_funds(
         account, instrument, balance, position, order.side, qty, record.price, order.leaves, before
     ) != REJECT_NONE:
@@ -158,7 +162,10 @@ cdef inline bint replace_plainly(
     is_moved = (order.price != record.price) | (order.leaves != qty)
     was_best = ladder.best == order.level
     session.last_user_ref_num = record.user_ref_num
-    ledger_change(balance, position, order.side, record.price * qty - before, qty - order.leaves)
+    if (order.price != record.price) | (qty >= order.leaves):  # A reduction keeps its valuation.
+        state.pool.valuations[slot] = resting_valuation(state, instrument, order.side, record.price)
+    after = max(record.price, <int64_t>state.pool.valuations[slot]) * qty
+    ledger_change(balance, position, order.side, after - before, qty - order.leaves)
     book_unlink(&state.levels, &instrument.book, state.pool.orders, slot)
     link[0] = order.chain  # it is added to the index again with its new number
     level_slot = level_at(
@@ -196,7 +203,7 @@ cdef inline bint cancel_plainly(
     was_best = instrument.book.ladders[side_of(order.side)].best == order.level
     ledger_change(
         &instrument.balances[order.account_id], &state.positions.positions[order.position],
-        order.side, -(order.price * cut), -cut,
+        order.side, -(counted_price(&state.pool, order) * cut), -cut,
     )
     book_unlink(&state.levels, &instrument.book, state.pool.orders, slot)
     index_take_out(&state.index, state.pool.orders, link)

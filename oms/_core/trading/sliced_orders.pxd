@@ -42,7 +42,7 @@ cdef inline void wait_for_slice(
     order.flags |= ORDER_STOP
     ledger_hold(
         &state.positions, balance_of(state, order), &state.positions.positions[order.position],
-        order, order.leaves,
+        &state.pool, order, order.leaves,
     )
     hold_fees(state, order, order.leaves)
     join_watch(state, order.instrument_id)

@@ -5,16 +5,16 @@ a position's cost, so those come from the response to an account query. A sale c
 hidden bid, so its price is known only as a range until the collateral has revealed it.
 """
 
-from copy import copy
 from math import ceil
 
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.enums import EventKind, OrdType, Phase, Side
+from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import figures_of
 from oms.messages.reasons import RejectReason
-from tests.guarantees.checker.orders import PEGS, sign_of
+from tests.guarantees.checker.orders import sign_of
 from tests.guarantees.checker.record import Violation
+from tests.guarantees.checker.sale_values import valuation
 
 CAUSES_OF_DEFICITS = (ac.BustTrade, ac.SplitShares, ac.PayDividend, ac.Delist, ac.SetRisk)
 
@@ -26,44 +26,15 @@ def opened(record, order, event):
         return ()
     is_new = event.kind == EventKind.ORDER_ACCEPTED
     if not (is_new and order.link) or order is (order.link.entry or order.link.legs[0]):
-        record.valuing = copy(record.market), _highest_hidden_bid(record)
         others = [o for o in record.orders_of(order.account_id) if o.sign < 0 and o is not order]
         if is_new and not others:
             account.sale_prices = 0, 0
     if order.sign < 0 and order.leaves:
-        prices = _valuation(record, order, is_new=is_new)
+        prices = valuation(record, order, is_new=is_new)
         account.sale_prices = tuple(map(max, account.sale_prices, prices))
     elif order.sign > 0 and open_qty(record, order.account_id, 1) <= -account.position:
         account.has_cause = True  # It is a closing purchase.
     return ()
-
-
-def _highest_hidden_bid(record):
-    bids = [o for o in record.orders.values() if o.sign > 0 and not (o.is_dormant or o.is_waiting)]
-    hidden = [o for o in bids if o.ord_type in PEGS or o.request.display == ord("N")]
-    return max((order.limit for order in hidden), default=0)
-
-
-def _valuation(record, order, *, is_new):
-    """The lowest and the highest price at which a sale can have been valued."""
-    market, hidden = record.valuing
-    if order.is_stop and not order.is_triggered:
-        return (max(order.price, order.stop_price),) * 2
-    limit = order.protection_price if order.ord_type == OrdType.MARKET else order.limit
-    if order.entry and is_new:
-        return (max(limit, order.link.expected_price),) * 2
-    if order.entry and order.entry.leaves:  # A trailing entry's present price is in no event.
-        return limit, max(limit, market.last, market.ask, market.bid, *_prices_of(order.entry))
-    if market.phase != Phase.CONTINUOUS:
-        lowest = order.limit if order.is_dormant else limit
-        return max(lowest, market.last), max(limit, market.last)
-    slide = market.tick if order.request.post_only else 0
-    bids = market.bid, max(market.bid, hidden)
-    return max(order.limit, market.last, bids[0]), max(order.limit, market.last, bids[1] + slide)
-
-
-def _prices_of(entry):
-    return entry.price, entry.stop_price, *entry.prices_seen
 
 
 def open_qty(record, account_id, sign):

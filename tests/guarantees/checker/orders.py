@@ -43,6 +43,7 @@ class Order:
     value: int = 0  # The value of the fills since.
 
     price: int = 0  # The price that the venue has given the order.
+    valued: tuple = (0, 0)  # The lowest and the highest price that a sale can have kept.
     protection_price: int = 0  # The worst price of a market order in an auction.
     stop_price: int = 0
     prices_seen: list = field(default_factory=list)  # The prices that a waiting stop has followed.

@@ -1,0 +1,105 @@
+"""Changes the price at which an open sale counts toward the limits on value and exposure.
+
+This happens at a replace, when rule version 13 begins, and before an auction that finds an
+instrument's first price. Until that auction, a sale may have had nothing but its own limit to be
+valued at. The account's exposure always follows.
+"""
+
+from oms.messages.enums import EventFlag
+from oms.messages.reasons import CancelReason, RejectReason
+from oms.reference import (
+    call_price,
+    currencies,
+    ledger,
+    less_risk,
+    link_checks,
+    link_holds,
+    matcher,
+    order_value,
+    replace_type,
+    risk,
+)
+from oms.reference.codes import BUY
+from oms.reference.instrument import Instrument
+from oms.reference.order import Order
+from oms.reference.order_events import Events
+from oms.reference.records import OrderRecord
+from oms.reference.state import Venue
+
+
+def follow_replace(venue: Venue, order: Order, record: OrderRecord) -> None:
+    """Value an order as its accepted replace was valued. A pure reduction keeps its valuation."""
+    if order.side == BUY or less_risk.only_lowers(venue, order, record):
+        return
+    asked = risk.Asked(
+        account=venue.accounts[order.account_id - 1],
+        instrument=link_checks.instrument_for(venue, order),
+        record=record,
+        side=order.side,
+        ord_type=replace_type.type_after(venue, order, record),
+        qty=max(record.order_qty - order.cum, 0),
+        original=order,
+    )
+    _revalue(venue, order, asked.valuation(venue))
+
+
+def value_open_sales(venue: Venue) -> None:
+    """Value the sales of earlier rule versions. A dormant limit leg is valued at its release."""
+    for order in venue.live.values():
+        if order.side == BUY:
+            continue
+        if order.is_waiting():
+            price = order.stop_price
+        elif order.is_dormant and order.link.is_leg:
+            continue
+        else:
+            instrument = venue.instruments[order.instrument_id - 1]
+            price = order_value.sale_price(venue, instrument, order.price, is_post_only=False)
+        _revalue(venue, order, order_value.valuation_of(venue, price, limit=order.price))
+
+
+def cancel_at_first_price(venue: Venue, events: Events, instrument: Instrument) -> bool:
+    """Value the sales at an instrument's first auction price. Returns whether one was canceled.
+
+    A cancel can change that price, so the caller starts again.
+    """
+    if not order_value.is_unpriced(venue, instrument):
+        return False
+    book = venue.book(instrument.instrument_id)
+    price = call_price.find(book, instrument, venue.numbers.rule_version).price
+    for order in book.orders():
+        if order.side == BUY or order.counted_price() >= price:
+            continue
+        if reason := _limit_broken_at(venue, order, price):
+            matcher.take_away(venue, events, order, CancelReason.SYSTEM, EventFlag(0), reason)
+            return True
+        _revalue(venue, order, price)
+    return False
+
+
+def _limit_broken_at(venue: Venue, order: Order, price: int) -> RejectReason:
+    account = venue.accounts[order.account_id - 1]
+    if less_risk.is_canceled_last(venue, order):
+        return RejectReason.NONE
+    if price * order.leaves > account.max_order_value:
+        return RejectReason.VALUE_ABOVE_MAX
+    if less_risk.only_closes(
+        venue, order.account_id, order.instrument_id, side=order.side, added=0
+    ):
+        return RejectReason.NONE
+    exposure = currencies.exposure(
+        venue,
+        account,
+        currency_id=venue.instruments[order.instrument_id - 1].currency_id,
+        added=(price - order.counted_price()) * order.leaves,
+    )
+    most = venue.account_limits[order.account_id].max_exposure
+    return RejectReason.EXPOSURE_LIMIT if 0 < most < exposure else RejectReason.NONE
+
+
+def _revalue(venue: Venue, order: Order, valuation: int) -> None:
+    ledger.release(venue, order, order.leaves)
+    order.valuation = valuation
+    ledger.hold(venue, order, order.leaves)
+    if order.link_id:
+        link_holds.correct(venue, venue.link_of(order))
