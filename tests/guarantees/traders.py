@@ -49,8 +49,13 @@ def cheap_sales(dice):
     """A program repeats a sale far below the market, which mostly waits for an auction."""
     account_id, price = dice.trader(), dice.price(dice.pick(-2, -9, -90))
     time = dice.pick("day", *AUCTION_TIMES)
+    limit = f"admin risk {NAMES[account_id]} {dice.pick('exposure=2100.00', 'max_value=1050.00')}"
+    if dice.chance(0.3):
+        yield limit
     for _ in range(3):
         yield _request(dice, account_id, [Draft("short", dice.qty(), price, time)])
+    if dice.chance(0.2):
+        yield f"{limit} cancel=1"
 
 
 def auction_order(dice):

@@ -178,6 +178,10 @@ class Record:
                 quantities[key] = max(quantities.get(key, 0), other.leaves - not_opened)
         return sum(quantities.values())
 
+    def only_closes(self, order):
+        """A second leg is accepted after the first leg's fills, and is then reduced by them."""
+        return self.open_on_side(order) - order.owed <= self.closable(order)
+
     def closable(self, order):
         """The part of the position that the order's side reduces."""
         return max(-order.sign * self.accounts[order.account_id].position, 0)

@@ -32,7 +32,7 @@ def opened(record, order, event):
     limits, what = record.accounts[order.account_id].limits, "order" if is_new else "replace"
     if _lowest_value(order) > limits["max_order_value"]:
         yield Violation(f"10: an accepted {what} exceeds the maximum value", str(order))
-    is_closing = record.open_on_side(order) <= record.closable(order)
+    is_closing = record.only_closes(order)
     if not is_closing and _lowest_exposure(record, order.account_id) > limits["max_exposure"]:
         yield Violation(f"10: an accepted {what} exceeds the exposure limit", str(order))
 
