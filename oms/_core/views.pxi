@@ -326,7 +326,8 @@ cdef object _unrealised(const Instrument* instrument, const Position* position):
     """The profit of closing at the reference price; 0 if there is none."""
     cdef object reference = reference_of(instrument)  # Python's numbers: the product may be large
     cdef object qty = position.qty
-    return reference * qty - position.cost if reference else 0
+    cdef object profit = reference * qty - position.cost if reference else 0
+    return max(-INT64_MAX, min(profit, INT64_MAX))  # A message has no larger numbers.
 
 
 cdef object _order_view(const State* state, uint32_t slot):

@@ -341,7 +341,7 @@ class PositionView(msgspec.Struct, frozen=True, array_like=True, dict=True):
         cost: The cost of the position. A negative value is the proceeds of a short sale.
         realised: The profit on closed quantities, before fees.
         unrealised: The profit on the position at the last price, or else at the reference price. It
-            is 0 while the instrument has neither.
+            is 0 while the instrument has neither, and is limited to 64 bits.
         restriction: A bit mask of the account's restrictions in this instrument: 1 (no buying), 2
             (no selling), 4 (no short sales) and 8 (closing orders only).
     """
