@@ -129,7 +129,7 @@ def move(venue: Venue, events: Events, instrument: Instrument, phase: int) -> No
     is_end = phase == Phase.CONTINUOUS or is_closed
     if call.stage:
         call.next_phase = phase
-    elif is_end and _is_held(venue, instrument):
+    elif is_end and is_held(venue, instrument):
         change(venue, events, instrument, Phase.CLOSED if is_closed else Phase.HALTED)
     elif is_end and (has_left(venue, instrument) or instrument.dormant.due_in(instrument.phase)):
         _queue_uncross(venue, instrument, phase)
@@ -137,7 +137,7 @@ def move(venue: Venue, events: Events, instrument: Instrument, phase: int) -> No
         change(venue, events, instrument, phase)
 
 
-def _is_held(venue: Venue, instrument: Instrument) -> bool:
+def is_held(venue: Venue, instrument: Instrument) -> bool:
     """Whether a kill switch is on, and opening the instrument could trade or cancel an order."""
     is_killed = instrument.is_killed or venue.numbers.is_killed
     if not is_killed or venue.numbers.rule_version < RULES_LESS_RISK:

@@ -32,7 +32,7 @@ from oms._core.trading.limit_cuts cimport cut_to_position
 from oms._core.trading.links cimport settle_links
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.open_sums cimport sum_changes
-from oms._core.trading.phase_change cimport change_phase, extend_call
+from oms._core.trading.phase_change cimport change_phase, extend_call, is_held_by_kill
 from oms._core.trading.release cimport prepare_call
 from oms._core.trading.removal cimport remove_order
 from oms._core.trading.reserve cimport refresh, shown_of
@@ -54,6 +54,9 @@ cdef inline void settle_calls(State* state) noexcept nogil:
         call = &state.calls.calls[instrument_id]
         if call.stage == STAGE_QUEUED:
             state.calls.steps_left -= 1
+            if is_held_by_kill(state, instrument_id):
+                abandon_call(state, instrument_id)
+                continue
             if is_call_unprepared(state, instrument_id):
                 prepare_call(state, instrument_id)
                 settle_links(state)
@@ -70,6 +73,16 @@ cdef inline void settle_calls(State* state) noexcept nogil:
             cut_call(state, instrument_id)
         if call.stage == STAGE_CLEARING:
             clear_call(state, instrument_id)
+
+
+cdef inline void abandon_call(State* state, uint32_t instrument_id) noexcept nogil:
+    """End an uncross that was still queued when a kill switch was turned on."""
+    cdef Call* call = &state.calls.calls[instrument_id]
+    cdef uint8_t phase = PHASE_CLOSED if call.next_phase == PHASE_CLOSED else PHASE_HALTED
+    call_queue_pop(&state.calls)
+    call.stage = STAGE_NONE
+    call.next_phase = 0
+    change_phase(state, instrument_id, phase)
 
 
 cdef inline void trade_call(State* state, uint32_t instrument_id) noexcept nogil:
