@@ -9,6 +9,7 @@ from collections import Counter
 
 from oms.messages.enums import Restriction
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_LESS_RISK
 from oms.reference.codes import BUY
 from oms.reference.order import STOP_TYPES, Order
 from oms.reference.state import Venue
@@ -42,9 +43,19 @@ def is_protective(venue: Venue, order: Order) -> bool:
     return venue.has_rules_10 and order.accepted_stop() != 0
 
 
+def _is_killed_stop(venue: Venue, resting: Order) -> bool:
+    """Whether this is a triggered stop order under its account's or session's kill switch."""
+    if venue.numbers.rule_version < RULES_LESS_RISK or not resting.accepted_stop():
+        return False
+    session = venue.sessions[resting.session_id - 1]
+    return session.is_killed or venue.accounts[resting.account_id - 1].is_killed
+
+
 def is_bound(venue: Venue, resting: Order) -> bool:
     """Whether the rule applies to an order in the book. A restriction spares older plain orders."""
-    return bool(cause_for(venue, resting)) and bool(
+    if not cause_for(venue, resting):
+        return _is_killed_stop(venue, resting)
+    return bool(
         venue.account_limits[resting.account_id].day.tripped_by
         or resting.must_close
         or resting.is_peg()

@@ -3,7 +3,7 @@
 Called by everything that cancels. The holds of an order always follow its open quantity.
 """
 
-from oms.messages.reasons import CancelReason
+from oms.messages.reasons import CancelReason, RejectReason
 from oms.reference import close_only, ledger
 from oms.reference.order import Order
 from oms.reference.order_events import Events
@@ -50,5 +50,5 @@ def cut_to_position(venue: Venue, events: Events, resting: Order) -> bool:
     if not close_only.is_too_large(venue, resting):
         return False
     kept, cause = close_only.closable(venue, resting), close_only.cause_for(venue, resting)
-    cut_for_limit(venue, events, resting, kept=kept, reason=cause)
+    cut_for_limit(venue, events, resting, kept=kept, reason=cause or RejectReason.ENTRY_OFF)
     return True

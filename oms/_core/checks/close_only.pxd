@@ -1,7 +1,7 @@
 """The one rule for close-only positions. oms/reference/close_only.py has the rule.
 
-While no account is tripped and nothing is restricted, one flag keeps all orders away from this
-code. Like a gate word, the flag may be set unnecessarily, and it is cleared on the next day.
+While nobody is tripped or killed and nothing is restricted, one flag keeps all orders away from
+this code. Like a gate word, the flag may be set unnecessarily, and it is cleared on the next day.
 """
 
 from oms._core.books.link_table cimport is_leg
@@ -16,21 +16,25 @@ from oms._core.state.state cimport State
 
 
 cdef inline void expect_close_only(State* state) noexcept nogil:
-    """Set the flag, because an account has been tripped or a restriction has been set."""
+    """Set the flag, because of a trip, a restriction, or the kill of an account or a session."""
     state.close_only.is_possible = state.numbers.rule_version >= RULES_GUARANTEES
     state.close_only.events_seen = state.buffer.count
 
 
 cdef inline void review_close_only(State* state) noexcept nogil:
-    """Compute the flag from the gate words."""
+    """Compute the flag from the gate words and the kill switches."""
+    cdef bint has_kill = False
     cdef uint32_t gates = 0
     cdef uint32_t i
     for i in range(1, state.numbers.account_count + 1):
         gates |= state.accounts[i].gate
+        has_kill |= state.accounts[i].is_killed != 0
+    for i in range(1, state.numbers.session_count + 1):
+        has_kill |= state.sessions[i].is_killed != 0
     for i in range(1, state.numbers.instrument_count + 1):
         gates |= state.instruments[i].gate
     state.close_only.is_possible = 0
-    if gates & GATE_RESTRICTED:
+    if gates & GATE_RESTRICTED or has_kill:
         expect_close_only(state)
 
 
@@ -76,9 +80,21 @@ cdef inline bint is_protective(const State* state, const Order* order) noexcept 
     )
 
 
+cdef inline bint is_killed_stop(const State* state, const Order* resting) noexcept nogil:
+    """Whether this is a triggered stop order under its account's or session's kill switch."""
+    if state.numbers.rule_version < RULES_LESS_RISK or accepted_stop(state, resting) == 0:
+        return False
+    return (
+        state.sessions[resting.session_id].is_killed != 0
+        or state.accounts[resting.account_id].is_killed != 0
+    )
+
+
 cdef inline bint is_bound(const State* state, const Order* resting) noexcept nogil:
     """Whether the rule applies to an order in the book. A restriction spares older plain orders."""
-    return close_only_cause(state, resting.position) != 0 and (
+    if close_only_cause(state, resting.position) == 0:
+        return state.close_only.is_possible != 0 and is_killed_stop(state, resting)
+    return (
         state.day_usage.limits[resting.account_id].tripped_by != 0
         or resting.flags & (ORDER_MUST_CLOSE | ORDER_PEG) != 0 or is_protective(state, resting)
     )
@@ -96,7 +112,7 @@ cdef inline uint64_t tradable_of(State* state, const Order* resting, uint32_t qt
     """How much `qty` of a resting order adds to what the present search is certain to trade."""
     cdef Offered* offered = &state.close_only.offered[resting.account_id]
     cdef int64_t closable, before
-    if close_only_cause(state, resting.position) == 0:
+    if state.close_only.is_possible == 0:
         return qty
     if offered.search != state.close_only.search:
         offered[0] = Offered(state.close_only.search, 0, 0)

@@ -4,6 +4,7 @@ Called by the dispatcher; risk reads what is set here. Promises: cancels, mass c
 orders are not affected.
 """
 
+from oms._core.checks.close_only cimport expect_close_only
 from oms._core.checks.gate cimport account_gate, instrument_gate, session_gate, venue_gate
 from oms._core.checks.numbering cimport use_number
 from oms._core.events.order_events cimport command_ignored, number_in_session, order_rejected
@@ -67,6 +68,9 @@ cdef inline uint8_t apply_set_kill(State* state, const KillRecord* record) noexc
         return REJECT_UNKNOWN_ID
     if record.is_killed > 1:
         return bad(state, &record.is_killed)
+    if record.is_killed and (record.scope == KILL_SESSION or record.scope == KILL_ACCOUNT):
+        if not state.close_only.is_possible:
+            expect_close_only(state)
     if record.scope == KILL_VENUE:
         state.numbers.is_killed = record.is_killed
         state.gate = venue_gate(state)

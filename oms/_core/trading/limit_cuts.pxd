@@ -32,11 +32,13 @@ cdef inline void cut_for_limit(
 cdef inline bint cut_to_position(State* state, uint32_t slot) noexcept nogil:
     """Reduce an order that is about to trade to its close-only position. Returns whether it did."""
     cdef const Order* order = &state.pool.orders[slot]
+    cdef uint8_t cause
     if not is_bound(state, order) or order.leaves <= closable_by(state, order):
         return False
-    cut_for_limit(
-        state, slot, <uint32_t>closable_by(state, order), close_only_cause(state, order.position)
-    )
+    cause = close_only_cause(state, order.position)
+    if cause == REJECT_NONE:
+        cause = REJECT_ENTRY_OFF
+    cut_for_limit(state, slot, <uint32_t>closable_by(state, order), cause)
     return True
 
 

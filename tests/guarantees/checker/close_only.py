@@ -8,6 +8,8 @@ from tests.guarantees.checker.record import Violation
 
 
 def executed(record, order, event):
+    if order.is_stop and record.has_own_kill(order) and event.qty > record.closable(order):
+        yield Violation("3: a stop opens a position under a kill switch", str(order))
     if not record.is_close_only(order) or event.qty <= record.closable(order):
         return
     account = record.accounts[order.account_id]

@@ -148,11 +148,16 @@ class Record:
     def spares_less_risk(self):
         return self.rule_version >= RULES_LESS_RISK
 
+    def has_own_kill(self, order):
+        """Whether its account's or session's kill switch lets a stop order only close."""
+        scopes = (KillScope.SESSION, order.session_id), (KillScope.ACCOUNT, order.account_id)
+        return self.spares_less_risk and not self.kills.isdisjoint(scopes)
+
     def passes_kill(self, order):
         """Whether a stop-loss is exempt from all kill switches that are on for it."""
         others = (KillScope.VENUE, 0), (KillScope.INSTRUMENT, INSTRUMENT_ID)
         is_own = order.session_id not in self.disabled_sessions and self.kills.isdisjoint(others)
-        return self.spares_less_risk and is_own and self.is_killed(order)
+        return is_own and self.has_own_kill(order)
 
     def only_lowers(self):
         """Whether the request is a replace that lowers its order's quantity at the same prices."""
@@ -193,6 +198,6 @@ class Record:
         if not order.closes_entry:
             return 0 if order.is_dormant else min(order.leaves, self.closable(order))
         shares = max(order.link.unclosed - order.link.busted_of_entry, 0)
-        if self.is_close_only(order) or self.passes_kill(order):
+        if self.is_close_only(order) or self.has_own_kill(order):
             shares = min(shares, self.closable(order))
         return min(order.leaves, shares)
