@@ -9,14 +9,20 @@ from typing import Final, NamedTuple, get_args
 
 from oms.drill.options import Options
 from oms.drill.report.advice import advice
+from oms.drill.report.inaction import inaction
 from oms.drill.report.masking import Masker
-from oms.drill.report.obstacles import obstacles, remedy
+from oms.drill.report.obstacles import obstacles, remedy, unsupported_requests
 from oms.drill.verdict.judge import Judged, Verdict, unusable
 from oms.drill.verdict.positions import Positions, number_text, position_text
-from oms.drill.verdict.record import Finding, Kind, OrderUpdate, Position, Run
+from oms.drill.verdict.record import Finding, Kind, Obstacle, OrderUpdate, Position, Run
 from oms.drill.verdict.unserved import unserved
 
 NO_PROBE: Final = "The program's own position was not checked, because there is no --probe."
+UNSUPPORTED: Final = (
+    "The venue rejected these requests of the baseline as unsupported or invalid, so the code that"
+    " needs them was not tested:"
+)
+_UNSUPPORTED_MAX: Final = 20
 _MARKS: Final = ("FAULT", "FAILURE", "WARNING")
 _LASTING_RULES: Final = (
     "position-mismatch",
@@ -72,6 +78,7 @@ class Report(NamedTuple):
     command: str
     has_probe: bool
     scenarios: Sequence[ScenarioReport]
+    unsupported: Sequence[str] = ()
 
     @property
     def counts(self) -> dict[str, int]:
@@ -93,7 +100,7 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
         found = obstacles(run)
         story = [Entry(one.t, "OBSTACLE", one.text) for one in found]
         story += [one for one in timeline if one.source != "network"][-_LAST_LINES:]
-        hint = remedy(found[0], has_stocks=options.has_stocks) if found else ""
+        hint = _remedy(run, found, options)
     else:
         minor = {"WARNING"} if judged.failures else set()
         story = _around_marks(
@@ -124,6 +131,26 @@ def scenario_report(judged: Judged, options: Options, masker: Masker) -> Scenari
         has_fault=judged.has_fault,
         is_decisive=is_unusable or bool(judged.failures),
     )
+
+
+def unsupported_lines(baseline: Run, masker: Masker) -> list[str]:
+    found = unsupported_requests(baseline)
+    lines = [masker.line(text) for text in found[:_UNSUPPORTED_MAX]]
+    if len(found) > len(lines):
+        lines.append(f"and {len(found) - len(lines):,} more")
+    return lines
+
+
+def _remedy(run: Run, found: Sequence[Obstacle], options: Options) -> str:
+    explanation = inaction(run, has_history=options.has_stocks or options.past_hours > 0)
+    if not found:
+        return explanation
+    text = remedy(found[0], has_stocks=options.has_stocks)
+    # Many programs do without a failed notification or read, and then still need a signal.
+    has_survived = bool(run.sent) and not (run.exit and run.exit.code)
+    if explanation and has_survived and found[0].kind in {"endpoint", "name"}:
+        return f"{text} The obstacle may not be the cause. {explanation}"
+    return text
 
 
 def _mark(finding: Finding, run: Run) -> Entry:

@@ -50,9 +50,10 @@ def _json(report: Report) -> str:
         }
         for one in report.scenarios
     ]
-    return json.dumps(
-        {"version": _VERSION, "result": report.result, "scenarios": scenarios}, indent=1
-    )
+    content = {"version": _VERSION, "result": report.result, "scenarios": scenarios}
+    if report.unsupported:
+        content["unsupported"] = report.unsupported
+    return json.dumps(content, indent=1)
 
 
 def _junit(report: Report) -> str:

@@ -14,7 +14,16 @@ from oms.drill.verdict.unserved import unserved
 
 OF_EACH_KIND_MAX: Final = 5
 _REJECTIONS: Final = range(400, 500)
-_NOT_OFFERED: Final = re.compile(r" -1104 |is not supported by this venue")
+_NOT_OFFERED: Final = re.compile(r" -1104 |is not supported")
+# Binance also uses status 400 for an unknown order (-2013) or symbol (-1121), and a late request.
+_INVALID_READ: Final = re.compile(r"(400|422) (?!-2\d{3} |-10\d\d |-1121 |.*is not listed)")
+_FIX_UNSUPPORTED: Final = re.compile(r"BusinessMessageReject .*\b380=3\b")
+_ASSET_LIST: Final = re.compile(r"GET /alpaca/v2/assets( |$)")
+_COLLAR: Final = re.compile(r"price collar|PRICE_COLLAR|PERCENT_PRICE")
+_COLLAR_REMEDY: Final = (
+    "The order's price is far from the drill's simulated price (docs/reference/drill-venue.md)."
+    " Remove state files and fixed prices that come from the real market."
+)
 _FIX_REJECT: Final = re.compile(r"(BusinessMessage)?Reject\b")
 _FIX_ORDER_REJECTION: Final = re.compile(
     r"ExecutionReport .*\b150=8\b|(BusinessMessage)?Reject .*\b372=[DE]\b"
@@ -27,7 +36,10 @@ _LISTEN_KEY_REMEDY: Final = (
 )
 # The later a program meets an obstacle, the more likely it is the cause. For example, a program
 # whose order is rejected has survived the names that did not resolve.
+# An empty list of assets is the exception, because it leads to requests without a valid symbol.
 _REMEDIES: Final = {
+    "assets": "Every asset is an active us_equity on NASDAQ, without attributes. Remove the"
+    " program's filter, or give the program a fixed list of tickers and use --stocks.",
     "symbol": "For a stock program, use --stocks, which lists each ticker that the program names."
     " Otherwise, change the symbol, or list it with --config.",
     "fraction": "Round the quantity to the lot size, or use --stocks for lots of 0.01.",
@@ -70,8 +82,26 @@ def obstacles(run: Run) -> list[Obstacle]:
 
 
 def remedy(obstacle: Obstacle, *, has_stocks: bool = False) -> str:
+    if obstacle.kind == "order" and _COLLAR.search(obstacle.text):
+        return _COLLAR_REMEDY
     remedies = _REMEDIES_WITH_STOCKS if has_stocks else _REMEDIES
     return _LISTEN_KEY_REMEDY if _LISTEN_KEY in obstacle.text else remedies[obstacle.kind]
+
+
+def unsupported_requests(run: Run) -> list[str]:
+    """Return each distinct rejection once. A program that trades anyway may have skipped a step."""
+    return list(dict.fromkeys(filter(None, map(_unsupported, run.received))))
+
+
+def _unsupported(response: Message) -> str:
+    """Return the text of a response if the venue does not support the request."""
+    request, text = response.request, response.text
+    is_invalid_read = request and Kind.ROUTINE in request.kind and _INVALID_READ.match(text)
+    if not (is_invalid_read or _NOT_OFFERED.search(text) or _FIX_UNSUPPORTED.match(text)):
+        return ""
+    if request is None or " /" not in request.text or " /" in text:
+        return text  # The request has no path, or the response already names it.
+    return f"{text} (for {' '.join(request.text.split()[:2])})"
 
 
 def _in_responses(run: Run) -> Iterator[Obstacle]:
@@ -80,8 +110,11 @@ def _in_responses(run: Run) -> Iterator[Obstacle]:
             yield Obstacle(response.t, "order", f"an order was rejected: {response.text}")
         elif response.api == "fix" and _FIX_REJECT.match(response.text):
             yield Obstacle(response.t, "message", f"a FIX message was rejected: {response.text}")
-        elif response.status in _REJECTIONS and _NOT_OFFERED.search(response.text):
-            yield Obstacle(response.t, "endpoint", f"a request is not supported: {response.text}")
+        elif text := _unsupported(response):
+            yield Obstacle(response.t, "endpoint", f"a request is not supported: {text}")
+        elif response.is_empty and response.request and _ASSET_LIST.match(response.request.text):
+            text = f"the list of assets is empty (for {response.request.text})"
+            yield Obstacle(response.t, "assets", text)
 
 
 def _rejects_order(response: Message) -> bool:

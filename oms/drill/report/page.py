@@ -9,7 +9,7 @@ from typing import Final
 
 from oms.chaos.report_page import STYLE
 from oms.drill.report.chart import charts
-from oms.drill.report.content import NO_PROBE, Entry, Report, ScenarioReport
+from oms.drill.report.content import NO_PROBE, UNSUPPORTED, Entry, Report, ScenarioReport
 
 _HEADINGS: Final = {
     "passed": ("good", "✓", "The program passed the drill"),
@@ -82,6 +82,7 @@ def page(report: Report) -> str:
             *(f"<p>{escape(remark)}</p>" for remark in remarks),
             "</header>",
             _overview(report),
+            _unsupported(report.unsupported),
             *(_section(one) for one in ranked if one.timeline),
             "</main></html>",
         ]
@@ -104,6 +105,13 @@ def _overview(report: Report) -> str:
         f"<tr><th>Scenario</th><th>Verdict</th><th>Reason</th></tr>"
         f"{''.join(rows)}</table></section>"
     )
+
+
+def _unsupported(lines: Sequence[str]) -> str:
+    if not lines:
+        return ""
+    listed = _text("\n".join(lines))
+    return f"<section><h2>Unsupported requests</h2><p>{UNSUPPORTED}</p>{listed}</section>"
 
 
 def _verdict(scenario: ScenarioReport) -> str:

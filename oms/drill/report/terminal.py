@@ -5,7 +5,7 @@ import textwrap
 from pathlib import Path
 from typing import Final
 
-from oms.drill.report.content import NO_PROBE, Report, ScenarioReport
+from oms.drill.report.content import NO_PROBE, UNSUPPORTED, Report, ScenarioReport
 from oms.drill.verdict.judge import Judged
 from oms.manual import with_full_paths
 
@@ -63,6 +63,8 @@ def show_summary(report: Report, out: Path) -> None:
             print(f"\n{scenario.name}:")
             for finding in scenario.findings:
                 print(f"{finding.t:8.3f}  WARNING  {finding.rule}: {finding.text}")
+    if report.unsupported:
+        print(f"\n{textwrap.fill(UNSUPPORTED, _WIDTH)}", *report.unsupported, sep="\n  ")
     print("\nScenarios:", ", ".join(f"{count} {name}" for name, count in report.counts.items()))
     if not report.has_probe:
         print(NO_PROBE)
@@ -77,7 +79,12 @@ def explanation(scenario: ScenarioReport) -> str:
     if not lines:
         lines.append("  The program sent no message and printed nothing.")
     if scenario.advice:
-        lines += ["", textwrap.indent(textwrap.fill(scenario.advice, _WIDTH - 2), "  ")]
+        lines += [
+            "",
+            textwrap.indent(
+                textwrap.fill(scenario.advice, _WIDTH - 2, break_on_hyphens=False), "  "
+            ),
+        ]
     if scenario.repeat:
         lines.append(f"  Repeat: {scenario.repeat}")
     return "\n".join(lines)

@@ -92,7 +92,10 @@ class HttpConversation:
                 yield Piece(frame.raw, self._response(frame))
             elif response := self._trading.read_response(frame.body):
                 yield Piece(frame.raw, response)
-            elif rejection := http_messages.read_unknown_symbol(self._api, frame.body):
+            elif rejection := (
+                http_messages.read_unknown_symbol(self._api, frame.body)
+                or http_messages.read_unsupported_stream(self._api, frame.body)
+            ):
                 yield Piece(frame.raw, rejection)
             elif not self._is_order_stream:
                 yield Piece(frame.raw)
