@@ -113,15 +113,23 @@ def adjusted_price(price: int, adjustments: Sequence[Adjustment], price_scale: i
     return price
 
 
+def combined(adjustments: Sequence[Adjustment]) -> tuple[Fraction, Fraction]:
+    """Return the ratio of all splits, and the price factor of all dividends."""
+    ratio = math.prod(
+        (one.ratio for one in adjustments if isinstance(one, Split)), start=Fraction(1)
+    )
+    factor = math.prod(
+        (one.price_factor for one in adjustments if isinstance(one, Dividend)), start=Fraction(1)
+    )
+    return ratio, factor
+
+
 def _adjust(bar: Bar, adjustments: Sequence[Adjustment], time_ns: int) -> Bar:
     """Apply the splits and dividends since that time."""
     later = [one for one in adjustments if one.time_ns >= time_ns]
     if not later:
         return bar
-    ratio = math.prod((one.ratio for one in later if isinstance(one, Split)), start=Fraction(1))
-    factor = math.prod(
-        (one.price_factor for one in later if isinstance(one, Dividend)), start=Fraction(1)
-    )
+    ratio, factor = combined(later)
     return bar._replace(
         open=round(bar.open * factor / ratio),
         high=round(bar.high * factor / ratio),

@@ -190,11 +190,9 @@ async def candles(
         return []
     first_ns = interval.next_start(since_ns - 1) if since_ns > 0 else 0
     wanted = TradeRange(first_ns, interval.next_start(until_ns) - 1, newest_first=newest_first)
-    adjustments: list[Adjustment] = []
-    if for_splits:
-        adjustments += await venue.history.splits(symbol)
-    if for_dividends:
-        adjustments += await venue.history.dividends(symbol, first_ns, is_required=True)
+    adjustments = await wanted_adjustments(
+        request, symbol, first_ns, for_splits=for_splits, for_dividends=for_dividends
+    )
     found: list[Bar] = []
     start_ns = end_ns = 0
 
@@ -212,6 +210,19 @@ async def candles(
         else:
             break
     return [_candle(bar) async for bar in in_steps(found)]
+
+
+async def wanted_adjustments(
+    request: DialectRequest, symbol: str, first_ns: int, *, for_splits: bool, for_dividends: bool
+) -> list[Adjustment]:
+    """The splits and dividends that can apply to candles from a time on. Raises: Refusal."""
+    venue = request.call.venue
+    adjustments: list[Adjustment] = []
+    if for_splits:
+        adjustments += await venue.history.splits(symbol)
+    if for_dividends:
+        adjustments += await venue.history.dividends(symbol, first_ns, is_required=True)
+    return adjustments
 
 
 async def summary(

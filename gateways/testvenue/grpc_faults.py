@@ -15,10 +15,12 @@ from grpc.aio import ServicerContext
 
 from oms.gateways.api.calls import Route
 from oms.gateways.api.problems import CODES, Refusal
+from oms.gateways.api.service import ApiService
 from oms.gateways.hooks import StreamOutlet
 from oms.gateways.testvenue.api_faults import INJECTED, with_faults
 from oms.gateways.testvenue.faults import FaultInjector, SessionOf
 from oms.gateways.testvenue.hooks import FaultHooks
+from oms.gateways.testvenue.symbol_advice import add_symbol_advice
 from oms.messages.commands import OrderCommand
 from oms.testvenue.faults.kinds import FAULTS, REASONS, FaultRequest, waits_for
 from oms.testvenue.faults.queue import FaultConnection
@@ -32,6 +34,9 @@ class GrpcFaultHooks(FaultHooks):
     """Attaches fault injection to a gRPC gateway."""
 
     reasons = CODES
+
+    def use_api(self, service: ApiService) -> None:
+        add_symbol_advice(service.venue)
 
     def wrap_route(self, route: Route) -> Route:
         return with_faults(route, self._injector)

@@ -8,7 +8,7 @@ from typing import Final
 from starlette.types import Receive, Scope, Send
 
 from oms.config.venue_kind import NO_SAFEGUARDS_FILE
-from oms.datadir import control_on_demand
+from oms.datadir import control_on_demand, paper_mark
 from oms.datadir.drill_mark import MarkReader
 from oms.gateways.api.calls import Route
 from oms.gateways.api.problems import CODES, Refusal
@@ -22,6 +22,7 @@ from oms.gateways.testvenue.control_client import ControlClient
 from oms.gateways.testvenue.control_routes import ControlRoutes
 from oms.gateways.testvenue.hooks import FaultHooks
 from oms.gateways.testvenue.request_faults import RequestFaults
+from oms.gateways.testvenue.symbol_advice import add_symbol_advice
 from oms.testvenue.controls import NULL, SOCKET, Request
 
 DEMO_TIMEOUT_S: Final = 2.0
@@ -36,6 +37,8 @@ class HttpFaultHooks(FaultHooks):
         self._shared = service.shared
         self._connections = ConnectionFaults(self._injector, service.shared, service.streams)
         self._requests = RequestFaults(self._injector, service.shared)
+        add_symbol_advice(service.venue)
+        service.venue.paper = paper_mark.read(self._data)
         if (self._data / NO_SAFEGUARDS_FILE).exists():  # No other venue can belong to a drill.
             service.venue.drill = MarkReader(self._data).read
         self._controls: ControlClient | None = None

@@ -43,11 +43,14 @@ def run_bot(
     Example: oms run-bot --as GUEST -- python bot.py
     """
     require_linux("run-bot", "a network namespace")
+    from oms.datadir import paper_mark
     from oms.local.testvenue.bot_access import fix_access
     from oms.local.venue import LocalVenue
     from oms.testvenue.bots.launch import run
 
     venue, key = LocalVenue.open(data), own_key(data, login)
+    if paper_mark.read(data):
+        print(paper_mark.NOTICE, file=sys.stderr)
     with tempfile.TemporaryDirectory(prefix="quorate-fix-") as folder:
         with contextlib.closing(venue):
             access = fix_access(venue, login, _password_of(data, login), Path(folder))

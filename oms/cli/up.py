@@ -15,9 +15,17 @@ import typer
 
 from oms.admin.limits_and_fees import lowest_limit
 from oms.admin.missing_prices import configured_warnings
-from oms.admin.samples import coins_config, demo_config
+from oms.admin.samples import GUEST, coins_config, demo_config
 from oms.admin.short_sales import configured_collateral_note
-from oms.cli import gateway_administration, one_machine, pin, status_cores, up_metrics, up_service
+from oms.cli import (
+    gateway_administration,
+    one_machine,
+    pin,
+    status_cores,
+    up_metrics,
+    up_service,
+    up_symbols,
+)
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
 from oms.cli.status import print_status
@@ -26,7 +34,7 @@ from oms.config.fix import FILE_NAME as FIX_FILE
 from oms.config.fix import differing_keys
 from oms.config.fix_file import read_fix_settings
 from oms.config.venue_kind import is_test_venue
-from oms.datadir import history_on_demand, listening
+from oms.datadir import history_on_demand, listening, paper_mark
 from oms.datadir.folder import GatewayAddress, Options, is_formatted, settings_in_force
 from oms.datadir.gateway_kinds import KINDS, new_venues_others
 from oms.datadir.processes import HISTORY, ROBOTS
@@ -131,6 +139,15 @@ def up(
             " with fees and simulated traders (default: stocks)."
         ),
     ] = None,
+    tickers: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--symbols",
+            metavar="TICKERS",
+            help="Create a test venue for paper trading these stocks, such as AAPL,MSFT,SPY. It has"
+            " simulated traders, and five years of simulated bars in the Alpaca API.",
+        ),
+    ] = None,
     halted: Annotated[
         bool, typer.Option("--halted", help="With --from: leave the market halted.")
     ] = False,
@@ -171,6 +188,19 @@ def up(
     one_machine.check_up(data)
     source = context.get_parameter_source("nodes")
     node_count = nodes if source is not None and source.name == "COMMANDLINE" else None
+    symbols = up_symbols.read_symbols(tickers) if tickers else []
+    others = {
+        "--config": config,
+        "--sample": sample,
+        "--from": backup,
+        "--past": past,
+        "--past-path": past_paths,
+    }
+    if symbols and (conflicts := [option for option, value in others.items() if value]):
+        raise typer.BadParameter(
+            f"it cannot be used with {conflicts[0]}, because it creates its own stocks and history",
+            param_hint="--symbols",
+        )
     if sample is not None and (config is not None or backup is not None):
         raise typer.BadParameter("it cannot be used with --config or --from", param_hint="--sample")
     if past_paths and not past:
@@ -196,7 +226,7 @@ def up(
     _up(
         data, config, nodes, places, past_hours=past, keeps_history=projector,
         administers=administers, sample=sample, past_paths=past_paths or (), pins=pins,
-        has_robots=robots,
+        has_robots=robots, symbols=symbols,
     )  # fmt: skip
     if robots and LocalVenue.open(data).settings_of(ROBOTS).exists():
         print("--robots is not needed, because this venue runs its own simulated traders")
@@ -209,13 +239,14 @@ def up(
 def _up(
     data: Path, config_file: Path | None, node_count: int, listen: Mapping[str, str], *,
     past_hours: int, keeps_history: bool | None, administers: bool, sample: Sample | None,
-    past_paths: Sequence[str], pins: bool | None, has_robots: bool,
+    past_paths: Sequence[str], pins: bool | None, has_robots: bool, symbols: Sequence[str],
 ) -> None:  # fmt: skip
     """Make the venue if there is none, and start its processes. `listen`: addresses of the first
     gateways by protocol. Raises: SettingsError.
     """
     if is_formatted(data):
         venue = LocalVenue.open(data)
+        up_symbols.check_existing(data, symbols)
         pin.before_start(venue, pins=pins)
         if config_file is not None:
             print(
@@ -238,7 +269,7 @@ def _up(
     else:
         places = listening.places(listen)  # checked before anything is made
         reservation = pinning.choose_for_new(node_count) if pins else None
-        config = _sample_config(sample) if config_file is None else load(config_file, VenueConfig)
+        config = load(config_file, VenueConfig) if config_file else _sample_config(sample, symbols)
         wanted = Options(
             node_count=node_count,
             others=new_venues_others(),
@@ -252,6 +283,8 @@ def _up(
             venue = LocalVenue(format_with_past(data, config, past_hours, paths, **wanted))
         else:
             venue = LocalVenue.format(data, config, **wanted)
+        if symbols:
+            up_symbols.mark_new(data, symbols)
         print(f"created a venue in {data}: cluster {venue.folder.venue.cluster_id}")
         pin.save(venue.folder, reservation)
         warn_if_even(node_count)
@@ -269,7 +302,7 @@ def _up(
     with contextlib.closing(venue):
         up_metrics.keep(venue)
         up_service.start(venue)
-        if past_hours and venue.settings_of(HISTORY).exists():
+        if (past_hours or paper_mark.read(data)) and venue.settings_of(HISTORY).exists():
             _wait_for_tables(data)
         _show(venue)
 
@@ -288,7 +321,9 @@ def _read_past_paths(options: Sequence[str]) -> "dict[str, list[Step]]":
     return paths
 
 
-def _sample_config(sample: Sample | None) -> VenueConfig:
+def _sample_config(sample: Sample | None, symbols: Sequence[str]) -> VenueConfig:
+    if symbols:
+        return up_symbols.paper_config(symbols)
     return coins_config() if sample is Sample.COINS else demo_config(SAMPLE_SEED)
 
 
@@ -419,7 +454,12 @@ def _show(venue: LocalVenue) -> None:
         print(f"warning: {lost}; {with_full_paths(lost.remedy)}")
     for name, complaint in certificate_complaints(venue.folder).items():
         print(f"warning: {name}: {complaint}")
-    print(f"stop it with: oms down --data {shlex.quote(str(venue.folder.path))}")
+    data = shlex.quote(str(venue.folder.path))
+    if paper := paper_mark.read(venue.folder.path):
+        print(f"stocks for paper trading: {', '.join(paper.symbols)}")
+        print(paper_mark.NOTICE)
+        print(f"run a bot with: oms run-bot --data {data} --as {GUEST} -- python bot.py")
+    print(f"stop it with: oms down --data {data}")
 
 
 def log_on_line(venue: LocalVenue, gateway: GatewayAddress) -> str:

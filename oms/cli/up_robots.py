@@ -22,7 +22,7 @@ from oms.admin.session import AdminSession
 from oms.cli.up import LOGINS_FILE, SAMPLE_SEED
 from oms.client.errors import ClientError
 from oms.config import RobotsConfig, SettingsError, UserConfig, load, read_utf8
-from oms.datadir import control_on_demand, reserved_cores
+from oms.datadir import control_on_demand, paper_mark, reserved_cores
 from oms.datadir.folder import load_gateway
 from oms.datadir.processes import ROBOTS
 from oms.errors import InvalidConfiguration
@@ -103,6 +103,10 @@ async def _trade(config: RobotsConfig, venue: LocalVenue, turned: Callable[[], N
     await crowd.connect(venue.gateway_addresses, tls=_trust_gateways(venue))
     directory = AdminSession(venue.requests()).read(GetDirectory(), Directory)
     crowd.go_on(directory.instruments, path_state.load(venue.folder.path).moved)
+    if paper_mark.read(venue.folder.path):
+        for robot in crowd.robots:
+            robot.size_factor = 10**paper_mark.QUANTITY_SCALE
+        crowd.trade_once(directory.instruments)
     scripting = asyncio.create_task(_serve_paths(crowd, venue))
     watching = asyncio.create_task(watch_directory(crowd, NodeRequests(venue.nodes, venue.keys)))
     reading = asyncio.create_task(crowd.read())

@@ -135,18 +135,24 @@ def python_with(package: str, directory: Path) -> Path:
     return python
 
 
-def test_the_first_bot_of_the_manual_prints_what_the_page_shows(venue, tmp_path) -> None:
+def test_the_first_bot_of_the_manual_prints_what_the_page_shows(tmp_path) -> None:
     program = re.search(r"```python\n(.*?)```", PAGE, re.DOTALL)
     shown = re.search(r"\$ oms run-bot .*? bot\.py\n(.*?)```", PAGE, re.DOTALL)
     assert program is not None
     assert shown is not None
-    python = python_with("ccxt", tmp_path)
-    run = [sys.executable, "-m", "oms.cli.main", "run-bot", "--data", str(venue.folder.path)]
-    bot = [*run, "--as", GUEST, "--", python, "-c", dedent(program[1])]
-    with Client.connect(venue.gateway_addresses, "SVEN", PASSWORDS["SVEN"]) as seller:
-        seller.enter("OAK", "SELL", 1, PRICES["OAK"]).outcome(timeout=60)  # in place of the robots
-        printed = subprocess.check_output(bot, text=True)
-    assert KEY_CREATED.sub("", printed).strip() == KEY_CREATED.sub("", shown[1]).strip()
+    python = python_with("alpaca-py", tmp_path)
+    (tmp_path / "bot.py").write_text(dedent(program[1]))
+
+    def oms(*words):
+        command = [sys.executable, "-m", "oms.cli.main", *words]
+        return subprocess.check_output(command, cwd=tmp_path, stderr=subprocess.STDOUT, text=True)
+
+    try:
+        oms(*re.search(r"oms (up .*)", PAGE)[1].split())
+        printed = oms(*re.search(r"\$ oms (.*) python", PAGE)[1].split(), python, "bot.py")
+    finally:
+        oms("down", "--data", "venue")
+    assert KEY_CREATED.sub("", printed).split() == KEY_CREATED.sub("", shown[1]).split()
 
 
 @pytest.mark.parametrize("package", LINKED)

@@ -31,7 +31,8 @@ async def _describe_account(request: DialectRequest) -> object:
     long_value = sum((one.value for one in counted if one.qty > 0), Decimal(0))
     short_value = sum((one.value for one in counted if one.qty < 0), Decimal(0))
     venue = request.call.venue
-    credit, multiplier = stock_drill.credit(venue), stock_drill.multiplier(venue)
+    credit = stock_drill.credit(venue, account.account_id)
+    multiplier = stock_drill.multiplier(venue, account.account_id)
     cash, free_cash = money(account.cash) - credit, money(max(account.buying_power, 0))
     last_equity = cash - money(sum(one.today.cash_change for one in counted))
     last_margin = Decimal(0)
@@ -106,7 +107,9 @@ async def _describe_settings(request: DialectRequest) -> object:
     return {
         "no_shorting": not _may_sell_short(account),
         "fractional_trading": any(one.quantity_scale for one in instruments),
-        "max_margin_multiplier": str(stock_drill.multiplier(request.call.venue)),
+        "max_margin_multiplier": str(
+            stock_drill.multiplier(request.call.venue, account.account_id)
+        ),
         **WORDS.same["configurations"],
     }
 

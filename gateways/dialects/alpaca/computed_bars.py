@@ -1,4 +1,4 @@
-"""Computes a stock's bars from before the present scenario of `oms drill --stocks`. Pure.
+"""Computes a stock's bars from before a drill's present scenario, or before a paper venue. Pure.
 
 The price is a function of the symbol and the time, so the opens and closes of all timeframes agree.
 The time that earlier scenarios have taken appears as a pause some hours back. Both the bars of past

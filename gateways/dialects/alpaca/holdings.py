@@ -11,9 +11,8 @@ from functools import wraps
 from typing import Final, NamedTuple
 
 from oms.gateways.api.account_history import Turnover
-from oms.gateways.api.minutes import DAY_MINUTES
 from oms.gateways.api.problems import Refusal
-from oms.gateways.dialects import history, incomplete, queries
+from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import stock_drill
 from oms.gateways.dialects.alpaca.turnovers import adjusted_turnovers
 from oms.gateways.dialects.table import DialectRequest
@@ -148,17 +147,10 @@ async def previous_closes(request: DialectRequest, holdings: Sequence[Holding]) 
         price = None
         if is_history_ready:
             try:
-                price = await _previous_close(request, instrument.symbol)
+                price = await stock_drill.previous_close(request, instrument.symbol)
             except Refusal as refusal:
                 if refusal.code != "NOT_YET":
                     raise
                 is_history_ready = False
         prices.append(price or Decimal(instrument.reference_price).scaleb(-instrument.price_scale))
     return prices
-
-
-async def _previous_close(request: DialectRequest, symbol: str) -> Decimal | None:
-    if not stock_drill.is_active(request.call.venue):
-        return await history.previous_close(request, symbol)
-    days = await stock_drill.latest_candles(request, symbol, history.Interval(DAY_MINUTES), limit=2)
-    return days[-1].close

@@ -75,7 +75,7 @@ class PathOrders:
         """
         resting_side, taking_side = (Side.SELL, Side.BUY) if is_rising else (Side.BUY, Side.SELL)
         self.quote(resting_side, price)
-        qty = TRADE_QTY
+        qty = TRADE_QTY * self._trader.size_factor
         for _ in range(_ATTEMPTS_MAX):
             self._advance(taking_side, price)
             resting = self._last_attempt = self._enter(resting_side, qty, price, "DAY")
@@ -117,7 +117,7 @@ class PathOrders:
         earlier = self._quotes[side]
         if [at for at, order in earlier if order.is_open and not order.cum_qty] != prices:
             self._quotes[side] = [
-                (at, self._enter(side, qty, at, "DAY"))
+                (at, self._enter(side, qty * self._trader.size_factor, at, "DAY"))
                 for at, qty in zip(prices, QUOTE_QTYS, strict=True)
             ]
             self._cancel(order for _, order in reversed(earlier))

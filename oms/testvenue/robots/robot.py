@@ -55,6 +55,7 @@ class Robot(ABC):
 
     def __init__(self, name: str, surroundings: Surroundings) -> None:
         self.name = name
+        self.size_factor = 1  # It multiplies the usual quantities, which are in smallest units.
         self.market = surroundings.market
         self.draw = surroundings.draw
         self.seen = FactLog()

@@ -44,14 +44,14 @@ class Maker(Robot):
         if standing and not standing[0].is_open:  # Its last event has not been recorded yet.
             standing.popleft()
         if len(standing) < DEPTH:
-            quantity = self.draw.choice(MAKER_LOTS)
+            quantity = self.draw.choice(MAKER_LOTS) * self.size_factor
             standing.append(self.enter(instrument.symbol, side, quantity, price, "DAY"))
             return
         oldest = standing.popleft()
         if self.draw.random() < CANCEL_SHARE:
             self.client.cancel(oldest)
         else:
-            total = oldest.cum_qty + self.draw.choice(MAKER_LOTS)
+            total = oldest.cum_qty + self.draw.choice(MAKER_LOTS) * self.size_factor
             standing.append(self.replace(oldest, total, price))
 
     def cancel(self, order: Order) -> None:
@@ -96,7 +96,7 @@ class Taker(Robot):
         side = self.draw.choice((Side.BUY, Side.SELL))
         kind = self.draw.choices(KINDS, SHARES)[0]
         toward = 1 if side is Side.BUY else -1
-        quantity = self.draw.choice(TAKER_LOTS)
+        quantity = self.draw.choice(TAKER_LOTS) * self.size_factor
         if kind == "MARKET":
             self.enter(instrument.symbol, side, quantity, None, "IOC")
         elif kind == "DAY":
