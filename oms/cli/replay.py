@@ -153,7 +153,7 @@ def replay_verb(
     ] = None,
     trades: Annotated[
         Path | None,
-        typer.Option(help="The trades that belong to a file of level updates, such as Tardis L2."),
+        typer.Option(help="The trades that belong to a file of quotes or of level updates."),
     ] = None,
     orderbook: Annotated[
         Path | None,

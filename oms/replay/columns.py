@@ -16,7 +16,7 @@ import numpy.typing as npt
 Column = npt.NDArray[np.generic]  # type: ignore[explicit-any]  # of any element type
 Mask = npt.NDArray[np.bool_]
 
-_NUMBERS: Final = re.compile(r"price|size|amount|flags|(bid|ask)_(px|sz)_\d+")
+_NUMBERS: Final = re.compile(r"price|size|amount|flags|(bid|ask)_((px|sz)_\d+|price|size)")
 _TIMES: Final = re.compile(r"time|(local_)?timestamp|ts_event|ts_recv")
 
 

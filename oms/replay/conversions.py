@@ -23,6 +23,7 @@ from oms.replay import (
     lobster_table,
     mbo_table,
     other_forms,
+    quote_tables,
     table_file,
 )
 from oms.replay.columns import CellTypes
@@ -45,7 +46,7 @@ _LEVELS: Final = re.compile(r"message_(\d+)")  # LOBSTER's file names end so
 _SYMBOL: Final = re.compile(r"([A-Z][A-Z0-9.]{0,7})_(?:\d{4}-\d\d-\d\d_|message)")  # LOBSTER's
 NEW_YORK: Final = "America/New_York"
 _USES: Final = {
-    "trades": "level updates, such as a Tardis `incremental_book_L2` file",
+    "trades": "a table of quotes or of level updates, such as a Tardis `incremental_book_L2` file",
     "orderbook": "a LOBSTER message file",
     "queue": "price-level data; individual orders have their real places in the queue",
     "levels": "a LOBSTER message file without its order book file",
@@ -131,7 +132,9 @@ def _convert_table(
     else:
         other_forms.refuse_partial_schema(table.names, table.name)
         if "order_id" not in table.names:
-            other_forms.refuse_columns(table.names, table.name)
+            other_forms.refuse_columns(
+                table.names, table.name, has_trades=options.trades is not None
+            )
         found = [read_orders(table, symbols[0], increments[0])]
         options.allow_only(table.name)
     return [msgspec.structs.replace(one, time_zone=table.time_zone) for one in found]
@@ -173,15 +176,18 @@ def _convert_levels(
         options.allow_only(table.name, "queue")
         return databento_levels.read_mbp(table, symbol, options.queue, bar, increments)
     options.allow_only(table.name, "queue", "trades")
+    has_quotes = not level_tables.has_columns(table.names)
     if options.trades is None:
-        why = "level updates need their trades, because otherwise no resting order would be filled"
+        rows = "quotes" if has_quotes else "level updates"
+        why = f"{rows} need their trades, because otherwise no resting order would be filled"
         do = "give the `trades` file or table of the same day with trades= or --trades"
-        if "is_snapshot" not in table.names:
+        if not has_quotes and "is_snapshot" not in table.names:
             why = f"a table without the columns type and order_id is read as levels, and {why}"
             do = f"if the rows are orders, name those two columns; otherwise, {do}"
         raise refusal(table.name, why, do)
     trades = _trades_table(options.trades, bar)
-    return level_tables.read_levels(table, trades, symbol, options.queue, bar, increments)
+    read = quote_tables.read_quotes if has_quotes else level_tables.read_levels
+    return read(table, trades, symbol, options.queue, bar, increments)
 
 
 @contextlib.contextmanager

@@ -33,7 +33,7 @@ SIGN: Final = b"DBN"
 AS_CSV: Final = "convert the file to CSV with Databento's library (`to_csv`), and use the CSV file"
 CUT_RECORD: Final = "the DBN file is incomplete, because it ends within a record"
 AGAIN: Final = "download or copy the file again"
-WITH_DEPTH: Final = "download a data set that has the depth of the book"
+WITH_DEPTH: Final = "download the schema `mbp-1`, or a data set that has the depth of the book"
 _ORDERS_TYPE: Final = 0xA0
 _RAW_UNITS: Final = Units(price_decimals=9)
 _PRICE_END: Final = 10**18

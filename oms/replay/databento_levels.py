@@ -1,9 +1,10 @@
-"""Reads Databento's schema `mbp-10`, as DBN, as text or as the DataFrame of its library.
+"""Reads Databento's schemas `mbp-10` and `mbp-1`, as DBN, as text or as a DataFrame.
 
 Called by `conversions.py`. Every record has the ten best levels of both sides. The record of a
 trade has the book before that trade, and a later record has the result. The side of a trade is that
 of the aggressor. Hidden executions have no side, and neither have trades with implied orders. Only
 the latter change a displayed level within the same event, and they get the side of that level.
+`mbp-1` has only the best level, and `best_quotes.py` infers its missing sides.
 """
 
 import dataclasses
@@ -16,6 +17,7 @@ import msgspec
 import numpy as np
 
 from oms.replay import databento
+from oms.replay.best_quotes import TradeSides
 from oms.replay.blocks import Blocks
 from oms.replay.columns import CellTypes, Columns
 from oms.replay.converted import Converted
@@ -46,10 +48,9 @@ from oms.replay.table import Block, Floats, Mask, Table
 from oms.replay.time_span import LatestTime, TimeSpan
 
 DEPTH: Final = 10
-SCHEMA: Final = 2
+DEPTHS: Final = {1: 1, 2: DEPTH}  # by the number of the schema; the depth is also the record type
 FEED: Final = Feed(update_within_ns=0, has_stale_levels=False)
 BLOCK: Final = 1 << 13  # records
-_RECORD_TYPE: Final = 0x0A
 _NO_PRICE: Final = float(databento.NO_PRICE)
 _RAW_PRICE_MIN: Final = 10_000_000  # Whole numbers from here on are in units of 10^-9.
 _SIDES: Final = {"bid": 1, "ask": -1}
@@ -65,20 +66,24 @@ _FIELDS: Final = [
     ("ts_event", "<u8"), ("price", "<i8"), ("size", "<u4"), ("action", "S1"), ("side", "S1"),
     ("flags", "u1"), ("depth", "u1"), ("ts_recv", "<u8"), ("ts_in_delta", "<i4"),
     ("sequence", "<u4"),
-    *((f"{name}_{level:02}", kind) for level in range(DEPTH) for name, kind in _PAIR),
 ]  # fmt: skip
-RECORD: Final = np.dtype(_FIELDS)
 
 
 def has_columns(names: Sequence[str]) -> bool:
-    return {"ts_event", "bid_px_00", "bid_px_01"} <= set(names)
+    is_mbp_1 = "action" in names and not {"ask_px_01", "order_id"} & set(names)
+    return {"ts_event", "bid_px_00"} <= set(names) and (is_mbp_1 or "bid_px_01" in names)
 
 
-def dbn_table(stream: io.BufferedReader, name: str, wanted: str | None) -> Table:
+def record_type(depth: int) -> np.dtype[np.void]:
+    levels = [(f"{name}_{level:02}", kind) for level in range(depth) for name, kind in _PAIR]
+    return np.dtype([*_FIELDS, *levels])
+
+
+def dbn_table(stream: io.BufferedReader, name: str, wanted: str | None, depth: int) -> Table:
     """The records of a DBN file as a table. Raises: SettingsError."""
     symbols = read_metadata(stream, name, [wanted])
-    names = [*(field for field, _ in _FIELDS), "symbol"]
-    return Table(name, names, functools.partial(_dbn_blocks, stream, name, symbols))
+    names = [*(record_type(depth).names or ()), "symbol"]
+    return Table(name, names, functools.partial(_dbn_blocks, stream, name, symbols, depth))
 
 
 def read_mbp(
@@ -91,19 +96,23 @@ def read_mbp(
         for level in range(depth)
     ]  # fmt: skip
     names = ["ts_event", "action", "side", "price", "size", *levels]
-    table.require(names, "export all columns of the schema `mbp-10`")
+    table.require(names, f"export all columns of the schema `mbp-{1 if depth == 1 else DEPTH}`")
     names += [one for one in ("ts_recv", "flags") if one in table.names]
     sides = {side: Differences(direction, depth) for side, direction in _SIDES.items()}
     rows, blocks = OneSymbol(with_channel_gaps(table), symbol), Blocks(table.name)
     is_raw, quotes, gaps, span = None, [], FlaggedGaps(), TimeSpan()
     channel, rolls, latest = ChannelGaps(), Rolls(), LatestTime()
+    trade_sides, has_updates = TradeSides(), False
     for stated in rows.blocks(names):
         block, is_added = _with_clears(stated, rows.has_new_id(stated))
         is_raw = _has_raw_prices(block) if is_raw is None else is_raw
         actions = block.words("action", _ACTIONS, "one of A, C, F, M, N, R and T")
         actions[is_added] = ord("R")
-        flags = _flags(block)
-        changes, sources, best = _changes(block, actions, flags, sides, depth, NS if is_raw else 1)
+        has_updates |= bool((actions[~is_added] != ord("T")).any())
+        flags = _flags(block, depth)
+        changes, sources, best = _changes(
+            block, actions, flags, sides, trade_sides, depth=depth, unit=NS if is_raw else 1
+        )
         is_restated = (actions == ord("R")) | (flags & databento.IN_SNAPSHOT != 0)
         is_flagged = flags & databento.AFTER_GAP != 0
         is_flagged |= channel.follows_flag(block) & ~is_restated
@@ -113,6 +122,9 @@ def read_mbp(
         latest.add(block, changes["time_ns"], sources)
         blocks.add(changes)
         quotes.append(_last_of_seconds(best))
+    if depth == 1 and quotes and not has_updates:
+        why = "every record is a trade, as in the schema `tbbo`, so the other quotes are missing"
+        raise refusal(table.name, why, "download the data with the schema `mbp-1`")
     changes = blocks.joined()
     del blocks
     _confirm_sides(changes)
@@ -128,6 +140,7 @@ def read_mbp(
     return msgspec.structs.replace(
         converted, symbol=rows.symbol, disorder=disorder, faults=converted.faults + gaps.faults(),
         flagged_gaps=gaps.bounds(),
+        remarks=converted.remarks + (trade_sides.remarks() if depth == 1 else ()),
         rolls=rolls.times(rows.symbol, rows.identity.get("publisher_id")),
     )  # fmt: skip
 
@@ -148,12 +161,12 @@ def _with_clears(block: Block, has_new_id: Mask) -> tuple[Block, Mask]:
     return dataclasses.replace(block, columns={**block.columns, **sizes}), is_added
 
 
-def _flags(block: Block) -> Integers:
+def _flags(block: Block, depth: int) -> Integers:
     """The flags of each record, which are 0 without that column. Raises: SettingsError."""
     if "flags" not in block.columns:
         return np.zeros(len(block), np.int64)
     flags = block.unsigned("flags", 1 << 8).astype(np.int64)
-    if (flags & databento.TOP_OF_BOOK).any():
+    if depth > 1 and (flags & databento.TOP_OF_BOOK).any():
         why = "the records have the flag F_TOB, so they have only the best prices"
         raise refusal(block.name, why, databento.WITH_DEPTH)
     return flags
@@ -174,11 +187,12 @@ def _has_raw_prices(block: Block) -> bool | None:
 
 
 def _changes(
-    block: Block, actions: Integers, flags: Integers, sides: dict[str, Differences], depth: int,
-    unit: int,
+    block: Block, actions: Integers, flags: Integers, sides: dict[str, Differences],
+    trade_sides: TradeSides, *, depth: int, unit: int,
 ) -> tuple[Changes, Integers, Quotes]:  # fmt: skip
     """The changes, the row of each, and the best prices and sizes that each record states."""
     parts, best = [], np.zeros(len(block), DECIMAL_QUOTE)
+    is_restated = np.isin(actions, list(b"ACM")) if depth == 1 else None
     for side, differences in sides.items():
         prices, sizes = np.zeros((len(block), depth)), np.zeros((len(block), depth))
         for level in range(depth):
@@ -187,7 +201,7 @@ def _changes(
             sizes[:, level] = size
         expected = "the first of levels that are sorted from the best price to the worst"
         block.require(is_sorted(prices, _SIDES[side]), f"{side}_px_00", expected)
-        parts += differences.changes(prices, sizes)
+        parts += differences.changes(prices, sizes, is_restated)
         best[side], best[f"{side}_size"] = prices[:, 0], sizes[:, 0]
     is_trade = actions == ord("T")
     trades = block.only(is_trade)
@@ -195,7 +209,12 @@ def _changes(
     trades.require(size != databento.NO_SIZE, "size", "the size of a trade")
     directions = trades.words("side", _RESTING_SIDES, "one of A, B and N")
     price = _prices(trades, "price", size) / unit
-    directions = np.where(directions, directions, _presumed_sides(price, best[is_trade]))
+    if depth == 1:
+        is_missing = (directions == 0) & (size > 0)
+        records = np.flatnonzero(is_trade)[is_missing]
+        directions[is_missing] = trade_sides.infer(best, records, price[is_missing])
+    else:
+        directions = np.where(directions, directions, _presumed_sides(price, best[is_trade]))
     traded = changes_of(np.flatnonzero(is_trade), Change.TRADE, directions, price, size)
     changes = in_order([*parts, traded[size > 0]])
     best["time_ns"] = _times(block, flags)
@@ -246,16 +265,16 @@ def _prices(block: Block, column: str, sizes: Floats) -> Floats:
 
 
 def _dbn_blocks(
-    stream: io.BufferedReader, name: str, symbols: Symbols, wanted: CellTypes
+    stream: io.BufferedReader, name: str, symbols: Symbols, depth: int, wanted: CellTypes
 ) -> Iterator[Block]:
-    first = 1
-    while data := stream.read(BLOCK * RECORD.itemsize):
-        records = np.frombuffer(data, RECORD, len(data) // RECORD.itemsize)
-        is_level = (records["rtype"] == _RECORD_TYPE) & (records["length"] == RECORD.itemsize // 4)
+    first, record = 1, record_type(depth)
+    while data := stream.read(BLOCK * record.itemsize):
+        records = np.frombuffer(data, record, len(data) // record.itemsize)
+        is_level = (records["rtype"] == depth) & (records["length"] == record.itemsize // 4)
         if not is_level.all():
-            why = f"record {first + int(np.argmin(is_level))} is not a plain `mbp-10` record"
+            why = f"record {first + int(np.argmin(is_level))} is not a plain `mbp-{depth}` record"
             raise refusal(name, why, databento.AS_CSV)
-        if len(data) % RECORD.itemsize:
+        if len(data) % record.itemsize:
             raise refusal(name, databento.CUT_RECORD, databento.AGAIN)
         columns: Columns = {column: records[column] for column in wanted if column != "symbol"}
         columns["symbol"] = symbols.of(records)

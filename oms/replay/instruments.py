@@ -33,17 +33,23 @@ class Selection:
     """Divides a table among the `wanted` names. None stands for the table's only instrument.
 
     A table with one instrument is read under any name, unless it has values in a column `symbol`
-    and `may_rename` is false.
+    and `may_rename` is false. The columns `may_vary` do not identify a book in this table.
     """
 
     def __init__(
-        self, table: Table, wanted: Sequence[str | None], *, may_rename: bool = False
+        self,
+        table: Table,
+        wanted: Sequence[str | None],
+        *,
+        may_rename: bool = False,
+        may_vary: Sequence[str] = (),
     ) -> None:
         self._table = table
         self._wanted = wanted
         self._symbol = table.first_of(*_SYMBOLS)
         self._may_rename = may_rename or self._symbol != "symbol"
-        self._columns = [one for one in (self._symbol, *_PLURALS) if one and one in table.names]
+        identifying = [one for one in (self._symbol, *_PLURALS) if one not in may_vary]
+        self._columns = [one for one in identifying if one and one in table.names]
         self._counts = Counter[str]()
         self.identities: dict[str, dict[str, str]] = {}  # the identifying values of each name
         self.has_symbols = False
@@ -160,8 +166,8 @@ class OneSymbol:
     columns that identify the instrument.
     """
 
-    def __init__(self, table: Table, wanted: str | None) -> None:
-        self._selection = Selection(table, [wanted])
+    def __init__(self, table: Table, wanted: str | None, *, may_vary: Sequence[str] = ()) -> None:
+        self._selection = Selection(table, [wanted], may_vary=may_vary)
         self._wanted = wanted
         self.symbol: str | None = None
         self.identity: dict[str, str] = {}

@@ -11,7 +11,7 @@ import numpy as np
 import numpy.typing as npt
 
 from oms.replay.packets import Integers
-from oms.replay.table import Floats
+from oms.replay.table import Floats, Mask
 
 
 @unique
@@ -54,10 +54,17 @@ class Differences:
         self._prices = np.zeros((1, depth))
         self._sizes = np.zeros((1, depth))
 
-    def changes(self, prices: Floats, sizes: Floats) -> list[Changes]:
-        """The changes, with the row's index as their time. An empty level has the price 0."""
+    def changes(
+        self, prices: Floats, sizes: Floats, is_restated: Mask | None = None
+    ) -> list[Changes]:
+        """The changes, with the row's index as their time. An empty level has the price 0.
+
+        A row with `is_restated` also repeats its unchanged levels, which a trade may have reduced.
+        """
         old_prices = np.concatenate([self._prices, prices[:-1]])
         old_sizes = np.concatenate([self._sizes, sizes[:-1]])
+        if is_restated is not None:
+            old_sizes[is_restated] = 0
         self._prices, self._sizes = prices[-1:], sizes[-1:]
         rows = np.flatnonzero(((prices != old_prices) | (sizes != old_sizes)).any(axis=1))
         prices, sizes, old_prices, old_sizes = (

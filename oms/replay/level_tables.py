@@ -29,7 +29,7 @@ from oms.replay.refusal import refusal
 from oms.replay.repeated_trades import id_keys, is_repeated
 from oms.replay.scaling import INFERRED, Increments
 from oms.replay.snapshots import snapshot_rows
-from oms.replay.table import Block, Floats, Table
+from oms.replay.table import MISSING, Block, Floats, Table
 from oms.replay.time_span import DAY_NS, TimeSpan
 from oms.replay.trade_checks import coverage_faults
 
@@ -69,15 +69,14 @@ def read_levels(
     """Infer the orders of one instrument. Raises: SettingsError."""
     with open_trades as trades:
         trade_rows = OneSymbol(trades, symbol)
-        traded, skipped_trades = _trades(trades, trade_rows)
+        listed, skipped_trades = read_trades(trades, trade_rows)
     rows = OneSymbol(table, symbol)
     levels, early, disorder = _levels(table, rows, keeps_early=increments.are_stated)
-    _check_identities(rows.identity, trade_rows.identity, table.name)
-    _check_identities(partitions_of(table.name), partitions_of(trades.name), table.name)
-    first_ns, last_ns = levels.times_ns[[0, -1]].tolist()
-    is_within = (traded["time_ns"] > first_ns) & (traded["time_ns"] <= last_ns + NS)
-    _check_pair(levels, traded, is_within.any(), table.name)
-    traded = in_order([traded[is_within]])
+    check_identities(rows.identity, trade_rows.identity, table.name)
+    check_identities(partitions_of(table.name), partitions_of(trades.name), table.name)
+    traded = trades_within(listed, levels.times_ns, levels.prices, table.name)
+    outside = len(listed) - len(traded)
+    del listed
     faults = coverage_faults(levels.times_ns, traded["time_ns"])
     changes = _merged(levels, traded)
     snapshot_ns = int(levels.times_ns[levels.snapshots[0]]) if len(levels.snapshots) else 0
@@ -85,7 +84,7 @@ def read_levels(
     converted = infer_orders(changes, FEED, table.name, queue, bar, increments)
     skipped = {
         "updates before the first snapshot": early,
-        "trades before or after the book's data": int((~is_within).sum()),
+        "trades before or after the book's data": outside,
         **skipped_trades,
         **rows.skipped("updates"),
         **trade_rows.skipped("trades"),
@@ -111,13 +110,17 @@ def _merged(levels: _Levels, trades: Changes) -> DecimalChanges:
     )
 
 
-def _columns(table: Table) -> list[str]:
+def _columns(table: Table, *, needs_sides: bool = True) -> list[str]:
     """The names of the time, side, price and size."""
     names = [
         table.first_of("time", "timestamp") or "time", "side", "price",
         table.first_of("size", "amount") or "size (or amount)",
     ]  # fmt: skip
-    table.require(names, _COLUMNS)
+    if needs_sides:
+        table.require(names, _COLUMNS)
+    else:
+        required = [one for one in names if one != "side"]
+        table.require(required, "name the columns of the trades time, price and size")
     return names
 
 
@@ -185,18 +188,24 @@ def _align_times(times_ns: Integers, arrived_ns: Integers | None, snapshots: lis
         times_ns[::-1] = np.minimum.accumulate(times_ns[::-1])
 
 
-def _trades(table: Table, rows: OneSymbol) -> tuple[Changes, dict[str, int]]:
+def read_trades(
+    table: Table, rows: OneSymbol, *, needs_sides: bool = True
+) -> tuple[Changes, dict[str, int]]:
     """The trades, and the number of skipped rows by reason."""
     if table.first_of("is_snapshot", "bid_price", "bid_px_00", "bids[0].price"):
         why = "this data was given as the trades, but it has price levels"
         raise refusal(table.name, why, "give the levels first, and the `trades` file as the trades")
-    time, side, price, size = names = _columns(table)
+    time, side, price, size = names = _columns(table, needs_sides=needs_sides)
+    names = [one for one in names if one in table.names]
+    meanings = _RESTING_SIDES if needs_sides else _RESTING_SIDES | dict.fromkeys(MISSING, 0)
     has_ids = {"id", "local_timestamp"} <= set(table.names)  # These are columns of Tardis.
     parts, keys = [np.zeros(0, CHANGE)], [np.zeros(0, np.int64)]
     for block in rows.blocks([*names, "id"] if has_ids else names):
         if has_ids:
             keys.append(id_keys(block))
-        directions = block.words(side, _RESTING_SIDES, "buy, sell or unknown (the aggressor)")
+        directions = np.zeros(len(block), np.int64)
+        if side in names:
+            directions = block.words(side, meanings, "buy, sell or unknown (the aggressor)")
         sizes = block.amounts(size, may_be_zero=True)
         prices = np.zeros(len(block))
         prices[sizes > 0] = block.only(sizes > 0).amounts(price)
@@ -211,7 +220,7 @@ def _trades(table: Table, rows: OneSymbol) -> tuple[Changes, dict[str, int]]:
     return trades[is_kept], skipped
 
 
-def _check_identities(levels: Mapping[str, str], trades: Mapping[str, str], name: str) -> None:
+def check_identities(levels: Mapping[str, str], trades: Mapping[str, str], name: str) -> None:
     for column, ours in levels.items():
         theirs = trades.get(column)
         if ours and theirs and ours != theirs:
@@ -219,17 +228,20 @@ def _check_identities(levels: Mapping[str, str], trades: Mapping[str, str], name
             raise refusal(name, why, _PAIR)
 
 
-def _check_pair(levels: _Levels, trades: Changes, do_overlap: np.bool_, name: str) -> None:
+def trades_within(trades: Changes, times_ns: Integers, prices: Floats, name: str) -> Changes:
+    """The sorted trades during a book with these times and prices. Raises: SettingsError."""
     if not len(trades):
-        return
-    if not do_overlap:
+        return trades
+    is_within = (trades["time_ns"] > times_ns[0]) & (trades["time_ns"] <= times_ns[-1] + NS)
+    if not is_within.any():
         spans = [
             " to ".join(moment_text(int(ns)) for ns in (one.min(), one.max()))
-            for one in (levels.times_ns, trades["time_ns"])
+            for one in (times_ns, trades["time_ns"])
         ]
         raise refusal(name, f"the levels cover {spans[0]}, but the trades cover {spans[1]}", _PAIR)
-    prices, traded = levels.prices, float(np.median(trades["price"]))
+    traded = float(np.median(trades["price"]))
     if not prices.min() / _PRICE_RATIO_MAX <= traded <= prices.max() * _PRICE_RATIO_MAX:
         book = float(np.median(prices))
         why = f"the levels have prices around {book:g}, but the trades around {traded:g}"
         raise refusal(name, why, _PAIR)
+    return in_order([trades[is_within]])

@@ -6,19 +6,22 @@ Called by `conversions.py` before it tries to read a text as a message file. Pur
 from collections.abc import Collection, Sequence
 from typing import Final
 
+from oms.replay import quote_tables
 from oms.replay.refusal import refusal
 
 _TARDIS: Final = "use the `incremental_book_L2` file of that day, with its `trades` file"
-_DATABENTO: Final = "download the data from Databento with the schema `mbo` or `mbp-10`"
+_DATABENTO: Final = "download the data from Databento with the schema `mbo`, `mbp-10` or `mbp-1`"
 _OWN_TABLE: Final = (
     "convert it to a table of price levels with the columns time, side, price and size, and add a "
     "table of trades"
 )
-_DEPTH: Final = "use data with orders, or with price levels and trades"
+_DEPTH: Final = "use data with orders, or with quotes or price levels and their trades"
+_BARS: Final = f"{_DEPTH}; a price path can follow bars with `candles FILE` (docs/price-paths.md)"
+_QUOTES: Final = f"{quote_tables.RENAME}, and give the trades with trades= or --trades"
 # The columns that identify a form, what it is, and what to do. The first match applies.
 _FORMS: Final = (
     ({"asks[0].price", "bids[0].price"}, "Tardis book snapshots, not incremental updates", _TARDIS),
-    ({"local_timestamp", "bid_price", "ask_price"}, "Tardis quotes, without depth", _TARDIS),
+    ({"local_timestamp", "bid_price", "ask_price"}, "Tardis quotes", f"{_TARDIS}, or {_QUOTES}"),
     (
         {"local_timestamp", "id", "side", "price", "amount"},
         "Tardis trades, without a book",
@@ -27,10 +30,10 @@ _FORMS: Final = (
     ({"exchange", "local_timestamp"}, "Tardis data other than book updates", _TARDIS),
     ({"first_update_id", "last_update_id"}, "Binance depth updates", _OWN_TABLE),
     ({"percentage", "depth", "notional"}, "Binance depth totals, without price levels", _DEPTH),
-    ({"best_bid_price", "best_ask_price"}, "best bids and offers, without depth", _DEPTH),
+    ({"best_bid_price", "best_ask_price"}, "quotes with other column names", _QUOTES),
     ({"is_buyer_maker"}, "Binance trades, without a book", _DEPTH),
-    ({"open", "high", "low", "close"}, "bars, which have no orders or price levels", _DEPTH),
-    ({"ts_event", "bid_px_00"}, "only the best level, as in Databento's `mbp-1`", _DATABENTO),
+    ({"open", "high", "low", "close"}, "bars, which have no orders or price levels", _BARS),
+    ({"ts_event", "bid_px_00"}, "quotes without the column action, as in `bbo-1s`", _DATABENTO),
     ({"ts_event", "action", "depth"}, "Databento trades, without a book", _DATABENTO),
 )
 _MBO: Final = ("mbo", ("ts_event", "action", "side", "price", "size", "order_id"))
@@ -50,11 +53,20 @@ _SCHEMAS: Final = (
 )  # fmt: skip
 
 
-def refuse_columns(names: Collection[str], name: str) -> None:
+def refuse_columns(names: Collection[str], name: str, *, has_trades: bool) -> None:
     """Refuse a table whose columns are those of a known form. Raises: SettingsError."""
     for columns, form, do in _FORMS:
         if columns <= set(names):
             raise refusal(name, f"the data has {form}", do)
+    missing = ", ".join(one for one in quote_tables.COLUMNS if one not in names)
+    if has_trades and {"price", "size"} <= set(names) and "side" not in names:
+        why = "the data has a price and a size but no side, so it resembles trades"
+        raise refusal(name, why, "give the quotes or levels first, and the trades with trades=")
+    # The order book file of LOBSTER also has bids and asks, but it has no times and no trades.
+    has_bids = any("bid" in one for one in names) and "price" not in names
+    if has_bids and (has_trades or any("time" in one for one in names)):
+        why = f"the data resembles quotes, but these columns are missing: {missing}"
+        raise refusal(name, why, _QUOTES)
 
 
 def refuse_partial_schema(names: Collection[str], name: str) -> None:
@@ -81,11 +93,11 @@ def refuse_text(lines: Sequence[str], name: str) -> None:
         raise refusal(name, "the file is JSON", do)
     cells = lines[0].split(",") if lines else []
     if len(cells) == 12 and len(cells[0]) >= 13 and cells[6].endswith("999"):
-        raise refusal(name, "the file has Binance bars, without orders or price levels", _DEPTH)
+        raise refusal(name, "the file has Binance bars, without orders or price levels", _BARS)
 
 
 def refuse_schema(schema: int, name: str) -> None:
     """Refuse a DBN file that has this schema. Raises: SettingsError."""
     known = f"`{_SCHEMAS[schema]}`" if schema < len(_SCHEMAS) else "mixed or unknown"
-    why = f"the schema of the DBN file is not `mbo` or `mbp-10`, but {known}"
+    why = f"the schema of the DBN file is not `mbo`, `mbp-10` or `mbp-1`, but {known}"
     raise refusal(name, why, _DATABENTO)

@@ -14,8 +14,8 @@ LISTED_MAX: Final = 40
 OTHERS_LISTED_MAX: Final = 5
 MEND: Final = "correct or remove the line; no orders were sent"
 DO: Final = (
-    "use a LOBSTER message file, an ITCH 5.0 day file, a Databento `mbo` or `mbp-10` file, or a "
-    "Tardis `incremental_book_L2` file"
+    "use a LOBSTER message file, an ITCH 5.0 day file, a Databento `mbo`, `mbp-10` or `mbp-1` "
+    "file, a Tardis `incremental_book_L2` file, or tables of quotes and trades"
 )
 
 

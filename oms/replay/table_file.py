@@ -11,7 +11,15 @@ from typing import Final
 
 from oms.datafiles.text import cells_of, encoding_of
 from oms.datafiles.unpacking import HEAD_BYTES, PARQUET_SIGN, OpenedFile
-from oms.replay import databento, databento_levels, layout, level_tables, mbo_table, other_forms
+from oms.replay import (
+    databento,
+    databento_levels,
+    layout,
+    level_tables,
+    mbo_table,
+    other_forms,
+    quote_tables,
+)
 from oms.replay.arrow_source import parquet_table
 from oms.replay.csv_source import CsvSource
 from oms.replay.databento_metadata import schema_of
@@ -33,8 +41,8 @@ def recording_table(
     head = file.stream.peek(HEAD_BYTES)
     if head.startswith(databento.SIGN):
         schema = schema_of(head)
-        if schema == databento_levels.SCHEMA:
-            return databento_levels.dbn_table(file.stream, name, symbols[0])
+        if depth := databento_levels.DEPTHS.get(schema):
+            return databento_levels.dbn_table(file.stream, name, symbols[0], depth)
         if schema:
             other_forms.refuse_schema(schema, name)
         return mbo_table.dbn_table(file.stream, name, symbols)
@@ -67,7 +75,11 @@ def orderbook_table(file: OpenedFile, name: str) -> Table:
 
 
 def has_levels(names: Sequence[str]) -> bool:
-    return databento_levels.has_columns(names) or level_tables.has_columns(names)
+    return (
+        databento_levels.has_columns(names)
+        or level_tables.has_columns(names)
+        or quote_tables.has_columns(names)
+    )
 
 
 def _is_parquet(file: OpenedFile) -> bool:
@@ -89,12 +101,14 @@ def _text_table(text: CsvSource, name: str, *, has_trades: bool) -> Table:
             table.require(sorted(level_tables.OWN_COLUMNS), "add the columns")
         if has_levels(header.names) or any(map(is_order, rows)):
             time = rows[0].get("time") if rows else None
+            if rows and quote_tables.has_columns(header.names):
+                time = time or rows[0].get("timestamp")
             return dataclasses.replace(table, time_zone=zone_of_time(time))
         # The columns of a LOBSTER file may have similar names, but these two are Databento's own.
         if {"ts_recv", "rtype"} & set(header.names) and not mbo_table.has_columns(header.names):
             other_forms.refuse_partial_schema(header.names, name)
         if "order_id" not in header.names:
-            other_forms.refuse_columns(header.names, name)
+            other_forms.refuse_columns(header.names, name, has_trades=has_trades)
     header = header_with(mbo_table.IDENTIFYING_COLUMNS, text.head)
     return _with_index(text, header or layout.message_header(text.head[:HEAD_LINES], name))
 

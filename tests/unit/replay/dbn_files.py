@@ -54,6 +54,12 @@ def levels(second, action, side, price, size, *, bids, asks, **fields):
     return _record(second, action, side, price, size) | own | fields
 
 
+def best_level(*arguments, **fields):
+    """An `mbp-1` record, with the arguments of `levels`."""
+    record = levels(*arguments, **fields) | {"length": 20, "rtype": 1}
+    return {name: value for name, value in record.items() if name[-1] not in "123456789"}
+
+
 def _record(second, action, side, price, size):
     return {
         "publisher_id": 1, "instrument_id": 1, "ts_event": at(second), "action": action,
@@ -71,7 +77,7 @@ def fixed(price):
 
 
 def dbn_file(folder, records, **metadata):
-    schema = 2 if "depth" in records[0] else 0
+    schema = 2 if "bid_px_01" in records[0] else 1 if "depth" in records[0] else 0
     head = _head(_METADATA | {"schema": schema} | metadata)
     return written(folder, "data.dbn", head + b"".join(map(_packed, records)))
 
@@ -85,6 +91,7 @@ def csv_file(folder, records):
 def _packed(record):
     """Zeros fill a record up to a larger stated length."""
     fields = _MBP_FIELDS if "depth" in record else _MBO_FIELDS
+    fields = {name: code for name, code in fields.items() if name in record}
     values = [record[name].encode() if fields[name] == "c" else record[name] for name in fields]
     return struct.pack("<" + "".join(fields.values()), *values).ljust(4 * record["length"], b"\0")
 

@@ -126,7 +126,7 @@ def test_a_missing_column_of_databento_is_named(tmp_path, schema, column):
 @pytest.mark.parametrize("kind", [pd.DataFrame, pl.DataFrame])
 @pytest.mark.parametrize(
     ("records", "dtype"),
-    [(vendor.ORDERS, databento.RECORD), (vendor.LEVELS, databento_levels.RECORD)],
+    [(vendor.ORDERS, databento.RECORD), (vendor.LEVELS, databento_levels.record_type(10))],
     ids=["mbo", "mbp-10"],
 )
 def test_a_frame_of_raw_dbn_records_equals_the_file(tmp_path, kind, records, dtype):

@@ -19,6 +19,7 @@ from tests.unit.replay.dbn_files import (
     NOON_NS,
     NS,
     at,
+    best_level,
     csv_file,
     dbn_file,
     fixed,
@@ -119,6 +120,7 @@ def metadata(observe=everything, *, records=ORDERS, symbol=None, plain=None, **f
 def metadata_rows():
     first, second, third = DATES
     selects = "It describes the request, and the records show what was delivered."
+    quote = [best_level(0, "A", "B", 99, 5, bids={99: 5}, asks={101: 5})]
     rows = [
         Harmless("version", "Version 1 has shorter symbols.", metadata(version=1)),
         Harmless("version", "Version 2 has no padding.", metadata(version=2)),
@@ -142,6 +144,10 @@ def metadata_rows():
         Honored(
             "schema mbp-10", "It selects the reader of price levels.",
             changing(dbn_file, ORDERS, LEVELS, lambda one: bool(one.queue_model)), True,
+        ),
+        Honored(
+            "schema mbp-1", "It selects the reader of the best level.",
+            changing(dbn_file, LEVELS, quote, lambda one: "best bid" in str(one.remarks)), True,
         ),
         Honored(
             "stype_out", "A result without instrument IDs names no record.",
@@ -184,7 +190,7 @@ def metadata_rows():
     rows += [
         Rejected(f"schema {name}", "It lacks the depth of the book.", metadata(schema=number), name)
         for name, number in SCHEMAS.items()
-        if name not in ("mbo", "mbp-10")
+        if name not in ("mbo", "mbp-1", "mbp-10")
     ]
     return rows + [
         Harmless(

@@ -1,0 +1,209 @@
+"""Reads a table of best quotes with its table of trades, such as the DataFrames of alpaca-py.
+
+Called by `conversions.py`. Each row states both sides, and the last row of a timestamp counts.
+With equal times, a trade comes before the quote. The quotes may combine several exchanges, so the
+trades may too. Trades away from the exchanges never met a resting order, and are skipped.
+"""
+
+from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager
+from typing import Final
+
+import msgspec
+import numpy as np
+
+from oms.replay.best_quotes import TradeSides
+from oms.replay.blocks import Blocks
+from oms.replay.converted import Converted
+from oms.replay.disorder import delays_of, disorder_of, refuse_unsorted
+from oms.replay.instruments import OneSymbol, partitions_of
+from oms.replay.level_changes import CHANGE, Changes, Differences, in_order
+from oms.replay.level_conversion import DECIMAL_QUOTE, DecimalChanges, infer_orders
+from oms.replay.level_orders import Feed
+from oms.replay.level_tables import check_identities, read_trades, trades_within
+from oms.replay.lobster import Quotes
+from oms.replay.packets import Integers
+from oms.replay.progress import Bar
+from oms.replay.refusal import refusal
+from oms.replay.scaling import Increments
+from oms.replay.stated_quotes import SIDES, ends_second
+from oms.replay.table import NUMBER_END, Block, Floats, Table
+from oms.replay.time_span import TimeSpan
+from oms.replay.trade_checks import TRADES_MIN, coverage_faults
+
+COLUMNS: Final = ("bid_price", "bid_size", "ask_price", "ask_size")
+RENAME: Final = "name the columns of the quotes time, bid_price, bid_size, ask_price and ask_size"
+FEED: Final = Feed(update_within_ns=0, has_stale_levels=False)
+BLOCK: Final = 1 << 15  # quotes
+_FINRA: Final = "D"  # The consolidated tapes of US stocks have this code for off-exchange trades.
+_SIZES: Final = "the sizes of the quotes are read as shares or contracts, not as round lots"
+_ALL_TRADES: Final = (
+    f"no trade has the exchange {_FINRA}, so every trade counts and can fill your orders; remove "
+    "any trades that took place away from the exchanges"
+)
+_QUOTES_MIN: Final = 20  # Fewer quotes can look defective by chance.
+_ROUND_LOT_RATIO: Final = 10  # between a large trade and the median quote
+
+
+def has_columns(names: Sequence[str]) -> bool:
+    """Whether these are quotes. A table of orders may have the best quotes as extra columns."""
+    return set(COLUMNS) <= set(names) and "order_id" not in names
+
+
+def read_quotes(
+    table: Table,
+    open_trades: AbstractContextManager[Table],
+    symbol: str | None,
+    queue: str | None,
+    bar: Bar,
+    increments: Increments,
+) -> Converted:
+    """Infer the orders of one instrument. Raises: SettingsError."""
+    rows = OneSymbol(table, symbol)
+    quotes = _quotes(table, rows)
+    with open_trades as trades_table:
+        trade_rows = _ExchangeTrades(trades_table, symbol)
+        listed, skipped = read_trades(trades_table, trade_rows, needs_sides=False)
+    check_identities(rows.identity, trade_rows.identity, table.name)
+    check_identities(partitions_of(table.name), partitions_of(trades_table.name), table.name)
+    faults = (*_side_faults(quotes), *_size_faults(quotes, listed))
+
+    delays_ns = delays_of(quotes["time_ns"])
+    quotes["time_ns"] += delays_ns
+    quotes = quotes[np.append(np.diff(quotes["time_ns"]) > 0, True)]
+    times_ns, prices = quotes["time_ns"], np.maximum(quotes["bid"], quotes["ask"])
+    if not prices.any():
+        raise refusal(table.name, "no quote has a price and a size", "use data with a book")
+    trades = trades_within(listed, times_ns, prices[prices > 0], table.name)
+    next_quotes = np.searchsorted(times_ns, trades["time_ns"])
+    sides, is_missing = TradeSides(), trades["direction"] == 0
+    trades["direction"][is_missing] = sides.infer(
+        quotes, next_quotes[is_missing] - 1, trades["price"][is_missing]
+    )
+
+    changes = _changes(quotes, trades, next_quotes, table.name)
+    best = _last_of_seconds(quotes, trades)
+    converted = infer_orders(changes, FEED, table.name, queue, bar, increments, quotes=best)
+    skipped |= {
+        f"trades away from the exchanges (exchange {_FINRA})": trade_rows.off_exchange,
+        "trades before or after the quotes": len(listed) - len(trades),
+        **rows.skipped("quotes"),
+        **trade_rows.skipped("trades"),
+    }
+    remarks = (*converted.remarks, *sides.remarks(), _SIZES)
+    return msgspec.structs.replace(
+        converted,
+        symbol=rows.symbol,
+        disorder=disorder_of(delays_ns),
+        remarks=remarks if trade_rows.off_exchange else (*remarks, _ALL_TRADES),
+        faults=(*faults, *converted.faults, *coverage_faults(times_ns, trades["time_ns"])),
+    ).with_skipped(skipped)
+
+
+class _ExchangeTrades(OneSymbol):
+    """Reads one instrument's trades on all exchanges, and counts its other trades."""
+
+    def __init__(self, table: Table, wanted: str | None) -> None:
+        super().__init__(table, wanted, may_vary=["exchange"])
+        self._has_exchanges = "exchange" in table.names
+        self.off_exchange = 0
+
+    def blocks(self, names: Sequence[str]) -> Iterator[Block]:
+        if not self._has_exchanges:
+            yield from super().blocks(names)
+            return
+        for block in super().blocks([*names, "exchange"]):
+            texts = block.texts("exchange")
+            is_off = np.array([one.strip().upper() == _FINRA for one in texts.distinct])
+            on_exchange = block.only(~is_off[texts.codes])
+            self.off_exchange += len(block) - len(on_exchange)
+            if len(on_exchange):
+                yield on_exchange
+
+
+def _quotes(table: Table, rows: OneSymbol) -> Quotes:
+    time = table.first_of("time", "timestamp") or "time"
+    table.require([time, *COLUMNS], RENAME)
+    parts, span = [], TimeSpan()
+    for block in rows.blocks([time, *COLUMNS]):
+        part = np.zeros(len(block), DECIMAL_QUOTE)
+        part["time_ns"] = block.times(time)
+        span.add(block, part["time_ns"])
+        for side in SIDES:
+            part[side], part[f"{side}_size"] = _side(block, side)
+        parts.append(part)
+    if not parts:
+        raise refusal(table.name, "the data has no quotes", "use data with rows below its header")
+    quotes = np.concatenate(parts)
+    refuse_unsorted(quotes["time_ns"], table.name, "quotes")
+    return quotes
+
+
+def _side(block: Block, side: str) -> tuple[Floats, Floats]:
+    """The prices and the sizes. Both are 0 where the side is empty."""
+    price, size = f"{side}_price", f"{side}_size"
+    prices, sizes = block.numbers(price), block.numbers(size)
+    sizes[np.isnan(sizes) & (np.isnan(prices) | (prices == 0))] = 0
+    block.require((sizes >= 0) & (sizes < NUMBER_END), size, "0 or more")
+    is_valid = (sizes == 0) | ((prices > 0) & (prices < NUMBER_END))
+    block.require(is_valid, price, "a number above 0 (an empty side has the size 0)")
+    return np.where(sizes > 0, prices, 0), sizes
+
+
+def _changes(quotes: Quotes, trades: Changes, next_quotes: Integers, name: str) -> DecimalChanges:
+    """Merge the trades with the changes of the quotes."""
+    follows_trade = np.bincount(next_quotes, minlength=len(quotes))[: len(quotes)] > 0
+    sides = {side: Differences(direction, depth=1) for side, direction in SIDES.items()}
+    blocks = Blocks(name)
+    for start in range(0, len(quotes), BLOCK):
+        block, parts = quotes[start : start + BLOCK], []
+        for side, differences in sides.items():
+            parts += differences.changes(
+                prices=block[side][:, None],
+                sizes=block[f"{side}_size"][:, None],
+                is_restated=follows_trade[start : start + BLOCK],
+            )
+        changes = in_order(parts)
+        changes["time_ns"] = block["time_ns"][changes["time_ns"]]
+        blocks.add(changes)
+    levels = blocks.joined()
+    places = np.searchsorted(levels["time_ns"], trades["time_ns"])
+    return DecimalChanges._make(
+        np.insert(levels[column], places, trades[column]) for column in CHANGE.names or ()
+    )
+
+
+def _last_of_seconds(quotes: Quotes, trades: Changes) -> Quotes:
+    """The quote at the end of each second that has a quote or a trade."""
+    times_ns = np.sort(np.append(quotes["time_ns"], trades["time_ns"]), kind="stable")
+    times_ns = times_ns[ends_second(times_ns)]
+    best = quotes.take(np.searchsorted(quotes["time_ns"], times_ns, "right") - 1)
+    best["time_ns"] = times_ns
+    return best
+
+
+def _side_faults(quotes: Quotes) -> tuple[str, ...]:
+    """Report swapped sides, and a table that has a separate row for each side."""
+    if len(quotes) < _QUOTES_MIN:
+        return ()
+    bids, asks = quotes["bid"], quotes["ask"]
+    if np.mean((bids > asks) & (asks > 0)) > 0.5:
+        return ("most quotes are crossed, so check that the bid and the ask are not swapped",)
+    if bids.any() and asks.any() and not ((bids > 0) & (asks > 0)).any():
+        return ("no quote has both sides, but each row must state both the bid and the ask",)
+    return ()
+
+
+def _size_faults(quotes: Quotes, trades: Changes) -> tuple[str, ...]:
+    """Report quotes that seem to count round lots, while the trades count shares."""
+    sizes = np.append(quotes["bid_size"], quotes["ask_size"])
+    if len(trades) < TRADES_MIN or not sizes.any() or (sizes != np.rint(sizes)).any():
+        return ()
+    quoted, traded = np.median(sizes[sizes > 0]), np.quantile(trades["size"], 0.75, method="lower")
+    if traded < _ROUND_LOT_RATIO * quoted:
+        return ()
+    fault = (
+        f"the median size of a quote is {quoted:,g}, but a quarter of the trades have {traded:,g} "
+        "or more; if bid_size and ask_size count round lots, multiply them by the round lot"
+    )
+    return (fault,)
