@@ -8,7 +8,18 @@ from oms.errors import InvalidArgument
 from oms.history.amount_texts import AmountTexts
 from oms.history.log_header import Description
 from oms.lab.day_clock import DayClock
-from oms.lab.drawing import LEFT, WIDTH, across, down, grid, line, round_values, svg, time_axis
+from oms.lab.drawing import (
+    LEFT,
+    WIDTH,
+    across,
+    anchor_of,
+    down,
+    grid,
+    line,
+    round_values,
+    svg,
+    time_axis,
+)
 from oms.lab.venue import Venue
 from oms.messages.enums import EventKind, Side
 
@@ -77,7 +88,15 @@ def draw(venue: Venue, instrument_id: int, account_id: int, description: Descrip
             yield f'<circle class="{side}" cx="{place:.1f}" cy="{y(price):.1f}" r="3"/>'
         steps = [(place, below(one)) for nth, place in enumerate(at) for one in has[nth : nth + 2]]
         yield from line([(LEFT, below(0)), *steps, (x(span[1]), below(has[-1]))], WIDTH, "position")
-        yield from time_axis(x, *span, _BOTTOM, time_of_day if is_long else None)
+        marks = clock.dated_marks(first_ns, last_ns)
+        for time_ns, label in marks.items():
+            place = x((time_ns - origin_ns) / unit_ns)
+            yield (
+                f'<text class="tick" x="{place:.1f}" y="{_BOTTOM + 8}" '
+                f'text-anchor="{anchor_of(label, place)}">{label}</text>'
+            )
+        if not marks:
+            yield from time_axis(x, *span, _BOTTOM, time_of_day if is_long else None)
 
     drawing = svg(WIDTH, _BOTTOM + 12, list(parts()), "Price, fills and position")
     return drawing.replace("<svg ", '<svg xmlns="http://www.w3.org/2000/svg" ', 1)

@@ -12,6 +12,8 @@ from oms.admin.trading_day import NS, trading_day, zone
 
 _TIME: Final = re.compile(r"(\d{1,2}):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(?:([+-]\d\d):([0-5]\d))?")
 _DAY_NS: Final = 86_400 * NS
+_MARKS_MAX: Final = 8  # So many labels with dates fit on the axis of a chart.
+_MARK_STEPS_S: Final = (1, 2, 5, 10, 30, 60, 120, 300, 600, 1_800, 3_600, 10_800, 21_600, 43_200)
 
 
 class DayClock:
@@ -46,6 +48,25 @@ class DayClock:
         days = (self.reading(last_ns).date() - self.reading(first_ns).date()).days
         later = {0: "", 1: " on the next day"}.get(days, f", {days} days later")
         return f"from {self.text(first_ns)} to {self.text(last_ns)}{later}"
+
+    def dated_marks(self, first_ns: int, last_ns: int) -> dict[int, str]:
+        """Round local times with their labels, for a chart. A period within one date has none."""
+        first = self.reading(first_ns)
+        if first.date() == self.reading(last_ns).date():
+            return {}
+        least = timedelta(seconds=(last_ns - first_ns) / NS / _MARKS_MAX)
+        steps = (timedelta(seconds=one) for one in _MARK_STEPS_S)
+        step = next((one for one in steps if one >= least), timedelta(least.days + 1))
+        form = "%Y-%m-%d"
+        if not step.days:
+            form += " %H:%M" if step.seconds >= 60 else " %H:%M:%S"
+        mark = first - (first - first.replace(hour=0, minute=0, second=0)) % step
+        marks = {}
+        while (time_ns := _instant_ns(mark) - self._shift_ns) <= last_ns:
+            if time_ns >= first_ns:
+                marks[time_ns] = self.reading(time_ns).strftime(form)
+            mark += step
+        return marks
 
     def find(self, text: str, origin_ns: int, between: tuple[int, int]) -> int | None:
         """The first instant `between` two others at which the clock shows this time, if any.

@@ -62,6 +62,11 @@ def time_axis(
         at += step
 
 
+def anchor_of(label: str, x: float) -> str:
+    """A label of the time axis is centered, unless it would then leave the drawing."""
+    return "middle" if x < WIDTH - max(40, 4 * len(label)) else "end"
+
+
 def svg(width: float, height: float, parts: Sequence[str], name: str) -> str:
     return (
         f'<svg viewBox="0 0 {width:.0f} {height:.0f}" role="img" aria-label="{escape(name)}">'

@@ -28,3 +28,15 @@ def check_user(user: str, directory: Directory) -> None:
             do="use one of these users, or add the user to the market's configuration",
             read="docs/lab.md",
         )
+
+
+def check_has_account(user: str, directory: Directory) -> None:
+    """Raises: InvalidArgument if this existing user has no permission for any account."""
+    view = next(one for one in directory.users if one.name.strip("\0 ") == user.upper())
+    if not any(bits for account_id, bits in view.entitlements.items() if account_id):
+        raise InvalidArgument(
+            what=f"cannot log in as {user!r}",
+            why="the user has no account",
+            do="add an account's code to the user's `accounts` in the market's configuration",
+            read="docs/lab.md",
+        )

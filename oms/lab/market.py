@@ -23,7 +23,7 @@ from oms.lab.administrator import MarketHost
 from oms.lab.event_loop import MarketLoop
 from oms.lab.fault_injection import FaultInjection
 from oms.lab.feed import Feed, LabMarketData
-from oms.lab.lookup import check_user, number_of
+from oms.lab.lookup import check_has_account, check_user, number_of
 from oms.lab.paths import LabPaths, NoTraders
 from oms.lab.robots import make_a_market
 from oms.lab.user_path import user_path
@@ -147,11 +147,12 @@ class Market(FaultInjection):
         poorly, a `ReplayWarning` is issued.
 
         Args:
-            recording: A LOBSTER message file, an ITCH 5.0 day file, a Databento `mbo` or `mbp-10`
-                file, a Tardis `incremental_book_L2` file, a DataFrame or dictionary of arrays, or
-                the saved log or data directory of a Quorate venue. For several instruments, it is
-                a dictionary with the file of each symbol. The default is a generated recording of
-                AAPL that lasts about 200 seconds.
+            recording: A LOBSTER message file, an ITCH 5.0 day file, a Databento `mbo`, `mbp-10` or
+                `mbp-1` file, a Tardis `incremental_book_L2` file, a DataFrame or dictionary of
+                arrays with orders, price levels or best quotes, or the saved log or data directory
+                of a Quorate venue. For several instruments, it is a dictionary with the file of
+                each symbol. The default is a generated recording of AAPL that lasts about 200
+                seconds.
             symbol: The instrument to select from a file or a log, or a list of instruments to
                 select from one ITCH or Databento file. For a LOBSTER file, or a DBN file with one
                 instrument, it is the name to give the instrument. The default is the symbol in the
@@ -179,7 +180,7 @@ class Market(FaultInjection):
             progress: Whether to show progress on standard error. By default, it appears after one
                 second in a terminal and in a notebook.
             **options: Options of the data's format (docs/market-data-files.md). `trades` is the
-                file or DataFrame with the trades that belong to level updates. `queue` is the queue
+                file or DataFrame with the trades of quotes or level updates. `queue` is the queue
                 model for price levels: "cautious" (the default), "proportional" or "hopeful".
                 `orderbook` is LOBSTER's order book file, and `levels` is the number of price levels
                 in a LOBSTER message file that is used without it.
@@ -218,7 +219,7 @@ class Market(FaultInjection):
             A connected `oms.client.Client`.
 
         Raises:
-            InvalidArgument: The user does not exist.
+            InvalidArgument: The user does not exist, or has no account.
         """
         self._check_client(user)
         client = Client.connect(
@@ -236,6 +237,7 @@ class Market(FaultInjection):
 
     def _check_user(self, user: str) -> None:
         check_user(user, self._venue.directory.views)
+        check_has_account(user, self._venue.directory.views)
 
     @property
     def administrator(self) -> "Administrator":
@@ -287,7 +289,7 @@ class Market(FaultInjection):
             A connected `oms.client.AsyncClient`.
 
         Raises:
-            InvalidArgument: The user does not exist.
+            InvalidArgument: The user does not exist, or has no account.
         """
         self._check_client(user)
         client = await AsyncClient.connect(
@@ -451,8 +453,8 @@ class Market(FaultInjection):
             firm: The account's code.
 
         Raises:
-            InvalidArgument: The instrument or account does not exist, or the instrument has no
-                trades on this day.
+            InvalidArgument: The instrument or account does not exist, the instrument has no
+                trades on this day, or the path has another extension than `.svg`.
             FileExistsError: The path is a file of a venue or a backup. Nothing was written.
         """
         from oms.lab.chart import draw  # noqa: PLC0415 - few want one
@@ -461,7 +463,7 @@ class Market(FaultInjection):
         instrument_id = number_of(symbol, names.instruments, "instrument") if symbol else 1
         account_id = number_of(firm, names.accounts, "account")
         drawing = draw(self._venue, instrument_id, account_id, self.log_description())
-        saving.save(Path(path), [drawing.encode()], saving.is_chart)
+        saving.save_chart(Path(path), drawing)
 
     def sleep(self, seconds: float) -> None:
         """Advance simulated time, and process everything that happens in that period.

@@ -17,6 +17,7 @@ from msgspec.structs import astuple
 from oms.backup import kept
 from oms.config import SettingsError
 from oms.datadir.folder import JOURNAL, VENUE_FILE
+from oms.errors import InvalidArgument
 from oms.history.log_files import LogFile
 from oms.history.log_header import MAGIC, Description, SavedTerms, ScaledUnits
 from oms.lab.user_path import user_path
@@ -60,6 +61,20 @@ def save(path: Path, parts: Sequence[bytes | bytearray | memoryview], is_own: Re
         else:
             return
     path.write_bytes(b"".join(parts))  # Copied first, because a part may be mapped from this file.
+
+
+def save_chart(path: Path, drawing: str) -> None:
+    """Write an SVG. Raises: InvalidArgument for the name of another format, and as `save` does."""
+    if path.suffix.lower() not in ("", ".svg"):
+        if (real := Path(os.path.realpath(user_path(path)))).is_file():
+            _refuse_protected(real, is_chart)
+        raise InvalidArgument(
+            what=f"cannot write the chart to {path}",
+            why=f"a chart is written only as SVG, but the name ends with {path.suffix}",
+            do=f"use the name {path.with_suffix('.svg')}",
+            read="docs/lab.md, Draw a chart",
+        )
+    save(path, [drawing.encode()], is_chart)
 
 
 def description_of(time_zone: str, units: "Units | None", terms: "Sequence[Terms]") -> Description:

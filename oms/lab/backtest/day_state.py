@@ -35,4 +35,9 @@ class DayState(NamedTuple):
         return self.undisturbed.midpoints(instrument_id, self.tape)
 
     def time_text(self, time_ns: int) -> str:
-        return DayClock(self.venue.directory.midnight_ns, self.time_zone).text(time_ns)
+        """The time of day, after its date if the recording has several dates."""
+        midnight_ns = self.venue.directory.midnight_ns
+        clock = DayClock(midnight_ns, self.time_zone)
+        date, text = clock.reading(time_ns).date(), clock.text(time_ns)
+        dates = {clock.reading(one).date() for one in (midnight_ns, self.undisturbed.end_ns)}
+        return text if dates == {date} else f"{date} {text}"

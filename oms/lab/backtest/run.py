@@ -207,9 +207,10 @@ class Run:
             path: The file to write. An existing file is replaced.
 
         Raises:
+            InvalidArgument: The path has another extension than `.svg`.
             FileExistsError: The path is a file of a venue or a backup. Nothing was written.
         """
-        saving.save(Path(path), [run_page.chart(self._performance).encode()], saving.is_chart)
+        saving.save_chart(Path(path), run_page.chart(self._performance))
 
     def __repr__(self) -> str:
         return run_page.as_text(self._title(), self.summary, self.warnings, self.terms)

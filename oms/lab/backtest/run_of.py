@@ -13,6 +13,7 @@ from oms.lab.backtest.agreement import poor_agreement, warn_if_poor
 from oms.lab.backtest.day_report import Report, different_in, report_of, strategy_warnings
 from oms.lab.backtest.deferred_log import DeferredLog
 from oms.lab.backtest.doubtful_fills import fill_warnings
+from oms.lab.backtest.doubtful_orders import events_to_check, order_warnings
 from oms.lab.backtest.midpoints import UPDATE_NS_MAX, recorded_times
 from oms.lab.backtest.outcomes import Outcomes
 from oms.lab.backtest.own_events import fills_in, orders_in, own_events
@@ -75,7 +76,7 @@ def run_of_events(day: "RecordedDay", report: Report, *, keeps_day: bool) -> Run
 
 
 def warn_about_fills(day: "RecordedDay") -> None:
-    """Issue the warnings about the fills of all users that the program has logged in."""
+    """Issue the warnings about the fills and orders of all users that the program has logged in."""
     for text in _fill_warnings_in(day, own_events(day.internals)):
         warnings.warn(text, BacktestWarning, stacklevel=_CALLER)
 
@@ -87,7 +88,8 @@ def _fill_warnings_in(day: "RecordedDay", events: Rows) -> list[str]:
         one.resumed_ns or one.rolls_ns or one.snapshot_ns or one.edges is not None
         for one in timelines
     )
-    return fill_warnings(day, fills_in(events), orders_in(events if needs_orders else events[:0]))
+    texts = fill_warnings(day, fills_in(events), orders_in(events if needs_orders else events[:0]))
+    return texts + order_warnings(day.internals, orders_in(events_to_check(day.internals, events)))
 
 
 def performance_of(record: Record) -> Performance:
@@ -121,7 +123,8 @@ def warnings_of(record: Record, trips: Sequence[str] = ()) -> tuple[str, ...]:
     reason = RejectReason(rejections["reason"][0]).name if len(rejections) else ""
     different = different_in(day.internals)
     own = strategy_warnings(len(rejections), reason, trips, different)
-    return (*poor_agreement(day.agreements), *own, *about_fills)
+    about_orders = order_warnings(day.internals, record.orders)
+    return (*poor_agreement(day.agreements), *own, *about_fills, *about_orders)
 
 
 def priced_instruments(day: "RecordedDay") -> tuple[Priced, ...]:

@@ -13,8 +13,10 @@ from zoneinfo import ZoneInfo
 
 import numpy as np
 
+from oms.admin.trading_day import trading_day
 from oms.lab.backtest.terms import Terms
-from oms.lab.drawing import LEFT, RIGHT, WIDTH, Scale, across, down, svg
+from oms.lab.day_clock import DayClock
+from oms.lab.drawing import LEFT, RIGHT, WIDTH, Scale, across, anchor_of, down, svg
 from oms.lab.performance import Floats, Nanoseconds, Performance, Summary
 
 _COLORS: Final = ("#2a6fdb", "#d9730d", "#1d9a6c", "#b5449c", "#8a6d3b", "#d43f3a")
@@ -164,16 +166,24 @@ def _levels(least: float, most: float) -> list[float]:
 
 
 def _time_axis(x: Scale, start_ns: int, end_ns: int, zone: str, y: int) -> Iterator[str]:
+    clock = DayClock(trading_day(start_ns, zone)[1], zone)
+    marks = clock.dated_marks(start_ns, end_ns) or _times_of_day(start_ns, end_ns, zone)
+    for time_ns, text in marks.items():
+        place = x(time_ns - start_ns)
+        yield f'<text x="{place:.1f}" y="{y}" text-anchor="{anchor_of(text, place)}">{text}</text>'
+    first, last = clock.reading(start_ns).date(), clock.reading(end_ns).date()
+    dates = str(first) if first == last else f"{first} to {last}"
+    yield f'<text x="{WIDTH - RIGHT}" y="{y + 17}" text-anchor="end">{dates}, {escape(zone)}</text>'
+
+
+def _times_of_day(start_ns: int, end_ns: int, zone: str) -> dict[int, str]:
     length_s = (end_ns - start_ns) / _NS
     step_s = next((one for one in _TIME_STEPS_S if length_s / one <= 12), _TIME_STEPS_S[-1])
     form = "%H:%M" if step_s >= 60 else "%H:%M:%S"
     seconds: Nanoseconds = np.arange(
         -(-start_ns // (step_s * _NS)) * step_s, end_ns // _NS + 1, step_s
     )
-    for second in seconds.tolist():
-        place = x(second * _NS - start_ns)
-        anchor = "middle" if place < WIDTH - 40 else "end"
-        text = datetime.fromtimestamp(second, ZoneInfo(zone)).strftime(form)
-        yield f'<text x="{place:.1f}" y="{y}" text-anchor="{anchor}">{text}</text>'
-    date = datetime.fromtimestamp(start_ns // _NS, ZoneInfo(zone)).date()
-    yield f'<text x="{WIDTH - RIGHT}" y="{y + 17}" text-anchor="end">{date}, {escape(zone)}</text>'
+    return {
+        second * _NS: datetime.fromtimestamp(second, ZoneInfo(zone)).strftime(form)
+        for second in seconds.tolist()
+    }
