@@ -163,7 +163,7 @@ FINE = [(MIDNIGHT_NS, "A", "B", 1, 1, 1)]
     [
         (b"DBN\x03", "ends within its metadata", "download or copy the file again"),
         (b"DBN\x03\xff\0\0\0" + bytes(200), "is incomplete", "download or copy the file again"),
-        (dbn(day(), schema=1), "is not `mbo`", "schema `mbo`"),
+        (dbn(day(), schema=3), "is not `mbo`", "schema `mbo`"),
         (dbn(day(), instruments=(5, 6)), "symbols in the file are: 5, 6", "choose a symbol"),
         (dbn(day())[:-9], "is incomplete", "download or copy the file again"),
         (dbn(day())[:-55], "is incomplete", "download or copy the file again"),

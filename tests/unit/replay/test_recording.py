@@ -153,7 +153,8 @@ def test_a_recording_may_come_through_a_pipe() -> None:
 
 REFUSED = {
     "price levels": ("500100,200,500000,100\n" * 5, "4 columns are price levels", "message file"),
-    "named levels": ("bid,bid size,ask,ask size,time\n1,2,3,4,5\n", "price levels", "message file"),
+    "named levels": ("bid,bid size,ask,ask size\n1,2,3,4\n", "price levels", "message file"),
+    "quotes": ("bid,bid size,ask,ask size,time\n1,2,3,4,5\n", "resembles quotes", "bid_price"),
     "decimals behind commas": (LINES.replace(".", ","), "commas both between columns and", "`;`"),
     "dollars": (
         joined(",", lambda row: [*row[:4], f"{int(row[4]) / 10_000:.2f}", row[5]]),
