@@ -94,8 +94,8 @@ def test_every_command_prints_what_the_tutorial_shows(shell, tmp_path):
 
 
 def test_the_failover_test_of_the_readme_passes(venue, venue_client):
-    [code] = [block for _, block in code_blocks("../README.md") if block.startswith("def test_")]
+    [code] = [block for _, block in code_blocks("../README.md") if "def test_" in block]
     names = {}
     exec(code, names)
-    names["test_order_is_accepted_after_the_leader_dies"](venue, venue_client)
+    names["test_a_subscriber_receives_a_fill_through_a_failover"](venue, venue_client)
     assert None in venue.pids().values()
