@@ -45,11 +45,13 @@ def held(directory: Directory, instrument_id: int = 0) -> list[InstrumentView]:
 
 def ended_halts(directory: Directory) -> list[str]:
     """Return the notes for a command that changes the phase of every instrument."""
-    ended = [one for one in halted(directory) if not is_held(directory, one)]
-    if not ended:
-        return []
-    advice = "to keep an instrument from trading, run `oms admin kill instrument SYMBOL`"
-    return [f"this ends the halt of {symbols_of(ended)}; {advice}"]
+    notes, instruments = [], halted(directory)
+    if free := [one for one in instruments if not is_held(directory, one)]:
+        advice = "to keep an instrument from trading, run `oms admin kill instrument SYMBOL`"
+        notes.append(f"this ends the halt of {symbols_of(free)}; {advice}")
+    if killed := [one for one in instruments if is_held(directory, one)]:
+        notes.append(f"the halt of {symbols_of(killed)} can end, but the kill switch stays on")
+    return notes
 
 
 def still_killed(directory: Directory, instrument_id: int = 0) -> list[str]:

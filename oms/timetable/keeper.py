@@ -94,6 +94,8 @@ def _log_halts(command: AdminCommand, directory: views.Directory, say: Log) -> N
         return
     if ended := [one for one in halted if not halt_notes.is_held(directory, one)]:
         say.warning("halt_ended", symbols=halt_notes.symbols_of(ended))
+    if killed := [one for one in halted if halt_notes.is_held(directory, one)]:
+        say.warning("halt_left_to_kill_switch", symbols=halt_notes.symbols_of(killed))
 
 
 def read_venue_day(session: AdminSession, directory: views.Directory) -> VenueDay:

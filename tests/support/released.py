@@ -25,6 +25,7 @@ RELEASES = {
     "0.34.3": "3d369e98",  # The last without standby.
     "0.35.0": "c6c86dce",  # The last without sparse statuses.
     "0.36.0": "e9f86194",  # The last without the admission of empty nodes.
+    "0.37.0": "c644f038",  # The last whose leader waits for its own disk.
 }
 BUILD_S = 1_200
 _OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"

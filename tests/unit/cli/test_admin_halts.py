@@ -75,3 +75,5 @@ def test_the_commands_name_the_instrument_that_stays_stopped(scope):
 @pytest.mark.parametrize("command", ["day end", "phase all CONTINUOUS"])
 def test_the_end_of_a_halt_is_named(command):
     assert "ends the halt of OAK;" in admin(Market(CONFIG), "phase OAK HALTED", command)
+    output = admin(Market(CONFIG), "phase OAK HALTED", "kill instrument OAK", command)
+    assert "the halt of OAK can end, but the kill switch stays on" in output
