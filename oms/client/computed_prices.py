@@ -8,12 +8,14 @@ becomes a plain number once that factor has converted the units. No value is eve
 import operator
 from collections.abc import Callable
 from decimal import Decimal
-from typing import Any, Final
+from typing import Any, Final, TypeAlias
 
 # A conversion has the factor 0.0001. The margin allows a markup in the same step.
 _MARKUP_MAX: Final = 5
 _DIVISIONS: Final = (operator.truediv, operator.floordiv)
-_Operation = Callable[[Any, Any], Any]
+# The result of an operator depends on the types of both operands.
+_Dynamic: TypeAlias = Any  # type: ignore[explicit-any]
+_Operation = Callable[[_Dynamic, _Dynamic], _Dynamic]
 
 
 class CountsUnits:
@@ -33,7 +35,7 @@ def is_unconverted(factor: float, decimals: int = 4) -> bool:
     return factor * 10.0**decimals >= _MARKUP_MAX
 
 
-def compute(operation: _Operation, left: object, right: object) -> Any:
+def compute(operation: _Operation, left: object, right: object) -> _Dynamic:
     """Apply an operation to the plain values, and mark a result that still counts units."""
     if not isinstance(left, _NUMBERS) or not isinstance(right, _NUMBERS):
         return NotImplemented
@@ -61,15 +63,15 @@ def _factor_after(operation: _Operation, left: float | Decimal, right: float | D
     return abs(of_left * float(right) if of_left else of_right * float(left))
 
 
-def _plain(number: object) -> Any:
-    if isinstance(number, CountsUnits):
+def _plain(number: _Dynamic) -> _Dynamic:
+    if issubclass(type(number), CountsUnits):
         for kind in _NUMBERS:
             if isinstance(number, kind):
                 return kind(number)
     return number
 
 
-def _mark(number: object, factor: float) -> Any:
+def _mark(number: object, factor: float) -> _Dynamic:
     kind = _MARKED.get(type(number))
     if kind is None or not is_unconverted(factor):
         return number
@@ -78,7 +80,7 @@ def _mark(number: object, factor: float) -> Any:
     return marked
 
 
-def _operators(operation: _Operation) -> tuple[Any, Any]:
+def _operators(operation: _Operation) -> tuple[_Dynamic, _Dynamic]:
     """Return the method for an operator, and the method for its reflected form."""
     return (
         lambda self, other: compute(operation, self, other),
@@ -86,7 +88,7 @@ def _operators(operation: _Operation) -> tuple[Any, Any]:
     )
 
 
-def _keeping_factor(name: str) -> Any:
+def _keeping_factor(name: str) -> _Dynamic:
     def method(self: object, *arguments: object, **options: object) -> object:
         return _mark(getattr(_plain(self), name)(*arguments, **options), factor_of(self))
 
@@ -115,4 +117,7 @@ class DecimalUnits(_Computed, Decimal):
 
 
 _NUMBERS: Final = (int, float, Decimal)
-_MARKED: Final[dict[type, Callable[[Any], object]]] = {float: FloatUnits, Decimal: DecimalUnits}
+_MARKED: Final[dict[type, Callable[[_Dynamic], object]]] = {
+    float: FloatUnits,
+    Decimal: DecimalUnits,
+}

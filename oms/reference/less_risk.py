@@ -4,10 +4,11 @@ The checks exempt them from limits (docs/rules/risk-limits.md, Lowering risk). N
 """
 
 from oms.messages.enums import Trigger
+from oms.messages.event_records import ASKED
 from oms.messages.rule_versions import RULES_LESS_RISK
 from oms.reference import close_only, collateral, replace_type
 from oms.reference.codes import BUY
-from oms.reference.order import ASKED, CALL_TIMES, LIMITED_STOPS, Order
+from oms.reference.order import CALL_TIMES, LIMITED_STOPS, Order
 from oms.reference.records import OrderRecord
 from oms.reference.state import Venue
 
