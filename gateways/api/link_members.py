@@ -63,8 +63,7 @@ class LinkRequest(NamedTuple):
         for member in self.members:
             order = member.order
             try:
-                view = names.symbols.get(order.symbol)
-                orders.append(translate.new_order(order, account_id(order.account), view))
+                orders.append(translate.new_order(order, account_id(order.account), names))
             except Refusal as refusal:
                 raise member.blame(refusal) from None
         return orders

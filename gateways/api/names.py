@@ -3,7 +3,7 @@
 Called by the gateways of the API when the directory changes, and with each request. Pure.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from copy import copy
 from difflib import get_close_matches
 from itertools import islice
@@ -64,8 +64,13 @@ class Names:
     """An index of one state of the directory; `asking` is the name of the gateway's own session."""
 
     def __init__(
-        self, directory: Directory, asking: str, scales: ScaleHistory | None = None
+        self,
+        directory: Directory,
+        asking: str,
+        scales: ScaleHistory | None = None,
+        symbol_advice: Callable[[], str] = lambda: "",
     ) -> None:
+        self.symbol_advice = symbol_advice
         self._scales = scales or ScaleHistory()
         self._asking = asking
         self.instruments: dict[int, InstrumentView] = {}
@@ -257,7 +262,7 @@ class Names:
         near = get_close_matches(symbol.strip().upper(), by_capitals, n=1)
         others = ", ".join(islice(self.symbols, HINTS_MAX))
         hint = f"did you mean {by_capitals[near[0]]}?" if near else f"symbols include {others}"
-        return f"symbol {symbol!r} is not listed; {hint}"
+        return f"symbol {symbol!r} is not listed; {hint}{self.symbol_advice()}"
 
 
 def _has_role(user: UserView) -> bool:

@@ -127,7 +127,7 @@ def require_trail_ratios(names: Names, field: str = "trail_percent") -> None:
         raise wrong_field(field, detail, "NOT_OFFERED")
 
 
-def new_order(entry: LinkedOrder, account_id: int, instrument: InstrumentView | None) -> NewOrder:
+def new_order(entry: LinkedOrder, account_id: int, names: Names) -> NewOrder:
     if entry.ord_type in _WITHOUT_PRICE and entry.price is not None:
         raise wrong_field("price", f"is not allowed for a {entry.ord_type} order")
     for field, types in _NEEDED.items():
@@ -136,9 +136,16 @@ def new_order(entry: LinkedOrder, account_id: int, instrument: InstrumentView | 
             raise wrong_field(field, f"is required for a {entry.ord_type} order{hint}")
     if entry.ord_type in _TRAILING and entry.trail is None and entry.trail_percent is None:
         raise wrong_field("trail", f"or trail_percent is required for a {entry.ord_type} order")
+    instrument = names.symbols.get(entry.symbol)
     units = _Units(instrument)
-    order_qty, price = units.quantity(entry.order_qty), units.price(entry.price)
-    terms = units.terms(entry)
+    try:
+        order_qty, price = units.quantity(entry.order_qty), units.price(entry.price)
+        terms = units.terms(entry)
+    except Refusal as refusal:
+        if refusal.code != "UNKNOWN_INSTRUMENT":
+            raise
+        detail = names.no_instrument(entry.symbol).removeprefix("symbol ")
+        raise wrong_field("symbol", detail, refusal.code) from None
     terms["expire_ns"] = _expiry(entry.time_in_force, entry.expire_at, entry.expire_after_ms)
     return NewOrder(
         0, 0, 0, 0,

@@ -172,7 +172,7 @@ class DialectEndpoint:
         shared = self.shared
         names, symbol = shared.venue.names, parameters.get("symbol")
         if symbol and symbol not in names.symbols:
-            raise Refusal("UNKNOWN_INSTRUMENT", shared.venue.no_instrument(symbol))
+            raise Refusal("UNKNOWN_INSTRUMENT", names.no_instrument(symbol))
         has_safeguards = self.dialect.has_safeguards
         if not has_safeguards:
             signed = b""  # An order's generated ID would otherwise follow from this text.

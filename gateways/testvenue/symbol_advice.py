@@ -12,4 +12,4 @@ _ADVICE: Final = " (for other stocks, create a venue with `oms up --symbols TICK
 
 def add_symbol_advice(venue: Venue) -> None:
     """A drill's venue appends nothing, because the drill prints a remedy of its own."""
-    venue.symbol_advice = lambda: _ADVICE if venue.drill() is None else ""
+    venue.names.symbol_advice = lambda: _ADVICE if venue.drill() is None else ""

@@ -60,7 +60,7 @@ async def _find_asset(request: DialectRequest) -> object:
         for view in await _current_instruments(request, RowSelection(instrument_ids=(number,))):
             if view.instrument_id == number:
                 return _describe(request, view)
-    raise Refusal("NOT_FOUND", request.call.venue.no_instrument(wanted))
+    raise Refusal("NOT_FOUND", names.no_instrument(wanted))
 
 
 async def _current_instruments(

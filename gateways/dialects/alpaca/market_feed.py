@@ -113,7 +113,7 @@ class MarketFeed:
             raise Refusal("NOT_OFFERED", text)
         for symbol in symbols:
             if symbol != WILDCARD and symbol not in self._venue.names.symbols:
-                raise Refusal("UNKNOWN_INSTRUMENT", self._venue.no_instrument(symbol))
+                raise Refusal("UNKNOWN_INSTRUMENT", self._venue.names.no_instrument(symbol))
 
     async def _follow(self, requested: Subscriptions) -> None:
         """Receive the events of exactly the symbols that need them. Raises: Refusal."""

@@ -305,7 +305,7 @@ def make_feed(request: DialectRequest, name: str) -> Feed:
 def _read_symbol(request: DialectRequest, text: str) -> str:
     names = request.call.venue.names
     if text.upper() not in names.symbols:
-        raise Refusal("UNKNOWN_INSTRUMENT", request.call.venue.no_instrument(text.upper()))
+        raise Refusal("UNKNOWN_INSTRUMENT", names.no_instrument(text.upper()))
     return text.upper()
 
 

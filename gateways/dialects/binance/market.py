@@ -127,7 +127,7 @@ async def symbols_asked_for(request: DialectRequest) -> list[str]:
         symbols = [parameters["symbol"]] if "symbol" in parameters else list(venue.names.symbols)
     for symbol in symbols:
         if symbol not in venue.names.symbols:
-            raise Refusal("UNKNOWN_INSTRUMENT", venue.no_instrument(symbol))
+            raise Refusal("UNKNOWN_INSTRUMENT", venue.names.no_instrument(symbol))
     if "symbolStatus" not in parameters:
         return symbols
     status = parameters["symbolStatus"]

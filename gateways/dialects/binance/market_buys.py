@@ -47,7 +47,7 @@ async def within_cash(request: DialectRequest, body: JsonObject) -> AsyncIterato
         return
     venue, asker, entry = request.call.venue, request.call.asker, convert(body, c.OrderEntry)
     instrument, account_id = venue.instrument(entry.symbol), venue.names.own_account(asker)
-    order = translate.new_order(entry, account_id, instrument)
+    order = translate.new_order(entry, account_id, venue.names)
     if order.order_qty <= 0 or not has_right(asker, account_id, reads=True):
         yield body
         return

@@ -348,7 +348,11 @@ def test_the_filter_open_selects_open_or_closed_orders() -> None:
         ({"order_qty": "2147483648"}, "BAD_QUANTITY", "the maximum of 2147483647"),
         ({"min_qty": "0.5"}, "BAD_QUANTITY", "min_qty 0.5 must be a whole number"),
         ({"price": "99.00001"}, "BAD_PRICE", "price 99.00001 has more than 4 decimal places"),
-        ({"order_qty": "1.5", "symbol": "OAC"}, "UNKNOWN_INSTRUMENT", "symbol is not listed"),
+        (
+            {"order_qty": "1.5", "symbol": "OAC"},
+            "UNKNOWN_INSTRUMENT",
+            "symbol 'OAC' is not listed; did you mean OAK?",
+        ),
     ],
 )
 def test_an_amount_that_the_log_cannot_hold_is_not_logged_as_zero(changes, code, detail) -> None:

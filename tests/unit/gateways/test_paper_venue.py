@@ -8,7 +8,7 @@ from oms.datadir.paper_mark import PaperMark
 from oms.gateways.api.minutes import DAY_NS
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects.alpaca.stock_drill import previous_close
-from tests.unit.gateways.served_api import play
+from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_alpaca_market import ask, get
 from tests.unit.gateways.test_binance_trading_methods import hooks_in
 from tests.unit.gateways.traded_market import with_api_key
@@ -52,6 +52,12 @@ def test_an_unknown_symbol_names_the_option_only_where_it_helps(tmp_path, kind):
         with_api_key(served)
         for path in ("/assets/NVDA", "/stocks/NVDA/snapshot", "/stocks/snapshots?symbols=NVDA"):
             message = (await ask(served, "GET", path)).body["message"]
+            assert "'NVDA' is not listed" in message
+            assert ("oms up --symbols" in message) == (kind == "test")
+        await served.log_in()
+        for qty in ("1", "1.5"):
+            sent = order(f"of-{qty}", symbol="NVDA", order_qty=qty)
+            message = (await served.call("POST", "/v1/orders", sent)).body["detail"]
             assert "'NVDA' is not listed" in message
             assert ("oms up --symbols" in message) == (kind == "test")
 
