@@ -453,8 +453,8 @@ class Market(FaultInjection):
             firm: The account's code.
 
         Raises:
-            InvalidArgument: The instrument or account does not exist, the instrument has no
-                trades on this day, or the path has another extension than `.svg`.
+            InvalidArgument: The instrument or account does not exist, or the instrument has no
+                trades on this day.
             FileExistsError: The path is a file of a venue or a backup. Nothing was written.
         """
         from oms.lab.chart import draw  # noqa: PLC0415 - few want one
@@ -463,7 +463,7 @@ class Market(FaultInjection):
         instrument_id = number_of(symbol, names.instruments, "instrument") if symbol else 1
         account_id = number_of(firm, names.accounts, "account")
         drawing = draw(self._venue, instrument_id, account_id, self.log_description())
-        saving.save_chart(Path(path), drawing)
+        saving.save(Path(path), [drawing.encode()], saving.is_chart)
 
     def sleep(self, seconds: float) -> None:
         """Advance simulated time, and process everything that happens in that period.

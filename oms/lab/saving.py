@@ -65,14 +65,16 @@ def save(path: Path, parts: Sequence[bytes | bytearray | memoryview], is_own: Re
 
 def save_chart(path: Path, drawing: str) -> None:
     """Write an SVG. Raises: InvalidArgument for the name of another format, and as `save` does."""
-    if path.suffix.lower() not in ("", ".svg"):
+    extension = path.suffix[1:].lower()
+    # A browser displays SVG under these extensions, and a name such as `gamma_0.5` has none.
+    if extension[:1].isalpha() and extension not in ("svg", "html", "htm", "xml"):
         if (real := Path(os.path.realpath(user_path(path)))).is_file():
             _refuse_protected(real, is_chart)
         raise InvalidArgument(
             what=f"cannot write the chart to {path}",
             why=f"a chart is written only as SVG, but the name ends with {path.suffix}",
             do=f"use the name {path.with_suffix('.svg')}",
-            read="docs/lab.md, Draw a chart",
+            read="docs/backtesting.md",
         )
     save(path, [drawing.encode()], is_chart)
 

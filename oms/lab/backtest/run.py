@@ -207,7 +207,7 @@ class Run:
             path: The file to write. An existing file is replaced.
 
         Raises:
-            InvalidArgument: The path has another extension than `.svg`.
+            InvalidArgument: The path has the extension of another format, such as `.png`.
             FileExistsError: The path is a file of a venue or a backup. Nothing was written.
         """
         saving.save_chart(Path(path), run_page.chart(self._performance))

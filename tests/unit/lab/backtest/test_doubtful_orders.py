@@ -90,8 +90,10 @@ def test_several_days_have_dates_in_warnings_and_charts(tmp_path):
 
 def test_a_chart_is_not_written_under_the_name_of_another_format(tmp_path):
     run = day_of().backtest(send)
-    for source in (run, run.day):
-        with pytest.raises(InvalidArgument, match="only as SVG"):
-            source.chart(tmp_path / "run.png")
-        source.chart(tmp_path / "run.SVG")
-    assert [one.name for one in tmp_path.iterdir()] == ["run.SVG"]
+    with pytest.raises(InvalidArgument, match="only as SVG"):
+        run.chart(tmp_path / "run.png")
+    assert not list(tmp_path.iterdir())
+    for name in ("run.SVG", "run", "run.html", "gamma_0.5"):
+        run.chart(tmp_path / name)
+    run.day.chart(tmp_path / "day.tmp")
+    assert [one.read_text()[:4] for one in tmp_path.iterdir()] == ["<svg"] * 5
