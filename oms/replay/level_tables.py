@@ -42,6 +42,7 @@ _TRUTHS: Final = {"true": 1, "false": 0, "1": 1, "0": 0}
 _COLUMNS: Final = "name the columns time, side, price and size"
 _PAIR: Final = "use the levels and the trades of the same exchange, symbol and day"
 _SNAPSHOT_AGE_MAX_NS: Final = 7 * DAY_NS  # An older snapshot gets the time of its arrival.
+_SNAPSHOTS_MIN: Final = 100  # A thin book can have a few snapshots with one level.
 _PRICE_RATIO_MAX: Final = 2  # between the trades and the book of one instrument
 
 
@@ -77,7 +78,7 @@ def read_levels(
     traded = trades_within(listed, levels.times_ns, levels.prices, table.name)
     outside = len(listed) - len(traded)
     del listed
-    faults = coverage_faults(levels.times_ns, traded["time_ns"])
+    faults = coverage_faults(levels.times_ns, traded["time_ns"]) + _depth_faults(levels)
     changes = _merged(levels, traded)
     snapshot_ns = int(levels.times_ns[levels.snapshots[0]]) if len(levels.snapshots) else 0
     del levels
@@ -94,6 +95,18 @@ def read_levels(
         converted, symbol=rows.symbol, disorder=disorder, faults=converted.faults + faults,
         incomplete_ns=snapshot_ns - start_ns,
     ).with_skipped(skipped)  # fmt: skip
+
+
+def _depth_faults(levels: _Levels) -> tuple[str, ...]:
+    """Report best quotes that were converted to snapshots."""
+    if len(levels.snapshots) < _SNAPSHOTS_MIN or len(levels.prices) > 2 * len(levels.snapshots):
+        return ()
+    fault = (
+        "the snapshots have only the best bid and offer, but are read as the whole book, and "
+        "trades away from the exchanges can fill your orders; load the data as quotes "
+        "(docs/market-data-files.md, Quotes and trades)"
+    )
+    return (fault,)
 
 
 def _merged(levels: _Levels, trades: Changes) -> DecimalChanges:

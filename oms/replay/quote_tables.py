@@ -24,25 +24,30 @@ from oms.replay.level_tables import check_identities, read_trades, trades_within
 from oms.replay.lobster import Quotes
 from oms.replay.packets import Integers
 from oms.replay.progress import Bar
+from oms.replay.quote_checks import (
+    FINRA,
+    clock_faults,
+    exchange_faults,
+    precision_faults,
+    side_faults,
+    size_faults,
+)
 from oms.replay.refusal import refusal
 from oms.replay.scaling import Increments
 from oms.replay.stated_quotes import SIDES, ends_second
 from oms.replay.table import NUMBER_END, Block, Floats, Table
 from oms.replay.time_span import TimeSpan
-from oms.replay.trade_checks import TRADES_MIN, coverage_faults
+from oms.replay.trade_checks import coverage_faults
 
 COLUMNS: Final = ("bid_price", "bid_size", "ask_price", "ask_size")
 RENAME: Final = "name the columns of the quotes time, bid_price, bid_size, ask_price and ask_size"
 FEED: Final = Feed(update_within_ns=0, has_stale_levels=False)
 BLOCK: Final = 1 << 15  # quotes
-_FINRA: Final = "D"  # The consolidated tapes of US stocks have this code for off-exchange trades.
 _SIZES: Final = "the sizes of the quotes are read as shares or contracts, not as round lots"
 _ALL_TRADES: Final = (
-    f"no trade has the exchange {_FINRA}, so every trade counts and can fill your orders; remove "
+    f"no trade has the exchange {FINRA}, so every trade counts and can fill your orders; remove "
     "any trades that took place away from the exchanges"
 )
-_QUOTES_MIN: Final = 20  # Fewer quotes can look defective by chance.
-_ROUND_LOT_RATIO: Final = 10  # between a large trade and the median quote
 
 
 def has_columns(names: Sequence[str]) -> bool:
@@ -66,7 +71,10 @@ def read_quotes(
         listed, skipped = read_trades(trades_table, trade_rows, needs_sides=False)
     check_identities(rows.identity, trade_rows.identity, table.name)
     check_identities(partitions_of(table.name), partitions_of(trades_table.name), table.name)
-    faults = (*_side_faults(quotes), *_size_faults(quotes, listed))
+    if len(trade_rows.exchanges) == 1:
+        check_identities(rows.identity, {"exchange": min(trade_rows.exchanges).lower()}, table.name)
+    faults = side_faults(quotes) + size_faults(quotes, listed) + precision_faults(quotes, listed)
+    faults += exchange_faults(trade_rows.exchanges)
 
     delays_ns = delays_of(quotes["time_ns"])
     quotes["time_ns"] += delays_ns
@@ -76,6 +84,7 @@ def read_quotes(
         raise refusal(table.name, "no quote has a price and a size", "use data with a book")
     trades = trades_within(listed, times_ns, prices[prices > 0], table.name)
     next_quotes = np.searchsorted(times_ns, trades["time_ns"])
+    faults += clock_faults(quotes, trades, next_quotes)
     sides, is_missing = TradeSides(), trades["direction"] == 0
     trades["direction"][is_missing] = sides.infer(
         quotes, next_quotes[is_missing] - 1, trades["price"][is_missing]
@@ -85,7 +94,7 @@ def read_quotes(
     best = _last_of_seconds(quotes, trades)
     converted = infer_orders(changes, FEED, table.name, queue, bar, increments, quotes=best)
     skipped |= {
-        f"trades away from the exchanges (exchange {_FINRA})": trade_rows.off_exchange,
+        f"trades away from the exchanges (exchange {FINRA})": trade_rows.off_exchange,
         "trades before or after the quotes": len(listed) - len(trades),
         **rows.skipped("quotes"),
         **trade_rows.skipped("trades"),
@@ -107,6 +116,7 @@ class _ExchangeTrades(OneSymbol):
         super().__init__(table, wanted, may_vary=["exchange"])
         self._has_exchanges = "exchange" in table.names
         self.off_exchange = 0
+        self.exchanges: set[str] = set()
 
     def blocks(self, names: Sequence[str]) -> Iterator[Block]:
         if not self._has_exchanges:
@@ -114,7 +124,8 @@ class _ExchangeTrades(OneSymbol):
             return
         for block in super().blocks([*names, "exchange"]):
             texts = block.texts("exchange")
-            is_off = np.array([one.strip().upper() == _FINRA for one in texts.distinct])
+            self.exchanges.update(texts.distinct[one].strip() for one in np.unique(texts.codes))
+            is_off = np.array([one.strip().upper() == FINRA for one in texts.distinct])
             on_exchange = block.only(~is_off[texts.codes])
             self.off_exchange += len(block) - len(on_exchange)
             if len(on_exchange):
@@ -180,30 +191,3 @@ def _last_of_seconds(quotes: Quotes, trades: Changes) -> Quotes:
     best = quotes.take(np.searchsorted(quotes["time_ns"], times_ns, "right") - 1)
     best["time_ns"] = times_ns
     return best
-
-
-def _side_faults(quotes: Quotes) -> tuple[str, ...]:
-    """Report swapped sides, and a table that has a separate row for each side."""
-    if len(quotes) < _QUOTES_MIN:
-        return ()
-    bids, asks = quotes["bid"], quotes["ask"]
-    if np.mean((bids > asks) & (asks > 0)) > 0.5:
-        return ("most quotes are crossed, so check that the bid and the ask are not swapped",)
-    if bids.any() and asks.any() and not ((bids > 0) & (asks > 0)).any():
-        return ("no quote has both sides, but each row must state both the bid and the ask",)
-    return ()
-
-
-def _size_faults(quotes: Quotes, trades: Changes) -> tuple[str, ...]:
-    """Report quotes that seem to count round lots, while the trades count shares."""
-    sizes = np.append(quotes["bid_size"], quotes["ask_size"])
-    if len(trades) < TRADES_MIN or not sizes.any() or (sizes != np.rint(sizes)).any():
-        return ()
-    quoted, traded = np.median(sizes[sizes > 0]), np.quantile(trades["size"], 0.75, method="lower")
-    if traded < _ROUND_LOT_RATIO * quoted:
-        return ()
-    fault = (
-        f"the median size of a quote is {quoted:,g}, but a quarter of the trades have {traded:,g} "
-        "or more; if bid_size and ask_size count round lots, multiply them by the round lot"
-    )
-    return (fault,)

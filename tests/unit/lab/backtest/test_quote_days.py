@@ -150,6 +150,27 @@ def test_quotes_with_another_meaning_have_a_warning(columns, problem):
 
 
 @pytest.mark.parametrize(
+    ("change", "problem"),
+    [
+        (lambda q, t: (q, t.assign(exchange=[10, 4] * 30)), "exchange codes such as '4'"),
+        (lambda q, t: (q, t.assign(exchange=["NYSE", "FINRA"] * 30)), "exchange codes"),
+        (lambda q, t: (q, t.assign(exchange=[10, "D"] * 30)), None),
+        (lambda q, t: (q, t.assign(exchange=["N", "Q"] * 30)), None),
+        (lambda q, t: (q.assign(exchange="OKX"), t.assign(exchange="Okx")), None),
+        (lambda q, t: (q, t.assign(time=t.time + pd.Timedelta("10s"))), "same clock"),
+        (lambda q, t: (q.assign(time=q.time.dt.floor("s")), t), "same precision"),
+        (lambda q, t: (q[::2], t), None),
+    ],
+)
+def test_trades_that_do_not_fit_their_quotes_have_a_warning(change, problem):
+    quotes = [(half / 2, 100 + half // 10, 200, 101 + half // 10, 200) for half in range(120)]
+    trades = [(second + 0.25, 100 + second // 5, 10) for second in range(60)]
+    quotes, trades = change(*frames(quotes, trades))
+    warnings = Market.day(quotes, trades=trades).backtest(lambda _: None).warnings
+    assert problem in warnings[0] if problem else not warnings
+
+
+@pytest.mark.parametrize(
     ("change", "message"),
     [
         (lambda q, _: (q, None), "quotes need their trades"),
@@ -161,6 +182,7 @@ def test_quotes_with_another_meaning_have_a_warning(columns, problem):
         (lambda q, t: (q.assign(ask_price=-1), t), "row 0, column ask_price"),
         (lambda q, t: (q.assign(exchange=["N", "Q"] * 15), t), "2 exchanges"),
         (lambda q, t: (q.assign(symbol="A"), t.assign(symbol="B")), "trades is B"),
+        (lambda q, t: (q.assign(exchange="okx"), t.assign(exchange="bybit")), "trades is bybit"),
         (lambda q, t: (q, t.assign(price=9_999)), "around 9999"),
         (lambda q, t: (q[::-1], t), "not in order"),
         (lambda q, t: (q[:0], t), "no quotes"),
@@ -172,3 +194,13 @@ def test_unusable_quotes_are_rejected_with_the_cause(change, message):
     quotes, trades = change(*frames(STEADY, [(2, 99.99, 150)]))
     with pytest.raises(InvalidArgument, match=message):
         Market.day(quotes, trades=trades)
+
+
+@pytest.mark.parametrize("deeper", [[], [("bid", 99.98)]])
+def test_quotes_that_were_converted_to_snapshots_have_a_warning(deeper):
+    book = [("bid", 99.99), *deeper, ("ask", 100.01)]
+    rows = [(dbn_files.at(second), *level, 200, True) for second in range(100) for level in book]
+    levels = pd.DataFrame(rows, columns=["time", "side", "price", "size", "is_snapshot"])
+    trades = frames(STEADY, [(2, 99.99, 150)])[1].assign(side="sell")
+    run = Market.day(levels, trades=trades).backtest(join)
+    assert ("load the data as quotes" in str(run.warnings)) == (not deeper)
