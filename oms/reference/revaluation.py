@@ -1,8 +1,8 @@
 """Changes the price at which an open sale counts toward the limits on value and exposure.
 
-This happens at a replace, when rule version 13 begins, and before an auction that finds an
-instrument's first price. Until that auction, a sale may have had nothing but its own limit to be
-valued at. The account's exposure always follows.
+This happens at a replace, when rule version 13 begins, and before an auction trades. A sale may
+have entered while the instrument had no price, or a wrong one that an operator has corrected.
+The account's exposure always follows.
 """
 
 from oms.messages.enums import EventFlag
@@ -58,15 +58,18 @@ def value_open_sales(venue: Venue) -> None:
         _revalue(venue, order, order_value.valuation_of(venue, price, limit=order.price))
 
 
-def cancel_at_first_price(venue: Venue, events: Events, instrument: Instrument) -> bool:
-    """Value the sales at an instrument's first auction price. Returns whether one was canceled.
+def cancel_undervalued_sale(venue: Venue, events: Events, instrument: Instrument) -> bool:
+    """Value the sales again before an auction trades. Returns whether one was canceled.
 
-    A cancel can change that price, so the caller starts again.
+    A cancel can change the auction price, so the caller starts again.
     """
-    if not order_value.is_unpriced(venue, instrument):
+    if not order_value.is_kept(venue):
         return False
     book = venue.book(instrument.instrument_id)
-    price = call_price.find(book, instrument, venue.numbers.rule_version).price
+    price = (
+        instrument.reference()
+        or call_price.find(book, instrument, venue.numbers.rule_version).price
+    )
     for order in book.orders():
         if order.side == BUY or order.counted_price() >= price:
             continue

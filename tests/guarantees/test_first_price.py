@@ -2,6 +2,8 @@
 
 from random import Random
 
+import pytest
+
 from oms.messages.enums import EventKind, Phase
 from oms.messages.rule_versions import RULES_KNOWN
 from tests.guarantees.venue import Venue
@@ -11,7 +13,7 @@ from tests.support.seeds import seed_of_this_run
 MAX_VALUE, MAX_EXPOSURE = 1_000, 2_000
 
 
-def proceeds_by_order(random):
+def proceeds_by_order(random, is_priced_late):
     fills = {}
 
     def observe(_record, order, event):
@@ -32,6 +34,8 @@ def proceeds_by_order(random):
     random.shuffle(orders)
     for number, order in enumerate(orders, 1):
         venue.play(f"{order} #{number}")
+    if is_priced_late:
+        venue.play("admin last price AAPL 10.00")
     venue.play("admin phase AAPL CONTINUOUS")
     for _ in orders:
         venue.play("tick")
@@ -40,10 +44,11 @@ def proceeds_by_order(random):
     return list(fills.values())
 
 
-def test_the_first_auction_trades_within_the_limits():
+@pytest.mark.parametrize("is_priced_late", [False, True])
+def test_the_first_auction_trades_within_the_limits(is_priced_late):
     seed = seed_of_this_run()
     print(f"seed {seed}")
     random = Random(seed)
-    auctions = [proceeds_by_order(random) for _ in range(15)]
+    auctions = [proceeds_by_order(random, is_priced_late) for _ in range(15)]
     assert max(value for proceeds in auctions for value in proceeds) <= MAX_VALUE
     assert MAX_VALUE < max(map(sum, auctions)) <= MAX_EXPOSURE

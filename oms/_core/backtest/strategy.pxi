@@ -312,8 +312,8 @@ def not_whole(name, shown):
     if name != "price":
         return f"{name} must be an integer, not {shown}"
     return (
-        f"price must be a whole number of ticks, not {shown}: round it with math.floor or "
-        "math.ceil, or convert an amount of currency with round(price / s.tick)"
+        f"price must be a whole number of ticks, not {shown}: convert an amount of currency with "
+        "round(price / s.tick), or round a number of ticks with math.floor or math.ceil"
     )
 
 

@@ -36,7 +36,7 @@ from oms._core.trading.phase_change cimport change_phase, extend_call, is_held_b
 from oms._core.trading.release cimport prepare_call
 from oms._core.trading.removal cimport remove_order
 from oms._core.trading.reserve cimport refresh, shown_of
-from oms._core.trading.revaluation cimport cancel_at_first_price
+from oms._core.trading.revaluation cimport cancel_undervalued_sale
 from oms._core.trading.self_trade cimport is_same_owner
 
 
@@ -61,7 +61,7 @@ cdef inline void settle_calls(State* state) noexcept nogil:
                 prepare_call(state, instrument_id)
                 settle_links(state)
                 continue
-            if cancel_at_first_price(state, instrument_id):
+            if cancel_undervalued_sale(state, instrument_id):
                 state.calls.steps_left = 0  # An entry walks this book only once.
                 return
             price_call(state, instrument_id)

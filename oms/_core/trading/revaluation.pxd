@@ -3,22 +3,27 @@
 oms/reference/revaluation.py has the rule.
 """
 
+from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
 from oms._core.books.link_table cimport is_leg, link_of
 from oms._core.books.order_pool cimport (
     ORDER_DORMANT, ORDER_LINKED, ORDER_STOP, Order, counted_price,
 )
+from oms._core.checks.hidden cimport ladder_at
 from oms._core.checks.less_risk cimport is_canceled_last
 from oms._core.checks.limit_checks cimport exposure_of, is_exposure_waived
 from oms._core.checks.link_holds cimport correct_holds
-from oms._core.checks.order_value cimport is_unpriced, sale_price, valuation_of
-from oms._core.checks.order_walk cimport IN_BOOK, OrderWalk, first_order, next_order
+from oms._core.checks.order_value cimport sale_price, valuation_of
 from oms._core.events.order_events cimport Top, top_changed, top_of
 from oms._core.layout.types cimport *
-from oms._core.state.directory cimport Instrument
+from oms._core.state.directory cimport Instrument, reference_of
 from oms._core.state.state cimport State, balance_of
 from oms._core.trading.call_price cimport find_call_price
 from oms._core.trading.limit_cuts cimport cut_for_limit
 from oms._core.trading.links cimport settle_links
+
+cdef enum:  # These are arguments of ladder_at.
+    DISPLAYED_ASKS = 1
+    HIDDEN_ASKS = 3
 
 
 cdef inline void revalue(State* state, uint32_t slot, uint32_t valuation) noexcept nogil:
@@ -50,32 +55,50 @@ cdef inline void value_open_sales(State* state) noexcept nogil:
         revalue(state, slot, valuation_of(state, price, order.price))
 
 
-cdef inline bint cancel_at_first_price(State* state, uint32_t instrument_id) noexcept nogil:
-    """Value the sales at an instrument's first auction price. Returns whether one was canceled."""
+cdef inline bint cancel_undervalued_sale(State* state, uint32_t instrument_id) noexcept nogil:
+    """Value the sales again before an auction trades. Returns whether one was canceled."""
     cdef Instrument* instrument = &state.instruments[instrument_id]
-    cdef const Order* order
-    cdef OrderWalk walk
     cdef Top before
-    cdef int64_t price
+    cdef int64_t price = reference_of(instrument)
     cdef uint32_t slot
-    cdef uint8_t reason
-    if not is_unpriced(state, instrument):
+    if state.numbers.rule_version < RULES_SALE_VALUES:
         return False
-    price = find_call_price(state, instrument_id).price
-    slot = first_order(&walk, state, instrument_id, IN_BOOK)
-    while slot:
-        order = &state.pool.orders[slot]
-        if order.side != SIDE_BUY and counted_price(&state.pool, order) < price:
-            reason = limit_broken_at(state, order, price)
-            if reason:
-                top_of(&before, state, instrument)
-                cut_for_limit(state, slot, 0, reason)
-                top_changed(state, instrument, instrument_id, &before)
-                settle_links(state)
-                return True
-            revalue(state, slot, <uint32_t>price)
-        slot = next_order(&walk, slot)
-    return False
+    if price == 0:
+        price = find_call_price(state, instrument_id).price
+    slot = revalue_ladder(state, instrument_id, DISPLAYED_ASKS, price)
+    if slot == 0:
+        slot = revalue_ladder(state, instrument_id, HIDDEN_ASKS, price)
+    if slot == 0:
+        return False
+    top_of(&before, state, instrument)
+    cut_for_limit(state, slot, 0, limit_broken_at(state, &state.pool.orders[slot], price))
+    top_changed(state, instrument, instrument_id, &before)
+    settle_links(state)
+    return True
+
+
+cdef inline uint32_t revalue_ladder(
+    State* state, uint32_t instrument_id, uint32_t ladder, int64_t price
+) noexcept nogil:
+    """Raise the sales' values to `price`. Returns the first that would break a limit, or 0."""
+    cdef LevelWalk walk
+    cdef const Order* order
+    cdef uint32_t level, slot
+    level_start(&walk, &state.levels, ladder_at(state, instrument_id, ladder))
+    level = level_next(&walk)
+    while level:
+        slot = state.levels.levels[level].head
+        while slot:
+            order = &state.pool.orders[slot]
+            if order.price >= price:
+                return 0
+            if counted_price(&state.pool, order) < price:
+                if limit_broken_at(state, order, price):
+                    return slot
+                revalue(state, slot, <uint32_t>price)
+            slot = order.next
+        level = level_next(&walk)
+    return 0
 
 
 cdef inline uint8_t limit_broken_at(

@@ -130,7 +130,7 @@ def test_rejected_orders_are_counted_and_the_first_is_shown(tmp_path):
 @pytest.mark.parametrize(
     ("call", "error", "text"),
     [
-        (lambda s: s.buy(s.mid, 1), TypeError, "whole number of ticks, not 10005.0: round it"),
+        (lambda s: s.buy(s.mid, 1), TypeError, "whole number of ticks, not 10005.0: convert"),
         (lambda s: s.sell("100.00", 1), TypeError, "whole number of ticks, not '100.00'"),
         (lambda s: s.keep(0, "BUY", np.float64(5), 1), TypeError, "whole number of ticks"),
         (lambda s: s.buy(0, 1), ValueError, "price must be 1 to 20,000,000 ticks .* side is empty"),
