@@ -73,7 +73,8 @@ def _take_terms(record, order, request, event):
     is_market = order.ord_type == OrdType.MARKET
     order.price = record.market.market_collar(order.sign) if is_market else event.price
     if is_market:
-        order.protection_price = record.market.band_edge(order.sign) or order.price
+        edge = record.market.band_edge(order.sign)  # It is 0 for a band below the first tick.
+        order.protection_price = order.price if edge is None else edge
     order.stop_price = record.stop_price_in(event)
     order.is_dormant = bool(event.flags & DORMANT)
     order.reached_by, order.is_queued = [], False
