@@ -79,11 +79,13 @@ class Report(NamedTuple):
     has_probe: bool
     scenarios: Sequence[ScenarioReport]
     unsupported: Sequence[str] = ()
+    skipped: Sequence[str] = ()  # the selected scenarios that an unusable baseline has prevented
 
     @property
     def counts(self) -> dict[str, int]:
         """The number of scenarios with each verdict, without the baseline and the control run."""
         verdicts = [one.verdict for one in self.scenarios if one.has_fault]
+        verdicts.extend("not-exercised" for _ in self.skipped)
         return {verdict: verdicts.count(verdict) for verdict in get_args(Verdict)}
 
 

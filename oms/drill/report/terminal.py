@@ -65,6 +65,9 @@ def show_summary(report: Report, out: Path) -> None:
                 print(f"{finding.t:8.3f}  WARNING  {finding.rule}: {finding.text}")
     if report.unsupported:
         print(f"\n{textwrap.fill(UNSUPPORTED, _WIDTH)}", *report.unsupported, sep="\n  ")
+    if report.skipped:
+        skipped = f"Skipped, because the baseline run is unusable: {', '.join(report.skipped)}"
+        print(f"\n{textwrap.fill(skipped, _WIDTH, break_on_hyphens=False)}")
     print("\nScenarios:", ", ".join(f"{count} {name}" for name, count in report.counts.items()))
     if not report.has_probe:
         print(NO_PROBE)

@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
+from oms.drill.drill import Drill
 from oms.drill.options import Options
 from oms.drill.report import files, terminal
 from oms.drill.report.content import Report, scenario_report, unsupported_lines
@@ -85,3 +86,15 @@ def test_an_unsupported_stream_is_listed(codec):
     payload = codec.encode([{"T": "error", "quorate": {"detail": f"{text}; the streams are /v2"}}])
     run = Run("baseline", received=[http_messages.read_unsupported_stream("alpaca", payload)])
     assert unsupported_lines(run, MASKER) == [text]
+
+
+def test_the_scenarios_after_an_unusable_baseline_are_named_and_counted(
+    monkeypatch, tmp_path, capsys
+):
+    monkeypatch.setattr(Drill, "_play_undisturbed", lambda *_: baseline([BARS]))
+    key = SimpleNamespace(secret="venue-secret")
+    drill = Drill(SimpleNamespace(options=Options(), key=key, password="DRILL", symbols=set()))
+    terminal.show_summary(drill.report(drill.play_all(["failover"])), tmp_path)
+    output = capsys.readouterr().out
+    assert "Skipped, because the baseline run is unusable: failover\n" in output
+    assert "0 failed, 1 not-exercised" in output
