@@ -14,8 +14,10 @@ from oms.lab.performance import CANCELED, REJECTED
 from oms.lab.tape import Rows
 from oms.messages.enums import EventKind, OrdType
 from oms.replay.columns import Mask
+from oms.replay.table import Floats
 
 PRICE_RATIO_MAX: Final = 2  # A limit further through the market suggests a wrong unit.
+MEANT_WITHIN: Final = 0.25  # A number within this share of the midpoint resembles a price.
 
 
 def order_warnings(day: DayState, orders: Rows) -> list[str]:
@@ -24,7 +26,9 @@ def order_warnings(day: DayState, orders: Rows) -> list[str]:
         is_own = orders["instrument_id"] == contract.instrument.instrument_id
         if is_own.any():
             texts += _incomplete(day, contract, orders[is_own & (orders["price"] == 0)])
-            texts += _far_through(day, contract, orders[is_own & _is_far(day, contract, orders)])
+            far = orders[is_own & _is_far(day, contract, orders) & (orders["state"] != REJECTED)]
+            if len(far):
+                texts += _far_through(day, contract, far) + _far_behind(day, contract, far)
     return texts
 
 
@@ -58,18 +62,15 @@ def _incomplete(day: DayState, contract: Contract, orders: Rows) -> list[str]:
     text = (
         f"{len(short):,} market order{'s' * (len(short) != 1)} in {contract.instrument.symbol} "
         f"ended incomplete with a quantity of {unfilled} unfilled, first at "
-        f"{day.time_text(int(short['time_ns'][0]))}; the real market may have had more depth than "
-        "the recording"
+        f"{day.time_text(int(short['time_ns'][0]))}; the recording does not replace quantity "
+        "that your orders took, and the real market may have had more depth"
     )
     return [text]
 
 
 def _far_through(day: DayState, contract: Contract, orders: Rows) -> list[str]:
     """Of the limits far from the midpoint, find those that are also far through the other side."""
-    orders = orders[orders["state"] != REJECTED]
-    if not len(orders):
-        return []
-    instrument, units = contract.instrument, contract.units
+    instrument = contract.instrument
     best = day.undisturbed.best(instrument.instrument_id)
     best = best.take(np.searchsorted(best["time_ns"], orders["time_ns"], "right") - 1, mode="clip")
     is_buy, prices = orders["side"] > 0, orders["price"]
@@ -77,7 +78,28 @@ def _far_through(day: DayState, contract: Contract, orders: Rows) -> list[str]:
     midpoints = day.midpoints(instrument.instrument_id).at(orders["time_ns"])
     market = np.where(opposite > 0, opposite, midpoints)
     is_through = np.where(is_buy, prices / market, market / prices) > PRICE_RATIO_MAX
-    count, first = int(is_through.sum()), int(is_through.argmax())
+    return _limit_warning(day, contract, orders[is_through], market[is_through], "through")
+
+
+def _far_behind(day: DayState, contract: Contract, orders: Rows) -> list[str]:
+    """Find the far passive limits that a price in currency or swapped arguments would explain.
+
+    Other such limits have no warning, because a strategy may rest orders far away on purpose.
+    """
+    instrument = contract.instrument
+    midpoints = day.midpoints(instrument.instrument_id).at(orders["time_ns"])
+    ticks, lots = orders["price"] / instrument.tick, orders["qty"] / contract.lot_size
+    is_currency = np.isclose(ticks, contract.units.price(midpoints), rtol=MEANT_WITHIN)
+    is_swapped = np.isclose(lots, midpoints / instrument.tick, rtol=MEANT_WITHIN)
+    is_behind = (midpoints - orders["price"]) * orders["side"] > 0
+    is_mistaken = is_behind & (is_currency | is_swapped)
+    return _limit_warning(day, contract, orders[is_mistaken], midpoints[is_mistaken], "from")
+
+
+def _limit_warning(
+    day: DayState, contract: Contract, orders: Rows, market: Floats, relation: str
+) -> list[str]:
+    instrument, units, count = contract.instrument, contract.units, len(orders)
     if not count:
         return []
 
@@ -85,10 +107,11 @@ def _far_through(day: DayState, contract: Contract, orders: Rows) -> list[str]:
         return np.format_float_positional(units.price(float(price)), precision=12, trim="-")
 
     text = (
-        f"{count:,} order{'s' * (count != 1)} in {instrument.symbol} had a limit far through the "
-        f"market, first at {day.time_text(int(orders['time_ns'][first]))}, to "
-        f"{'buy' if is_buy[first] else 'sell'} at {in_currency(prices[first])} with the market at "
-        f"{in_currency(market[first])}; check the unit of the price (a strategy counts ticks of "
+        f"{count:,} order{'s' * (count != 1)} in {instrument.symbol} had a limit far {relation} "
+        f"the market, first at {day.time_text(int(orders['time_ns'][0]))}, to "
+        f"{'buy' if orders['side'][0] > 0 else 'sell'} at {in_currency(orders['price'][0])} "
+        f"with the market at {in_currency(market[0])}; "
+        "check the unit of the price (a strategy counts ticks of "
         f"{in_currency(instrument.tick)}) and the order of the arguments"
     )
     return [text]

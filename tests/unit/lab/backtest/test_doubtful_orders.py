@@ -15,7 +15,7 @@ def day_of(every="s", bid=100.0, **terms):
     """Six quotes of 200 shares. The clocks are set back on the third date."""
     times = pd.date_range("2024-11-01 10:00", periods=6, freq=every, tz="America/New_York")
     quotes = {"time": times, "bid_price": bid, "bid_size": 200, "ask_price": 100.1, "ask_size": 200}
-    trades = {"time": times[1:], "price": 100.1, "size": 10}
+    trades = {"time": times[1:], "price": 100.1, "size": 10, "exchange": "N"}
     return Market.day(pd.DataFrame(quotes), trades=pd.DataFrame(trades), tick="0.01", **terms)
 
 
@@ -56,6 +56,22 @@ def test_incomplete_market_orders_are_counted_with_their_rest(latency_ms, log):
 def test_a_limit_far_through_the_market_is_stated_in_currency(side, price, stated):
     texts = about_orders(day_of().backtest(send, side=side, price=price))
     assert re.findall(", to (.*?);", "".join(texts)) == ([stated] if stated else [])
+
+
+@pytest.mark.parametrize("log", [True, False])
+@pytest.mark.parametrize(
+    ("price", "qty", "stated"),
+    [
+        (101, 100, ["1.01"]),
+        (300, 10_010, ["3"]),
+        (1, 100, []),
+        (4_000, 100, []),
+        (9_990, 9_990, []),
+    ],
+)
+def test_a_bid_in_currency_or_with_swapped_arguments_has_a_warning(price, qty, stated, log):
+    run = day_of().backtest(send, price=price, qty=qty, log=log)
+    assert re.findall("far from the market.*? to buy at (.*?) ", str(run.warnings)) == stated
 
 
 def test_a_sale_at_the_bid_of_a_wide_spread_has_no_warning():
