@@ -36,6 +36,7 @@ class Converted(msgspec.Struct, frozen=True):
     incomplete_ns: int = 0  # the time from the first message to the first snapshot
     flagged_gaps: GapBounds | None = None  # the periods in which the vendor doubts the book
     rolls: RollTimes | None = None  # the times from which the symbol stands for another contract
+    lasts_to_final_quote: bool = False  # even if that row of `best` changes no order
 
     def with_skipped(self, counts: Mapping[str, int]) -> Self:
         """Add to the skipped records. A reason with the count 0 is not listed."""

@@ -140,6 +140,7 @@ def read_mbp(
     return msgspec.structs.replace(
         converted, symbol=rows.symbol, disorder=disorder, faults=converted.faults + gaps.faults(),
         flagged_gaps=gaps.bounds(),
+        lasts_to_final_quote=depth == 1,
         remarks=converted.remarks + (trade_sides.remarks() if depth == 1 else ()),
         rolls=rolls.times(rows.symbol, rows.identity.get("publisher_id")),
     )  # fmt: skip

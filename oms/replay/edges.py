@@ -26,9 +26,15 @@ def is_beyond_edge(
     edges: Edges, times_ns: Integers, directions: Integers, prices: Integers
 ) -> npt.NDArray[np.bool_]:
     """For each price, whether the data did not show it at that time on that side of the book."""
-    is_beyond = np.zeros(len(prices), bool)
+    edge = edge_prices(edges, times_ns, directions)
+    return (edge > 0) & ((edge - prices) * directions > 0)
+
+
+def edge_prices(edges: Edges, times_ns: Integers, directions: Integers) -> Integers:
+    """The edge at each time on that side of the book, or 0 if the data showed the whole side."""
+    prices = np.zeros(len(times_ns), np.int64)
     for direction in (1, -1):
         own = edges[edges["direction"] == direction]
         edge = np.append(0, own["price"])[np.searchsorted(own["time_ns"], times_ns, "right")]
-        is_beyond |= (directions == direction) & (edge > 0) & ((edge - prices) * direction > 0)
-    return is_beyond
+        np.copyto(prices, edge, where=directions == direction)
+    return prices

@@ -7,7 +7,7 @@ instruments never becomes one book.
 
 import dataclasses
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -34,6 +34,7 @@ class Selection:
 
     A table with one instrument is read under any name, unless it has values in a column `symbol`
     and `may_rename` is false. The columns `may_vary` do not identify a book in this table.
+    `remedies` replaces the usual advice for a column that has several values.
     """
 
     def __init__(
@@ -43,7 +44,9 @@ class Selection:
         *,
         may_rename: bool = False,
         may_vary: Sequence[str] = (),
+        remedies: Mapping[str, str] | None = None,
     ) -> None:
+        self._remedies = remedies or {}
         self._table = table
         self._wanted = wanted
         self._symbol = table.first_of(*_SYMBOLS)
@@ -140,7 +143,8 @@ class Selection:
                     f"{block.place_word} {block.places[np.argmax(changes)]}"
                 )
                 choice = ", or give that ID as the symbol" if column == _ID else ""
-                raise refusal(block.name, why, f"keep the records of one {column}{choice}")
+                usual = f"keep the records of one {column}{choice}"
+                raise refusal(block.name, why, self._remedies.get(column, usual))
 
     def _begins_book(self, name: str, block: Block) -> Mask:
         """A Databento symbol can get another ID on each day, which in `mbo` begins with a clear.
@@ -166,8 +170,15 @@ class OneSymbol:
     columns that identify the instrument.
     """
 
-    def __init__(self, table: Table, wanted: str | None, *, may_vary: Sequence[str] = ()) -> None:
-        self._selection = Selection(table, [wanted], may_vary=may_vary)
+    def __init__(
+        self,
+        table: Table,
+        wanted: str | None,
+        *,
+        may_vary: Sequence[str] = (),
+        remedies: Mapping[str, str] | None = None,
+    ) -> None:
+        self._selection = Selection(table, [wanted], may_vary=may_vary, remedies=remedies)
         self._wanted = wanted
         self.symbol: str | None = None
         self.identity: dict[str, str] = {}

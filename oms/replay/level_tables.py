@@ -251,10 +251,11 @@ def trades_within(trades: Changes, times_ns: Integers, prices: Floats, name: str
             " to ".join(moment_text(int(ns)) for ns in (one.min(), one.max()))
             for one in (times_ns, trades["time_ns"])
         ]
-        raise refusal(name, f"the levels cover {spans[0]}, but the trades cover {spans[1]}", _PAIR)
+        why = f"the levels cover {spans[0]}, but the trades cover {spans[1]}"
+        raise refusal(name, why, f"check the time zones of both tables, and {_PAIR}")
     traded = float(np.median(trades["price"]))
     if not prices.min() / _PRICE_RATIO_MAX <= traded <= prices.max() * _PRICE_RATIO_MAX:
         book = float(np.median(prices))
         why = f"the levels have prices around {book:g}, but the trades around {traded:g}"
-        raise refusal(name, why, _PAIR)
+        raise refusal(name, why, f"give the prices of both tables in the same unit, and {_PAIR}")
     return in_order([trades[is_within]])

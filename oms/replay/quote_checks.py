@@ -11,9 +11,11 @@ import numpy as np
 from oms.replay.level_changes import Changes
 from oms.replay.lobster import NS, Quotes
 from oms.replay.packets import Integers
+from oms.replay.table import MISSING
 from oms.replay.trade_checks import TRADES_MIN
 
 FINRA: Final = "D"  # The consolidated tapes of US stocks have this code for off-exchange trades.
+_ONE_NAME: Final = 'give all trades the same name, for example trades.assign(exchange="NYSE")'
 _QUOTES_MIN: Final = 20  # Fewer quotes can look defective by chance.
 _ROUND_LOT_RATIO: Final = 10  # between a large trade and the median quote
 _OUTSIDE_SHARE_MAX: Final = 1 / 3
@@ -48,14 +50,21 @@ def size_faults(quotes: Quotes, trades: Changes) -> tuple[str, ...]:
 
 
 def exchange_faults(exchanges: Collection[str]) -> tuple[str, ...]:
-    """Report trades of several exchanges whose codes are not the letters of the US tapes."""
+    """Report trades without an exchange, or with several codes that the US tapes do not have."""
+    if all(one.lower() in MISSING for one in exchanges):
+        fault = (
+            "the trades state no exchange, so trades away from the exchanges can fill your orders "
+            f"and overstate the profit; add the column exchange with {FINRA} for those trades, or "
+            f"if there are none, as in the data of one exchange, {_ONE_NAME}"
+        )
+        return (fault,)
     others = sorted(one for one in exchanges if not (len(one) == 1 and one.isalpha()))
     if len(exchanges) < 2 or not others or FINRA in map(str.upper, exchanges):
         return ()
     fault = (
         f"the trades have unknown exchange codes such as {others[-1]!r}, so trades away from the "
-        f"exchanges can fill your orders; give those trades the exchange {FINRA}, or drop the "
-        "column if there are none"
+        f"exchanges can fill your orders; give those trades the exchange {FINRA}, or if there "
+        f"are none, {_ONE_NAME}"
     )
     return (fault,)
 

@@ -44,6 +44,11 @@ RENAME: Final = "name the columns of the quotes time, bid_price, bid_size, ask_p
 FEED: Final = Feed(update_within_ns=0, has_stale_levels=False)
 BLOCK: Final = 1 << 15  # quotes
 _SIZES: Final = "the sizes of the quotes are read as shares or contracts, not as round lots"
+_SEVERAL_EXCHANGES: Final = (
+    "if the rows are consolidated quotes, drop the column exchange, and if each row has only one "
+    "side, also forward-fill the price and the size of both sides; keep the rows of one exchange "
+    "only if they are that exchange's own quotes"
+)
 _ALL_TRADES: Final = (
     f"no trade has the exchange {FINRA}, so every trade counts and can fill your orders; remove "
     "any trades that took place away from the exchanges"
@@ -64,7 +69,7 @@ def read_quotes(
     increments: Increments,
 ) -> Converted:
     """Infer the orders of one instrument. Raises: SettingsError."""
-    rows = OneSymbol(table, symbol)
+    rows = OneSymbol(table, symbol, remedies={"exchange": _SEVERAL_EXCHANGES})
     quotes = _quotes(table, rows)
     with open_trades as trades_table:
         trade_rows = _ExchangeTrades(trades_table, symbol)
@@ -74,7 +79,8 @@ def read_quotes(
     if len(trade_rows.exchanges) == 1:
         check_identities(rows.identity, {"exchange": min(trade_rows.exchanges).lower()}, table.name)
     faults = side_faults(quotes) + size_faults(quotes, listed) + precision_faults(quotes, listed)
-    faults += exchange_faults(trade_rows.exchanges)
+    if len(listed):
+        faults += exchange_faults(trade_rows.exchanges)
 
     delays_ns = delays_of(quotes["time_ns"])
     quotes["time_ns"] += delays_ns
@@ -103,6 +109,7 @@ def read_quotes(
     return msgspec.structs.replace(
         converted,
         symbol=rows.symbol,
+        lasts_to_final_quote=True,
         disorder=disorder_of(delays_ns),
         remarks=remarks if trade_rows.off_exchange else (*remarks, _ALL_TRADES),
         faults=(*faults, *converted.faults, *coverage_faults(times_ns, trades["time_ns"])),

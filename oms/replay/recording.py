@@ -47,6 +47,14 @@ class Recording(Converted, frozen=True):
         """Sizes have this many decimal places, and prices have that many fewer than four."""
         return self.units.quantity_scale
 
+    @property
+    def end_ns(self) -> int:
+        """The time at which the recording ends, in nanoseconds since 1970."""
+        last_ns = int(self.messages["time_ns"].max())
+        if self.lasts_to_final_quote and self.best is not None:
+            last_ns = max(last_ns, int(self.best["time_ns"][-1]))
+        return self.midnight_ns + last_ns
+
     def notes(self) -> list[str]:
         notes = list(self.remarks)
         # A tick comes with decimal prices.

@@ -221,7 +221,7 @@ def _prepared(
         plan=plan,
         steps=np.asarray(tape.entries),
         first_ns=min(midnight + int(times[0]) for midnight, times in spans),
-        last_ns=max(midnight + int(times.max()) for midnight, times in spans),
+        last_ns=max(one.recorded.end_ns for one in listings),
         alone=alone,
         agreements=agreements,
         timelines=timelines_of(tape, listings),

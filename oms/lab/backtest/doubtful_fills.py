@@ -13,7 +13,7 @@ from oms.lab.backtest.midpoints import UPDATE_NS_MAX
 from oms.lab.backtest.valuation import Contract
 from oms.lab.performance import is_self_trade
 from oms.lab.tape import Rows
-from oms.replay.edges import is_beyond_edge
+from oms.replay.edges import edge_prices, is_beyond_edge
 
 if TYPE_CHECKING:
     from oms.lab.backtest.recorded import RecordedDay
@@ -185,7 +185,24 @@ def _beyond_the_depth(
         f"{instrument.symbol} showed when the order arrived, first at "
         f"{_time_text(day, int(times_ns[0]))}; the quantity that was waiting there is unknown"
     )
+    if _has_taken_edge_before(edges, fills, fills[has_taken & (fills["is_passive"] == 0)]):
+        text += (
+            "; quantity that your earlier orders took stays missing, even if the recording still "
+            "shows it"
+        )
     return [text]
+
+
+def _has_taken_edge_before(edges: Rows, fills: Rows, beyond: Rows) -> bool:
+    """Whether a fill in `beyond` passed a last shown level at which an earlier order had traded."""
+    taken = fills[fills["is_passive"] == 0][["side", "price", "time_ns", "id"]].tolist()
+    firsts = {(side, price): (time_ns, order) for side, price, time_ns, order in reversed(taken)}
+    passed = edge_prices(edges, beyond["time_ns"], -beyond["side"]).tolist()
+    rows = beyond[["side", "time_ns", "id"]].tolist()
+    return any(
+        (side, price) in firsts and firsts[side, price] < (time_ns, order)
+        for price, (side, time_ns, order) in zip(passed, rows, strict=True)
+    )
 
 
 def _with_other_shares(day: "RecordedDay", instrument: DayInstrument) -> list[str]:

@@ -30,7 +30,7 @@ class Timeline(NamedTuple):
 def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]:
     """The timelines by instrument id. The recordings must have their dates."""
     recordings = [one.recorded for one in listings]
-    end_ns = max(one.midnight_ns + int(one.messages["time_ns"].max()) for one in recordings)
+    end_ns = max(one.end_ns for one in recordings)
     steps = np.frombuffer(cast("bytes", tape.entries), STEP)
     numbers, forms = np.divmod(steps["form"], FORM_COUNT)
     found = {}
@@ -38,8 +38,9 @@ def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]
         is_own = numbers == number
         last = len(steps) - 1 - int(is_own[::-1].argmax()) if len(steps) else -1
         start_ns = recorded.midnight_ns + int(recorded.messages["time_ns"][0])
+        last_ns = end_ns if last == len(steps) - 1 else int(steps["time_ns"][last])
         found[number + 1] = Timeline(
-            end_ns if last == len(steps) - 1 else int(steps["time_ns"][last]),
+            recorded.end_ns if recorded.lasts_to_final_quote else last_ns,
             tuple(steps["time_ns"][is_own & (forms == RESUME)].tolist()),
             gaps_of(recorded),
             _edges_of(recorded),

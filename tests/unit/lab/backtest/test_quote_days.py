@@ -22,7 +22,7 @@ def frames(quotes, trades):
     """Each row begins with its second."""
     tables = (
         pd.DataFrame(quotes, columns=["time", "bid_price", "bid_size", "ask_price", "ask_size"]),
-        pd.DataFrame(trades, columns=["time", "price", "size"]),
+        pd.DataFrame(trades, columns=["time", "price", "size"]).assign(exchange="N"),
     )
     return [one.assign(time=pd.to_datetime(one.time.map(dbn_files.at), utc=True)) for one in tables]
 
@@ -113,6 +113,49 @@ def test_a_trade_without_a_side_executes_the_queue_at_its_price(
     assert "only the best bid and offer" in str(run.report)
 
 
+@each_form
+@pytest.mark.parametrize("log", [True, False])
+def test_unchanged_quotes_prolong_the_day_but_do_not_replace_what_was_taken(form, log, tmp_path):
+    def take(s):
+        while s.step(seconds=9):
+            s.buy(None, 200)
+
+    day = load(form, tmp_path, STEADY, [(1, 99.99, 1)])
+    assert day.agreements[0].is_confirmed
+    run = day.backtest(take, log=log)
+    assert (run.summary.orders, run.summary.position) == (3, 200)
+    assert "does not replace quantity that your orders took" in str(run.warnings)
+    assert "had ended" not in str(run.warnings)
+
+
+@pytest.mark.parametrize(("between", "price"), [(100.00, 100.05), (100.02, 100.01)])
+def test_a_taken_level_returns_only_if_the_quotes_have_removed_it(between, price, tmp_path):
+    def take(s):
+        for seconds in (1.5, 2):
+            s.step(seconds=seconds)
+            s.buy(None, 200)
+
+    def sweep(s):
+        s.step(seconds=1.5)
+        s.buy(None, 400)
+
+    asks = [100.05, 100.01, between, 100.01, 100.01]
+    quotes = [(second, 99.99, 200, ask, 200) for second, ask in enumerate(asks)]
+    day = load("table", tmp_path, quotes, [(1, 99.99, 1)])
+    run = day.backtest(take)
+    assert list(run.fills["price"]) == [100.01, price]
+    assert ("earlier orders took" in str(run.warnings)) == (price == 100.05)
+    assert "earlier orders took" not in str(day.backtest(sweep).warnings)
+
+
+def test_a_traded_level_stays_empty_until_the_next_quote(tmp_path):
+    s = load("table", tmp_path, STEADY[::10], [(1, 99.99, 200)]).strategy()
+    s.step(seconds=9)
+    assert s.bid == 0
+    s.step(seconds=2)
+    assert s.bid == 9_999
+
+
 def test_a_stated_side_is_kept_and_an_empty_cell_is_an_empty_side():
     quotes, trades = frames([*STEADY[:3], (3, *USUAL[:2], None, None)], [(1, 100.01, 50)] * 3)
     day = Market.day(quotes, trades=trades.assign(side=["sell", None, "unknown"]))
@@ -128,7 +171,7 @@ def test_trades_away_from_the_exchanges_are_skipped_and_counted():
     assert day.backtest(join).summary.position == 30
     assert day.agreements[0].skipped == {"trades away from the exchanges (exchange D)": 1}
     assert "every trade counts" not in str(day.agreements[0])
-    for unmarked in (trades, trades.assign(exchange=[10, 12, 4])):
+    for unmarked in (trades.drop(columns="exchange"), trades.assign(exchange=[10, 12, 4])):
         day = Market.day(quotes, trades=unmarked)
         assert day.backtest(join).summary.position == 100
         assert "every trade counts" in str(day.agreements[0])
@@ -159,6 +202,10 @@ def test_quotes_with_another_meaning_have_a_warning(columns, problem):
         (lambda q, t: (q.assign(exchange="OKX"), t.assign(exchange="Okx")), None),
         (lambda q, t: (q, t.assign(time=t.time + pd.Timedelta("10s"))), "same clock"),
         (lambda q, t: (q.assign(time=q.time.dt.floor("s")), t), "same precision"),
+        (lambda q, t: (q, t.drop(columns="exchange")), "state no exchange"),
+        (lambda q, t: (q, t.assign(exchange=None)), "state no exchange"),
+        (lambda q, t: (q, t.assign(exchange=float("nan"))), "state no exchange"),
+        (lambda q, t: (q, t.assign(exchange="NYSE")), None),
         (lambda q, t: (q[::2], t), None),
     ],
 )
@@ -180,10 +227,11 @@ def test_trades_that_do_not_fit_their_quotes_have_a_warning(change, problem):
         (lambda q, t: (q, t.drop(columns="price")), "missing: price\n"),
         (lambda q, t: (q.assign(bid_size=None), t), "row 0, column bid_size"),
         (lambda q, t: (q.assign(ask_price=-1), t), "row 0, column ask_price"),
-        (lambda q, t: (q.assign(exchange=["N", "Q"] * 15), t), "2 exchanges"),
+        (lambda q, t: (q.assign(exchange=["N", "Q"] * 15), t), "(?s)2 exchanges.*forward-fill"),
         (lambda q, t: (q.assign(symbol="A"), t.assign(symbol="B")), "trades is B"),
         (lambda q, t: (q.assign(exchange="okx"), t.assign(exchange="bybit")), "trades is bybit"),
-        (lambda q, t: (q, t.assign(price=9_999)), "around 9999"),
+        (lambda q, t: (q, t.assign(price=9_999)), "(?s)around 9999.*same unit"),
+        (lambda q, t: (q, t.assign(time=t.time - pd.Timedelta("4h"))), "time zones"),
         (lambda q, t: (q[::-1], t), "not in order"),
         (lambda q, t: (q[:0], t), "no quotes"),
         (lambda q, t: (q.assign(bid_size=0, ask_size=0), t), "no quote has"),
