@@ -9,6 +9,7 @@ from typing import Final
 from oms.client.orders import Order
 from oms.client.prices import Price, PriceUnits, price_units
 from oms.client.terms import Terms
+from oms.client.unit_errors import integer_price_error
 
 _WITH_LIFETIME: Final = ("DAY", "GTT", "GTD", "GTC")
 
@@ -49,16 +50,13 @@ def check_stop(**prices: Price | None) -> None:
             raise ValueError(f"{name} must be above 0, not {value!r}; omit it if there is none")
 
 
-def check_strictly(terms: Terms, **prices: Price | None) -> None:
+def check_strictly(terms: Terms, scale: int, **prices: Price | None) -> None:
     """Reject plain integers as prices, except for the 0 of a term that is not set."""
     for name in ("stop_price", "trail", "peg_offset"):
         prices[name] = getattr(terms, name) or None
     for name, value in prices.items():
         if _is_integer(value) and not isinstance(value, PriceUnits):
-            raise ValueError(
-                f"{name}={value} is an integer, which strict_prices does not allow; pass "
-                f'"{value}" for that price, or PriceUnits({value}) for units of 0.0001'
-            )
+            raise integer_price_error(name, value, scale)
 
 
 def _is_integer(value: object) -> bool:

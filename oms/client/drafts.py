@@ -6,7 +6,7 @@ from typing import Generic, TypeVar
 from oms.client import amendments
 from oms.client.argument_checks import check_new_order, check_strictly
 from oms.client.orders import Order
-from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units, whole_number
+from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units
 from oms.client.replace_checks import check_type
 from oms.client.requests import replace_packet
 from oms.client.scales import Scales
@@ -33,7 +33,7 @@ class Drafts(Generic[OrderT]):
         order = self.empty(urn)
         order.symbol = symbol
         order.side = SIDE_OF_CODE[side_code(side)]
-        order.order_qty = order.leaves_qty = whole_number(qty, "qty")
+        order.order_qty = order.leaves_qty = self.scales.quantity(symbol, "qty", qty)
         order.price = self._read_limit(order, price, terms)
         tif = tif.upper()
         is_at_once = price is None and not (terms.stop_price or terms.is_trailing)
@@ -54,7 +54,7 @@ class Drafts(Generic[OrderT]):
         replacement = self.empty(urn)
         replacement.symbol = order.symbol
         replacement.side = order.side
-        replacement.order_qty = whole_number(qty, "qty")
+        replacement.order_qty = self.scales.quantity(order.symbol, "qty", qty)
         replacement.leaves_qty = replacement.order_qty
         replacement.original = order
         replacement.price = self._read_limit(replacement, price, terms)
@@ -73,6 +73,9 @@ class Drafts(Generic[OrderT]):
         changes: Mapping[str, object], now_ns: int,
     ) -> tuple[OrderT, bytes]:  # fmt: skip
         """The replacement that has only these changes, and its packet."""
+        self.scales.check_computed(
+            order.symbol, stop_price=changes.get("stop_price"), trail=changes.get("trail")
+        )
         amendments.check_trailing_limit(order, price, changes)
         unchanged = amendments.unchanged_fields(order, qty, price, changes)
         if price is None and order.price != m.PRICE_MARKET:
@@ -94,7 +97,7 @@ class Drafts(Generic[OrderT]):
     def _read_limit(self, order: Order, price: Price | None, terms: Terms) -> PriceUnits:
         """Convert a limit price, and note the instrument's scale if the price reveals it."""
         if self.strict_prices:
-            check_strictly(terms, price=price)
+            check_strictly(terms, self.scales.scale_of(order.symbol), price=price)
         if isinstance(price, ScaledPrice):
             self.quantity_scales.setdefault(order.symbol.strip(), price.quantity_scale)
         self.scales.check_order(order, price, terms)

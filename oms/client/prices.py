@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final, cast
 import msgspec
 
 from oms.client.computed_prices import CountsUnits, compute, factor_of, is_unconverted
+from oms.client.unit_errors import counts_units_error, price_argument
 from oms.manual import with_full_paths
 from oms.messages.decimals import fixed_text, parse_scaled
 from oms.messages.printing import price_text
@@ -140,18 +141,6 @@ def _in_units(operation: Callable[[int, int], int], price: PriceUnits, other: ob
     return divided
 
 
-def counts_units_error(price: object) -> ValueError:
-    """The error for a float or Decimal that is a number of price units.
-
-    :meta private:
-    """
-    return ValueError(
-        f"{price} appears to count price units, but would be read as a decimal price; pass"
-        " PriceUnits(round(value)), compute from price.decimal, or pass a string if you mean that"
-        " price"
-    )
-
-
 def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
     """Convert a price to price units, without rounding.
 
@@ -181,7 +170,9 @@ def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
                 and price
                 and is_unconverted(factor_of(price), decimals)
             ):
-                raise counts_units_error(price) from None
+                error = counts_units_error(price, decimals)
+                hint = f"this assumes that the instrument's prices have {decimals} decimals"
+                raise ValueError(f"{error}; {hint}") from None
             units = _units_of_text(str(price), decimals)
         else:
             if not _has_warned:
@@ -223,10 +214,15 @@ def _warn_of_whole_number(units: int, decimals: int) -> None:
     _has_warned.append(True)
     meant = fixed_text(units, decimals)
     logging.getLogger("oms.client").warning(
-        'the integer price %d is read in price units and means %s. If that is intended, pass "%s" '
-        'or PriceUnits(%d); otherwise pass "%d". This warning is logged only once (%s).',
-        units, meant, meant, units, units, with_full_paths("docs/client.md, Prices and quantities"),
-    )  # fmt: skip
+        "the integer price %d is read in price units and means %s. If that is intended, pass %s "
+        "or PriceUnits(%d); otherwise pass %s. This warning is logged only once (%s).",
+        units,
+        meant,
+        price_argument(meant, decimals),
+        units,
+        price_argument(units, decimals),
+        with_full_paths("docs/client.md, Prices and quantities"),
+    )
 
 
 def read_in_units(message: type[msgspec.Struct], *fields: str) -> None:

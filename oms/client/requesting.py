@@ -144,11 +144,12 @@ class Requesting(ABC, Generic[_Order, _Link]):
                 requests.
         """
         self._prepare_entry()
+        scales = self.session.drafts.scales
+        prices = {"take_profit": take_profit, "stop_loss": stop_loss, "stop_limit": stop_limit}
         if self.session.drafts.strict_prices:
-            check_strictly(
-                terms, take_profit=take_profit, stop_loss=stop_loss, stop_limit=stop_limit
-            )
-        self.session.drafts.scales.check_price(symbol.strip(), "stop_loss", stop_loss)
+            check_strictly(terms, scales.scale_of(symbol), **prices)
+        for name, leg_price in prices.items():
+            scales.check_price(symbol.strip(), name, leg_price)
         entry = OrderRequest(
             symbol, side, qty, price, tif=tif, firm=firm, cl_ord_id=cl_ord_id, terms=terms
         )

@@ -9,10 +9,11 @@ which one is meant. An argument is never converted differently, because a wrong 
 from decimal import Decimal
 from typing import Final
 
+from oms.client.computed_prices import factor_of
 from oms.client.orders import Executed, Order
-from oms.client.prices import PRICE_SCALE, Price, counts_units_error, price_units
+from oms.client.prices import NUMBER_MAX, PRICE_SCALE, Price, price_units, whole_number
 from oms.client.terms import NO_TERMS, Terms
-from oms.messages.printing import price_text
+from oms.client.unit_errors import counts_units_error, quantity_advice, wrong_unit_error
 from oms.wire import extensions
 
 _DISTANCES: Final = ("trail", "peg_offset")
@@ -53,6 +54,24 @@ class Scales:
         if first_urn is not None and fill.order.urn >= first_urn:
             self._prices[symbol] = fill.last_price
 
+    def scale_of(self, symbol: str) -> int:
+        return self._scales.get(symbol.strip(), 0)
+
+    def quantity(self, symbol: str, name: str, qty: float) -> int:
+        """Return a quantity for the wire. Raises: ValueError."""
+        try:
+            return whole_number(qty, name)
+        except ValueError as error:
+            if scale := self.scale_of(symbol):
+                advice = quantity_advice(symbol.strip(), qty, scale, NUMBER_MAX)
+                raise ValueError(f"{error}; {advice}") from None
+            raise
+
+    def check_computed(self, symbol: str, *, stop_price: object, trail: object) -> None:
+        """Check the stop of a replace, before it is compared with the order's."""
+        _check_computed(stop_price, self.scale_of(symbol), is_distance=False)
+        _check_computed(trail, self.scale_of(symbol), is_distance=True)
+
     def check_order(self, order: Order, price: Price | None, terms: Terms) -> None:
         """Check the prices of an order, except for terms that it inherits. Raises: ValueError."""
         symbol, original = order.symbol.strip(), order.original
@@ -61,6 +80,10 @@ class Scales:
         self.check_price(symbol, "price", price, original.price if original else 0)
         if terms is NO_TERMS:
             return
+        for name in ("min_qty", "display_qty"):
+            self.quantity(symbol, name, getattr(terms, name) or 0)
+        for name in _DISTANCES:
+            _check_type(getattr(terms, name), self.scale_of(symbol), is_distance=True)
         former = original.terms if original else NO_TERMS
         if terms.stop_price is not former.stop_price:
             former_stop = price_units(former.stop_price) if former.stop_price else 0
@@ -73,17 +96,17 @@ class Scales:
 
     def check_price(self, symbol: str, name: str, price: Price | None, former: int = 0) -> None:
         """Check a price, which replaces one of `former` units. Raises: ValueError."""
-        market = self._prices.get(symbol, 0)
+        market, scale = self._prices.get(symbol, 0), self._scales.get(symbol, 0)
+        _check_type(price, scale)
         # Python does not let `1.01 * price` be marked, so only its size reveals it.
         if isinstance(price, float | Decimal):
             for known in (int(former), int(market)):
                 if known >= _PLACEHOLDER_UNITS and known / 2 <= float(price) <= known * 2:
-                    raise counts_units_error(price)
-        scale = self._scales.get(symbol)
+                    raise counts_units_error(price, PRICE_SCALE - scale)
         if scale and _is_decimal(price):
             units, market = int(price_units(price)), int(market)
             if units > 0 and abs(units - market) >= abs(units / 10**scale - market):
-                raise _wrong_unit_error(symbol, name, units, scale)
+                raise wrong_unit_error(symbol, name, units, scale)
 
     def _check_distance(self, symbol: str, name: str, distance: Price) -> None:
         """The market's price does not reveal a distance's unit, but too many decimals do."""
@@ -91,17 +114,20 @@ class Scales:
         if scale and _is_decimal(distance):
             units = int(price_units(distance))
             if units and units % 10**scale == 0:
-                raise _wrong_unit_error(symbol, name, units, scale)
+                raise wrong_unit_error(symbol, name, units, scale)
 
 
 def _is_decimal(price: Price | None) -> bool:
     return bool(price) and not hasattr(price, "__index__")
 
 
-def _wrong_unit_error(symbol: str, name: str, units: int, scale: int) -> ValueError:
-    given, sent = price_text(units), price_text(units, scale)
-    return ValueError(
-        f"{name} {given} would be sent as {sent}, because {symbol} has a quantity scale of {scale};"
-        f' pass price_units("{given}", {PRICE_SCALE - scale}) for {given}, or PriceUnits({units})'
-        f" for {sent}"
-    )
+def _check_type(price: Price | None, scale: int, *, is_distance: bool = False) -> None:
+    """Report a computed price or a plain integer here, where the advice can use the scale."""
+    _check_computed(price, scale, is_distance=is_distance)
+    if scale and price and not _is_decimal(price):
+        price_units(price, PRICE_SCALE - scale)  # This logs the warning for a plain integer.
+
+
+def _check_computed(price: object, scale: int, *, is_distance: bool) -> None:
+    if isinstance(price, float | Decimal) and price and factor_of(price):
+        raise counts_units_error(price, PRICE_SCALE - scale, is_distance=is_distance)

@@ -215,8 +215,10 @@ class Session(Generic[OrderT]):
             raise ValueError(msg)
         if terms is not NO_TERMS:
             check_terms(terms)
+            scales = self.drafts.scales
+            scales.check_computed(order.symbol, stop_price=terms.stop_price, trail=terms.trail)
             if self.drafts.strict_prices:
-                check_strictly(terms)
+                check_strictly(terms, scales.scale_of(order.symbol))
             terms = (without_stop if order.is_triggered else with_present_stop)(terms, order.terms)
         replacement = self.drafts.replacement(self._next_urn, order, qty, price, cl_ord_id, terms)
         return self._submit_replace(replacement, order, requests.replace_packet(replacement, order))
@@ -267,6 +269,7 @@ class Session(Generic[OrderT]):
         for order in orders:
             self._check_ready()
             if order.is_open:
+                qty = self.drafts.scales.quantity(order.symbol, "qty", qty)
                 packet = requests.cancel_packet(order.urn, qty)
                 order.is_leaving = qty == 0 and not order.cancel_numbers
                 self._submit(self.unacknowledged.add(packet, target=order))

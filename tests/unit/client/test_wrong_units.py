@@ -2,7 +2,9 @@
 
 import copy
 import json
+import re
 from decimal import Decimal
+from pathlib import Path
 
 import numpy as np
 import pytest
@@ -188,3 +190,56 @@ def test_an_unmarked_number_of_units_is_recognized_by_its_size():
     bought.wait(1)
     with pytest.raises(ValueError, match="count price units"):
         client.enter(*SELL, bought.avg_price)
+
+
+def advised(message, value=None):
+    """Evaluate the first argument that a message recommends."""
+    return eval(re.search(r"pass (.+?) for ", str(message))[1], globals(), {"value": value})
+
+
+@pytest.mark.parametrize("scale", range(5))
+def test_the_advice_of_the_errors_and_the_manual_sends_the_intended_price(scale):
+    market = fractional_market(
+        reference_price="100", quantity_scale=scale, lot_size="1", tick_size="1"
+    )
+    client, one = market.client("A", strict_prices=True), 10 ** (4 - scale)
+    order = client.enter(*BUY, PriceUnits(100 * one))
+    wrong = [101, order.price * 1.01]
+    if scale:
+        wrong += ["101", "101.0001", order.price * 1.01 / one]
+    for value in wrong:
+        with pytest.raises(ValueError, match="pass") as error:
+            client.enter(*BUY, value)
+        assert client.enter(*BUY, advised(error.value, value)).price == 101 * one
+    page = (Path(__file__).parents[3] / "docs/client.md").read_text()
+    paragraph = page.split("Compute new prices in units")[1]
+    setup, cent, percent = re.findall("`(.+?)`", paragraph)[:3]
+    names = {"client": client, "order": order}
+    names["decimals"] = eval(setup.removeprefix("decimals = "), globals(), names)
+    for expression in cent.replace("0.01", "1"), percent:
+        assert client.enter(*BUY, eval(expression, globals(), names)).price == 101 * one
+
+
+def test_the_advice_for_every_argument_uses_the_scale():
+    client = fractional_market(reference_price="12.00").client("A", strict_prices=True)
+    bid = client.enter(*BUY, price_units("12.05", 2))
+    for way in WAYS.values():
+        for price in 12, bid.price / 100:
+            with pytest.raises(ValueError, match=r"price_units\(.*, 2\) for (that price|12\.05)"):
+                way(client, bid, price)
+    for call in (
+        lambda: client.enter("AA", "BUY", 1.25, bid.price),
+        lambda: client.enter(*BUY, bid.price, terms=Terms(display_qty=1.25)),
+        lambda: client.bracket("AA", "BUY", 1.25, None, stop_loss=bid.price),
+        lambda: client.amend(bid, qty=1.25),
+        lambda: client.cancel(bid, 1.25),
+    ):
+        with pytest.raises(ValueError, match=r"quantity scale of 2.*pass 125 for 1\.25"):
+            call()
+
+
+def test_the_warning_for_an_integer_uses_the_scale(monkeypatch, caplog):
+    monkeypatch.setattr("oms.client.prices._has_warned", [])
+    assert fractional_market().client("A").enter(*BUY, 12).price == 12
+    assert "means 0.12." in caplog.text
+    assert 'otherwise pass price_units("12", 2)' in caplog.text
