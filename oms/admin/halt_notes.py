@@ -15,6 +15,9 @@ HALTS: Final = frozenset((Phase.HALTED, Phase.CANCEL_ONLY))
 HALT_IS_TEMPORARY: Final = (
     "a halt ends with the day or the next scheduled change; `oms admin kill` lasts beyond both"
 )
+VENUE_IS_KILLED: Final = (
+    "a kill switch is on for the venue; turn it off with `oms admin unkill venue`"
+)
 _SYMBOLS_SHOWN: Final = 10
 
 
@@ -50,15 +53,24 @@ def ended_halts(directory: Directory) -> list[str]:
         advice = "to keep an instrument from trading, run `oms admin kill instrument SYMBOL`"
         notes.append(f"this ends the halt of {symbols_of(free)}; {advice}")
     if killed := [one for one in instruments if is_held(directory, one)]:
-        notes.append(f"the halt of {symbols_of(killed)} can end, but the kill switch stays on")
+        if directory.is_killed:
+            notes.append("halts can end, but the venue's kill switch stays on")
+        else:
+            notes.append(f"the halt of {symbols_of(killed)} can end, but the kill switch stays on")
     return notes
 
 
 def still_killed(directory: Directory, instrument_id: int = 0) -> list[str]:
-    killed = held(directory, instrument_id)
+    notes = [VENUE_IS_KILLED] if directory.is_killed else []
+    return notes + killed_instruments(directory, instrument_id)
+
+
+def killed_instruments(directory: Directory, instrument_id: int = 0) -> list[str]:
+    killed = [one for one in _selected(directory, instrument_id) if one.is_killed]
     if not killed:
         return []
-    return [f"a kill switch is on for {symbols_of(killed)}; turn it off with `oms admin unkill`"]
+    advice = "turn it off with `oms admin unkill instrument SYMBOL`"
+    return [f"a kill switch is on for {symbols_of(killed)}; {advice}"]
 
 
 def still_halted(directory: Directory, instrument_id: int = 0) -> list[str]:

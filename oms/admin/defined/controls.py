@@ -1,5 +1,6 @@
 """The operations that decide which orders are rejected: kill switches and restrictions."""
 
+import shlex
 from collections.abc import Sequence
 from typing import Annotated, Final
 
@@ -11,7 +12,7 @@ from oms.admin.fields import U32_MAX, described
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import wrong
 from oms.admin.limits_and_fees import SELF_TRADE_MODES
-from oms.admin.names import Names
+from oms.admin.names import BLANKS, Names
 from oms.admin.operation import About, Facts, Operation, Plan, Read, Result, Role, one_step
 from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
@@ -51,7 +52,8 @@ class Kill(Operation[Result], frozen=True, kw_only=True):
         return _killed_rows(self)
 
     def plan(self, facts: Facts) -> Plan[Result]:
-        return _set_kill(facts.names, self.scope, self.name, is_killed=True)
+        commands = _kill_commands(facts.names, self.scope, self.name, is_killed=True)
+        return one_step(f"new orders are rejected: {self.scope} {self.name}".rstrip(), *commands)
 
 
 class Unkill(Operation[Result], frozen=True, kw_only=True):
@@ -71,31 +73,68 @@ class Unkill(Operation[Result], frozen=True, kw_only=True):
     def wanted(self) -> RowSelection | None:
         if self.scope == "venue":
             return RowSelection(also=Also.ALL_INSTRUMENTS)
-        return _killed_rows(self)
+        return _killed_rows(self, Also.GRANTEES if self.scope == "account" else Also.ACCOUNTS)
 
     def reads(self, names: Names) -> Sequence[Read]:
-        if self.scope != "account" or not self.name:
-            return []
-        return [account_read(names, names.account(self.name, "name").account_id)]
+        ids: set[int] = set()
+        if self.name and self.scope == "account":
+            ids = {names.account(self.name, "name").account_id}
+        elif self.name and self.scope == "user":
+            ids = {one.default_account_id for one in names.sessions(self.name, "name")}
+            ids.update(names.user(self.name, "name").entitlements)
+        return [account_read(names, number) for number in sorted(ids) if number]
 
     def plan(self, facts: Facts) -> Plan[Result]:
-        is_tripped = any(one.day_limits.tripped_by for one in facts.views(views.AccountView))
-        note = "the account's trip by a daily limit is cleared too" if is_tripped else ""
-        if self.scope in {"venue", "instrument"}:
-            is_one = self.scope == "instrument" and self.name
-            one = facts.names.instrument(self.name, "name").instrument_id if is_one else 0
-            note = "".join(halt_notes.still_halted(facts.directory, one))
-        return _set_kill(facts.names, self.scope, self.name, is_killed=False, note=note)
+        commands = _kill_commands(facts.names, self.scope, self.name, is_killed=False)
+        notes = self._remaining_stops(facts)
+        effect = "the kill switch is off" if notes else "new orders are accepted again"
+        accounts = facts.views(views.AccountView)
+        if self.scope == "account" and any(one.day_limits.tripped_by for one in accounts):
+            notes.append("the account's trip by a daily limit is cleared too")
+        return one_step(f"{effect}: {self.scope} {self.name}".rstrip(), *commands, notes=notes)
+
+    def _remaining_stops(self, facts: Facts) -> list[str]:
+        """Describe what still rejects orders in this scope."""
+        directory, names = facts.directory, facts.names
+        if self.scope == "venue":
+            return halt_notes.killed_instruments(directory) + halt_notes.still_halted(directory)
+        notes = [halt_notes.VENUE_IS_KILLED] if directory.is_killed else []
+        if self.scope == "instrument":
+            instrument = names.instrument(self.name, "name")
+            return notes + halt_notes.still_halted(directory, instrument.instrument_id)
+        if self.scope == "account":
+            return notes + _killed_users(directory, names.account(self.name, "name").account_id)
+        if names.user(self.name, "name").is_disabled:
+            notes.append(STAYS_DISABLED)
+        return notes + _killed_accounts(facts)
 
 
-def _killed_rows(operation: Kill | Unkill) -> RowSelection | None:
+def _killed_users(directory: views.Directory, account_id: int) -> list[str]:
+    killed = {one.user_id for one in directory.sessions if one.is_killed}
+    return [
+        _still_on("user", one.name)
+        for one in directory.users
+        if one.user_id in killed and one.entitlements.get(account_id)
+    ]
+
+
+def _killed_accounts(facts: Facts) -> list[str]:
+    killed = {one.account_id for one in facts.views(views.AccountView) if one.is_killed}
+    accounts = facts.directory.accounts
+    return [_still_on("account", one.firm) for one in accounts if one.account_id in killed]
+
+
+def _still_on(scope: str, name: str) -> str:
+    target = f"{scope} {shlex.quote(name.strip(BLANKS))}"
+    return f"a kill switch is on for {target}; turn it off with `oms admin unkill {target}`"
+
+
+def _killed_rows(operation: Kill | Unkill, also: Also = Also.SESSIONS) -> RowSelection | None:
     name = [operation.name]
-    return rows_named_by(operation, symbols=name, accounts=name, users=name)
+    return rows_named_by(operation, symbols=name, accounts=name, users=name, also=also)
 
 
-def _set_kill(
-    names: Names, where: str, name: str, *, is_killed: bool, note: str = ""
-) -> Plan[Result]:
+def _kill_commands(names: Names, where: str, name: str, *, is_killed: bool) -> list[ac.SetKill]:
     if where not in _SCOPES:
         why = "the scopes are venue, user, account and instrument"
         raise wrong(f"{where!r} is not a valid scope", why, "scope")
@@ -109,16 +148,7 @@ def _set_kill(
         scope, ids = KillScope.ACCOUNT, [names.account(name, "name").account_id]
     elif where == "instrument":
         scope, ids = KillScope.INSTRUMENT, [names.instrument(name, "name").instrument_id]
-    effect = f"new orders are {'rejected' if is_killed else 'accepted again'}"
-    if where in {"venue", "instrument"} and note:  # A halt still rejects orders.
-        effect = "the kill switch is off"
-    if where == "user" and not is_killed and names.user(name, "name").is_disabled:
-        effect, note = "the kill switch is off", STAYS_DISABLED
-    return one_step(
-        f"{effect}: {where} {name}".rstrip(),
-        *(ac.SetKill(*UNSIGNED, scope, number, int(is_killed)) for number in ids),
-        notes=[note],
-    )
+    return [ac.SetKill(*UNSIGNED, scope, number, int(is_killed)) for number in ids]
 
 
 class Restrict(Operation[Result], frozen=True, kw_only=True):

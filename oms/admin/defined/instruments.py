@@ -1,6 +1,7 @@
 """The operations that add and change instruments and their tick sizes."""
 
 import re
+import shlex
 from collections import Counter
 from typing import Annotated, Final
 
@@ -256,6 +257,13 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
         )
         price = now.last_price or command.reference_price
         notes = collar_warnings(self.symbol, collar=price_bps or price_ticks, price=price)
+        if reference is not None and now.last_price not in (0, command.reference_price):
+            note = (
+                f"{self.symbol} has a last price, which the collars use instead of the reference"
+                f" price; to change it, run `oms admin instrument price {shlex.quote(self.symbol)}"
+                f" {reference}`"
+            )
+            notes += (note,)
         # The engine can still reject this command, so it goes first and nothing is half applied.
         return Plan(
             [Step([command], f"changed instrument {self.symbol}"), *steps], Result(notes=notes)

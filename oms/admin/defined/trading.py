@@ -1,6 +1,7 @@
 """The operations that control trading: phases, days, splits, bands and cancels."""
 
 import re
+import shlex
 from typing import Annotated, Final
 
 from msgspec import Meta
@@ -90,13 +91,17 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             )
         if is_all and phase is not Phase.CLOSED and _has_delisted(facts):
             notes.append("delisted instruments stay CLOSED")
-        sentence = f"the phase of {'all instruments' if is_all else self.symbol} is {phase.name}"
+        subject = "all instruments" if is_all else self.symbol
+        sentence = f"the phase of {subject} is {phase.name}"
         if phase in halt_notes.HALTS:
             notes.append(halt_notes.HALT_IS_TEMPORARY)
         elif is_all and not _is_all_halted(facts):
             notes += halt_notes.ended_halts(facts.directory)
         if phase is Phase.CONTINUOUS and halt_notes.held(facts.directory, one):
-            sentence += ", but a killed instrument whose orders could trade is HALTED"
+            sentence = (
+                f"requested CONTINUOUS for {subject}, but a killed instrument whose orders could"
+                " trade is HALTED instead"
+            )
             notes += halt_notes.still_killed(facts.directory, one)
         elif phase is Phase.CONTINUOUS and _can_stay_paused(facts, one):
             sentence += ", unless orders still cross outside the price band"
@@ -287,14 +292,34 @@ class SetBands(Operation[Result], frozen=True, kw_only=True):
         now = facts.names.instrument(self.symbol)
         kept_ns = now.volatility_auction_ns or 0
         duration_ns = kept_ns if self.seconds is None else round(self.seconds * _NS_PER_S)
-        note = f"a volatility auction lasts {duration_ns / _NS_PER_S:,.10g} s"
-        if not duration_ns:
-            note = "warning: a volatility auction lasts until the next phase change; set --for"
         return one_step(
             f"price bands of {self.symbol}: static {self.static}, dynamic {self.dynamic} basis"
             " points",
             ac.SetBands(*UNSIGNED, now.instrument_id, self.static, self.dynamic, duration_ns),
-            notes=[note] if self.static or self.dynamic else [],
+            notes=[self._duration_note(duration_ns), self._removal_note()],
+        )
+
+    def _duration_note(self, duration_ns: int) -> str:
+        if not (self.static or self.dynamic):
+            return ""
+        if duration_ns:
+            return f"a volatility auction lasts {duration_ns / _NS_PER_S:,.10g} s"
+        return (
+            "warning: a volatility auction lasts until the next phase change; to limit it, run"
+            f" `oms admin bands {shlex.quote(self.symbol)} --static {self.static}"
+            f" --dynamic {self.dynamic} --for SECONDS`"
+        )
+
+    def _removal_note(self) -> str:
+        """The note ignores the present bands, so that a repeated request has the same result."""
+        if self.static and self.dynamic:
+            return ""
+        if self.static or self.dynamic:
+            kind = "dynamic" if self.static else "static"
+            return f"this removes any {kind} band of {self.symbol}; to have one, also pass --{kind}"
+        return (
+            f"warning: this removes any price bands of {self.symbol}; to have bands, repeat the"
+            " command with --static and --dynamic"
         )
 
 

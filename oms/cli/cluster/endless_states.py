@@ -24,7 +24,8 @@ def endless_auctions(directory: views.Directory) -> Iterator[Finding]:
                 f"instrument {symbol}",
                 "its volatility auction has no end",
                 f"end it with `oms admin phase {shlex.quote(symbol)} CONTINUOUS`, and give later"
-                " auctions a duration with the option --for of `oms admin bands`",
+                f" auctions a duration with `oms admin bands {shlex.quote(symbol)} --static BPS"
+                " --dynamic BPS --for SECONDS`; repeat the bands, as an omitted band is removed",
             )
 
 

@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from oms.admin.missing_prices import configured_warnings
+from oms.cli.cluster.endless_states import endless_auctions
 from oms.cli.cluster.warning_checks import gather_warnings
 from oms.cli.gateway_add import open_sessions
 from oms.config import UserConfig, VenueConfig, load
@@ -133,6 +134,24 @@ def test_bands_keep_an_omitted_duration():
     assert "until the next phase" in market.admin("bands", "OAK", "--dynamic", 300, "--for", 0)
 
 
+def test_the_advice_keeps_the_bands_and_their_removal_is_reported():
+    market = Market()
+    advice = market.admin("bands", "OAK", "--static", 900, "--dynamic", 300, "--for", 0)
+    output = market.admin(*advice.split("`")[1].replace("SECONDS", "2").split()[2:])
+    assert "static 900, dynamic 300" in output
+    assert "lasts 2 s" in output
+    assert "removes" not in output
+    assert "removes any static band" in market.admin("bands", "OAK", "--dynamic", 300)
+    assert "warning: this removes any price bands" in market.admin("bands", "OAK", "--for", 2)
+
+
+def test_a_reference_price_that_the_collars_ignore_is_reported():
+    market, command = Market(), ("instrument", "set", "OAK", "--reference-price", "100")
+    assert "last price" not in market.admin(*command)
+    market.admin("instrument", "price", "OAK", "50")
+    assert "`oms admin instrument price OAK 100`" in market.admin(*command)
+
+
 def test_both_engines_report_the_protections(monkeypatch):
     compiled = ImportVenue(CONFIG)
     monkeypatch.setattr("tests.unit.admin.import_venue.Engine", ReferenceEngine)
@@ -164,6 +183,9 @@ def test_health_warns_of_a_volatility_auction_without_an_end(tmp_path, seconds):
     venue.admin.set_phase("ABC", "VOLATILITY_AUCTION", seconds=seconds)
     expected = [] if seconds else ["instrument ABC: its volatility auction has no end"]
     assert health_warnings(venue, tmp_path) == expected
+    if not seconds:
+        (finding,) = endless_auctions(venue.admin.directory())
+        assert "bands ABC --static BPS --dynamic BPS --for SECONDS" in repr(finding)
 
 
 def test_health_warns_of_a_production_day_that_does_not_end(tmp_path):

@@ -65,7 +65,10 @@ def test_nothing_trades_until_the_operator_resumes(scope, commands):
 def test_the_commands_name_the_instrument_that_stays_stopped(scope):
     market, _ = in_auction()
     admin(market, f"kill {scope}", "day end")
-    assert "kill switch is on for OAK" in admin(market, "day start")
+    output = admin(market, "day start")
+    assert f"kill switch is on for {'the venue' if scope == 'venue' else 'OAK'};" in output
+    assert "ELM" not in output
+    assert "is CONTINUOUS" not in admin(market, "phase OAK CONTINUOUS")
     assert "is HALTED" in admin(market, "phase all CONTINUOUS")
     output = admin(market, f"unkill {scope}")
     assert "still halted in OAK;" in output
@@ -77,3 +80,25 @@ def test_the_end_of_a_halt_is_named(command):
     assert "ends the halt of OAK;" in admin(Market(CONFIG), "phase OAK HALTED", command)
     output = admin(Market(CONFIG), "phase OAK HALTED", "kill instrument OAK", command)
     assert "the halt of OAK can end, but the kill switch stays on" in output
+    output = admin(Market(CONFIG), "phase OAK HALTED", "kill venue", command)
+    assert "the venue's kill switch stays on" in output
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        ("user A", "account A"),
+        ("account A", "user A"),
+        ("user A", "venue"),
+        ("account A", "venue"),
+        ("instrument OAK", "venue"),
+        ("venue", "instrument OAK"),
+    ],
+)
+def test_unkill_names_the_switch_that_stays_on(first, second):
+    market = Market(CONFIG)
+    output = admin(market, f"kill {first}", f"kill {second}", f"unkill {first}")
+    assert "accepted again" not in output
+    assert f"`oms admin unkill {second}`" in output.replace("SYMBOL", "OAK")
+    assert "accepted again" in admin(market, f"unkill {second}")
+    market.client("A").enter("OAK", "BUY", 100, "10.00").outcome(1)
