@@ -44,6 +44,8 @@ def restated(record, order, event):
     if event.reason == RestatedReason.SPLIT:
         old, new = record.command.old_shares, record.command.new_shares
         order.valued = lowest * old // new, -(-highest * old // new)
+    elif event.reason == RestatedReason.DIVIDEND and lowest <= order.price:
+        order.valued = min(lowest, event.price), highest
     elif event.reason == RestatedReason.ELECTED or (
         event.reason == RestatedReason.RELEASED and not order.is_stop
     ):
