@@ -91,13 +91,17 @@ def shows_rejections(client, inject):
 
 
 def shows_reports(*expected):
-    """Each expected report is its order (0 or 1), its MsgSeqNum, PossDupFlag and ExecType."""
+    """Each expected report is its order (0 or 1), its MsgSeqNum, PossDupFlag and ExecType.
+
+    The numbers count from the last message, because a News may have followed the Logon.
+    """
 
     def shows(client, inject):
+        last = int(dict(parse(client.heard[-1]))[b"34"])
         inject()
         names = [client.request(b"D", (b"38", b"10"), (b"44", b"90")).decode() for _ in range(2)]
         heard = [values(client.next(), 11, 34, 43, 150) for _ in expected]
-        assert heard == [[names[order], *rest] for order, *rest in expected]
+        assert heard == [[names[order], str(last + step), *rest] for order, step, *rest in expected]
 
     return shows
 
@@ -122,11 +126,11 @@ def shows_logout(client, inject):
 SHOWS = {
     "late": shows_delay, "stall": shows_delay, "lost": shows_close, "half": shows_close,
     "cut": shows_close, "unknown": shows_unknown, "refuse": shows_rejections,
-    "gap": shows_reports((1, "4", "", "0")),
-    "garbled": shows_reports((1, "4", "", "0")),
-    "twice": shows_reports((0, "3", "", "0"), (0, "3", "", "0"), (1, "4", "", "0")),
-    "again": shows_reports((0, "3", "", "0"), (0, "3", "Y", "0"), (1, "4", "", "0")),
-    "pending": shows_reports((0, "3", "", "A"), (0, "4", "", "0"), (1, "5", "", "0")),
+    "gap": shows_reports((1, 2, "", "0")),
+    "garbled": shows_reports((1, 2, "", "0")),
+    "twice": shows_reports((0, 1, "", "0"), (0, 1, "", "0"), (1, 2, "", "0")),
+    "again": shows_reports((0, 1, "", "0"), (0, 1, "Y", "0"), (1, 2, "", "0")),
+    "pending": shows_reports((0, 1, "", "A"), (0, 2, "", "0"), (1, 3, "", "0")),
     "logout": shows_logout, "rate-limit": shows_rate_limit,
     "drop-event": shows_on_streams, "depth-gap": shows_on_streams,
 }  # fmt: skip
@@ -275,6 +279,8 @@ def test_a_pending_report_describes_the_order_as_it_is(venue, person, venue_clie
     venue_client("MAKE1").enter("ALDER", "SELL", 4, "90.00").wait(timeout=30)
     with contextlib.closing(Fix(person, person.user, version=version)) as client:
         old = client.order = earlier.order
+        assert values(client.next_without_gap_fills(), 11, 32) == [old.decode(), "4"]
+        assert values(client.next_without_gap_fills(), 148) == ["REPORTS_MISSING"]
         for _ in range(2):
             venue.provoke(person.user, "pending")
         new = client.order = client.request(b"G", (b"38", b"30"), (b"44", b"89"))

@@ -150,10 +150,17 @@ class Fix(FixClient):
         )  # fmt: skip
         return name
 
+    def next_response(self):
+        """Skip what a reset brings from an earlier connection: a News, and dated reports."""
+        while True:
+            message = self.next_without_gap_fills()
+            if message.get(b"148") != b"REPORTS_MISSING" and b"75" not in message:
+                return message
+
     def _ask(self, msg_type, *fields):
         try:
             name = self.request(msg_type, *fields)
-            response = self.next_without_gap_fills()
+            response = self.next_response()
         except OSError:
             return "closed"
         if response[b"35"] != b"8" or response[b"150"] == b"8":
@@ -175,7 +182,7 @@ class Fix(FixClient):
         fields = [(b"11", next(NAMES).encode()), (b"530", b"7")]
         try:
             self.send(b"q", *fields, (b"60", write_time(time.time_ns())))
-            report = self.next()
+            report = self.next_response()
         except OSError:
             return "closed"
         assert report[b"35"] == b"r", report

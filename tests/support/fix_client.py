@@ -58,7 +58,7 @@ class FixClient:
         self._socket.sendall(encode(self._version, [*head, *fields]))
 
     def next(self) -> Message:
-        """The next message but heartbeats. Raises: OSError when the line is lost or silent."""
+        """Skip Heartbeats and requests to confirm. Raises: OSError for a lost or silent line."""
         while not self._ready:
             data = self._socket.recv(1 << 16)
             if not data:
@@ -66,7 +66,8 @@ class FixClient:
             for whole in self._framer.receive(data):
                 self.heard.append(whole)
                 message = dict(parse(whole) or [])
-                if message[b"35"] != b"0":
+                is_timed = message[b"35"] == b"0" or message.get(b"112", b"").startswith(b"CONFIRM")
+                if not is_timed:
                     self._ready.append(message)
         return self._ready.popleft()
 
