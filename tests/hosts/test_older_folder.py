@@ -73,7 +73,9 @@ def test_a_released_folder_trades_and_is_looked_after(tmp_path: Path) -> None:
             assert "n4 replaces n2" in said
             oms("up", "--data", data)
             wait = ("--exit-when-healthy", "--timeout", "150")
-            assert oms("cluster", "health", *wait, "--data", data) == "healthy\n"
+            state, warning = oms("cluster", "health", *wait, "--data", data).splitlines()
+            assert state == "healthy"
+            assert "warning: trading day 2026-12-21: it has not ended" in warning
             check_unreadable_settings(data)
         finally:
             LocalVenue.open(data).stop()

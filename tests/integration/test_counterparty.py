@@ -364,6 +364,7 @@ def test_a_rejection_holds_at_a_gateway_that_was_added(is_added_first):
         fix.log_on()
         fix.send(b"D", *terms(b"K", 13, b"49.00", b"ACME"))
         order = own.counterparty.order("K")
+        assert report(fix, 150) == ["0"]
         fix.close()
         if not is_added_first:
             order.reject_cancel()
@@ -376,6 +377,7 @@ def test_a_rejection_holds_at_a_gateway_that_was_added(is_added_first):
             fix = FixClient(other.addresses_of("fix")[-1], "ANN", "A")
             other.close()
             fix.log_on((b"141", b"Y"))
+            assert report(fix, 148) == ["REPORTS_MISSING"]
             cancel(fix, b"X", b"K", b"ACME")
             assert report(fix, 35, 102) == ["9", "0"]
             fix.close()

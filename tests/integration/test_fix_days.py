@@ -4,8 +4,10 @@ from datetime import UTC, datetime
 
 import pytest
 
+from oms.gateways.fix.opening import OLD_NUMBERS
 from tests.support.days import roll
 from tests.support.fix_engine import STRICT, Engine, settings
+from tests.support.operated_venue import wait_for
 from tests.support.shared_venue import PRICES
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(480)]
@@ -29,7 +31,7 @@ def engine_with_store(venue, login, java_peer, folder, begins_at):
 def test_an_engine_that_was_away_gets_what_the_new_day_has_brought(
     venue, new_user, venue_client, java_peer, tmp_path
 ):
-    """An engine that counts on learns where to begin; once it does, it asks for the rest itself."""
+    """With its old numbers, the engine is turned away. After its reset, it receives the fill."""
     login = new_user()
     engine = engine_with_store(venue, login, java_peer, tmp_path, "00:00:00")
     try:
@@ -47,17 +49,18 @@ def test_an_engine_that_was_away_gets_what_the_new_day_has_brought(
     with venue_client("TAKE1") as other:
         other.enter("ALDER", "SELL", 40, PRICE)
         other.settle()
+    logged = len(venue.log_file("f1").read_text())
     engine = engine_with_store(venue, login, java_peer, tmp_path, "00:00:00")
     try:
-        refused = engine.until(BEGIN, "35=5")
-        assert refused["58"].startswith("MsgSeqNum too high, expecting 1 but received")
-        assert not [one for _, _, one in engine.messages if one.get("35") == "2"]
+        wait_for(lambda: OLD_NUMBERS in venue.log_file("f1").read_text()[logged:])
+        assert not [one for _, _, one in engine.messages if one.get("35") in {"D", "8"}]
     finally:
         engine.close()
     engine = engine_with_store(venue, login, java_peer, tmp_path, f"{datetime.now(UTC):%H:%M:%S}")
     try:
         engine.until(BEGIN, "on")
-        fill = engine.until(BEGIN, "11=lasting", "150=F", "43=Y")
+        fill = engine.until(BEGIN, "11=lasting", "150=F")
+        assert "75" in fill
         assert (fill["32"], fill["14"], fill["151"], fill["39"]) == ("40", "40", "60", "1")
     finally:
         engine.close()

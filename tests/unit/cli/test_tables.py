@@ -83,7 +83,7 @@ class Venue:
         """The statuses of the nodes, or their digests, of which n1's differs."""
         if isinstance(request, link.GetStatus):
             return {name: self.known[name] for name in asked}
-        if isinstance(request, link.GetGateways):
+        if isinstance(request, link.GetGateways | link.GetResources):
             return dict.fromkeys(asked)
         return {name: link.DigestAt(1, "a" if name == "n1" else "b") for name in asked}
 
