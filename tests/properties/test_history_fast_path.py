@@ -171,7 +171,7 @@ def test_the_fast_path_takes_every_event_of_clients_orders(tmp_path):
     assert set(paths.fast) == sorts((*COMMON, "RESTATED"))
     with closing(Store(tmp_path / "clients.b", is_read_only=True)) as store:
         reasons = store.db.execute("SELECT reason FROM order_events WHERE what = 'RESTATED'")
-        assert set(reasons) == {("DISPLAY",), ("ELECTED",)}
+        assert set(reasons) == {("DISPLAY",), ("ELECTED",), ("PROTECTED",)}
         applied = "SELECT command, count(*) FROM admin WHERE result = 'APPLIED' GROUP BY 1"
         commands = dict(store.db.execute(applied))
     assert (commands["SET_RULES"], commands["SET_SCALES"]) == (RULES_KNOWN - RULES_OLDEST, 1)
