@@ -44,6 +44,9 @@ class Api:
         request = f"{method} {path} HTTP/1.1\r\n{lines}content-length: {len(data)}\r\n\r\n{data}"
         line.send(request.encode())
         self.venue.until(lambda: not line.is_open, path)
+        if method in {"POST", "PATCH"} and b'"reason":"RATE_LIMIT"' in response:
+            self.venue.wait(SECOND)  # The production rate limit must never reject a cancel.
+            return self.call(method, path, headers, body)
         assert response.startswith(b"HTTP/1.1 20"), (path, response)
         return json.loads(response.partition(b"\r\n\r\n")[2])
 
