@@ -100,6 +100,8 @@ class Upgrade:
             assert client.log_on((b"141", b"Y"))[b"35"] == b"A"
             client.send(msg_type, *((b"%d" % tag, str(it).encode()) for tag, it in order.items()))
             report = client.next_without_gap_fills()
+            client.send(b"5")  # An unconfirmed report would cause a News after the next Logon.
+            assert client.next_without_gap_fills()[b"35"] == b"5"
         finally:
             client.close()
         assert report[b"35"] == b"8", report
@@ -121,7 +123,7 @@ def test_a_venue_is_upgraded_while_it_trades(release, tmp_path):
         before = enter_long_lived_orders(upgrade)
         trader = Trader(venue.gateway_addresses, upgrade.guest_password, tmp_path / "history")
         trader.start()
-        upgrade_some_and_roll_back(upgrade)
+        upgrade_some_and_roll_back(upgrade, release)
         upgrade_all(upgrade)
         trader.stop()
         print(f"{trader.acknowledged} orders, the longest wait {trader.longest_s:.2f} s")
@@ -276,16 +278,20 @@ def enter_long_lived_orders(upgrade):
     return orders
 
 
-def upgrade_some_and_roll_back(upgrade):
+def upgrade_some_and_roll_back(upgrade, release):
     """Upgrade the nodes and one gateway. The reporting database could not be converted back."""
     names = ["g1", "n1", "n2", "n3"]
     assert installed_version() not in upgrade.releases().values()
     upgrade.oms(NEW, "cluster", "restart", *names)
-    others = dict.fromkeys(["history", "g2", "f1", "h1"], "older")
+    is_reported = release not in {"0.13.0", "0.28.0"}
+    others = dict.fromkeys(["history", "g2", "f1", "h1"], release if is_reported else "older")
     assert upgrade.releases() == dict.fromkeys(names, installed_version()) | others
     error = upgrade.oms(NEW, "admin", "rules", RULES_KNOWN, code=1)
-    assert re.findall(r"(\w+) does not report its release", error) == list(others)
-    check_from_another_host(upgrade)
+    if is_reported:
+        assert re.findall(r"(\w+) only supports versions up to", error) == list(others)
+    else:
+        assert re.findall(r"(\w+) does not report its release", error) == list(others)
+        check_from_another_host(upgrade)
     for name in names:
         upgrade.oms(upgrade.old, "down", name)
         upgrade.oms(upgrade.old, "up")
