@@ -93,7 +93,8 @@ def test_a_fix_test_has_only_its_own_reports(venue, venue_fix, name):
         return client
 
     def leave_an_order(client, name):
-        terms = b"55=OWN 54=1 38=1 40=2 44=10 60=20260101-00:00:00".split()
+        # The price is far below the simulated traders' offers, so that the order stays open.
+        terms = b"55=OWN 54=1 38=1 40=2 44=1 60=20260101-00:00:00".split()
         client.send(b"D", (b"11", name), *(tuple(one.split(b"=")) for one in terms))
         assert client.next_without_gap_fills()[b"11"] == name
         client.send(b"5")
