@@ -91,13 +91,15 @@ class Upgrade:
         assert response.status in {200, 201}, found
         return found
 
-    def fix(self, msg_type, fields):
+    def fix(self, msg_type, fields, *, expects_news=False):
         """Log on as OWNER, send a message about a GTC order, and return its execution report."""
         order = {11: "fix", 55: "ALDER", 54: 1, 38: 100, 40: 2, 44: 100, 59: 1} | fields
         order[60] = "20260101-00:00:00"
         client = FixClient(self.venue.addresses_of("fix")[0], OWNER, self.password)
         try:
             assert client.log_on((b"141", b"Y"))[b"35"] == b"A"
+            if expects_news:
+                assert client.next_without_gap_fills()[b"148"] == b"REPORTS_MISSING"
             client.send(msg_type, *((b"%d" % tag, str(it).encode()) for tag, it in order.items()))
             report = client.next_without_gap_fills()
             client.send(b"5")  # An unconfirmed report would cause a News after the next Logon.
@@ -339,6 +341,7 @@ def change_long_lived_orders(upgrade, before):
     order = upgrade.http("GET", timed)
     entered, expires = (datetime.fromisoformat(order[name]) for name in ("created_at", "expire_at"))
     assert round((expires - entered) / timedelta(hours=1)) == WEEK_S // 3_600
-    report = upgrade.fix(b"G", {41: "fix", 11: "fix2", 38: 70})
+    # Version 12 has recorded that the absent client missed numbers, but not that none was a report.
+    report = upgrade.fix(b"G", {41: "fix", 11: "fix2", 38: 70}, expects_news=current == 12)
     assert (report[b"150"], report[b"151"]) == (b"5", b"70")
     assert upgrade.http("GET", by_fix)["order_qty"] == "70"
