@@ -38,11 +38,6 @@ STARTED_MODULES = [
     "oms.service.main",
     "oms.timetable.main",
 ]
-# Omitting these arguments used to remove a protection. It now keeps or inherits the setting.
-CHANGED_DEFAULTS = {
-    "oms.admin:Administrator.set_bands": ("seconds=0.0", "seconds=None"),
-    "oms.local:FixSessionConfig": ("cancel_on_disconnect=False", "cancel_on_disconnect=None"),
-}
 
 
 def parameters(form):
@@ -98,8 +93,7 @@ def test_every_released_name_accepts_its_released_arguments():
         except (AttributeError, KeyError):
             broken.append(f"{path} is missing")
         else:
-            expected = released.replace(*CHANGED_DEFAULTS.get(path, ("", "")))
-            if not is_compatible(expected, present):
+            if not is_compatible(released, present):
                 broken.append(f"{path} was {released}, and is {present}")
     assert not broken, "\n".join(broken)
 
