@@ -1,4 +1,4 @@
-"""Guarantee 9: no limit stands in the way of less risk. `stop_losses.py` checks kill switches."""
+"""Guarantee 9: no limit prevents lowering risk. `stop_losses.py` checks kill switches."""
 
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
