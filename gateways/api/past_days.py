@@ -21,6 +21,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import write_decimal, write_time
 from oms.history.gaps import MissingDays, missing_days
+from oms.history.reports import FILLS, default_date
 from oms.history.sqlite_library import unmet_requirement
 from oms.history.standings import COLUMNS, standing_of
 from oms.messages import words
@@ -90,10 +91,26 @@ class PastDays:
         self._minutes: dict[tuple[int, int], list[Bar]] = {}  # by date and instrument
 
     async def executions(self, wanted: DayQuery) -> c.Executions:
+        """One page of a day's executions, marked if it may lack a bust. Raises: Refusal."""
         query = day_queries.executions(is_newest_first=wanted.is_newest_first)
+        event_seq = self._event_seq()
+        is_behind = await self._may_lack_busts(wanted.date, event_seq)
         rows, is_last = await self.page(query, wanted)
+        if is_behind and await self.reaches(event_seq):
+            rows, is_last = await self.page(query, wanted)
+            is_behind = False
         found = [describe_execution(row) async for row in in_steps(rows)]
-        return c.Executions(found, None if is_last else found[-1].seq)
+        cursor = None if is_last else found[-1].seq
+        return c.Executions(found, cursor, may_be_incomplete=is_behind)
+
+    async def _may_lack_busts(self, date: int, event_seq: int) -> bool:
+        """A day's trades can be busted until the next day starts."""
+
+        def read(db: sqlite3.Connection) -> bool:
+            is_behind = stored_trades.last_event_seq(db) < event_seq
+            return is_behind and default_date(db, FILLS) <= date
+
+        return bool(await self.try_to_read(read))
 
     async def orders(self, wanted: DayQuery) -> tuple[list[StoredOrder], bool]:
         """One page of the orders of that day, and whether it is the last. Raises: Refusal."""

@@ -53,18 +53,25 @@ def for_symbols(read: SymbolReader, *, needs_symbols: bool = False) -> Answers:
 
 
 def statistics_for_symbols(read: SymbolReader, *, needs_symbols: bool = False) -> Answers:
-    """Like `for_symbols`, with a notice if a split is missing and will not be stored."""
+    """Like `for_symbols`, with a notice if trades or splits are missing and will not be stored."""
 
     async def answer(request: DialectRequest) -> object:
         venue, unadjusted = request.call.venue, set[str]()
+        shortened_to_ns = list[int]()
         has_writer = venue.past_days.is_offered and not venue.past_days.is_turned_off()
 
         async def read_and_check(request: DialectRequest, symbol: str) -> JsonMessage:
             if not has_writer and await venue.history.offered_splits(symbol, 0) is None:
                 unadjusted.add(symbol)
-            return await read(request, symbol)
+            figures = await read(request, symbol)
+            available_ns = await history.available_since(request, symbol)
+            if "openTime" in figures and figures["openTime"] * NS_PER_MS < available_ns:
+                shortened_to_ns.append(available_ns)
+            return figures
 
         body = await for_symbols(read_and_check, needs_symbols=needs_symbols)(request)
+        if shortened_to_ns:
+            body = incomplete.marked_before(request, body, max(shortened_to_ns))
         return incomplete.marked(request, body, "adjustments for splits") if unadjusted else body
 
     return answer

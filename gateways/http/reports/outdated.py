@@ -9,7 +9,7 @@ from datetime import date, timedelta
 from typing import NamedTuple
 
 from oms.history.gaps import MissingDays
-from oms.history.reports import ADMIN, ORDERS, PROCESSES, TICKET, Report, default_date
+from oms.history.reports import ORDERS, PROCESSES, STATEMENT, Report, default_date
 
 
 class Present(NamedTuple):
@@ -33,8 +33,8 @@ def unstored_days(
         return []
     first, last = default_date(db, report), present.utc_date
     if report is not PROCESSES:
-        # Orders and the audit trail also change between two trading days.
-        if first and not open_date and report not in (ORDERS, TICKET, ADMIN):
+        # Between two trading days, commands such as a bust still change the other reports.
+        if first and not open_date and report is STATEMENT:
             first = _day_after(first)
         last = present.trading_date or max(first, last)
     if report is ORDERS:  # It shows the present state of an earlier day's orders.

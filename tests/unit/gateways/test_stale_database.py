@@ -1,5 +1,7 @@
 """A reporting database that has stopped gives no outdated result without a mark or a rejection."""
 
+import pytest
+
 from oms.gateways.api import past_days
 from oms.messages import admin_commands as ac
 from tests.unit.gateways import readers
@@ -58,17 +60,66 @@ def test_orders_that_have_ended_since_the_database_stopped(reporting):  # noqa: 
     reporting(scenario)
 
 
-def test_a_command_between_two_days_marks_the_audit_trail(reporting):  # noqa: F811
+@pytest.mark.parametrize("is_next_day_open", [False, True])
+def test_a_bust_after_the_close_marks_what_it_changes(reporting, is_next_day_open):  # noqa: F811
     async def scenario(it):
-        await it.use("AUDIT")
+        async def read_day():
+            paths = {name: f"reports/{name}?date={date}" for name in reports}
+            paths["statement"] += "&account=A1"
+            paths["executions"] = f"executions?account=A1&trading_date={date}"
+            found = {}
+            for name, path in paths.items():
+                await it.use("U1" if name == "executions" else "AUDIT")
+                body = (await it.api.call("GET", f"/v1/{path}")).body
+                is_marked = bool(body.get("missing_days") or body.get("may_be_incomplete"))
+                found[name] = body["executions" if name == "executions" else "rows"], is_marked
+            return found
+
+        reports = ("fills", "trades", "market", "admin", "statement")
+        date = it.venue.engine.directory().trading_date
+        (trade,) = await it.rows("AUDIT", "trades")
         readers.as_owner(it.venue, (ac.EndDay,))
         it.venue.apply([])
         it.write()
-        it.act("BOSS", ac.DepositCash(*NOBODY, readers.A1, 1))
-        assert (await it.get("AUDIT", "admin")).body["missing_days"]
-        assert not (await it.get("AUDIT", "fills")).body["missing_days"]
+        it.act("BOSS", ac.BustTrade(*NOBODY, int(trade["match_id"])))
+        if is_next_day_open:
+            it.api.new_day()
+        stale = await read_day()
+        it.write()
+        current = await read_day()
+        assert current["executions"][0][0]["is_busted"]
+        for name, (rows, is_marked) in current.items():
+            assert not is_marked, name
+            assert stale[name][1] or stale[name][0] == rows, name
 
     reporting(scenario)
+
+
+def test_a_ticker_that_lacks_the_start_of_its_window_is_marked(tmp_path):
+    weekly = "/binance/api/v3/ticker?symbol=OAK&windowSize=7d"
+
+    async def scenario(api):
+        market = TradedMarket(api)
+        await market.use_database(tmp_path)
+        market.trade("OAK", "100", 10)
+        for _ in range(3):
+            market.pass_time(120)
+            market.new_day()
+        await api.restart(is_past_kept=False)
+        database = api.server._service.venue.past_days
+        database.is_turned_off = lambda: True
+        shortened = await api.call("GET", weekly)
+        assert float(shortened.body["volume"]) == 0
+        assert "trades before" in shortened.headers["quorate-incomplete"]
+
+        market.write_database()
+        database.is_turned_off = lambda: False
+        whole = await api.call("GET", weekly)
+        assert whole.status == 200, whole.body
+        assert float(whole.body["volume"]) == 10
+        assert "quorate-incomplete" not in whole.headers
+
+    play(scenario)
 
 
 def test_a_split_that_the_database_lacks_is_not_shown_as_a_fall(tmp_path, monkeypatch):
