@@ -144,7 +144,7 @@ def _check_not_applied(folder: NodeFolder, log_index: int, *, timestamp_ns: int)
         raise _refused(
             f"{folder.node_id} has no intact record of the entries that it has applied, and may"
             " only have run out of memory",
-            "start the node with enough memory; repeat this command only if the node prints it",
+            "start the node with enough memory; repeat this command only if a node then prints it",
         )
 
 

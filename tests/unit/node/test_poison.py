@@ -208,6 +208,16 @@ def test_deaths_at_an_entry_that_was_applied_before_do_not_count(blamed):
     assert read_progress(path).applied_index == last
 
 
+def test_one_death_under_release_0_37_is_verified_without_stopping_the_node(tmp_path):
+    node = NodeOnDisk(tmp_path / "n1")
+    path, last = node.folder.path, node.last_index
+    process(path, last, dies=True)
+    start(path).close()
+    assert read_progress(path).unverified_index == last
+    start(path, FailingEngine(last, crash)).close()
+    assert read_progress(path).unverified_index == 0
+
+
 def test_an_entry_is_not_blamed_for_a_crash_before_it(blamed):
     start(blamed.folder.path, FailingEngine(blamed.last_index - 1, crash)).close()
     assert read_progress(blamed.folder.path).unverified_index == blamed.last_index
