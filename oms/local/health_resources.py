@@ -6,6 +6,8 @@ All nodes store the same data and fill up together, so replication does not prot
 from collections.abc import Iterator, Mapping
 from typing import Final
 
+from msgspec import structs
+
 from oms.local.health_finding import Finding
 from oms.messages.link import Resources
 
@@ -22,6 +24,19 @@ def resource_warnings(reports: Mapping[str, Resources]) -> list[Finding]:
         for shortage in _shortages(report):
             names.setdefault(shortage, []).append(name)
     return [Finding(", ".join(nodes), *shortage) for shortage, nodes in names.items()]
+
+
+def on_one_host(reports: Mapping[str, Resources]) -> dict[str, Resources]:
+    """Add up the nodes' memory, because all nodes take a snapshot at once when a day starts."""
+    measured = {name: one for name, one in reports.items() if one.memory_limit_bytes}
+    used = sum(one.memory_used_bytes for one in measured.values())
+    available = min(
+        (one.memory_limit_bytes - one.memory_used_bytes for one in measured.values()), default=0
+    )
+    return dict(reports) | {
+        name: structs.replace(one, memory_used_bytes=used, memory_limit_bytes=used + available)
+        for name, one in measured.items()
+    }
 
 
 def _shortages(report: Resources) -> Iterator[tuple[str, str]]:

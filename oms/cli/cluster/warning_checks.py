@@ -15,7 +15,7 @@ from oms.cli.cluster.probes import ANSWER_S
 from oms.config.venue_kind import is_test_venue
 from oms.local.health import FENCED, Health, leader_of
 from oms.local.health_finding import Finding, unanswered
-from oms.local.health_resources import resource_warnings
+from oms.local.health_resources import on_one_host, resource_warnings
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.directory_parts import Also, RowSelection
@@ -42,6 +42,8 @@ def _check_resources(venue: LocalVenue, requests: NodeRequests, found: Health) -
             if _UNKNOWN_REQUEST not in str(error):
                 text = f"did not report its disk space and memory: {error}"
                 unknown.append(Finding(name, text, f"read the log of {name}"))
+    if not venue.folder.is_operators:
+        reports = on_one_host(reports)
     return resource_warnings(reports) + unknown
 
 

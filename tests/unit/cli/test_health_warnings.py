@@ -53,6 +53,16 @@ def test_only_the_node_with_the_shortage_is_named(answer, expected):
     assert found == ([f"warning: n2: {expected}"] if expected else [])
 
 
+@pytest.mark.parametrize(("available", "is_warned"), [(600, False), (599, True)])
+def test_nodes_on_one_host_need_memory_for_all_their_snapshots(available, is_warned):
+    one_host = SimpleNamespace(folder=SimpleNamespace(is_operators=False), nodes=[])
+    report = Resources(GIB, GIB, 200 * MIB, (200 + available) * MIB)
+    assert not warnings(n1=report, n2=report, n3=report)
+    found = warnings(one_host, n1=report, n2=report, n3=report)
+    expected = "n1, n2, n3: memory is 50% used (600 MiB of 1.2 GiB), and a snapshot needs more"
+    assert found == ([f"warning: {expected}"] if is_warned else [])
+
+
 def test_the_shared_disk_of_stopped_nodes_is_named_once(tmp_path, monkeypatch):
     venue = LocalVenue(format_folder(tmp_path / "venue", demo_config(1), node_count=2))
     monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=0, total=GIB))
