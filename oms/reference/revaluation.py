@@ -5,17 +5,18 @@ have entered while the instrument had no price, or a wrong one that an operator 
 The account's exposure always follows.
 """
 
-from oms.messages.enums import EventFlag
-from oms.messages.reasons import CancelReason, RejectReason
+from oms.messages.reasons import RejectReason
 from oms.reference import (
     call_price,
+    close_only,
     currencies,
     ledger,
     less_risk,
     link_checks,
     link_holds,
-    matcher,
+    links,
     order_value,
+    removal,
     replace_type,
     risk,
 )
@@ -59,7 +60,7 @@ def value_open_sales(venue: Venue) -> None:
 
 
 def cancel_undervalued_sale(venue: Venue, events: Events, instrument: Instrument) -> bool:
-    """Value the sales again before an auction trades. Returns whether one was canceled.
+    """Value the sales again before an auction trades. Returns whether one was cut.
 
     A cancel can change the auction price, so the caller starts again.
     """
@@ -74,7 +75,7 @@ def cancel_undervalued_sale(venue: Venue, events: Events, instrument: Instrument
         if order.side == BUY or order.counted_price() >= price:
             continue
         if reason := _limit_broken_at(venue, order, price):
-            matcher.take_away(venue, events, order, CancelReason.SYSTEM, EventFlag(0), reason)
+            _cut(venue, events, order, reason)
             return True
         _revalue(venue, order, price)
     return False
@@ -82,7 +83,7 @@ def cancel_undervalued_sale(venue: Venue, events: Events, instrument: Instrument
 
 def _limit_broken_at(venue: Venue, order: Order, price: int) -> RejectReason:
     account = venue.accounts[order.account_id - 1]
-    if less_risk.is_canceled_last(venue, order):
+    if _covered(venue, order) >= order.leaves:
         return RejectReason.NONE
     if price * order.leaves > account.max_order_value:
         return RejectReason.VALUE_ABOVE_MAX
@@ -98,6 +99,21 @@ def _limit_broken_at(venue: Venue, order: Order, price: int) -> RejectReason:
     )
     most = venue.account_limits[order.account_id].max_exposure
     return RejectReason.EXPOSURE_LIMIT if 0 < most < exposure else RejectReason.NONE
+
+
+def _covered(venue: Venue, order: Order) -> int:
+    """The quantity for which the order is a stop-loss."""
+    return close_only.closable(venue, order) if less_risk.is_stop_loss(venue, order) else 0
+
+
+def _cut(venue: Venue, events: Events, order: Order, reason: RejectReason) -> None:
+    """Reduce a sale to the shares that it covers. The other leg of its link stays."""
+    before = events.top(order.instrument_id)
+    removal.cut_for_limit(venue, events, order, kept=_covered(venue, order), reason=reason)
+    if order.link.is_leg:
+        events.change_of(venue.link_of(order)).count_as_reduction()
+    events.book_top_if_changed(order.instrument_id, before)
+    links.settle(venue, events)
 
 
 def _revalue(venue: Venue, order: Order, valuation: int) -> None:

@@ -4,12 +4,13 @@ oms/reference/revaluation.py has the rule.
 """
 
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
-from oms._core.books.link_table cimport is_leg, link_of
+from oms._core.books.link_table cimport count_as_reduction, is_leg, link_of
 from oms._core.books.order_pool cimport (
     ORDER_DORMANT, ORDER_LINKED, ORDER_STOP, Order, counted_price,
 )
+from oms._core.checks.close_only cimport closable_by
 from oms._core.checks.hidden cimport ladder_at
-from oms._core.checks.less_risk cimport is_canceled_last
+from oms._core.checks.less_risk cimport is_stop_loss
 from oms._core.checks.limit_checks cimport exposure_of, is_exposure_waived
 from oms._core.checks.link_holds cimport correct_holds
 from oms._core.checks.order_value cimport sale_price, valuation_of
@@ -56,10 +57,11 @@ cdef inline void value_open_sales(State* state) noexcept nogil:
 
 
 cdef inline bint cancel_undervalued_sale(State* state, uint32_t instrument_id) noexcept nogil:
-    """Value the sales again before an auction trades. Returns whether one was canceled."""
+    """Value the sales again before an auction trades. Returns whether one was cut."""
     cdef Instrument* instrument = &state.instruments[instrument_id]
     cdef Top before
     cdef int64_t price = reference_of(instrument)
+    cdef const Order* order
     cdef uint32_t slot
     if state.numbers.rule_version < RULES_SALE_VALUES:
         return False
@@ -71,7 +73,12 @@ cdef inline bint cancel_undervalued_sale(State* state, uint32_t instrument_id) n
     if slot == 0:
         return False
     top_of(&before, state, instrument)
-    cut_for_limit(state, slot, 0, limit_broken_at(state, &state.pool.orders[slot], price))
+    order = &state.pool.orders[slot]
+    cut_for_limit(
+        state, slot, <uint32_t>covered_by(state, order), limit_broken_at(state, order, price)
+    )
+    if is_leg(&state.links, &state.pool, order):
+        count_as_reduction(&state.links, &state.pool, order)  # The other leg stays.
     top_changed(state, instrument, instrument_id, &before)
     settle_links(state)
     return True
@@ -107,7 +114,7 @@ cdef inline uint8_t limit_broken_at(
     cdef int64_t most = state.account_limits[order.account_id].max_exposure
     cdef int64_t added = (price - counted_price(&state.pool, order)) * order.leaves
     cdef uint32_t currency_id = state.instruments[order.instrument_id].currency_id
-    if is_canceled_last(state, order):
+    if covered_by(state, order) >= order.leaves:
         return REJECT_NONE
     if price * order.leaves > state.accounts[order.account_id].max_order_value:
         return REJECT_VALUE_ABOVE_MAX
@@ -116,3 +123,8 @@ cdef inline uint8_t limit_broken_at(
     if most and exposure_of(state, order.account_id, currency_id, added) > most:
         return REJECT_EXPOSURE_LIMIT
     return REJECT_NONE
+
+
+cdef inline int64_t covered_by(const State* state, const Order* order) noexcept nogil:
+    """The quantity for which the order is a stop-loss."""
+    return closable_by(state, order) if is_stop_loss(state, order) else 0

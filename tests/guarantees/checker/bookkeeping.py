@@ -71,8 +71,10 @@ def _take_terms(record, order, request, event):
             record.now_ns,
         )
     is_market = order.ord_type == OrdType.MARKET
-    order.price = record.market.market_collar(order.sign) if is_market else event.price
-    if is_market:
+    if not is_market:
+        order.price = event.price
+    elif not record.only_lowers():
+        order.price = record.market.market_collar(order.sign)
         edge = record.market.band_edge(order.sign)  # It is 0 for a band below the first tick.
         order.protection_price = order.price if edge is None else edge
     order.stop_price = record.stop_price_in(event)
