@@ -160,6 +160,8 @@ class Proposal(NamedTuple):
         if opening & Opening.MAY_HAVE_RESET:
             return self.next_expected == 1
         states_numbers = self.begins_anew or self.next_expected
+        if opening & Opening.WAS_LOW:  # QuickFIX C++ would count every further Logout.
+            return not states_numbers
         return bool(opening & Opening.TENTATIVE and not states_numbers and self.wrong_terms(texts))
 
     def answer(

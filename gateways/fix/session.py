@@ -299,8 +299,11 @@ class Session(tcp.Session):
         has_first_gap = expected == 1 < proposal.number and not proposal.always_begins_anew
         self._opening = OpeningWatch(login.opening, has_first_gap=has_first_gap, now_ns=now_ns)
         if proposal.is_unanswered(texts, login.opening):
-            rejected = Ending(f"Logon rejected: {proposal.wrong_terms(texts)}", LogoutOption.UNUSED)
-            self._end_opening(rejected if self._opening.is_tentative else HAS_RESET, actions)
+            too_low = texts.number_too_low.format(expected=expected, number=proposal.number)
+            why = proposal.wrong_terms(texts) or too_low
+            rejected = Ending(f"Logon rejected: {why}", LogoutOption.UNUSED)
+            has_reset = Opening.MAY_HAVE_RESET in self._opening.flags
+            self._end_opening(HAS_RESET if has_reset else rejected, actions)
             return actions
         msg_type, body = proposal.answer(
             texts, expected=expected, next_number=outbound.logon_number, opening=login.opening

@@ -7,7 +7,7 @@ The venue infers the reset from the Logon's number (gateways/README.md, The star
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
-from oms.bounds import FIX_LONG_STREAM, FIX_NEAR_NUMBERS
+from oms.bounds import FIX_LONG_STREAM
 from oms.messages.enums import LoginOption, LogoutOption, Opening
 
 _DAY_NS: Final = 86_400_000_000_000
@@ -83,12 +83,14 @@ class FixNumbers:
             self._end_stream(logon.heard)
             self.is_begun = self.continues = True
             return True
-        is_near = expected > FIX_LONG_STREAM and number <= expected + FIX_NEAR_NUMBERS
+        if is_low and is_stale and 0 < low < number:
+            self.opening |= Opening.WAS_LOW
+        is_exact = number == expected > FIX_LONG_STREAM
         if number == expected:  # An engine may have used a second number to answer a Logout.
             is_doubtful = is_stale or 0 < low >= number - 2
         else:
             is_doubtful = number > expected and (is_stale or low > 0)
-        if is_doubtful and logon.heard and (low or not is_near):
+        if is_doubtful and logon.heard and (low or not is_exact):
             self.opening |= Opening.MAY_HAVE_RESET | (Opening.WAS_LOW if low else 0)
         self.low_msg_seq = number if is_low else 0
         return False

@@ -74,7 +74,7 @@ cdef inline void begin_fix_stream(FixNumbers* numbers, const Logon* logon) noexc
 
 cdef inline bint infer_reset(FixNumbers* numbers, const Logon* logon, bint is_stale) noexcept nogil:
     cdef uint64_t number = logon.number, expected = logon.heard + 1, low = numbers.low_msg_seq
-    cdef bint is_near = expected > FIX_LONG_STREAM and number <= expected + FIX_NEAR_NUMBERS
+    cdef bint is_exact = number == expected and expected > FIX_LONG_STREAM
     cdef bint is_low = 0 < number < expected
     cdef bint is_counting_up = is_low and 0 < low < number and 2 * low <= expected
     cdef bint is_doubtful
@@ -83,11 +83,13 @@ cdef inline bint infer_reset(FixNumbers* numbers, const Logon* logon, bint is_st
         numbers.is_begun = 1
         numbers.continues = 1
         return True
+    if is_low and is_stale and 0 < low < number:
+        numbers.opening |= OPENING_WAS_LOW
     if number == expected:
         is_doubtful = is_stale or (low > 0 and low + 2 >= number)
     else:
         is_doubtful = number > expected and (is_stale or low > 0)
-    if is_doubtful and logon.heard and (low or not is_near):
+    if is_doubtful and logon.heard and (low or not is_exact):
         numbers.opening |= OPENING_MAY_HAVE_RESET | (OPENING_WAS_LOW if low else 0)
     numbers.low_msg_seq = number if is_low else 0
     return False

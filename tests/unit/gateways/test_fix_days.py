@@ -70,16 +70,32 @@ def test_lost_logons_do_no_harm(when, lost):
     engine.reset()
     floor.sell(2)
     engine.next_out += lost
+    attempts = 5  # The engine counts up from 13 to the expected 17, and then logs on once more.
     if when == "after the close":
         floor.end_day()
-        assert engine.connect(4)
+        assert engine.connect(attempts)
         floor.start_day()
     else:
         floor.wait(24 * HOUR_S)
     if when == "next day":
         floor.night()
     # A client with at least half of its old number may have wanted a replay, so it is told.
-    assert_trades(floor, [1, 2], attempts=4, news=int(lost > 5 and when != "next day"))
+    assert_trades(floor, [1, 2], attempts=attempts, news=int(lost > 5 and when != "next day"))
+
+
+@pytest.mark.parametrize("dialect", ["java", "c++", "go"])
+@pytest.mark.parametrize("beyond_old_number", [-30, -8, -1, 1, 5, 16])
+def test_lost_logons_may_bring_an_engine_near_the_end_of_a_long_stream(beyond_old_number, dialect):
+    floor, engine = with_bid(dialect, heartbeats=100)
+    for _ in range(20):  # The venue's numbers grow too.
+        floor.wait(31)
+    engine.cut()
+    old_number = engine.next_out
+    engine.reset()
+    floor.sell(2)
+    floor.wait(24 * HOUR_S)
+    engine.next_out = old_number + beyond_old_number
+    assert_trades(floor, [1, 2], attempts=35, news=1)
 
 
 @pytest.mark.parametrize("dialect", DIALECTS)
