@@ -474,8 +474,8 @@ class CancelRejected(EventOfKnownOrder, frozen=True, kw_only=True):
 
     Attributes:
         reason: The OUCH reject code as an int, which you can compare with a `RejectCode`. For a
-            cancel request, it is RATE_LIMIT, or BAD_QUANTITY for a reduction that is not a
-            multiple of the lot size.
+            cancel request, it is BAD_QUANTITY for a reduction that is not a multiple of the lot
+            size.
         replacement: The rejected replacement, whose `why` contains the cause, or None.
         exact_reason: The `RejectReason`, or None if the gateway has not reported it.
     """

@@ -6,6 +6,7 @@ decimals, so it is the price of an instrument's smallest quantity. Programs that
 which one is meant. An argument is never converted differently, because a wrong guess would trade.
 """
 
+from collections.abc import Callable
 from decimal import Decimal
 from typing import Final
 
@@ -25,6 +26,8 @@ class Scales:
 
     def __init__(self) -> None:
         self.for_printing: dict[str, int] = {}  # The program can add entries.
+        # An in-process market, whose books have plain integers, provides a symbol's quoted price.
+        self.quoted_price: Callable[[str], int] = lambda _: 0
         self._scales: dict[str, int] = {}
         self._prices: dict[str, int] = {}
         self._unconfirmed: set[str] = set()
@@ -99,14 +102,14 @@ class Scales:
         market, scale = self._prices.get(symbol, 0), self._scales.get(symbol, 0)
         _check_type(price, scale)
         # Python does not let `1.01 * price` be marked, so only its size reveals it.
-        if isinstance(price, float | Decimal):
-            for known in (int(former), int(market)):
+        if isinstance(price, float | Decimal) and float(price) >= _PLACEHOLDER_UNITS / 2:
+            for known in (int(former), int(market) or self.quoted_price(symbol)):
                 if known >= _PLACEHOLDER_UNITS and known / 2 <= float(price) <= known * 2:
                     raise counts_units_error(price, PRICE_SCALE - scale)
         if scale and _is_decimal(price):
             units, market = int(price_units(price)), int(market)
             if units > 0 and abs(units - market) >= abs(units / 10**scale - market):
-                raise wrong_unit_error(symbol, name, units, scale)
+                raise wrong_unit_error(symbol, name, units, scale, has_market=market > 0)
 
     def _check_distance(self, symbol: str, name: str, distance: Price) -> None:
         """The market's price does not reveal a distance's unit, but too many decimals do."""

@@ -47,12 +47,16 @@ def integer_price_error(name: str, price: object, scale: int) -> ValueError:
     )
 
 
-def wrong_unit_error(symbol: str, name: str, units: int, scale: int) -> ValueError:
+def wrong_unit_error(
+    symbol: str, name: str, units: int, scale: int, *, has_market: bool = True
+) -> ValueError:
     given, sent = price_text(units), price_text(units, scale)
     advice = f"PriceUnits({units}) for {sent}"
     if rounded := round(units, -scale):
         nearest = price_text(rounded)
         advice = f"{price_argument(nearest, _WIRE_DECIMALS - scale)} for {nearest}, or {advice}"
+    if not has_market:
+        advice += " (the client received no market price at its login, so it cannot infer the unit)"
     return ValueError(
         f"{name} {given} would be sent as {sent}, because {symbol} has a quantity scale of {scale};"
         f" pass {advice}"

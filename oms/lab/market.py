@@ -17,6 +17,7 @@ from oms.client.aio import AsyncClient
 from oms.client.blocking import BlockingOrder, Client
 from oms.client.market_data import MarketData
 from oms.config import VenueConfig, venue_config
+from oms.errors import InvalidArgument
 from oms.history.log_header import Description, header_for
 from oms.lab import saving
 from oms.lab.administrator import MarketHost
@@ -225,12 +226,23 @@ class Market(FaultInjection):
         client = Client.connect(
             ADDRESS, user, "", from_seq=from_seq, outside=self, strict_prices=strict_prices
         )
-        client.quantity_scales.update(self._quantity_scales())
+        self._inform(client)
         return client
 
-    def _quantity_scales(self) -> dict[str, int]:
-        instruments = self._venue.directory.views.instruments
-        return {one.symbol.strip("\0 "): one.quantity_scale for one in instruments}
+    def _inform(self, client: Client | AsyncClient) -> None:
+        """Give a new client what it needs to print prices, and to check their units."""
+        for one in self._venue.directory.views.instruments:
+            client.quantity_scales[one.symbol.strip("\0 ")] = one.quantity_scale
+        client.session.drafts.scales.quoted_price = self._quoted_price
+
+    def _quoted_price(self, symbol: str) -> int:
+        """The best bid, or 0 unless an offer near it shows that the bid is realistic."""
+        try:
+            book = self.book(symbol, depth=1)
+        except InvalidArgument:  # The venue rejects an order for an unknown symbol.
+            return 0
+        is_quoted = book.bids and book.asks and book.asks[0].price <= 2 * book.bids[0].price
+        return book.bids[0].price if is_quoted else 0
 
     def _check_client(self, user: str) -> None:
         self._check_user(user)
@@ -295,7 +307,7 @@ class Market(FaultInjection):
         client = await AsyncClient.connect(
             ADDRESS, user, "", from_seq=from_seq, strict_prices=strict_prices
         )
-        client.quantity_scales.update(self._quantity_scales())
+        self._inform(client)
         return client
 
     def run_async(self, main: Coroutine[object, object, T]) -> T:

@@ -9,7 +9,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from oms.client import OrderRequest, PriceUnits, Terms, price_units
+from oms.client import OrderRejected, OrderRequest, PriceUnits, Terms, price_units
 from oms.lab import Market
 from oms.wire.open_orders import packet
 from tests.support.ouch_desk import CONFIG, RawClient, quoted_market, trade
@@ -243,3 +243,32 @@ def test_the_warning_for_an_integer_uses_the_scale(monkeypatch, caplog):
     assert fractional_market().client("A").enter(*BUY, 12).price == 12
     assert "means 0.12." in caplog.text
     assert 'otherwise pass price_units("12", 2)' in caplog.text
+
+
+def test_the_midpoint_of_a_book_in_the_lab_is_not_sent_as_a_decimal_price():
+    market = quoted_market()
+    client, book = market.client("A"), market.book("AA")
+    midpoint = (book.bids[0].price + book.asks[0].price) / 2
+    with pytest.raises(ValueError, match=r"PriceUnits\(round\(value\)\) for 10.0000"):
+        client.enter(*BUY, midpoint)
+    assert client.enter(*BUY, midpoint / 10_000).price == 100_000
+    assert client.enter(*SELL, 600.0).price == 6_000_000
+    with pytest.raises(OrderRejected, match="UNKNOWN_INSTRUMENT"):
+        client.enter("OTHER", "BUY", 1, midpoint).outcome(1)
+
+
+def test_the_error_says_when_no_market_price_is_known():
+    with pytest.raises(ValueError, match="received no market price"):
+        fractional_market().client("A").enter(*BUY, "0.12")
+
+
+def test_cancel_all_leaves_no_order_under_a_rate_limit():
+    market = quoted_market()
+    client = market.client("A")
+    for _ in range(40):
+        client.enter("AA", "BUY", 1, "9.00")
+    client.settle()
+    market.admin("set-risk", "--user", "A", "--order-rate", "10")
+    assert len(client.cancel_all()) == 40
+    client.settle()
+    assert client.open_orders() == []
