@@ -16,6 +16,7 @@ from oms.admin.defined.users import (
     Password,
     UserAdded,
     check_new_user,
+    disconnect_notes,
     user_steps,
 )
 from oms.admin.fields import I64_MAX, described
@@ -324,6 +325,8 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             cancel_on_disconnect=self.cancel_on_disconnect,
         )  # fmt: skip
         notes += of_account.details.notes
+        if self.cancel_on_disconnect:
+            notes += disconnect_notes(steps, user)
         commands = (command for step in steps for command in step.commands)
         notes += deposit_warnings(firm, commands, facts.directory.day_limit_defaults.max_day_loss)
         added = TraderAdded(

@@ -126,7 +126,8 @@ class AddUser(Operation[UserAdded], frozen=True, kw_only=True):
             grant = _grant(names, user_id, 0, ROLES[self.role])
             steps.append(Step([grant], f"{name} has the role {self.role}"))
         generated = facts.prepared.secret if self.password is None else None
-        return Plan(steps, UserAdded(user_id=user_id, user=name, password=generated))
+        notes = disconnect_notes(steps, name) if self.cancel_on_disconnect else ()
+        return Plan(steps, UserAdded(user_id=user_id, user=name, password=generated, notes=notes))
 
     def _participant_id(self, names: Names, accounts: Sequence[views.FirmView]) -> int:
         if not accounts and self.role is None:
@@ -203,6 +204,21 @@ def user_steps(
         command = msgspec.structs.replace(one, opened_session_id=number)
         steps.append(Step([command], f"added session {number} of {name}{protocol}"))
     return steps
+
+
+def disconnect_notes(steps: Sequence[Step], name: str) -> tuple[str, ...]:
+    """Warn if cancel on disconnect was requested, but none of the new sessions can store it."""
+    commands = (command for step in steps for command in step.commands)
+    if any(
+        isinstance(one, ac.OpenSession) and one.options & SessionOption.CANCEL_ON_DISCONNECT
+        for one in commands
+    ):
+        return ()
+    warning = (
+        f"warning: cancel on disconnect has no effect, because {name} has no OUCH or FIX session;"
+        " state it for each session that you add later"
+    )
+    return (warning,)
 
 
 class Grant(Operation[Result], frozen=True, kw_only=True):

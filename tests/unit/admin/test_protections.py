@@ -204,3 +204,15 @@ def test_health_warns_of_a_production_day_that_does_not_end(tmp_path):
     (tmp_path / RESET_FILE).unlink()
     venue.admin.end_day()
     assert not warns_at(100)
+
+
+def test_cancel_on_disconnect_without_a_session_for_it_causes_a_warning():
+    admin = ImportVenue(replace(CONFIG, users=[TOM]), gateways=GATEWAYS[1:]).admin
+    notes = {
+        "MARKETMAKER": admin.add_user("MARKETMAKER", accounts=["HOUS"], cancel_on_disconnect=True),
+        "LONGTRADER": admin.add_trader("LONGTRADER", cancel_on_disconnect=True),
+        "SHORT": admin.add_user("SHORT", accounts=["HOUS"], cancel_on_disconnect=True),
+        "WITHOUTIT": admin.add_user("WITHOUTIT", accounts=["HOUS"]),
+    }
+    warned = [name for name, added in notes.items() if "on disconnect" in " ".join(added.notes)]
+    assert warned == ["MARKETMAKER", "LONGTRADER"]
