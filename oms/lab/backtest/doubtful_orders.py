@@ -10,7 +10,7 @@ import numpy as np
 
 from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.valuation import Contract
-from oms.lab.performance import CANCELED, REJECTED
+from oms.lab.performance import CANCELED, OPEN, REJECTED
 from oms.lab.tape import Rows
 from oms.messages.enums import EventKind, OrdType
 from oms.replay.columns import Mask
@@ -18,6 +18,7 @@ from oms.replay.table import Floats
 
 PRICE_RATIO_MAX: Final = 2  # A limit further through the market suggests a wrong unit.
 MEANT_WITHIN: Final = 0.25  # A number within this share of the midpoint resembles a price.
+_MARKET_STOPS: Final = (OrdType.STOP, OrdType.TRAILING_STOP)
 
 
 def order_warnings(day: DayState, orders: Rows) -> list[str]:
@@ -33,15 +34,21 @@ def order_warnings(day: DayState, orders: Rows) -> list[str]:
 
 
 def events_to_check(day: DayState, events: Rows) -> Rows:
-    """The events of the orders that may get a warning. Collecting all orders would take long."""
+    """The events of the orders that may get a warning. Collecting all orders would take long.
+
+    A stop order without a limit that has traded is returned as a market order.
+    """
     entered = events[np.isin(events["kind"], (EventKind.ORDER_ACCEPTED, EventKind.ORDER_REPLACED))]
+    traded = events["order_id"][events["kind"] == EventKind.ORDER_EXECUTED]
+    is_stop = np.isin(entered["ord_type"], _MARKET_STOPS) & np.isin(entered["order_id"], traded)
     is_suspect = entered["ord_type"] == OrdType.MARKET
     for contract in day.contracts:
         is_own = entered["instrument_id"] == contract.instrument.instrument_id
         if is_own.any():
             is_suspect |= is_own & _is_far(day, contract, entered, time="timestamp_ns")
     is_suspect &= np.isin(entered["ord_type"], (OrdType.MARKET, OrdType.LIMIT))
-    found: Rows = events[np.isin(events["order_id"], entered["order_id"][is_suspect])]
+    found: Rows = events[np.isin(events["order_id"], entered["order_id"][is_suspect | is_stop])]
+    found["ord_type"][np.isin(found["ord_type"], _MARKET_STOPS)] = OrdType.MARKET
     return found
 
 
@@ -54,8 +61,9 @@ def _is_far(day: DayState, contract: Contract, rows: Rows, time: str = "time_ns"
 
 
 def _incomplete(day: DayState, contract: Contract, orders: Rows) -> list[str]:
-    """Find the market orders whose rest was canceled."""
-    short = orders[orders["state"] == CANCELED]
+    """Find the market orders whose rest was canceled. The rest of a stop order stays open."""
+    states = orders["state"]
+    short = orders[(states == CANCELED) | ((states == OPEN) & (orders["filled"] > 0))]
     if not len(short):
         return []
     unfilled = contract.units.quantity_text(int((short["qty"] - short["filled"]).sum()))

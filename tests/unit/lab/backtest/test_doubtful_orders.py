@@ -5,6 +5,7 @@ import re
 import pandas as pd
 import pytest
 
+from oms.client import Terms
 from oms.errors import InvalidArgument
 from oms.lab import BacktestWarning, Market
 
@@ -93,6 +94,20 @@ def test_the_orders_of_a_client_have_the_warnings():
     incomplete, far = about_orders(day.result())
     assert "of 100 unfilled" in incomplete
     assert "sell at 1.01 " in far
+
+
+def test_a_triggered_stop_that_ends_incomplete_has_the_warning():
+    day = day_of(at="10:00:00.5")
+    client = day.client()
+    client.enter("AAPL", "BUY", 1_000, None, terms=Terms(stop_price="100.10")).outcome(1)
+    waiting = client.enter("AAPL", "BUY", 70, None, terms=Terms(stop_price="900.00"))
+    day.sleep(2)
+    client.cancel(waiting)
+    day.sleep(1)
+    run = day.result()
+    (text,) = about_orders(run)
+    assert 0 < run.summary.position < 1_000
+    assert re.match(f"1 market order .* of {1_000 - run.summary.position:.0f} unfilled", text)
 
 
 def test_several_days_have_dates_in_warnings_and_charts(tmp_path):
