@@ -11,6 +11,7 @@ from oms.admin.requests import NodeRequests
 from oms.config.timeouts import leader_timeout_s, start_timeout_s
 from oms.datadir import listening
 from oms.datadir.folder import DataFolder
+from oms.datadir.last_words import Ending
 from oms.datadir.processes import COMPANIONS, HISTORY, ROBOTS
 from oms.errors import VenueUnavailable
 from oms.local.health import leader_of
@@ -21,6 +22,7 @@ from oms.runtime.system import is_listening
 STATUS_TIMEOUT_S: Final = 0.5
 POLL_S: Final = 0.02
 READ_ON_STARTUP: Final = "docs/trouble.md, Startup errors"
+_LOGGED_CAUSE: Final = "fix the cause in the log lines above"
 
 
 class VenueError(VenueUnavailable):
@@ -171,7 +173,7 @@ class VenueState(VenueLayout):
             f"`oms down --now {name}` and then `oms up`"
         )
         if dead:
-            do = "fix the cause in the log lines above, and run `oms up` again"
+            do = f"{_cause(ending)}, and run `oms up` again"
         raise VenueError(
             what=f"{name} {state}; the venue accepts orders without it",
             why="".join(map(self.last_lines, dead or silent)),
@@ -191,7 +193,7 @@ class VenueState(VenueLayout):
         elif time.monotonic() < deadline:
             return
         ending = self._processes.ending(dead[0]) if dead else None
-        do = "fix the cause in the log lines above, then run `oms down` and `oms up`"
+        do = f"{_cause(ending) if dead else _LOGGED_CAUSE}, then run `oms down` and `oms up`"
         raise VenueError(
             what=f"the venue in {self.folder.path} is not running correctly",
             why=complaint + "".join(map(self.last_lines, dead or self.names)),
@@ -209,3 +211,13 @@ class VenueState(VenueLayout):
         ending = self._processes.ending(name)
         why = "" if ending is None else f"\n--- {name} exited: {ending.why}"
         return f"\n--- last lines of {self.log_file(name)}\n{self._processes.log_tail(name)}{why}"
+
+
+def _cause(ending: Ending | None) -> str:
+    """A process that has exited without logging an error was killed."""
+    if ending is not None:
+        return _LOGGED_CAUSE
+    return (
+        "the process was killed without logging an error, usually for lack of memory; give it more"
+        " memory (docs/trouble.md, A node runs out of memory)"
+    )

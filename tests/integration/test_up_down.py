@@ -187,6 +187,12 @@ def test_port_that_is_taken_is_reported_with_the_log(venue):
     assert "last lines of" in error
 
 
+def test_a_process_that_is_killed_during_a_start_is_said_to_lack_memory(venue):
+    venue.kill("g1", signal.SIGKILL)
+    with pytest.raises(VenueError, match=r"(?s)g1 exited.*usually for lack of memory"):
+        venue._check_alive(time.monotonic() + 60, "")
+
+
 def bought_at_market(data):
     """The guest takes what robots offer, as soon as they do."""
     addresses, password = LocalVenue.open(data).gateway_addresses, password_of(data, "GUEST")

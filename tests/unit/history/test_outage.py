@@ -17,6 +17,7 @@ from oms.history.store import Store, tables_of
 from oms.link.announcer import PERIOD_NS, Announcer
 from oms.local.health_reports import reporting_findings
 from oms.messages.link import AnnounceGateway, Gateways
+from tests.support.small_disk import small_disk
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
 
@@ -95,3 +96,11 @@ def test_a_gateway_whose_child_exits_twice_is_named(tmp_path, monkeypatch):
     assert named == [[], ["h1"]]
     clock.monotonic = lambda: time.monotonic() + 60
     assert not writer.is_failing()
+
+
+def test_a_database_on_a_full_disk_is_not_advised_to_be_rebuilt(tmp_path):
+    with small_disk(tmp_path / "disk", mib=4) as disk:
+        Store(disk.path / "history.sqlite").close()
+        disk.fill()
+        with pytest.raises(StorageError, match="free space on its disk"):
+            Store(disk.path / "history.sqlite")
