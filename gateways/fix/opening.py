@@ -81,3 +81,25 @@ class OpeningWatch:
             "the client has counted an earlier response, so its next Logon gets a higher number"
         )
         return Ending(reason, LogoutOption.UNUSED | LogoutOption.HAS_BEGUN)
+
+
+class LostLogons:
+    """Follows each session's Logons that count up from 1, until this gateway accepts one.
+
+    The log lacks a Logon with a wrong password, although its number shows that the engine has
+    reset. Anyone can send such a Logon, so it is only evidence for the client's own next request.
+    """
+
+    def __init__(self) -> None:
+        self._last_numbers: dict[int, int] = {}
+
+    def note(self, session_id: int, number: int) -> None:
+        if number == self._last_numbers.pop(session_id, 0) + 1 or number == 1:
+            self._last_numbers[session_id] = number
+
+    def suggest_reset(self, session_id: int) -> bool:
+        """Whether lost Logons have led from number 1 to the session's latest one."""
+        return self._last_numbers.get(session_id, 0) > 1
+
+    def forget(self, session_id: int) -> None:
+        self._last_numbers.pop(session_id, None)

@@ -22,6 +22,7 @@ from oms.gateways.fix.awaited_logout import AwaitedLogout
 from oms.gateways.fix.conversation import Conversation, Now
 from oms.gateways.fix.first_logon import logon_problem
 from oms.gateways.fix.inbound import Inbound
+from oms.gateways.fix.inbound import read_number
 from oms.gateways.fix.logon import Shared, Terms, password_of, terms_of
 from oms.gateways.fix.opening import HAS_RESET, OLD_NUMBERS, Ending, OpeningWatch
 from oms.gateways.fix.outbound import Outbound
@@ -227,6 +228,7 @@ class Session(tcp.Session):
             self._close(actions, f"the first message must be a {SUPPORTED} Logon")
             return
         credentials = self._shared.senders.credentials(logon, self._directory)
+        self._shared.lost_logons.note(credentials.session_id, read_number(logon.get(b"34")))
         terms = terms_of(credentials.session_id, self._directory)
         if problem := logon_problem(fields, dictionary, terms, self._comp_id, self._now.log_ns):
             self._close(actions, problem)
@@ -297,8 +299,12 @@ class Session(tcp.Session):
         texts = wording_at(login.timestamp_ns, self._directory.views).logon
         self.conversation = None  # It belongs to the login before a reset.
         has_first_gap = expected == 1 < proposal.number and not proposal.always_begins_anew
-        self._opening = OpeningWatch(login.opening, has_first_gap=has_first_gap, now_ns=now_ns)
-        if proposal.is_unanswered(texts, login.opening):
+        flags = login.opening
+        would_replay = flags and proposal.number >= expected and outbound.receipts.last_report > 1
+        if would_replay and self._shared.lost_logons.suggest_reset(self.session_id):
+            flags |= Opening.MAY_HAVE_RESET
+        self._opening = OpeningWatch(flags, has_first_gap=has_first_gap, now_ns=now_ns)
+        if proposal.is_unanswered(texts, flags):
             too_low = texts.number_too_low.format(expected=expected, number=proposal.number)
             why = proposal.wrong_terms(texts) or too_low
             rejected = Ending(f"Logon rejected: {why}", LogoutOption.UNUSED)
@@ -316,6 +322,7 @@ class Session(tcp.Session):
         self.conversation = self._converse(login, outbound, proposal, actions)
         self.state = State.LIVE
         self._shared.logged_on[self.session_id] = self
+        self._shared.lost_logons.forget(self.session_id)
         self._receive_held(actions)
         return actions
 

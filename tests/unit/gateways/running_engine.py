@@ -57,11 +57,11 @@ class RunningEngine:
         if wire is not None:
             wire.connection.connection_lost(None)
 
-    def begin_logon(self, heartbeat_s=30):
+    def begin_logon(self, heartbeat_s=30, password=None):
         if self.resets:
             self.reset()
         self.wire, self.queue = Wire(self.floor), {}
-        password = self.user.replace("u", "p")
+        password = password or self.user.replace("u", "p")
         self.send("A", f"98=0|108={heartbeat_s}|554={password}|" + "141=Y|" * self.resets)
 
     def connect(self, attempts=1, **terms):
@@ -154,6 +154,9 @@ class Floor(Gateway):
 
     def new_session(self):
         return Session(self.directory, self.clock.now_ns, comp_id=b"QUORATE", shared=self.shared)
+
+    def check_password(self, connection, check):
+        connection.password_checked(is_right=check.password != b"wrong")
 
     @property
     def now(self):

@@ -6,7 +6,7 @@ from oms.messages.commands import GatewayLost
 from oms.messages.enums import SessionOption, SessionSetting
 from tests.support.link_venue import GATEWAY_ID
 from tests.unit.gateways.fix_agreement import agree
-from tests.unit.gateways.running_engine import HOUR_S, Floor
+from tests.unit.gateways.running_engine import HOUR_S, Floor, RunningEngine
 
 DIALECTS = "java", "c++", "go", "silent"
 
@@ -96,6 +96,31 @@ def test_lost_logons_may_bring_an_engine_near_the_end_of_a_long_stream(beyond_ol
     floor.wait(24 * HOUR_S)
     engine.next_out = old_number + beyond_old_number
     assert_trades(floor, [1, 2], attempts=35, news=1)
+
+
+@pytest.mark.parametrize("hours", [0, 24])
+@pytest.mark.parametrize("beyond_old_number", [0, 1])
+@pytest.mark.parametrize("heartbeats", [0, 70])
+def test_wrong_passwords_after_a_reset_cause_no_replay(heartbeats, beyond_old_number, hours):
+    floor, engine = with_bid(heartbeats=heartbeats)
+    engine.cut()
+    lost = engine.next_out - 1 + beyond_old_number
+    engine.reset()
+    floor.sell(2)
+    floor.wait(hours * HOUR_S)
+    for _ in range(lost):
+        assert not engine.connect(password="wrong")
+        floor.wait(60)  # The gateway would delay a faster series of Logons.
+    assert engine.next_out == lost + 1
+    assert_trades(floor, [1, 2], attempts=2, news=1)
+
+
+def test_another_programs_wrong_password_does_not_prevent_a_replay():
+    floor, engine = with_bid()
+    engine.cut()
+    assert not RunningEngine(floor, "u1").connect(password="wrong")
+    engine.next_in, engine.reports = 1, []
+    assert_trades(floor, [1])
 
 
 @pytest.mark.parametrize("dialect", DIALECTS)
