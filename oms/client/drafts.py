@@ -95,10 +95,10 @@ class Drafts(Generic[OrderT]):
         return order
 
     def _read_limit(self, order: Order, price: Price | None, terms: Terms) -> PriceUnits:
-        """Convert a limit price, and note the instrument's scale if the price reveals it."""
+        """Convert a limit price, and infer the scale from it if the gateway has sent none."""
         if self.strict_prices:
             check_strictly(terms, self.scales.scale_of(order.symbol), price=price)
-        if isinstance(price, ScaledPrice):
+        if isinstance(price, ScaledPrice) and not self.scales.are_complete:
             self.quantity_scales.setdefault(order.symbol.strip(), price.quantity_scale)
         self.scales.check_order(order, price, terms)
         return limit_units(price)

@@ -31,6 +31,7 @@ class Scales:
         self._scales: dict[str, int] = {}
         self._prices: dict[str, int] = {}
         self._unconfirmed: set[str] = set()
+        self.are_complete = False  # The gateway has sent all scales, so none has to be guessed.
         # The fills of orders before this UserRefNum may precede a split or a change of scale.
         self._first_urns: dict[str, int | None] = {}
 
@@ -42,6 +43,7 @@ class Scales:
         if found := extensions.parse_scale(frame):
             self._set(*found)
         elif frame == extensions.SCALES_END:
+            self.are_complete = True
             for symbol in sorted(self._unconfirmed):
                 self._set(symbol, 0, 0)
 

@@ -272,3 +272,11 @@ def test_cancel_all_leaves_no_order_under_a_rate_limit():
     assert len(client.cancel_all()) == 40
     client.settle()
     assert client.open_orders() == []
+
+
+def test_a_price_with_other_decimals_does_not_change_a_known_scale():
+    client = quoted_market().client("A")
+    client.quantity_scales.clear()  # A gateway does not send the scale 0.
+    order = client.enter(*BUY, "9.50")
+    client.enter(*BUY, price_units("9.55", 2))
+    assert "BUY 100 AA @ 9.50" in repr(order)
