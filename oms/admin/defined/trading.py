@@ -99,8 +99,8 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             notes += halt_notes.ended_halts(facts.directory)
         if phase is Phase.CONTINUOUS and halt_notes.held(facts.directory, one):
             sentence = (
-                f"requested CONTINUOUS for {subject}, but a killed instrument whose orders could"
-                " trade is HALTED instead"
+                f"requested CONTINUOUS for {subject}; a killed instrument becomes HALTED if its"
+                " orders could trade, and is otherwise stopped only by its kill switch"
             )
             notes += halt_notes.still_killed(facts.directory, one)
         elif phase is Phase.CONTINUOUS and _can_stay_paused(facts, one):

@@ -69,7 +69,7 @@ def test_the_commands_name_the_instrument_that_stays_stopped(scope):
     assert f"kill switch is on for {'the venue' if scope == 'venue' else 'OAK'};" in output
     assert "ELM" not in output
     assert "is CONTINUOUS" not in admin(market, "phase OAK CONTINUOUS")
-    assert "is HALTED" in admin(market, "phase all CONTINUOUS")
+    assert "becomes HALTED" in admin(market, "phase all CONTINUOUS")
     output = admin(market, f"unkill {scope}")
     assert "still halted in OAK;" in output
     assert "accepted again" not in output
