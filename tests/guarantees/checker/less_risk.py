@@ -49,6 +49,6 @@ def _check_replace(record, reason):
         return
     request, order = record.request, record.target_before
     moves_trail = order.request.trail and (request.stop_price or request.trail)
-    gets_limit = order.ord_type == OrdType.MARKET and request.price
+    gets_limit = order.ord_type == OrdType.MARKET != request.ord_type
     if request.time_in_force == order.time_in_force and not (moves_trail or gets_limit):
         yield Violation(f"9: a reduction is rejected with {RejectReason(reason).name}", str(order))

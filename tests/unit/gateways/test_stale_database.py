@@ -95,7 +95,7 @@ def test_a_bust_after_the_close_marks_what_it_changes(reporting, is_next_day_ope
     reporting(scenario)
 
 
-def test_a_ticker_that_lacks_the_start_of_its_window_is_marked(tmp_path):
+def test_statistics_that_lack_the_start_of_their_window_are_marked(tmp_path):
     weekly = "/binance/api/v3/ticker?symbol=OAK&windowSize=7d"
 
     async def scenario(api):
