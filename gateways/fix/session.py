@@ -21,8 +21,7 @@ from oms import bounds
 from oms.gateways.fix.awaited_logout import AwaitedLogout
 from oms.gateways.fix.conversation import Conversation, Now
 from oms.gateways.fix.first_logon import logon_problem
-from oms.gateways.fix.inbound import Inbound
-from oms.gateways.fix.inbound import read_number
+from oms.gateways.fix.inbound import Inbound, read_number
 from oms.gateways.fix.logon import Shared, Terms, password_of, terms_of
 from oms.gateways.fix.opening import HAS_RESET, OLD_NUMBERS, Ending, OpeningWatch
 from oms.gateways.fix.outbound import Outbound
