@@ -185,7 +185,7 @@ def _lower_prices(record, fall):
         link.entry_price = fallen(link.entry_price, fall)
     for order in record.orders.values():
         order.has_met_dividend = True
-        order.last_at_release = 0
+        order.last_at_release = fallen(order.last_at_release, fall)
         order.prices_seen = [fallen(price, fall) for price in order.prices_seen]
         order.reached_by = [fallen(price, fall) for price in order.reached_by]
         falls = corporate_actions.waits_for_lower_price(order) or order in record.action.risen
