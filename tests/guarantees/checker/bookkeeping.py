@@ -203,6 +203,8 @@ def _fill_busted(record, _order, event):
     if account.day_fills.pop(key, None) is None and is_upgraded:
         account.is_usage_known = False
     account.is_busted = True
+    if order.name:  # Only an order with a client order ID corrects its filled quantity.
+        order.busted += event.qty
     if order.is_leg:
         order.link.busted_of_legs += event.qty
     elif order.link:

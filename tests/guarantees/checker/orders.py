@@ -51,6 +51,7 @@ class Order:
     last_at_release: int = 0  # The last price when a dormant leg was released.
     leaves: int = 0
     filled: int = 0  # This includes busted fills.
+    busted: int = 0  # These fills do not count toward the quantity of a replace.
     owed: int = 0  # The fills of the other leg by which this leg has not been reduced yet.
     position_limit: float = 0  # The loosest one since its quantity was accepted.
     sized_ns: int = 0  # When its quantity was accepted.

@@ -100,12 +100,13 @@ class Record:
         """The replace with the order's values in the fields that it leaves unchanged."""
         is_duration = order.time_in_force == TimeInForce.GTT
         present = {
-            Policy.SAME_QUANTITY: {"order_qty": order.filled + order.leaves},
+            Policy.SAME_QUANTITY: {"order_qty": order.filled - order.busted + order.leaves},
             Policy.SAME_PRICE: {"price": order.limit if order.ord_type in PEGS else order.price},
             Policy.SAME_LIFETIME: {
                 "time_in_force": order.time_in_force,
                 "expire_ns": order.expires_ns - (self.now_ns if is_duration else 0),
             },
+            Policy.SAME_DISPLAY: {"display": order.request.display},
             Policy.SAME_POST_ONLY: {"post_only": order.request.post_only},
             Policy.SAME_SELF_TRADE: {"self_trade": order.request.self_trade},
         }
@@ -168,7 +169,7 @@ class Record:
         has_price = order.limit or order.is_triggered or order.ord_type == OrdType.MARKET_TO_LIMIT
         price = order.limit if order.ord_type in PEGS else order.price
         return (
-            request.order_qty < order.filled + order.leaves
+            request.order_qty < order.filled - order.busted + order.leaves
             and request.price in ((price,) if has_price else (0, price))
             and (request.stop_price in (0, order.stop_price) or order.request.trail)
         )
