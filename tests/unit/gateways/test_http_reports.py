@@ -395,11 +395,15 @@ def test_a_database_that_is_turned_off_names_the_days_that_have_gone_on(reportin
         (0, 0, [(20260401, 20260403)]),
     ],
 )
-def test_a_day_whose_end_is_stored_is_not_missing(today, to_date, expected):
+def test_a_day_whose_end_is_stored_is_missing_only_if_it_can_change(today, to_date, expected):
     with closing(sqlite3.connect(":memory:")) as db:
         db.execute("CREATE TABLE progress AS SELECT 5 AS event_seq, 0 AS trading_date")
         db.execute("CREATE TABLE balances AS SELECT 20260331 AS trading_date")
-        assert unstored_days(db, REPORTS["fills"], to_date, Present(9, today, 20260403)) == expected
+        present = Present(9, today, 20260403)
+        assert unstored_days(db, REPORTS["statement"], to_date, present) == expected
+        # A bust after the close changes that day's fills, but not its statement.
+        fills = unstored_days(db, REPORTS["fills"], to_date, present)
+        assert fills == [(20260331, today or 20260403)]
 
 
 def test_every_report_is_marked_while_the_database_lacks_earlier_events(reporting):
