@@ -42,8 +42,14 @@ async def isolate_gateways(due: DueFault) -> str:
 
 
 async def _wait_until_left(control: FaultControl, isolated: dict[str, str]) -> float:
-    """Return the seconds until other gateways have served all clients. Raises: VenueError."""
-    began = time.monotonic()
+    """Return the seconds until other gateways have served all clients. Raises: VenueError.
+
+    On a busy host, a client can be far behind its stream, and sees the stream's end only after the
+    events that precede it. Each of these events restarts the time limit. An isolated gateway has no
+    new events, and its heartbeats do not count.
+    """
+    began = progressed = time.monotonic()
+    event_count = _streamed_event_count(control, isolated)
     while True:
         problems = [
             f"{name} still has a client"
@@ -55,10 +61,13 @@ async def _wait_until_left(control: FaultControl, isolated: dict[str, str]) -> f
             for robot in control.crowd.robots
             if not robot.client.is_live
         ]
-        seconds = time.monotonic() - began
+        now = time.monotonic()
         if not problems:
-            return seconds
-        if seconds > PATIENCE_S:
+            return now - began
+        previous_count, event_count = event_count, _streamed_event_count(control, isolated)
+        if event_count > previous_count:
+            progressed = now
+        if now - progressed > PATIENCE_S:
             raise VenueError(
                 what=f"clients have not moved {PATIENCE_S:.0f} s after the gateways were isolated",
                 why=", ".join(problems),
@@ -66,6 +75,17 @@ async def _wait_until_left(control: FaultControl, isolated: dict[str, str]) -> f
                 read=READ,
             )
         await asyncio.sleep(LOOK_S)
+
+
+def _streamed_event_count(control: FaultControl, isolated: dict[str, str]) -> int:
+    """Return how many events the remaining clients of the isolated gateways have read."""
+    addresses = {control.arena.links.door_of[name].address for name in isolated.values()}
+    return sum(
+        trader.stream_seq
+        for traders in control.crowd.others.values()
+        for trader in traders
+        if trader.served_by in addresses
+    )
 
 
 def _busiest_gateway(control: FaultControl, protocol: str) -> str:

@@ -143,7 +143,6 @@ class HttpTrader(Trader):
         self._queue: asyncio.Queue[OrderRequest] = asyncio.Queue()
         self._token = ""
         self._signing_in = asyncio.Lock()
-        self._seen = 0  # the last received number of its stream
 
     @property
     def is_ready(self) -> bool:
@@ -249,7 +248,7 @@ class HttpTrader(Trader):
 
     def _subscription(self) -> dict[str, str]:
         wanted = {"op": "subscribe", "channel": "orders", "account": self._account}
-        return wanted | {"after": str(self._seen)}
+        return wanted | {"after": str(self.stream_seq)}
 
     async def _listen(self, door: Door, gateways: Gateways, recorder: HttpRecorder) -> None:
         """Follow the stream until the connection ends. Raises: OSError, WebSocketException."""
@@ -282,7 +281,7 @@ class HttpTrader(Trader):
         if message.type == "subscribed":
             self.streams += 1
         elif message.type == "event" and message.order is not None:
-            self._seen = int(message.seq)
+            self.stream_seq = int(message.seq)
             if message.order.ord_status not in _LIVE:
                 self._open.pop(message.order.client_order_id or "", None)
         elif message.type == "error":

@@ -78,6 +78,7 @@ class Trader(ABC):
         self.repeated = 0  # requests that were sent again
         self.acknowledged = 0
         self.served_by = ""  # The address from which its session or stream last received data.
+        self.stream_seq = 0  # The last event that it has read from its stream, if it has one.
         self._market, self._draw, self._tally = market, draw, tally
         self._count = 0
         self._waiting: dict[str, OrderRequest] = {}  # without an answer, by client order id
