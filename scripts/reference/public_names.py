@@ -115,14 +115,17 @@ def _plain(parameter: inspect.Parameter) -> Iterator[inspect.Parameter]:
 
 
 def _exported(module: ModuleType) -> list[str]:
-    """Return `__all__`, or otherwise the classes and functions that the module defines."""
+    """Return `__all__`, or otherwise the module's own classes and functions, and its re-exports."""
     if hasattr(module, "__all__"):
         return sorted(module.__all__)
     if hasattr(module, "DESCRIPTOR"):
         return sorted(module.DESCRIPTOR.message_types_by_name)
     statements = ast.parse(inspect.getsource(module)).body
     kinds = ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef
-    return sorted(one.name for one in statements if isinstance(one, kinds))
+    defined = [one.name for one in statements if isinstance(one, kinds)]
+    imports = [one for one in statements if isinstance(one, ast.ImportFrom)]
+    imported = [alias for one in imports for alias in one.names]
+    return sorted([*defined, *(alias.name for alias in imported if alias.asname == alias.name)])
 
 
 if __name__ == "__main__":
