@@ -6,7 +6,6 @@ import traceback
 from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 from typing import NamedTuple
-from unittest.mock import AsyncMock
 
 from oms.gateways.api.recovery import RETRY_S
 from oms.history.store import Store
@@ -59,6 +58,7 @@ class Readers:
             stage.say(line)
         self.client = stack.enter_context(closing(ClientReader(stage, truth)))
         self._gateway = gateway = Gateway(stage, self._tables, self._run)
+        self._write_database_on_request(self._has_price_without_trade)
         self._routes = {"rest": RestReader(gateway, truth), "grpc": GrpcReader(gateway, truth)}
         self._bots = [BinanceReader(gateway, truth), AlpacaReader(gateway, truth)]
         self._markets = [kind(gateway, truth, public) for kind in (BinanceMarket, AlpacaMarket)]
@@ -117,17 +117,18 @@ class Readers:
         if database != "current":
             earlier.replace(self._tables)
         self._gateway = Gateway(self.stage, self._tables, self._run)
-        past_days = self._gateway.venue.past_days
         if database == "behind":  # The database catches up only if the gateway waits for it.
-            past_days.start_writer = self._write_database
-            past_days.wait_briefly = AsyncMock(side_effect=lambda _: self._write_database())
+            self._write_database_on_request(lambda: True)
+        if database == "current":
+            self._write_database_on_request(self._has_price_without_trade)
         for reader in (*self._routes.values(), *self._markets):
             reader.reconnect(self._gateway)
         if database == "stalled":
             self._query_too_early()
             self._write_database()
+            self._write_database_on_request(self._has_price_without_trade)
         restarts.compare(before, self._responses())
-        past_days.start_writer = lambda: False
+        self._write_database_on_request(self._has_price_without_trade)
         for reader in (*self._feeds, self.client):
             reader.restart()
         self.stage.wait(world.STEP_NS // 2)
@@ -136,6 +137,31 @@ class Readers:
     def _write_database(self):
         report_reader.write(self.stage, self._tables)
         self._loop.skipped_s += RETRY_S
+
+    def _write_database_on_request(self, is_wanted):
+        """Let an existing database catch up when the gateway waits for it, if `is_wanted()`."""
+        past_days = self._gateway.venue.past_days
+
+        def write():
+            if self._tables.exists() and is_wanted():
+                self._write_database()
+            return False
+
+        async def wait_briefly(event_seq):
+            write()
+            await type(past_days).wait_briefly(past_days, event_seq)
+
+        past_days.start_writer, past_days.wait_briefly = write, wait_briefly
+
+    def _has_price_without_trade(self):
+        """A gateway cannot tell such an instrument from one whose trades the nodes have dropped.
+
+        A query for its trades therefore needs a database that has reached the latest event.
+        """
+        return any(
+            view.last_price and not self._public.published(of)
+            for of, view in self.truth.instruments.items()
+        )
 
     def _responses(self):
         return {one.name: self._run(one.responses()) for one in self._queried}

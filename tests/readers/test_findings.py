@@ -380,6 +380,11 @@ FINDINGS = {
         admin phase AAPL HALTED
         admin pays AAPL 0.01 key=1
     """,
+    "an instrument has a last price, but has never had market data": """
+        act admin last price AAPL 9.97
+        restart behind
+        restart stalled
+    """,
 }
 
 
