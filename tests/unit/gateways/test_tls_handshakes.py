@@ -1,4 +1,4 @@
-"""Connections in a TLS handshake count against the connection limit, and time out."""
+"""A TLS handshake counts against the connection limit and times out, and a close reaches TCP."""
 
 import asyncio
 import contextlib
@@ -8,11 +8,12 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+import uvloop
 
 from oms import bounds
 from oms.gateways.grpc import server as grpc_server
 from oms.gateways.http import protocol
-from oms.gateways.tcp import acceptor
+from oms.gateways.tcp import acceptor, tls_transport
 from oms.messages.enums import CredentialKind
 from tests.support.certificates import certificate_in, make_certificate
 from tests.support.tls_streams import disconnect
@@ -122,3 +123,51 @@ def test_a_password_that_changes_during_the_handshake_applies(file: Path) -> Non
         await served.until(lambda: not served.listener.connections)
 
     served_venue.play(scenario, OUCH, certificate_in(file))
+
+
+def connect_blocking(port, file):
+    plain = socket.create_connection(("127.0.0.1", port), timeout=15)  # The loop waits for 30 s.
+    return ssl.create_default_context(cafile=file).wrap_socket(
+        plain, server_hostname="127.0.0.1", suppress_ragged_eofs=False
+    )
+
+
+def read_without_answering_the_alert(client):
+    """Return everything before close_notify, once the TCP stream has ended too."""
+    received = b"".join(iter(lambda: client.recv(1 << 16), b""))
+    with socket.fromfd(client.fileno(), socket.AF_INET, socket.SOCK_STREAM) as plain:
+        plain.settimeout(client.gettimeout())
+        assert plain.recv(1) == b""
+    return received
+
+
+def test_a_client_that_ignores_close_notify_sees_the_connection_end(file):
+    def be_rejected(port):
+        with connect_blocking(port, file) as client:
+            client.sendall(b"\x00\x01?")  # SoupBinTCP has no such packet.
+            read_without_answering_the_alert(client)
+
+    play("tcp", lambda port: asyncio.to_thread(be_rejected, port), file)
+
+
+def test_a_late_reader_receives_all_output_of_a_closed_connection(file, monkeypatch):
+    monkeypatch.setattr(tls_transport, "CHECK_EVERY_S", 0.001)
+    pieces = [bytes([number]) * (1 << 20) for number in range(16)]  # No socket holds that much.
+
+    class Server(asyncio.Protocol):
+        def connection_made(self, transport):
+            wrapped = tls_transport.TlsTransport(transport)
+            for piece in pieces:
+                wrapped.write(piece)
+            wrapped.close()
+
+    async def scenario():
+        context = certificate_in(file).context
+        server = await asyncio.get_running_loop().create_server(Server, "127.0.0.1", 0, ssl=context)
+        port = server.sockets[0].getsockname()[1]
+        async with server:
+            with await asyncio.to_thread(connect_blocking, port, file) as client:
+                await asyncio.sleep(0.2)
+                return await asyncio.to_thread(read_without_answering_the_alert, client)
+
+    assert uvloop.run(scenario()) == b"".join(pieces)
