@@ -32,13 +32,16 @@ class TlsTransport:
     def close(self) -> None:
         if not self._transport.is_closing():
             self._transport.close()
-            self._end_if_drained(None)
+            self._check_later(None)
+
+    def _check_later(self, earlier_bytes: int | None) -> None:
+        asyncio.get_running_loop().call_later(CHECK_EVERY_S, self._end_if_drained, earlier_bytes)
 
     def _end_if_drained(self, earlier_bytes: int | None) -> None:
         """The TLS transport does not report the output that waits in the TCP transport below it.
 
         That output is known to be empty if the loop has added nothing to an empty socket between
-        two checks.
+        two checks. Both must be timers, so that the loop has polled the socket in between.
         """
         connection = self._transport.get_extra_info("socket")
         if connection is None:
@@ -46,8 +49,7 @@ class TlsTransport:
         with contextlib.suppress(OSError, struct.error):  # The loop's timeout still applies.
             delivered_bytes = _delivered_bytes(connection)
             if delivered_bytes is None or delivered_bytes != earlier_bytes:
-                loop = asyncio.get_running_loop()
-                loop.call_later(CHECK_EVERY_S, self._end_if_drained, delivered_bytes)
+                self._check_later(delivered_bytes)
                 return
             with connection.dup() as duplicate:  # uvloop's own socket has no `shutdown`.
                 duplicate.shutdown(socket.SHUT_WR)

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import socket
 import ssl
+import sys
 from collections.abc import Callable
 from pathlib import Path
 
@@ -23,6 +24,7 @@ from tests.unit.gateways.lines import OUCH, OuchLine
 from tests.unit.grpc import served_grpc
 
 LIMIT = 3
+needs_tcp_info = pytest.mark.skipif(sys.platform != "linux", reason="it requires Linux")
 Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
@@ -141,6 +143,7 @@ def read_without_answering_the_alert(client):
     return received
 
 
+@needs_tcp_info
 def test_a_client_that_ignores_close_notify_sees_the_connection_end(file):
     def be_rejected(port):
         with connect_blocking(port, file) as client:
@@ -150,6 +153,7 @@ def test_a_client_that_ignores_close_notify_sees_the_connection_end(file):
     play("tcp", lambda port: asyncio.to_thread(be_rejected, port), file)
 
 
+@needs_tcp_info
 def test_a_late_reader_receives_all_output_of_a_closed_connection(file, monkeypatch):
     monkeypatch.setattr(tls_transport, "CHECK_EVERY_S", 0.001)
     pieces = [bytes([number]) * (1 << 20) for number in range(16)]  # No socket holds that much.
