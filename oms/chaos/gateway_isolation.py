@@ -6,10 +6,13 @@ leave. The cut lasts until another gateway serves every client, and the run fail
 
 import asyncio
 import time
+from typing import Final
 
 from oms.chaos.arena import GATEWAYS, READ
 from oms.chaos.fault_control import LOOK_S, PATIENCE_S, DueFault, FaultControl
 from oms.local.venue import VenueError
+
+BACKLOG_MAX_S: Final = 120.0  # A gateway whose events last longer is not really isolated.
 
 
 async def isolate_gateways(due: DueFault) -> str:
@@ -45,47 +48,43 @@ async def _wait_until_left(control: FaultControl, isolated: dict[str, str]) -> f
     """Return the seconds until other gateways have served all clients. Raises: VenueError.
 
     On a busy host, a client can be far behind its stream, and sees the stream's end only after the
-    events that precede it. Each of these events restarts the time limit. An isolated gateway has no
-    new events, and its heartbeats do not count.
+    events that precede it. Each of these events restarts the time limit of its gateway, but a
+    heartbeat does not.
     """
-    began = progressed = time.monotonic()
-    event_count = _streamed_event_count(control, isolated)
+    began = time.monotonic()
+    event_counts = {name: _event_count(control, one, name) for one, name in isolated.items()}
+    progressed = dict.fromkeys(event_counts, began)
     while True:
-        problems = [
-            f"{name} still has a client"
-            for protocol, name in isolated.items()
-            if _client_count(control, protocol, name)
-        ]
-        problems += [
-            f"{robot.name} is not logged in"
+        now = time.monotonic()
+        problems_since = {
+            f"{robot.name} is not logged in": began
             for robot in control.crowd.robots
             if not robot.client.is_live
-        ]
-        now = time.monotonic()
-        if not problems:
+        }
+        for protocol, name in isolated.items():
+            event_count = _event_count(control, protocol, name)
+            if event_count > event_counts[name] and now - began < BACKLOG_MAX_S:
+                progressed[name] = now
+            event_counts[name] = event_count
+            if _client_count(control, protocol, name):
+                problems_since[f"{name} still has a client"] = progressed[name]
+        if not problems_since:
             return now - began
-        previous_count, event_count = event_count, _streamed_event_count(control, isolated)
-        if event_count > previous_count:
-            progressed = now
-        if now - progressed > PATIENCE_S:
+        if overdue := [text for text, since in problems_since.items() if now - since > PATIENCE_S]:
             raise VenueError(
-                what=f"clients have not moved {PATIENCE_S:.0f} s after the gateways were isolated",
-                why=", ".join(problems),
+                what=f"clients have not moved {now - began:.0f} s after the gateways were isolated",
+                why=", ".join(overdue),
                 do="read the gateways' logs in `logs/` in the venue's directory",
                 read=READ,
             )
         await asyncio.sleep(LOOK_S)
 
 
-def _streamed_event_count(control: FaultControl, isolated: dict[str, str]) -> int:
-    """Return how many events the remaining clients of the isolated gateways have read."""
-    addresses = {control.arena.links.door_of[name].address for name in isolated.values()}
-    return sum(
-        trader.stream_seq
-        for traders in control.crowd.others.values()
-        for trader in traders
-        if trader.served_by in addresses
-    )
+def _event_count(control: FaultControl, protocol: str, gateway: str) -> int:
+    """Return how many events the gateway's remaining clients have read from their streams."""
+    address = control.arena.links.door_of[gateway].address
+    traders = control.crowd.others.get(protocol, ())
+    return sum(trader.stream_seq for trader in traders if trader.served_by == address)
 
 
 def _busiest_gateway(control: FaultControl, protocol: str) -> str:

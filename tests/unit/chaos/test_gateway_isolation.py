@@ -20,7 +20,7 @@ def wait_for(monkeypatch, *, backlog, does_move):
 
     def monotonic():
         now = next(seconds)
-        assert now < backlog + 60, "the fault never ends"
+        assert now < min(backlog, 120) + 40, "the fault never ends"
         slow.stream_seq, healthy.stream_seq = min(now, backlog), now
         if does_move and now > backlog:
             slow.served_by = OTHER
@@ -40,7 +40,7 @@ def test_a_client_may_first_read_the_events_from_before_the_fault(monkeypatch):
     assert wait_for(monkeypatch, backlog=50, does_move=True) > 50
 
 
-@pytest.mark.parametrize("backlog", [0, 50])
+@pytest.mark.parametrize("backlog", [0, 50, 10**6])
 def test_a_client_that_stays_fails_the_run(monkeypatch, backlog):
     with pytest.raises(VenueError) as raised:
         wait_for(monkeypatch, backlog=backlog, does_move=False)
