@@ -380,7 +380,7 @@ FINDINGS = {
         admin phase AAPL HALTED
         admin pays AAPL 0.01 key=1
     """,
-    "an instrument has a last price, but has never had market data": """
+    "an instrument has a last price, but has never traded": """
         act admin last price AAPL 9.97
         restart behind
         restart stalled
