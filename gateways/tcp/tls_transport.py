@@ -57,8 +57,8 @@ class TlsTransport:
 
 def _delivered_bytes(connection: socket.socket) -> int | None:
     """Return the number of acknowledged bytes, or None while the socket has further output."""
-    if sys.platform != "linux":
-        raise OSError("TCP_INFO requires Linux")
-    info = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, _TCP_INFO.size)
-    segments_in_flight, acknowledged_bytes, unsent_bytes = _TCP_INFO.unpack(info)
-    return None if segments_in_flight or unsent_bytes else int(acknowledged_bytes)
+    if sys.platform == "linux":
+        info = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, _TCP_INFO.size)
+        segments_in_flight, acknowledged_bytes, unsent_bytes = _TCP_INFO.unpack(info)
+        return None if segments_in_flight or unsent_bytes else int(acknowledged_bytes)
+    raise OSError("TCP_INFO requires Linux")
