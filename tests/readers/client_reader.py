@@ -154,7 +154,11 @@ class ClientReader:
             life, fields = self._truth.lives[order.order_id], shown[order.order_id]
             fields["symbol"] = order.symbol
             agree(name, "the state", order.state, before[order.order_id].state)
-            terms = order.terms, before[order.order_id].terms
+            earlier = before[order.order_id]
+            terms = order.terms, earlier.terms
+            if earlier.has_lost_display and not self._truth.live[order.order_id].display_qty:
+                # The venue never received this display quantity (README.md here, Known gaps).
+                terms = order.terms, replace(earlier.terms, display_qty=0)
             if order.is_from_earlier_day:
                 view = self._truth.live[order.order_id]
                 terms = [_listed(one, view) for one in terms]

@@ -385,6 +385,12 @@ FINDINGS = {
         restart behind
         restart stalled
     """,
+    "an iceberg is replaced with less than its display quantity, and grows again": """
+        alice buy 10 AAPL @ 9.48 #1 show=5
+        alice replace #1 by #2 3 @ 9.48 terms=own
+        restart
+        alice replace #2 by #3 20 @ 9.48 terms=own
+    """,
 }
 
 
