@@ -14,9 +14,9 @@ from oms.gateways.api.cutoffs import NO_CUTOFF, Cutoff
 from oms.gateways.api.prevented_matches import PreventedMatches
 from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.gateways.api.storage.record_log import RecordLog
-from oms.messages import words
+from oms.messages import kept_terms, words
 from oms.messages.enums import EventKind, Side
-from oms.messages.event_records import Event, names_at, unpack_event, unpack_prevented
+from oms.messages.event_records import Event, echo_of, names_at, unpack_event, unpack_prevented
 from oms.messages.order import BUSTED, EXECUTED, REPLACED, Happened, Orders, OrderState
 from oms.messages.reasons import CancelReason
 from oms.messages.words import MONEY_DIGITS
@@ -112,7 +112,7 @@ class AccountHistory:
         elif kind == BUSTED:
             self.last_bust_seq = event.event_seq
             self._count(event)
-        if kind == REPLACED and order.note != (before.note if before else ""):
+        if kind == REPLACED and _has_changed_note(order, before, echo_of(data, offset)):
             after = None if before else _with_former_id(order, data, offset)
             self._record(
                 Replacement(event.event_seq, event.timestamp_ns, order.note, before, after), order
@@ -191,6 +191,12 @@ class AccountHistory:
         self._turnovers.clear()
         self._recent_fills.clear()
         self._replacements.drop_until(lambda one: one.event_seq >= previous_day_seq)
+
+
+def _has_changed_note(order: OrderState, before: OrderState | None, echo: bytes) -> bool:
+    if before is not None:
+        return order.note != before.note
+    return bool(order.note) and not kept_terms.is_note_unchanged(echo)
 
 
 def _with_former_id(order: OrderState, data: bytes, offset: int) -> OrderState:

@@ -284,7 +284,10 @@ def echo_of(request: ReplaceOrder, name: str, order: OrderState, note: str | Non
     if order.ord_type == OrdType.TRAILING_STOP_LIMIT:  # The text shows if the request has none.
         before = before._replace(stop_price=0)
     called = name or order.client_order_id
-    return _if_it_fits(kept_terms.text_of(request, called, before, note=note or order.note))
+    text = _if_it_fits(kept_terms.text_of(request, called, before, note=note or order.note))
+    if note in {None, "", order.note} and len(text) < ECHO_BYTES_MAX:
+        return kept_terms.mark_note_unchanged(text)
+    return text
 
 
 def is_entry_of(request: NewOrder, then: OrderState) -> bool:

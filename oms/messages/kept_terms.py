@@ -7,7 +7,8 @@ before version 7. Promises: terms that another protocol's request may have chang
 ignored.
 
 The text can end with the order's note. It is written as one more number, with a plus sign, because
-older gateways read every word as a number and ignore those beyond the terms that they know.
+older gateways read every word as a number and ignore those beyond the terms that they know. A
+leading zero shows that a replace has left the note unchanged.
 """
 
 import zlib
@@ -23,6 +24,7 @@ from oms.messages.terms import NO_TERMS, STAYING, TERMS, asked_by
 
 BEGINS: Final = b"API "
 _BEFORE_NOTE: Final = b" +"
+_BEFORE_UNCHANGED_NOTE: Final = _BEFORE_NOTE + b"0"
 _LAST: Final = frozenset((int(TimeInForce.GTC), int(TimeInForce.GTD), int(TimeInForce.GTT)))
 _GTT: Final = int(TimeInForce.GTT)
 _HIDES: Final = ord("N")
@@ -62,6 +64,15 @@ def text_of(
     numbers = (_checksum_of_id(called), int(request.display == _HIDES), *terms.values())
     text = BEGINS + b" ".join(b"%d" % number for number in numbers)
     return text + _BEFORE_NOTE + b"%d" % int.from_bytes(note.encode()) if note else text
+
+
+def mark_note_unchanged(text: bytes) -> bytes:
+    """Mark the text of a replace, for a gateway that will not have the order's earlier events."""
+    return text.replace(_BEFORE_NOTE, _BEFORE_UNCHANGED_NOTE)
+
+
+def is_note_unchanged(text: bytes) -> bool:
+    return text.startswith(BEGINS) and _BEFORE_UNCHANGED_NOTE in text
 
 
 def template_of(text: bytes) -> bytes:

@@ -391,6 +391,18 @@ FINDINGS = {
         restart
         alice replace #2 by #3 20 @ 9.48 terms=own
     """,
+    "a bot's old stop order keeps its ID after a replace by REST and a restart": f"""
+        carol sell 1 AAPL @ 9.95 gtc stop=9.90 named c1 by=rest
+        carol replace c1 1 @ 8.76 named c2 by=alpaca
+        {THREE_DAYS}
+        carol repeats c2 as c3 by=rest
+    """,
+    "a bot's replace of an old stop order is listed after a restart": f"""
+        carol sell 1 AAPL @ 9.95 gtc stop=9.90 named c1 by=rest
+        carol repeats c1 as c2 by=rest
+        {THREE_DAYS}
+        carol replace c2 1 @ 8.76 named c3 by=alpaca
+    """,
 }
 
 
