@@ -37,6 +37,7 @@ UNIT_TESTS: Final = (
     "tests/properties/test_homes.py",
     "tests/properties/test_wide_books.py",
     "tests/properties/test_match_bounds.py",
+    "tests/properties/test_order_sums.py::test_sums_equal_the_fills_that_were_not_busted[6]",
 )
 
 
