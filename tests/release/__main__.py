@@ -24,15 +24,20 @@ from tests.release.record import (
     release_seed,
 )
 
-WORKERS_MAX: Final = 3
+WORKERS: Final = 3
 NOT_RUN: Final = "not run"
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/test --release", description=__doc__)
     parser.add_argument("--status", action="store_true", help="Print the state, and run nothing.")
+    parser.add_argument(
+        "--workers", type=int, default=WORKERS, help="Run this number of files at the same time."
+    )
     parser.add_argument("paths", nargs="*", type=Path, help="Run only these files or directories.")
     arguments = parser.parse_args()
+    if arguments.workers < 1:
+        parser.error("--workers must be at least 1")
     root = Path.cwd()
     record, files = Record(root, current_commit(root)), all_test_files(root)
     if arguments.status and arguments.paths:
@@ -48,12 +53,12 @@ def main() -> int:
     if not arguments.status:
         if not is_clean(root, record):
             return 1
-        has_succeeded = run(record, chosen, seed)
+        has_succeeded = run(record, chosen, seed=seed, workers=arguments.workers)
     has_passed = print_status(record, files, seed)
     return 0 if is_clean(root, record) and has_passed and has_succeeded else 1
 
 
-def run(record: Record, files: set[str], seed: str) -> bool:
+def run(record: Record, files: set[str], *, seed: str, workers: int) -> bool:
     """Run pytest in this process, so that its workers end if this process is killed."""
     import pytest  # noqa: PLC0415  # The status does not require pytest.
 
@@ -73,7 +78,7 @@ def run(record: Record, files: set[str], seed: str) -> bool:
         os.environ.pop("PYTEST_ADDOPTS", None)  # An option could select a part of a file.
         options = [
             "-p", "tests.release.plugin", f"--release-commit={record.commit}",
-            f"--numprocesses={min(WORKERS_MAX, len(pending))}",
+            f"--numprocesses={min(workers, len(pending))}",
             "--continue-on-collection-errors", "--max-worker-restart=0",
         ]  # fmt: skip
         return pytest.main([*options, *pending]) == pytest.ExitCode.OK

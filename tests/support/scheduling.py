@@ -22,6 +22,22 @@ ESTIMATED_S: Final = {"tests/readers/test_new_seeds.py": 2500}
 # On a slow host, the other workers' venues leave the last worker little CPU time. It gets less
 # work, because it must not finish alone while a core is idle. Two workers can use both cores.
 LAST_WORKER_WEIGHT: Final = 2.5
+# A release run starts these files first, in this order, because they take the longest.
+LONG_IN_RELEASE: Final = (
+    "tests/integration/test_drill.py",
+    "tests/integration/test_sdks.py",
+    "tests/integration/test_http_page_random.py",
+    "tests/mutants/test_mutants.py",
+    "tests/integration/test_drill_stocks.py",
+    "tests/integration/test_upgrade.py",
+    "tests/hosts/test_mixed_releases.py",
+    "tests/integration/test_container.py",
+    "tests/integration/test_measuring.py",
+    "tests/integration/test_health_verdict.py",
+    "tests/portability/test_installed.py",
+    "tests/hosts/test_repairs.py",
+    "tests/hosts/test_single_failures.py",
+)
 
 
 class Kind(IntEnum):
@@ -84,9 +100,16 @@ class FixedScheduling(LoadFileScheduling):
 class SharingScheduling(FixedScheduling):
     """Lets a worker take the others' files after its own. A release run has no recorded times.
 
-    The files with new seeds come before all others, because they are the most likely to fail.
+    The files with new seeds come before all others, because they are the most likely to fail. The
+    long files follow, so that none of them runs alone at the end.
     """
 
     def _files_left_for(self, node):
         files = dict.fromkeys([*super()._files_left_for(node), *self.workqueue])
-        return sorted(files, key=lambda file: not file.endswith("/test_new_seeds.py"))
+        return sorted(files, key=_place_in_release)
+
+
+def _place_in_release(file):
+    if file.endswith("/test_new_seeds.py"):
+        return -1
+    return LONG_IN_RELEASE.index(file) if file in LONG_IN_RELEASE else len(LONG_IN_RELEASE)

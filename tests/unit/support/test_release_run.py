@@ -95,6 +95,14 @@ def test_a_worker_begins_with_the_new_seeds(tmp_path):
     assert "test_new_seeds" in first_files.values()
 
 
+def test_the_number_of_workers_can_be_chosen(tmp_path):
+    logs_its_worker = LOGS_ITS_RUN.replace("QUORATE_SEED", "PYTEST_XDIST_WORKER_COUNT")
+    clone = Clone(tmp_path, **dict.fromkeys("abc", logs_its_worker))
+    assert "at least 1" in clone.release("--workers=0").stderr
+    assert clone.release("--workers=1").returncode == 0
+    assert (tmp_path / "build/runs").read_text().split()[1::2] == ["1"] * 3
+
+
 def test_a_file_with_a_failed_skipped_or_deselected_test_has_not_passed(tmp_path):
     (tmp_path / "conftest.py").write_text(
         "def pytest_collection_modifyitems(items):\n"
