@@ -5,9 +5,13 @@ Called by the checks of new orders, replaces and reductions. It changes nothing.
 A quantity is a multiple of the lot size. Splits, deposits and changes of the lot size can leave a
 position that is not. From rule version 9 on, an order may therefore have another quantity if it
 only reduces the position, and leaves whole lots beside the account's other orders on that side.
+
+The venue itself can give an order an odd quantity, for example by reducing it to a close-only
+position. From rule version 13 on, a replace may keep the order's quantity, whatever it is.
 """
 
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_OWN_QUANTITY
 from oms.reference.codes import BUY
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
@@ -21,7 +25,7 @@ def check_lot(
 ) -> Refusal | None:  # fmt: skip
     """Check the total quantity of a new order, or the one that a request gives to `original`."""
     lot = instrument.lot_size
-    if order_qty % lot == 0:
+    if order_qty % lot == 0 or _keeps_quantity(venue, original, order_qty):
         return None
     position = venue.position(account_id, instrument.instrument_id)
     if side == BUY:
@@ -34,3 +38,9 @@ def check_lot(
     if venue.has_rules_9 and 0 < qty <= closable and (closable - qty) % lot == 0:
         return None
     return Refusal(RejectReason.QUANTITY_OFF_LOT, needed=order_qty, limit=lot)
+
+
+def _keeps_quantity(venue: Venue, original: Order | None, order_qty: int) -> bool:
+    if original is None or venue.numbers.rule_version < RULES_OWN_QUANTITY:
+        return False
+    return order_qty == original.cum + original.leaves

@@ -75,6 +75,12 @@ CORRECTIONS: Final = [
         "and (closable - qty) % state.instruments[instrument_id].lot_size == 0",
     ),
     Change(
+        "any replace keeps its quantity", "a replace may lower a quantity to an odd one",
+        "lots.pxd", "order_qty == order.cum + order.leaves",
+        "order_qty <= order.cum + order.leaves",
+        "RULES_OWN_QUANTITY and order_qty == order.cum + order.leaves",
+    ),
+    Change(
         "reduction off the lot", "a reduction may leave any quantity", "changes.pxd",
         "state.numbers.rule_version >= RULES_ODD_LOTS", "0",
         "and state.numbers.rule_version >= RULES_ODD_LOTS",

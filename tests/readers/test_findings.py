@@ -406,6 +406,19 @@ FINDINGS = {
         {THREE_DAYS}
         carol replace c2 1 @ 8.76 named c3 by=alpaca
     """,
+    "a leg that was reduced to an odd close-only position is replaced with its own terms": """
+        alice short 12 AAPL @ 10.00 #24
+        bob buy 1 AAPL @ 10.01 #27
+        act admin ends day
+        act admin splits AAPL 1:2
+        act admin starts day 20260107
+        admin phase all CONTINUOUS
+        act admin instrument AAPL lot=10 tick=0.01 reference=19.8185 market_collar=20
+        alice links short 5040 AAPL @ 18.64 #79 or short 5040 AAPL @ market #80 stop=18.55
+        admin restricts AAPL alice bits=close_only
+        bob buy 300 AAPL @ 18.64 #81 ioc
+        alice repeats #79 as #82
+    """,
 }
 
 
