@@ -51,7 +51,8 @@ def check(
 ) -> Refusal | None:
     """The refusal of a request whose price or quantity the log would refuse.
 
-    `may_be_odd`: the log may accept a quantity off the lot, because it closes an odd position.
+    `may_be_odd`: the log may accept a quantity off the lot, because it closes an odd position
+    or a replace keeps it.
     """
     has_limit = isinstance(request, ReplaceOrder) or request.ord_type in _LIMITS
     if has_limit and request.price > 0:

@@ -339,6 +339,19 @@ def the_preview_knows_the_account(console):
 
 
 @case
+def the_preview_lets_a_change_keep_an_odd_quantity(console):
+    console.order("BUY", 30, "99.00")
+    console.administer("set-instrument", symbol="OAK", lot_size="100")
+    begin_change(console)
+    console.fill(order_qty="20")
+    console.expect("#forecast", "rejected: the lot size is 100")
+    console.fill(order_qty="30", price="99.10")
+    console.expect("#forecast", "rests, first at its price")
+    console.press("#send")
+    console.expect(lambda: [order["price"] for order in console.open_orders()], ["99.1"])
+
+
+@case
 def a_long_list_has_pages(console):
     for number in range(1, 104):
         console.order("BUY", number, "99.00")

@@ -32,7 +32,7 @@ export function orderValue(order) {
 /** `replaced` is the open order that `order` would change, if any. */
 export function preview(order, replaced) {
   if (staleSince() || !state.hasBook || !state.holdings) return "unknown: no current data";
-  const reason = invalidTerms(order) ?? restriction(order) ?? shortfall(order, replaced);
+  const reason = invalidTerms(order, replaced) ?? restriction(order) ?? shortfall(order, replaced);
   return reason ? `rejected: ${reason}` : (waiting(order) ?? matching(order, replaced));
 }
 
@@ -41,12 +41,13 @@ function reducesPosition(order) {
   return held !== 0n && held < 0n === isBuy(order) && units(order.order_qty) <= absolute(held);
 }
 
-function invalidTerms(order) {
+function invalidTerms(order, replaced) {
   const quantity = units(order.order_qty);
   const lot = units(instrument().lot_size);
   const mayCloseOddLot = units(position().qty) % lot !== 0n && reducesPosition(order);
+  const mayBeOdd = mayCloseOddLot || (replaced && quantity === units(replaced.order_qty));
   if (!quantity) return "the quantity is 0";
-  if (quantity % lot && !mayCloseOddLot) return `the lot size is ${instrument().lot_size}`;
+  if (quantity % lot && !mayBeOdd) return `the lot size is ${instrument().lot_size}`;
   const prices = PRICES.map((name) => order[name]).filter(Boolean);
   if (prices.includes("0")) return "a price is 0";
   return prices.every(isOnTick) ? null : "a price is not a multiple of the tick size";
