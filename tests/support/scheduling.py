@@ -24,11 +24,14 @@ ESTIMATED_S: Final = {"tests/readers/test_new_seeds.py": 2500}
 LAST_WORKER_WEIGHT: Final = 2.5
 # A release run starts these files first, in this order, because they take the longest.
 LONG_IN_RELEASE: Final = (
-    "tests/integration/test_drill.py",
-    "tests/integration/test_sdks.py",
-    "tests/integration/test_http_page_random.py",
     "tests/mutants/test_mutants.py",
-    "tests/integration/test_drill_stocks.py",
+    "tests/portability/test_arm64.py",
+    "tests/integration/test_drill.py",
+    "tests/properties/test_million.py",
+    "tests/properties/test_random_logs.py",
+    "tests/integration/test_sdks.py",
+    "tests/properties/test_export.py",
+    "tests/integration/test_http_page_random.py",
     "tests/integration/test_upgrade.py",
     "tests/hosts/test_mixed_releases.py",
     "tests/integration/test_container.py",
