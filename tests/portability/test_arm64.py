@@ -109,7 +109,8 @@ def test_the_wheel_contains_every_python_module(wheel):
         for installed, directory in directories.items()
         for path in (ROOT / directory).rglob("*.py")
     }
-    programs = [*ROOT.glob("examples/*/[a-zA-Z]*.py"), *ROOT.glob("tests/bot_peers/*/main.py")]
+    patterns = ("examples/*.py", "examples/*/[a-zA-Z]*.py", "tests/bot_peers/*/main.py")
+    programs = [path for pattern in patterns for path in ROOT.glob(pattern)]
     expected |= {f"oms/_manual/{path.relative_to(ROOT)}" for path in programs}
     with zipfile.ZipFile(wheel) as archive:
         assert {name for name in archive.namelist() if name.endswith(".py")} == expected
