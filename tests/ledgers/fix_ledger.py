@@ -179,7 +179,8 @@ class FixLedger(Ledger):
                 self._check_trade_date(report)
         if report["150"] == "5":  # The replacement of an OUCH order has a new OrderID.
             for order_id, last in self._last_reports.items():
-                if last.get("11") == report["41"]:
+                # A list of open orders has a prefix before the UserRefNum (fix.md, Drop copy).
+                if last.get("11", "").removeprefix("OUCH ") == report["41"]:
                     self.orders.pop(order_id, None)
         self._last_reports[report["37"]] = report
         _, known_price = self.orders.get(report["37"], (0, 0))  # Price (44) is optional.
