@@ -20,7 +20,7 @@ STATE_EVERY: Final = 350  # entries: about a thousand commands
 
 
 @pytest.mark.property
-@pytest.mark.timeout(900)
+@pytest.mark.timeout(3_600)  # A million commands take about 1,000 CPU seconds.
 @pytest.mark.parametrize("commands", [THOROUGH, pytest.param(1_000_000, marks=pytest.mark.slow)])
 def test_random_commands_agree(commands) -> None:
     """Rare things in rare states: event by event, the incremental digest after every entry, the
