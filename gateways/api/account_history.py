@@ -194,7 +194,8 @@ class AccountHistory:
 
 
 def _has_changed_note(order: OrderState, before: OrderState | None, echo: bytes) -> bool:
-    if before is not None:
+    """Without an order's earlier events, a replace by another protocol leaves its note unknown."""
+    if before is not None and before.note:
         return order.note != before.note
     return bool(order.note) and not kept_terms.is_note_unchanged(echo)
 

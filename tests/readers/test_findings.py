@@ -400,6 +400,16 @@ FINDINGS = {
         admin starts day 20260109
         carol repeats c26 as c36 by=rest
     """,
+    "a bot's old stop order keeps its ID after replaces by another protocol and by REST": """
+        carol sell 1 AAPL @ 9.95 gtd until=900229 stop=9.99 trigger=touched named c18 by=rest
+        carol replace c18 1 @ 8.76 named c26 by=alpaca
+        act admin ends day
+        act admin starts day 20260108
+        act admin ends day
+        admin starts day 20260109
+        carol replace c26 1 @ 8.70 named c30
+        carol repeats c30 as c36 by=rest
+    """,
     "a bot's replace of an old stop order is listed after a restart": f"""
         carol sell 1 AAPL @ 9.95 gtc stop=9.90 named c1 by=rest
         carol repeats c1 as c2 by=rest
