@@ -30,6 +30,7 @@ LONG_IN_RELEASE: Final = (
     "tests/properties/test_million.py",
     "tests/properties/test_random_logs.py",
     "tests/integration/test_sdks.py",
+    "tests/model/test_product_follows.py",
     "tests/properties/test_export.py",
     "tests/integration/test_http_page_random.py",
     "tests/integration/test_upgrade.py",
