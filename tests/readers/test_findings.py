@@ -410,6 +410,28 @@ FINDINGS = {
         carol replace c26 1 @ 8.70 named c30
         carol repeats c30 as c36 by=rest
     """,
+    "a bot's replaced stop order keeps the time of its entry after a restart": """
+        carol sell 1 AAPL @ 9.95 gtd until=900229 stop=9.99 trigger=touched named c1 by=rest
+        carol repeats c1 as c2 by=rest
+        act admin ends day
+        act admin starts day 20260108
+        act admin ends day
+        admin starts day 20260109
+        carol replace c2 1 @ 8.76 named c3 by=alpaca
+    """,
+    **{
+        f"a bot's old replacement keeps its time after a {restart}": f"""
+            carol buy 1 AAPL @ 8.95 gtc named c1 by=alpaca
+            carol replace c1 1 @ 8.69 named c2 by=alpaca
+            act admin ends day
+            act admin starts day 20260108
+            act admin ends day
+            admin starts day 20260109
+            carol replace c2 1 @ 8.68 named c3 by=alpaca
+            {restart}
+        """
+        for restart in ("restart", "restart behind", "restart stalled")
+    },
     "a bot's replace of an old stop order is listed after a restart": f"""
         carol sell 1 AAPL @ 9.95 gtc stop=9.90 named c1 by=rest
         carol repeats c1 as c2 by=rest

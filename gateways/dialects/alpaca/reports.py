@@ -19,10 +19,11 @@ from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.alpaca import classes, trailing
 from oms.gateways.dialects.alpaca.assets import ASSET_CLASS
 from oms.gateways.dialects.alpaca.notes import OrderNote, read_note
-from oms.gateways.dialects.alpaca.stored_revisions import before_replace
+from oms.gateways.dialects.alpaca.stored_revisions import before_replace, last_entry
 from oms.gateways.dialects.alpaca.words import WORDS, asset_id, in_microseconds, order_uuid
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.client_order_ids import SECOND_ATTEMPT
+from oms.messages.order import OrderState
 
 _END_TIMES: Final = (*WORDS.events.values(), "replaced_at")
 _WITHOUT_LIMIT: Final = frozenset(("MARKET", "MARKET_TO_LIMIT", "STOP", "TRAILING_STOP"))
@@ -89,25 +90,42 @@ async def replaced_revisions(request: DialectRequest, order: c.Order) -> list[Re
             write_time(replacement.time_ns),
         )
         if number >= 0 and replacement.before is not None:
-            if number and not found and replacement.before.entered_ns:
-                submitted_at = write_time(replacement.before.entered_ns)
+            if number and not found:
+                submitted_at = await _entered_at(request, replacement.before) or submitted_at
             before = describe.order(replacement.before, venue.names)
             found.append(Revision(before, number, submitted_at, replaced_at))
         elif number >= 0 and replacement.after is not None and venue.past_days.exists:
             read = partial(before_replace, describe.order(replacement.after, venue.names))
             if stored := await venue.past_days.try_to_read(read):
-                found.append(Revision(stored[0], number, stored[1], replaced_at))
+                before, entered_at = stored
+                since = entered_at if number else submitted_at
+                found.append(Revision(before, number, since, replaced_at))
         submitted_at = replaced_at
     return found
+
+
+async def _entered_at(request: DialectRequest, order: OrderState) -> str | None:
+    """When an order got these terms. If that event is no longer kept, the database has it."""
+    if order.entered_ns:
+        return write_time(order.entered_ns)
+    database = request.call.venue.past_days
+    if not database.exists:
+        return None
+    return await database.try_to_read(partial(last_entry, order.order_id, order.event_seq))
 
 
 async def revisions_seq(request: DialectRequest, order: c.Order) -> int:
     """Return the event that the reporting database needs for `replaced_revisions`, or 0."""
     if not read_note(order.note).revision:
         return 0
-    replacements = await replacements_of(request, order)
-    stored = [one for one in replacements if one.before is None and one.after is not None]
-    return max((one.event_seq for one in stored if read_note(one.note).revision), default=0)
+    return max(map(_required_seq, await replacements_of(request, order)), default=0)
+
+
+def _required_seq(replacement: Replacement) -> int:
+    before, number = replacement.before, read_note(replacement.note).revision - 1
+    if before is None:
+        return replacement.event_seq if number >= 0 and replacement.after is not None else 0
+    return before.event_seq if number > 0 and not before.entered_ns else 0
 
 
 async def first_revision(request: DialectRequest, order: c.Order) -> Revision:

@@ -2,6 +2,7 @@
 
 A stop order or a hidden order can wait for days without an event. A gateway that loads the account
 after such an order's replace finds none of its earlier terms in the events that the nodes keep.
+For any other old order, it finds the terms, but not the time at which the order got them.
 """
 
 import sqlite3
@@ -22,6 +23,12 @@ SELECT what, reason, time_ns, price_e4, open_e4, explanation FROM order_events
 WHERE first_seq = ? AND event_seq < ?
   AND what IN ('ACCEPTED', 'REPLACED', 'RESTATED', 'EXECUTED', 'CANCELED')
 ORDER BY event_seq
+"""
+_LAST_ENTRY: Final = """
+SELECT time_ns FROM order_events
+WHERE first_seq = (SELECT first_seq FROM order_rows WHERE order_id = ?) AND event_seq <= ?
+  AND what IN ('ACCEPTED', 'REPLACED')
+ORDER BY event_seq DESC LIMIT 1
 """
 _SETS_PRICE: Final = frozenset(("SPLIT", "DIVIDEND", "ELECTED", "RELEASED", "PROTECTED"))
 _CHANGEABLE_TERMS: Final = ("stop_price", "trail", "trail_percent")
@@ -52,6 +59,14 @@ def before_replace(after: c.Order, db: sqlite3.Connection) -> tuple[c.Order, str
         **_read_terms(terms),
     )
     return before, write_time(entered_ns)
+
+
+def last_entry(order_id: int, event_seq: int, db: sqlite3.Connection) -> str | None:
+    """Return the time of the order's entry or last replace, up to this event."""
+    if last_event_seq(db) < event_seq:
+        return None
+    row = db.execute(_LAST_ENTRY, (order_id, event_seq)).fetchone()
+    return write_time(row[0]) if row else None
 
 
 def _read_terms(text: str) -> dict[str, str | None]:
