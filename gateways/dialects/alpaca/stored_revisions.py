@@ -26,8 +26,7 @@ ORDER BY event_seq
 """
 _LAST_ENTRY: Final = """
 SELECT time_ns FROM order_events
-WHERE first_seq = (SELECT first_seq FROM order_rows WHERE order_id = ?) AND event_seq <= ?
-  AND what IN ('ACCEPTED', 'REPLACED')
+WHERE first_seq = ? AND event_seq <= ? AND what IN ('ACCEPTED', 'REPLACED')
 ORDER BY event_seq DESC LIMIT 1
 """
 _SETS_PRICE: Final = frozenset(("SPLIT", "DIVIDEND", "ELECTED", "RELEASED", "PROTECTED"))
@@ -63,10 +62,11 @@ def before_replace(after: c.Order, db: sqlite3.Connection) -> tuple[c.Order, str
 
 def last_entry(order_id: int, event_seq: int, db: sqlite3.Connection) -> str | None:
     """Return the time of the order's entry or last replace, up to this event."""
-    if last_event_seq(db) < event_seq:
+    order = db.execute(_ORDER, (order_id,)).fetchone()  # As a subquery, it causes a full scan.
+    if order is None or last_event_seq(db) < event_seq:
         return None
-    row = db.execute(_LAST_ENTRY, (order_id, event_seq)).fetchone()
-    return write_time(row[0]) if row else None
+    entry = db.execute(_LAST_ENTRY, (order[0], event_seq)).fetchone()
+    return write_time(entry[0]) if entry else None
 
 
 def _read_terms(text: str) -> dict[str, str | None]:

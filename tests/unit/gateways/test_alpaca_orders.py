@@ -1,13 +1,17 @@
 """Alpaca's orders: their parameters, their replaces, their lists and their errors."""
 
+import sqlite3
+from contextlib import closing
 from datetime import datetime
 from decimal import Decimal
 
 import pytest
 
+from oms.gateways.dialects.alpaca import stored_revisions
 from oms.gateways.dialects.alpaca.dialect import ALPACA, TRADING
 from oms.gateways.dialects.alpaca.market import MARKET
 from oms.gateways.dialects.alpaca.notes import PLAIN, OrderNote, read_note
+from oms.history.store import Store
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 from tests.support.documented import check_parameters
@@ -231,3 +235,15 @@ def test_a_market_order_is_limited_to_what_the_cash_pays_with_the_fee(maker, tak
         assert Decimal(order["filled_avg_price"]) == 101
 
     play(scenario)
+
+
+@pytest.mark.parametrize("name", ["_ORDER", "_EVENTS", "_LAST_ENTRY"])
+def test_the_lookup_of_a_replaced_order_scans_no_table(name, tmp_path):
+    query, path = getattr(stored_revisions, name), tmp_path / "history.sqlite"
+    Store(path).close()
+    with closing(sqlite3.connect(path)) as db:
+        plan = db.execute(f"EXPLAIN QUERY PLAN {query}", [1] * query.count("?")).fetchall()
+    steps = [row[-1] for row in plan]
+    assert any(step.startswith("SEARCH") for step in steps)
+    # A scan of the view itself reads only the rows that the searches have found.
+    assert {step for step in steps if step.startswith("SCAN")} <= {"SCAN order_events"}
