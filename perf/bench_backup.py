@@ -44,6 +44,7 @@ from oms.replication.journal_reader import OWN_TYPE
 from oms.runtime.children import child_environment, module_command
 from perf import order_flow
 from perf.figures import Figures, progress, quantiles, show
+from perf.host_usage import HostUsage
 from perf.open_loop import OpenLoop
 
 ENTRY_COMMANDS: Final = 10
@@ -145,7 +146,8 @@ def measure_lag(venue: LocalVenue, backup: Path, load: OpenLoop, seconds: float)
         try:
             while follower.poll() is None and not read_backup(backup).is_followed:
                 time.sleep(SAMPLE_S)
-            return quantiles(asyncio.run(sample_lag(backup, load, seconds)), 0)
+            host = HostUsage()
+            return quantiles(asyncio.run(sample_lag(backup, load, seconds)), 0) | host.figures()
         finally:
             follower.terminate()
 

@@ -37,6 +37,7 @@ from perf.crowd.clients import Client, WebSocket, await_text
 from perf.crowd.orders import order_entry, repeat_request, trade
 from perf.crowd.venue import CrowdVenue, crowd_venue
 from perf.figures import progress, quantiles, show
+from perf.host_usage import HostUsage
 
 TARGETS: Final = {"order_to_none": 5, "cpu_to_broadcast": 0.45, "cpu_to_a_tenth": 3}
 CASES: Final = (*AUDIENCES, "accounts")
@@ -140,13 +141,14 @@ async def measure(
         order_entry(venue, audience.protocol) as enter,
         joined(venue, audience, count) as clients,
     ):
-        began_s, cpu_before_s = time.monotonic(), cpu_s(pid)
+        host, began_s, cpu_before_s = HostUsage(), time.monotonic(), cpu_s(pid)
         async with asyncio.TaskGroup() as group:
             for request, period_s in audience.periods_s.items():
                 line, per_s = " ".join(request), count / period_s
                 group.create_task(repeat_request(venue, line, per_s=per_s, seconds=seconds))
             delays = {"order": await trade(enter, venue.traders, seconds, seed)}
         row = {"cores": (cpu_s(pid) - cpu_before_s) / (time.monotonic() - began_s)}
+        row |= host.figures()
         await asyncio.sleep(0.2)  # The last messages are on their way.
         used_s, took_s = cpu_s(pid) - cpu_before_s, time.monotonic() - began_s
         messages = [message for client in clients for message in client.take()]

@@ -37,6 +37,7 @@ from oms.client import Client
 from perf.builds_in_turn import OWN, build_folder, compare
 from perf.dialect_venue import PAST_HOURS, DialectVenue, venue_of
 from perf.figures import Figures, progress, show
+from perf.host_usage import HostUsage
 from perf.yardsticks import HostSpeed
 
 ORDER_MORE_MS_MAX: Final = 1.0
@@ -195,11 +196,14 @@ def is_proportional(sweep_ms: Mapping[str, float]) -> bool:
     return per_fill[max(per_fill)] <= FILL_TIME_RATIO_MAX * per_fill[min(per_fill)]
 
 
-def measure(interpreters: Sequence[tuple[Path, Path]], rounds: int, sizes: list[int]) -> list[Run]:
-    """The times of each checkout, which is given with its interpreter."""
+def measure(
+    interpreters: Sequence[tuple[Path, Path]], rounds: int, sizes: list[int]
+) -> tuple[list[Run], Figures]:
+    """The times of each checkout, and the host's usage during the orders and candles."""
     progress(f"a past of {PAST_HOURS} hours")
     with ExitStack() as stack:
         venues = [stack.enter_context(venue_of(*one)) for one in interpreters]
+        host = HostUsage()
         runs = [
             {
                 "order_ms": {name: p50[name] for name in ("native", "binance", "alpaca")},
@@ -207,11 +211,12 @@ def measure(interpreters: Sequence[tuple[Path, Path]], rounds: int, sizes: list[
             }
             for p50 in time_requests(venues, rounds)
         ]
+        usage = host.figures()
         progress("sweeps")
         for api in STREAMS:
             for run, times in zip(runs, time_sweeps(venues, api, sizes), strict=True):
                 run[f"{api}_sweep_ms"] = times
-    return runs
+    return runs, usage
 
 
 def meets_targets(run: Run, slowness: float) -> bool:
@@ -236,9 +241,9 @@ def compare_with(other: Path, run_count: int, rounds: int, sizes: list[int]) -> 
     both = [THIS_CHECKOUT, (other, other / ".venv" / "bin" / "python")]
     pairs = []
     for number in range(run_count):
-        runs = measure(rotated(both, number), rounds, sizes)
+        runs, usage = measure(rotated(both, number), rounds, sizes)
         ours, theirs = map(in_microseconds, rotated(runs, number))
-        progress(f"run {number + 1}/{run_count}: ours {ours}, other {theirs}")
+        progress(f"run {number + 1}/{run_count}: ours {ours}, other {theirs}, host {usage}")
         pairs.append((ours, theirs))
     return compare(pairs, "ours", "other")
 
@@ -258,10 +263,10 @@ def main() -> int:
         show(compared, as_json=options.json)
         return 0
     host = HostSpeed()
-    [run] = measure([THIS_CHECKOUT], options.rounds, options.fills)
+    [run], usage = measure([THIS_CHECKOUT], options.rounds, options.fills)
     host.sample()
     is_good = meets_targets(run, host.slowness)
-    show({**run, "host_slowness": host.slowness, "is_good": is_good}, as_json=options.json)
+    show({**run, **usage, "host_slowness": host.slowness, "is_good": is_good}, as_json=options.json)
     return 0 if is_good or options.no_targets else 1
 
 

@@ -8,12 +8,9 @@ arrive at random times, so that several entries are in flight.
 """
 
 import argparse
-import asyncio
-import random
+import math
 import sys
 import tempfile
-import time
-from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
@@ -23,21 +20,17 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.chaos import networks
 from oms.chaos.relay import Relays
-from oms.client.aio import AsyncClient
-from oms.config import AccountConfig, InstrumentConfig, UserConfig, VenueConfig
 from oms.local.venue import LocalVenue
 from perf.delay_line import delayed
 from perf.figures import progress, quantiles, show
+from perf.flows.cases import Round, medians_by_case
+from perf.pair_load import logged_in
+from perf.started_venue import load_config
+from perf.timed_client import at_random
 
 RATE: Final = 200.0  # The orders a second that arrive at random times.
 SETTLE_S: Final = 2.0  # TCP and the gateway adapt to a new distance in this time.
-USER: Final = UserConfig(name="NORA", participant="NORTH", password="NORTHWIND", accounts=["N1"])
-CONFIG: Final = VenueConfig(
-    participants=["NORTH"],
-    instruments=[InstrumentConfig(symbol="ALDER", reference_price="25.00")],
-    accounts=[AccountConfig(firm="N1", participant="NORTH", cash="1000000000")],
-    users=[USER],
-)
+CONFIG: Final = load_config(1)
 
 
 def main() -> int:
@@ -49,20 +42,20 @@ def main() -> int:
     options = parser.parse_args()
     if why_not := networks.why_not():
         parser.error(f"cannot create network namespaces: {why_not}")
-    times_ms: defaultdict[str, list[float]] = defaultdict(list)
+    rounds: list[Round] = []
     with _venue() as address:
-        for round_trip_ms in options.round_trips * options.rounds:
-            progress(f"a round trip of {round_trip_ms:g} ms")
-            with delayed(round_trip_ms):
-                single, loaded = asyncio.run(_measure(address, options.seconds))
-            times_ms[f"rtt_{round_trip_ms:g}_single_ms"] += single
-            times_ms[f"rtt_{round_trip_ms:g}_loaded_ms"] += loaded
-    show({name: quantiles(values) for name, values in times_ms.items()}, as_json=options.json)
+        for seed in range(options.rounds):
+            rounds.append({})
+            for round_trip_ms in options.round_trips:
+                progress(f"a round trip of {round_trip_ms:g} ms")
+                with delayed(round_trip_ms):
+                    rounds[-1] |= _measure(address, round_trip_ms, options.seconds, seed)
+    show(medians_by_case(rounds), as_json=options.json)
     return 0
 
 
 @contextmanager
-def _venue() -> Iterator[str]:
+def _venue() -> Iterator[tuple[str, int]]:
     """Run a venue behind a router, and yield its gateway's address."""
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory())) / "venue"
@@ -71,35 +64,21 @@ def _venue() -> Iterator[str]:
         networks.Networks(venue, stack.enter_context(closing(Relays())), router)
         stack.callback(venue.stop)
         venue.start()
-        yield venue.folder.venue.gateways[0].listen
+        yield venue.addresses_of("binary")[0]
 
 
-async def _measure(address: str, seconds: float) -> tuple[list[float], list[float]]:
-    async with await AsyncClient.connect([address], USER.name, "NORTHWIND") as client:
-        await _one_at_a_time(client, SETTLE_S)
-        return await _one_at_a_time(client, seconds), await _at_random_times(client, seconds)
-
-
-async def _one_at_a_time(client: AsyncClient, seconds: float) -> list[float]:
-    times_ms, end_s = [], time.perf_counter() + seconds
-    while (now_s := time.perf_counter()) < end_s:
-        times_ms.append(await _order_ms(client, now_s))
-    return times_ms
-
-
-async def _at_random_times(client: AsyncClient, seconds: float) -> list[float]:
-    """An order's time counts from when it was due, so a slow venue cannot lower the load."""
-    draw, due_s, orders = random.Random(1), time.perf_counter(), []
-    for _ in range(int(seconds * RATE)):
-        due_s += draw.expovariate(RATE)
-        await asyncio.sleep(due_s - time.perf_counter())
-        orders.append(asyncio.create_task(_order_ms(client, due_s)))
-    return await asyncio.gather(*orders)
-
-
-async def _order_ms(client: AsyncClient, since_s: float) -> float:
-    await client.enter("ALDER", "BUY", 1, "24.00").outcome(timeout=30)  # A rejection raises.
-    return (time.perf_counter() - since_s) * 1_000
+def _measure(address: tuple[str, int], round_trip_ms: float, seconds: float, seed: int) -> Round:
+    """Measure one distance. An order takes two round trips, and at most about 1 ms without them."""
+    orders_per_s = 1_000 / (2 * round_trip_ms + 1)
+    with logged_in([address], CONFIG.users[:1]) as load:
+        load.one_at_a_time(math.ceil(SETTLE_S * orders_per_s))
+        single = load.one_at_a_time(math.ceil(seconds * orders_per_s))
+        arrivals = at_random([math.ceil(seconds * RATE)], seconds=seconds, seed=seed)
+        loaded = load.by_schedule(arrivals)
+    return {
+        f"rtt_{round_trip_ms:g}_{name}_us": quantiles(waits.each_us) | waits.host
+        for name, waits in (("single", single), ("loaded", loaded))
+    }
 
 
 if __name__ == "__main__":

@@ -31,6 +31,7 @@ from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
 from perf.disk import sync_alone
 from perf.figures import Figures, progress, quantiles, show
+from perf.host_usage import HostUsage
 from perf.open_loop import OpenLoop
 
 SYMBOL: Final = "AAPL"
@@ -111,6 +112,7 @@ async def measure(options: argparse.Namespace, venue: LocalVenue, load: OpenLoop
     killed: list[float] = []
     stopped: list[float] = []
     async with load:
+        host = HostUsage()
         for number in range(options.kills):
             leader, took_ms = await breaker.kill()
             killed.append(took_ms)
@@ -119,6 +121,7 @@ async def measure(options: argparse.Namespace, venue: LocalVenue, load: OpenLoop
             leader, took_ms = await breaker.stop()
             stopped.append(took_ms)
             progress(f"stop {number + 1}/{options.stops} of {leader}: {took_ms:.1f} ms")
+        usage = host.figures()
         is_settled = await load.settle(GIVE_UP_S)
         statuses = await breaker.end()
     return {
@@ -135,6 +138,7 @@ async def measure(options: argparse.Namespace, venue: LocalVenue, load: OpenLoop
         "orders_without_answer": load.in_flight,
         "other_answers": load.others,
         "ack_us": load.latency.summary_us(),
+        **usage,
         "nodes_equal_at": statuses[0].applied_index,
         "bars_met": is_settled
         and load.accepted == load.sent

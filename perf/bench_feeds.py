@@ -35,6 +35,7 @@ from oms.wire.itch_book import ItchBooks
 from perf.bench_rest import processor_s
 from perf.bench_wire import SYMBOL, orders_flow
 from perf.figures import progress, quantiles, show
+from perf.host_usage import HostUsage
 
 READERS = (0, 1, 10)
 RATE, SECONDS = 400, 5
@@ -129,13 +130,16 @@ class Bench:
             self.send(orders, 1, speed=None)
             return (processor_s(pid) - before_s) * 1e6 / orders
 
-    def later_ms(self) -> list[float]:
+    def later_ms(self) -> dict[str, float]:
         """Reader less client, of each order that came to rest."""
         heard: list[int] = []
         with readers(self.venue, 1, heard):
+            host = HostUsage()
             stream = self.send(RATE, SECONDS, speed=1.0)
+            usage = host.figures()
         answered = stream.tally.answered_ns[::2]
-        return [(one - other) / 1e6 for one, other in zip(heard, answered, strict=True)]
+        later = [(one - other) / 1e6 for one, other in zip(heard, answered, strict=True)]
+        return quantiles(later, 2) | usage
 
     def start_s(self) -> float:
         """What the publisher takes of a processor until it has the day."""
@@ -175,7 +179,7 @@ def measure(orders: int, rounds: int) -> dict[str, object]:
     took_s = time.process_time() - started_s
     return {
         "leader_us_per_order": {count: round(median(one), 1) for count, one in leader.items()},
-        "reader_later_than_client_ms": quantiles(later, 2),
+        "reader_later_than_client_ms": later,
         "events": events,
         "caught_up_events_per_s": round(events / max(full_s - empty_s, 0.01)),
         "book_messages_per_s": round((books.next_number - 1) / took_s),

@@ -33,6 +33,7 @@ from oms.wire import frames
 from perf.figures import progress, show
 from perf.fills import costs
 from perf.fills.trader import Trader, make_feed_key, trader_config
+from perf.host_usage import HostUsage
 
 PERIOD_S = 0.02
 FIRMS = [f"A{number}" for number in range(1, 12)]  # The last account sells.
@@ -138,7 +139,7 @@ def run_case(
 ) -> dict[str, float]:
     """Return the medians of one case, in microseconds."""
     pipe.recv()
-    times, accounts = {}, case.accounts or (1,)
+    times, accounts, host = {}, case.accounts or (1,), HostUsage()
     for number in range(fills):
         time.sleep(PERIOD_S - time.monotonic() % PERIOD_S)
         sent_and_acknowledged = trader.enter(b"B", 1, FIRMS[accounts[number % len(accounts)] - 1])
@@ -147,7 +148,7 @@ def run_case(
     if arrived := pipe.recv():
         found["order_to_fill"] = [arrived[one] - sent for one, (sent, _) in times.items()]
         found["ack_to_fill"] = [arrived[one] - acked for one, (_, acked) in times.items()]
-    return {name: median(values) / 1e3 for name, values in found.items()}
+    return {name: median(values) / 1e3 for name, values in found.items()} | host.figures()
 
 
 def measure(rounds: int, fills: int) -> dict[str, list[dict[str, float]]]:

@@ -45,6 +45,7 @@ from oms.wire.fix import encode
 from oms.wire.fix_values import write_time
 from perf.bench_rest import processor_s
 from perf.figures import Figures, early, progress, quantiles, show
+from perf.host_usage import HOST_CPU, HostUsage
 from perf.yardsticks import SHORT_SAMPLE, HostSpeed
 
 SYMBOL: Final = b"AAPL"
@@ -171,12 +172,16 @@ class Side:
 
     def at_rate(self, rate: int) -> None:
         """A round, open loop."""
-        self.report_us.append(quantiles(self.drive(rate * RATE_S, rate)) | {"rate": rate})
+        host = HostUsage()
+        found = quantiles(self.drive(rate * RATE_S, rate))
+        self.report_us.append(found | {"rate": rate} | host.figures())
 
     def slowly(self) -> None:
         """A round in which nearly every order is alone."""
-        self.lone_us.append(early(self.one_by_one(LONE_ORDERS)))
-        self.slow_us.append(early(self.drive(SLOW_RATE * RATE_S, SLOW_RATE)))
+        host = HostUsage()
+        self.lone_us.append(early(self.one_by_one(LONE_ORDERS)) | host.figures())
+        host.restart()
+        self.slow_us.append(early(self.drive(SLOW_RATE * RATE_S, SLOW_RATE)) | host.figures())
 
     def one_by_one(self, count: int) -> list[float]:
         """Microseconds from sending to acceptance; each waits for the answer to the last one."""
@@ -302,9 +307,9 @@ def figures_of(side: Side) -> dict[str, object]:
     return {
         "orders_per_s": round(statistics.median(side.orders_per_s)),
         "gateway_us": round(statistics.median(side.gateway_us), 1),
-        "report_us": medians(side.report_us, "rate", "p50", "p90", "p99"),
-        "slow_us": medians(side.slow_us, "p1", "p10", "p50"),
-        "lone_us": medians(side.lone_us, "p1", "p10", "p50"),
+        "report_us": medians(side.report_us, "rate", "p50", "p90", "p99", HOST_CPU),
+        "slow_us": medians(side.slow_us, "p1", "p10", "p50", HOST_CPU),
+        "lone_us": medians(side.lone_us, "p1", "p10", "p50", HOST_CPU),
     }
 
 

@@ -41,6 +41,7 @@ from perf import order_flow
 from perf.bench_wire import SYMBOL, orders_flow
 from perf.builds_in_turn import OWN
 from perf.figures import Figures, quantiles, show
+from perf.host_usage import HostUsage
 from perf.prepared_log import prepare
 
 NOW_NS: Final = 1_772_461_800_000_000_000
@@ -225,9 +226,9 @@ def live(rate: int, seconds: int) -> Figures:
         watch = threading.Thread(target=_watch, args=(tables, waits, is_over))
         watch.start()
         try:
-            began_s = time.monotonic()
+            host, began_s = HostUsage(), time.monotonic()
             runner.run_once([stream], speed=1.0)
-            ended_s = time.monotonic()
+            ended_s, usage = time.monotonic(), host.figures()
             entries = wait_for_rows(tables, venue)
             last_s = time.monotonic() - ended_s
         finally:
@@ -238,7 +239,7 @@ def live(rate: int, seconds: int) -> Figures:
         "orders/s": round(rate * seconds / (ended_s - began_s)),
         "seconds": seconds,
         "orders in an entry": round(rate * seconds / entries, 1),
-        "log to row, s": quantiles(waits, 2),
+        "log to row, s": quantiles(waits, 2) | usage,
         "its median in each quarter of the commits, s": [
             round(float(np.median(part)), 2) for part in np.array_split(waits, 4) if len(part)
         ],

@@ -20,9 +20,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.datadir.processes import HISTORY
 from oms.transport.process_start import raise_open_files
-from perf.bench_full import WARM_UP_S, logged_in
+from perf.bench_full import WARM_UP_S
 from perf.builds_in_turn import OWN, build_folder
 from perf.figures import Figures, quantiles, show
+from perf.pair_load import logged_in
 from perf.started_venue import load_config, started_venue
 
 
@@ -44,8 +45,8 @@ def measure(build: Path, folder: Path, *, sessions: int, rate: int, seconds: int
         logged_in(venue.addresses_of("binary"), config.users[:-1]) as load,
     ):
         pids = {name: pid for name, pid in venue.pids().items() if name != HISTORY}
-        load.run(rate, WARM_UP_S)
-        took_us = load.run(rate, seconds)
+        load.at_rate(rate, WARM_UP_S)
+        took_us, host = load.at_rate(rate, seconds)
         began_us = time.monotonic_ns() // 1_000 - seconds * 1_000_000
         turns = [tuple(map(int, line.split())) for line in log.read_text().splitlines()]
     step = max(1, rate // 4)
@@ -54,7 +55,7 @@ def measure(build: Path, folder: Path, *, sessions: int, rate: int, seconds: int
         for start in range(0, len(took_us), step)
     }
     figures: dict[str, object] = {
-        "latency_us": quantiles(took_us),
+        "latency_us": quantiles(took_us) | host,
         "highest p50 of 0.25 s, µs by second": _highest(medians),
     }
     for name, pid in pids.items():

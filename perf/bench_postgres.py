@@ -29,6 +29,7 @@ from oms.replay.stream import SessionStream
 from perf import report_workload
 from perf.bench_wire import SYMBOL, orders_flow
 from perf.figures import progress, quantiles, show
+from perf.host_usage import HostUsage
 from perf.yardsticks import HostSpeed
 
 try:
@@ -63,7 +64,7 @@ def main() -> int:
         print(f"skipped: {postgres.MISSING}", file=sys.stderr)
         return 0
     with postgres.running_server() as server:
-        rate, lags_s = follow(server.dsn("postgres"), arguments.rate, arguments.seconds)
+        rate, lags_s, usage = follow(server.dsn("postgres"), arguments.rate, arguments.seconds)
         host = HostSpeed()
         fifth, whole = (bulk(server, fills) for fills in (arguments.fills // 5, arguments.fills))
         host.sample()
@@ -76,7 +77,7 @@ def main() -> int:
         **whole,
         "peak MiB for a fifth of the fills": fifth["peak MiB"],
         "live fills/s": round(rate),
-        "lag, s": quantiles(lags_s, 2),
+        "lag, s": quantiles(lags_s, 2) | usage,
         "host_slowness": host.slowness,
         "missed": [name for name, is_met in targets.items() if not is_met],
     }
@@ -115,8 +116,8 @@ def bulk(server: postgres.Server, fills: int) -> dict[str, float]:
     }
 
 
-def follow(dsn: str, rate: int, seconds: int) -> tuple[float, list[float]]:
-    """Return the achieved rate and each fill's lag. Every order has one fill."""
+def follow(dsn: str, rate: int, seconds: int) -> tuple[float, list[float], dict[str, float]]:
+    """Return the achieved rate, each fill's lag and the host's usage. Every order has one fill."""
     progress(f"following {rate:,} fills/s")
     config = replay_config(symbol=SYMBOL)
     user, firms = config.users[0], [account.firm for account in config.accounts]
@@ -137,9 +138,10 @@ def follow(dsn: str, rate: int, seconds: int) -> tuple[float, list[float]]:
         stack.callback(stream.close)
         pool = stack.enter_context(ThreadPoolExecutor())
         lags_s = pool.submit(_lags_s, dsn, rate * seconds // 2 * 2, seconds + PATIENCE_S)
-        began_s = time.monotonic()
+        host, began_s = HostUsage(), time.monotonic()
         runner.run_once([stream], speed=1.0)
-        return rate * seconds / (time.monotonic() - began_s), lags_s.result()
+        achieved, usage = rate * seconds / (time.monotonic() - began_s), host.figures()
+        return achieved, lags_s.result(), usage
 
 
 def _lags_s(dsn: str, count: int, limit_s: float) -> list[float]:

@@ -37,6 +37,7 @@ from oms.replication.port import OnCommit, OnSkip
 from oms.replication.raft_log import RaftLog
 from perf import disk, order_flow
 from perf.figures import Figures, progress, quantiles, show
+from perf.host_usage import HostUsage
 from perf.raft_cluster import Asked, ClusterError, Result, poll, run_nodes, say
 
 CLUSTER_ID: Final = 0x51
@@ -105,11 +106,13 @@ def run_commit_node(options: argparse.Namespace) -> None:
     load = Load(options.rate, options.seconds, options.pipeline, os.urandom(options.entry_bytes))
     asked, syncs_us, commits = Asked(), disk.time_own_syncs(), 0
     cpu_s = wall_s = 0.0
+    host = HostUsage()
 
     def on_commit(_index: int, _term: int, _entry: bytes) -> None:
         nonlocal commits, cpu_s, wall_s
         if not commits:
             syncs_us.clear()
+            host.restart()
             cpu_s, wall_s = time.process_time(), time.perf_counter()
         commits += 1
         if load.due_s:
@@ -136,7 +139,7 @@ def run_commit_node(options: argparse.Namespace) -> None:
     if load.latencies_us:
         result["entries"] = len(load.latencies_us)
         result["entries_per_s"] = round(len(load.latencies_us) / (ended_s - load.started_s), 1)
-        result["commit_us"] = quantiles(load.counted_us())
+        result["commit_us"] = host.figures() | quantiles(load.counted_us())
     say(result)
     _serve_on(log)
 

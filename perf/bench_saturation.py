@@ -26,9 +26,10 @@ from oms.local.venue import LocalVenue
 from oms.node.event_file import EVENTS
 from perf.bench_history import wait_for_rows
 from perf.bench_rest import processor_s
-from perf.bench_steady import Load, memory, statuses
+from perf.bench_steady import Load, statuses
 from perf.builds_in_turn import OWN
 from perf.figures import Figures, show
+from perf.process_usage import pss_mib
 from perf.started_venue import load_config, started_venue
 
 SESSIONS: Final = 2
@@ -52,7 +53,7 @@ def main() -> int:
 def measure(venue: LocalVenue, load: Load, seconds: float) -> Figures:
     [leader] = (status for status in statuses(venue).values() if status.accepting)
     pids = {name: pid for name, pid in venue.pids().items() if pid} | {"client": os.getpid()}
-    resident = {name: round(one.anonymous + one.file) for name, one in memory(venue).items()}
+    memory = {name: round(pss_mib(pid)) for name, pid in venue.pids().items() if pid}
     before_s, began_s = cpu_seconds(pids), time.monotonic()
     while time.monotonic() - began_s < seconds:
         load.play()
@@ -74,7 +75,7 @@ def measure(venue: LocalVenue, load: Load, seconds: float) -> Figures:
         "cpu_us_per_order": {
             name: round(1e6 * (after_s[name] - before_s[name]) / load.orders, 1) for name in pids
         },
-        "resident_mib_before_the_load": resident,
+        "pss_mib_before_the_load": memory,
         "history_catch_up_s": round(caught_up_s - ended_s, 1),
         "node_bytes_per_order": {
             "journal": round((after.journal_bytes - leader.journal_bytes) / load.orders),

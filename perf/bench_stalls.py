@@ -28,6 +28,7 @@ from perf.builds_in_turn import OWN, NoFigure, Run, build_folder
 from perf.disk import SyncProbe
 from perf.figures import progress, show
 from perf.flows.members import production_config
+from perf.host_usage import HostUsage
 from perf.stalls.aged_venue import OPEN_EVERY, AgedVenue
 from perf.stalls.bystanders import Latencies, bystanders
 from perf.started_venue import started_venue
@@ -135,11 +136,11 @@ def measure(
         time.sleep(undisturbed_s)
         before = since(began_s)
         turn_log.write_bytes(b"")
-        began_s, began_ns = time.monotonic(), time.time_ns()
+        host, began_s, began_ns = HostUsage(), time.monotonic(), time.time_ns()
         event.run(aged)
         took_s = time.monotonic() - began_s
         time.sleep(max(0, PERIOD_S_MIN - took_s))
-        during = since(began_s)
+        during, usage = since(began_s), host.figures()
         turns_us = longest_turns_us(turn_log)
     if leader is None or venue.leader() != leader:
         raise ConnectionError("the leader changed")
@@ -154,6 +155,7 @@ def measure(
         TURN: turns_us[pids[leader]] / 1_000,
         "gateway_turn_ms": max(turns_us[pids[name]] for name in gateways) / 1_000,
         "longest_sync_ms": max(syncs_ns, default=0) / 1e6,
+        **usage,
     }
     return {name: round(value, 2) for name, value in figures.items()}
 

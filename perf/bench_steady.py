@@ -42,6 +42,7 @@ from oms.replay import flow, runner, synthetic
 from oms.replay.stream import SessionStream
 from perf.disk import SyncProbe
 from perf.figures import Figures, progress, show
+from perf.host_usage import HostUsage
 
 SYMBOL: Final = "AAPL"
 FLOW_MESSAGES: Final = 50_000
@@ -74,7 +75,7 @@ class Minute(msgspec.Struct):
     seconds: float
     orders_per_s: float
     commands_per_s: float
-    ack_us: dict[str, int]
+    ack_us: dict[str, float]
     anonymous_mib: dict[str, float]
     file_mib: dict[str, float]
 
@@ -131,7 +132,7 @@ def memory(venue: LocalVenue) -> dict[str, Memory]:
 
 def one_minute(venue: LocalVenue, load: Load, seconds: float) -> Minute:
     """Play for so long (and to the end of the flow)."""
-    load.latency = LatencyHistogram()
+    load.latency, host = LatencyHistogram(), HostUsage()
     orders, commands, started_s = load.orders, load.commands, time.monotonic()
     while time.monotonic() - started_s < seconds:
         load.play()
@@ -141,7 +142,7 @@ def one_minute(venue: LocalVenue, load: Load, seconds: float) -> Minute:
         seconds=round(took_s, 1),
         orders_per_s=round((load.orders - orders) / took_s, 1),
         commands_per_s=round((load.commands - commands) / took_s, 1),
-        ack_us=load.latency.summary_us(),
+        ack_us={**load.latency.summary_us(), **host.figures()},
         anonymous_mib={name: one.anonymous for name, one in in_memory.items()},
         file_mib={name: one.file for name, one in in_memory.items()},
     )

@@ -9,9 +9,6 @@ equal disks. The figures are medians of the rounds. The exit code is 1 if a targ
 """
 
 import argparse
-import itertools
-import random
-import select
 import statistics
 import subprocess
 import sys
@@ -27,13 +24,13 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from oms.chaos import networks
 from oms.chaos.relay import Relays
 from oms.local.venue import LocalVenue
-from perf import floor
-from perf.bench_fix import ANSWER_S, Line
 from perf.builds_in_turn import Run
 from perf.delay_line import delayed
 from perf.figures import progress, quantiles, show
+from perf.pair_load import PairLoad, connected
 from perf.started_venue import load_config
 from perf.syncs.disks import NODES, Disk, SlowDisks, limits_ms, slow_disks
+from perf.timed_client import Schedule, at_random
 
 RATE: Final = 1_000
 WARM_UP_S: Final = 0.5
@@ -63,34 +60,6 @@ CASES: Final = {
 TARGETS: Final = {"leader_sync_8": 1.3, "leader_pause_200": 2, **dict.fromkeys(EQUAL, 1.25)}
 
 
-class Client:
-    """Sends orders at given times. An order's latency counts from its time."""
-
-    def __init__(self, line: Line) -> None:
-        self._line = line
-        self._next_number = 1
-
-    def latencies_ms(self, times_s: Sequence[float]) -> list[float]:
-        line, first, count = self._line, self._next_number, len(times_s)
-        self._next_number += count
-        orders = [line.order(first + n, is_buy=n % 2 == 0) for n in range(count)]
-        took_ms: list[float] = []
-        sent, began_s = 0, time.perf_counter()
-        while len(took_ms) < count:
-            wait_s = began_s + times_s[sent] - time.perf_counter() if sent < count else ANSWER_S
-            if wait_s <= 0:
-                line.socket.sendall(orders[sent])
-                sent += 1
-            elif select.select([line.socket], (), (), wait_s)[0]:
-                data, at_s = line.socket.recv(1 << 16), time.perf_counter() - began_s
-                if not data:
-                    raise ConnectionError("the gateway closed the connection")
-                took_ms += [1e3 * (at_s - times_s[n - first]) for n in line.accepted(data)]
-            elif sent == count:
-                raise ConnectionError(f"{count - len(took_ms)} orders were not accepted")
-        return took_ms
-
-
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=3)
@@ -103,11 +72,11 @@ def main() -> int:
         parser.error(f"cannot create network namespaces: {why_not}")
     rounds = []
     with slow_disks() as disks, _venue() as venue:
-        client = Client(floor.connected(venue.addresses_of("binary")[0], CONFIG.users[0]))
+        client = PairLoad([connected(venue.addresses_of("binary")[0], CONFIG.users[0])])
         for number in range(1, options.rounds + 1):
-            times_s = _arrivals(options.seconds, seed=number)
+            arrivals = _arrivals(options.seconds, seed=number)
             _measure(venue, disks, client, EQUAL["sync_1_trip_1"], _arrivals(ADAPT_S, seed=0))
-            runs = {name: _measure(venue, disks, client, CASES[name], times_s) for name in CASES}
+            runs = {name: _measure(venue, disks, client, CASES[name], arrivals) for name in CASES}
             _add_ratios(runs)
             progress(f"round {number}: {[round(runs[name]['ratio'], 2) for name in TARGETS]}")
             rounds.append(runs)
@@ -133,29 +102,30 @@ def _venue() -> Iterator[LocalVenue]:
         yield venue
 
 
-def _arrivals(seconds: float, *, seed: int) -> list[float]:
-    draw = random.Random(seed)
-    return list(itertools.accumulate(draw.expovariate(RATE) for _ in range(int(seconds * RATE))))
+def _arrivals(seconds: float, *, seed: int) -> Schedule:
+    return at_random([int(seconds * RATE)], seconds=seconds, seed=seed)
 
 
 def _measure(
-    venue: LocalVenue, disks: SlowDisks, client: Client, case: Case, times_s: Sequence[float]
+    venue: LocalVenue, disks: SlowDisks, client: PairLoad, case: Case, arrivals: Schedule
 ) -> Run:
     leader = venue.leader()
     for node in NODES:
         disks.set(node, case.leader if node == leader else case.followers)
     with delayed(case.round_trip_ms):
-        client.latencies_ms(_arrivals(WARM_UP_S, seed=0))
-        took = quantiles(client.latencies_ms(times_s), 2)
+        client.by_schedule(_arrivals(WARM_UP_S, seed=0))
+        took_us, host = client.by_schedule(arrivals)
         time.sleep(0.1)  # Packets in the delay line are lost when it is removed.
     if venue.leader() != leader:
         raise RuntimeError(f"{leader} stopped leading during {case}")
+    took, times_s = quantiles(took_us), (arrivals.due_ns / 1e9).tolist()
     limits = limits_ms(times_s, (case.leader, case.followers, case.followers), case.round_trip_ms)
     return {
-        "p50_ms": took["p50"],
-        "p99_ms": took["p99"],
+        "p50_ms": took["p50"] / 1_000,
+        "p99_ms": took["p99"] / 1_000,
         "limit_ms": statistics.median(limits),
         "longest_sync_ms": disks.longest_sync_ms(),
+        **host,
     }
 
 

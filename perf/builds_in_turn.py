@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from perf.figures import progress
+from perf.host_usage import HOST_CPU
 from perf.stolen_time import STOLEN
 
 OWN: Final = Path(__file__).resolve().parent.parent
@@ -49,7 +50,7 @@ def in_turn(
 
 def compare(pairs: Sequence[tuple[Run, Run]], one: str, other: str) -> dict[str, object]:
     """Medians of both, under their names, and of what the first is to the second in each round."""
-    names = [name for name in pairs[0][0] if name != STOLEN]
+    names = [name for name in pairs[0][0] if name not in {HOST_CPU, STOLEN}]
     return {
         one: medians([first for first, _ in pairs]),
         other: medians([second for _, second in pairs]),

@@ -2,7 +2,7 @@
 
 Called by the programs of this folder. Promises: stdout holds nothing but the figures. The figures
 include the CPU time that was stolen during the whole run, and each line of progress has the time
-that was stolen since the previous line.
+that was stolen since the previous line. Figures from a saturated host are marked.
 """
 
 import json
@@ -11,6 +11,7 @@ import sys
 import time
 from collections.abc import Mapping, Sequence
 
+from perf.host_usage import HOST_CPU, SATURATED_PERCENT
 from perf.stolen_time import StolenTime
 
 Figures = Mapping[str, object]
@@ -45,7 +46,7 @@ def early(values: Sequence[float]) -> dict[str, float]:
 
 def show(figures: Figures, *, as_json: bool) -> None:
     """Print the figures: one line of JSON, or a line for each with tables of tables flattened."""
-    figures = {**figures, "stolen_cpu_ms": _STOLEN_IN_RUN.elapsed_ms()}
+    figures = {**_marked(figures), "stolen_cpu_ms": _STOLEN_IN_RUN.elapsed_ms()}
     if as_json:
         print(json.dumps(figures))
         return
@@ -61,6 +62,18 @@ def show_stolen_time() -> None:
 def show_host(slowness: float) -> None:
     """Like `show_stolen_time`, for a program whose targets depend on the speed of the host."""
     show({"host_slowness": slowness}, as_json=False)
+
+
+def _marked(figures: Figures) -> Figures:
+    """Add `host_is_saturated` to each table whose host was too busy for a latency to count."""
+    marked = {
+        name: _marked(value) if isinstance(value, Mapping) else value
+        for name, value in figures.items()
+    }
+    percent = marked.get(HOST_CPU)
+    if isinstance(percent, int | float) and percent > SATURATED_PERCENT:
+        marked["host_is_saturated"] = True
+    return marked
 
 
 def _flat(prefix: str, figures: Figures) -> list[tuple[str, object]]:

@@ -1,9 +1,9 @@
 """The floor under an order's latency: the venue, in turn with the same way in C and nothing in it.
 
 Called by `bench_wire.py --floor`; floor.c has the way. Both are measured by the same client, on one
-connection: first one lone order at a time, each sent half a millisecond to two after the last was
-answered, then orders at a fixed rate, whose latency counts from when they were due. On a machine
-with neighbours trust p1 and p10, and what pairs of one round agree on.
+connection: first lone orders, three to five milliseconds apart, then orders at a fixed rate. Each
+latency counts from when the order was due. On a machine with neighbours trust p1 and p10, and what
+pairs of one round agree on.
 
 With a recording, the load is that of recorded_load.py. Only the venue has the feed reader.
 """
@@ -18,24 +18,25 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 
+import numpy as np
 import zmq
 
 from oms.admin.samples import replay_config
 from oms.bounds import ELECTION_TIMEOUT_MS
-from oms.config import UserConfig
 from oms.datadir.ports import free_ports
 from oms.local.venue import LocalVenue
-from perf.bench_fix import SYMBOL, OuchLine, Side
+from perf.bench_fix import SYMBOL
 from perf.bench_rest import processor_s
 from perf.builds_in_turn import Run, compare
 from perf.figures import early, progress, quantiles
+from perf.pair_load import connected, logged_in
 from perf.recorded_load import CONNECTIONS, Request, drive, feed_reader, read_requests
-from perf.stolen_time import STOLEN, StolenTime
+from perf.timed_client import Schedule
 
 LONE: Final = 1_000  # orders, one at a time
 WARM_UP: Final = 500  # orders of each kind that are not counted
 SUBSCRIBES_S: Final = 1.0  # The floor cannot recover events from before its gateway subscribed.
-LISTENS_S: Final = 10.0
+LONE_GAP_NS: Final = 3_000_000, 5_000_000  # The previous order is usually complete by then.
 _CONFIG: Final = replay_config(symbol=SYMBOL.decode(), session_count=CONNECTIONS)
 
 
@@ -92,44 +93,35 @@ def floor() -> Iterator[Measured]:
         yield Measured(("127.0.0.1", client), pids)
 
 
-def connected(address: tuple[str, int], user: UserConfig) -> OuchLine:
-    """Logged in. Raises: ConnectionRefusedError when no process listens in time."""
-    deadline = time.monotonic() + LISTENS_S
-    while True:
-        try:
-            return OuchLine(address, user)
-        except ConnectionRefusedError:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.05)
-
-
 def measure(measured: Measured, rate: int, seconds: int) -> Run:
     """One round of one of the two."""
-    line = connected(measured.address, _CONFIG.users[0])
-    side = Side([line], os.getpid())
-    side.one_by_one(WARM_UP)
-    lone_us = side.one_by_one(LONE)
-    side.drive(WARM_UP, rate)
-    before_s, stolen = measured.used_s(), StolenTime()
-    took_us = side.drive(rate * seconds, rate)
-    used_s = measured.used_s() - before_s
-    line.socket.close()
+    with logged_in([measured.address], _CONFIG.users[:1]) as load:
+        load.by_schedule(_lone_schedule(WARM_UP))
+        lone_us, _ = load.by_schedule(_lone_schedule(LONE))
+        load.at_rate(rate, WARM_UP / rate)
+        before_s = measured.used_s()
+        took_us, host = load.at_rate(rate, seconds)
+        used_s = measured.used_s() - before_s
     return {
         **{f"lone_{name}_us": value for name, value in early(lone_us).items()},
         **{f"{name}_us": value for name, value in early(took_us).items()},
         "p99_us": quantiles(took_us)["p99"],
         "processor_us_per_order": round(used_s * 1e6 / (rate * seconds), 1),
-        STOLEN: stolen.elapsed_ms(),
+        **host,
     }
+
+
+def _lone_schedule(count: int) -> Schedule:
+    gaps_ns = np.random.default_rng(count).integers(*LONE_GAP_NS, size=count)
+    return Schedule(np.zeros(count, np.int64), np.cumsum(gaps_ns))
 
 
 def measure_recorded(measured: Measured, requests: list[Request], rate: int) -> Run:
     """One round with recorded flow. The first WARM_UP requests are not counted."""
     lines = [connected(measured.address, user) for user in _CONFIG.users]
     drive(lines, requests[:WARM_UP], rate)
-    before_s, stolen = measured.used_s(), StolenTime()
-    took_us = drive(lines, requests[WARM_UP:], rate)
+    before_s = measured.used_s()
+    took_us, host = drive(lines, requests[WARM_UP:], rate)
     used_s = measured.used_s() - before_s
     for line in lines:
         line.socket.close()
@@ -137,7 +129,7 @@ def measure_recorded(measured: Measured, requests: list[Request], rate: int) -> 
         **{f"{name}_us": value for name, value in early(took_us).items()},
         "p99_us": quantiles(took_us)["p99"],
         "processor_us_per_request": round(used_s * 1e6 / (len(requests) - WARM_UP), 1),
-        STOLEN: stolen.elapsed_ms(),
+        **host,
     }
 
 

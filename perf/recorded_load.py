@@ -11,16 +11,21 @@ import contextlib
 import select
 import subprocess
 import sys
-import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple
+
+import numpy as np
 
 from oms.client.feed import FeedReader
 from oms.local.venue import LocalVenue
 from oms.replay import recording
 from oms.replay.flow import NO_ORDER, build
-from perf.bench_fix import ANSWER_S, NS, SYMBOL, OuchLine
+from perf import timed_client
+from perf.bench_fix import SYMBOL, OuchLine
+from perf.builds_in_turn import NoFigure
+from perf.pair_load import Waits
+from perf.timed_client import Schedule, Script, Wire
 
 CONNECTIONS: Final = 10
 _ROOT: Final = Path(__file__).resolve().parent.parent
@@ -28,11 +33,11 @@ _TOPICS: Final = (f"md.{SYMBOL.decode()}|", "exec.1|")  # The instrument, and on
 
 
 class Request(NamedTuple):
-    """One packet. `number` is the UserRefNum of an order, or 0 for any other request."""
+    """One packet, and whether it enters an order."""
 
     connection: int
     packet: bytes
-    number: int
+    is_order: bool
 
 
 def read_requests(path: Path, count: int, firms: Sequence[str]) -> list[Request]:
@@ -46,7 +51,7 @@ def read_requests(path: Path, count: int, firms: Sequence[str]) -> list[Request]
         for place, ordinal in enumerate(flow.ordinals.tolist()):
             if ordinal != NO_ORDER:
                 packet = bytes(flow.buffer[flow.offsets[place] : flow.offsets[place + 1]])
-                request = Request(connection, packet, ordinal + 1 if place in orders else 0)
+                request = Request(connection, packet, place in orders)
                 timed.append((int(flow.times_ns[place]), request))
     if len(timed) < count:
         sys.exit(f"{path} has only {len(timed)} requests, but {count} are required")
@@ -54,34 +59,22 @@ def read_requests(path: Path, count: int, firms: Sequence[str]) -> list[Request]
     return [request for _, request in timed[:count]]
 
 
-def drive(lines: Sequence[OuchLine], requests: Sequence[Request], rate: int) -> list[float]:
-    """Send the requests. Return the latency of each order in microseconds."""
-    connections = {line.socket: place for place, line in enumerate(lines)}
-    due_ns: dict[tuple[int, int], int] = {}
-    took_us: list[float] = []
-    sent, began_ns = 0, time.perf_counter_ns()
-    while sent < len(requests) or due_ns:
-        wait_s = ANSWER_S
-        if sent < len(requests):
-            next_ns = began_ns + sent * NS // rate
-            wait_s = (next_ns - time.perf_counter_ns()) / NS
-            if wait_s <= 0:
-                request = requests[sent]
-                lines[request.connection].socket.sendall(request.packet)
-                if request.number:
-                    due_ns[request.connection, request.number] = next_ns
-                sent += 1
-                continue
-        readable = select.select(list(connections), (), (), wait_s)[0]
-        if not readable and sent == len(requests):
-            raise ConnectionError(f"{len(due_ns)} orders were not accepted")
-        for socket in readable:
-            data, now_ns, place = socket.recv(1 << 18), time.perf_counter_ns(), connections[socket]
-            if not data:
-                raise ConnectionError("the gateway closed the connection")
-            numbers = lines[place].accepted(data)
-            took_us += [(now_ns - due_ns.pop((place, number))) / 1_000 for number in numbers]
-    return took_us
+def drive(lines: Sequence[OuchLine], requests: Sequence[Request], rate: int) -> Waits:
+    """Send the requests, and return the latency of each order, by connection."""
+    scripts, are_orders = [], []
+    for place, line in enumerate(lines):
+        own = [request for request in requests if request.connection == place]
+        are_orders.append(np.array([request.is_order for request in own], bool))
+        packets = [request.packet for request in own]
+        scripts.append(Script(line.socket, Wire.OUCH, packets, int(are_orders[-1].sum())))
+    senders = np.array([request.connection for request in requests], np.int64)
+    due_ns = timed_client.in_turn(len(requests), scripts=1, rate=rate).due_ns
+    outcomes, host, _ = timed_client.play(scripts, Schedule(senders, due_ns), counts_only_new=True)
+    if rejected := sum(one.counts["rejected"] for one in outcomes):
+        raise NoFigure(f"{rejected} orders were rejected")
+    pairs = zip(outcomes, are_orders, strict=True)
+    waits_ns = np.concatenate([one.responded_ns - one.requested_ns[mask] for one, mask in pairs])
+    return Waits((waits_ns / 1_000).tolist(), host)
 
 
 @contextlib.contextmanager

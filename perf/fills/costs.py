@@ -6,7 +6,6 @@ subscribers with a feed key, while one session sends up to 500 orders a second, 
 
 import tempfile
 import time
-from collections import Counter
 from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
@@ -20,34 +19,32 @@ from perf.figures import progress
 from perf.fills.audience import Audience, listening
 from perf.fills.trader import Trader, make_feed_key, trader_config
 from perf.flows import members
-from perf.flows.plan import expected_responses
-from perf.flows.rounds import check_responses, drive, process_cpu_ns
-from perf.flows.sessions import OuchClient, Session
+from perf.flows.sessions import OuchClient
+from perf.flows.timed_rounds import TimedRound
+from perf.host_usage import HostUsage
+from perf.process_usage import cpu_ns
 
 CROWD_PERIOD_S: Final = 0.002
 _COMPARED: Final = ("main_thread_us", "leader_us", "order_p50_ms", "orders_per_s")
 
 
 def firehose(*, rounds: int, orders: int) -> dict[str, Run]:
-    config, count = members.production_config(), len(members.MEMBERS)
-    plans = [members.plan_member(member, orders // count) for member in range(count)]
-    expected = sum(map(expected_responses, plans), Counter[str]())
+    config, plans = members.production_config(), members.plans_of(orders)
     fills = sum(members.report_count(plan) - len(plan) for plan in plans)
     with LocalVenue.temporary(config) as venue:
         members.set_production_limits(venue)
         address = venue.gateway_addresses[0]
-        sessions: list[Session] = [OuchClient(address, user) for user in config.users]
+        sessions = [OuchClient(address, user) for user in config.users]
 
         def run(subjects: list[int | str | bytes]) -> Run:
             audience = Audience(_nodes(venue)[0], venue.keys, subjects, fills * len(subjects))
             with listening(audience) as received:
-                pairs = zip(sessions, plans, strict=True)
-                messages = {session: session.prepare(plan) for session, plan in pairs}
-                used, began_s = _leader_meter(venue, expected["accepted"]), time.perf_counter()
-                drive(messages, 0, window=members.MEMBER_WINDOW)
-                figures = {"orders_per_s": expected["accepted"] / (time.perf_counter() - began_s)}
-                figures |= received() | used()
-            check_responses("firehose", sessions, expected)
+                timed = TimedRound(sessions, plans)
+                used, host = _leader_meter(venue, timed.orders), HostUsage()
+                rate = timed.at_saturation(members.MEMBER_WINDOW)["burst_per_s"]
+                figures = {"orders_per_s": rate} | host.figures() | received() | used()
+            for session in sessions:
+                session.finish()
             return figures
 
         run([])  # A prefix has heartbeats only for topics with events.
@@ -63,8 +60,9 @@ def crowd(*, rounds: int, subscribers: int, orders: int) -> dict[str, Run]:
         def run(subjects: list[int | str | bytes], *, fills: int, node: int) -> Run:
             with listening(Audience(_nodes(venue)[node], key, subjects, fills)) as received:
                 trader.log_in()
-                used = _leader_meter(venue, orders)
-                figures = {"order_p50_ms": _trade(trader, firms, orders)} | used() | received()
+                used, host = _leader_meter(venue, orders), HostUsage()
+                figures = {"order_p50_ms": _trade(trader, firms, orders)} | host.figures()
+                figures |= used() | received()
             trader.log_in()
             _trade(trader, firms, 2 * subscribers)  # This ends the subscribers' pending requests.
             return figures
@@ -106,7 +104,7 @@ def _leader_meter(venue: LocalVenue, orders: int) -> Callable[[], Run]:
 
     def read() -> dict[str, int]:
         main_ns = int(Path(f"/proc/{pid}/task/{pid}/schedstat").read_text().split()[0])
-        return {"main_thread_us": main_ns, "leader_us": process_cpu_ns(pid)}
+        return {"main_thread_us": main_ns, "leader_us": cpu_ns(pid)}
 
     def used() -> Run:
         after = read()

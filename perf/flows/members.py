@@ -64,6 +64,11 @@ def set_production_limits(venue: LocalVenue, *, max_open_orders: int = 10_000) -
         venue.administrator.set_bands(symbol, static=1_000, dynamic=500, seconds=60)
 
 
+def plans_of(orders: int) -> list[list[Request]]:
+    """Return the plans of all members, which together have about this many new orders."""
+    return [plan_member(member, max(1, orders // len(MEMBERS))) for member in range(len(MEMBERS))]
+
+
 def plan_member(member: int, orders: int) -> list[Request]:
     """Return a member's requests. The books are empty after the plans of all members.
 

@@ -1,7 +1,7 @@
 """Connects a FIX drop copy or a WebSocket for each member, and counts what they receive.
 
-A forked process reads the sockets, so that it does not delay the traders' sessions. A round gives
-no figure unless every reader has received exactly one message for each of its order events.
+`counting` serves the readers that the compiled client does not. A forked process reads their
+sockets, and fails unless each has received exactly one message for each of its order events.
 """
 
 import contextlib
@@ -11,7 +11,7 @@ import select
 import socket
 import time
 import urllib.request
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from oms.chaos.fix_session import BEGIN_STRING, VENUE
@@ -57,6 +57,12 @@ class DropCopy:
         header = [(b"35", msg_type), (b"34", b"%d" % self._number), (b"49", self.name.encode())]
         header += [(b"52", write_time(time.time_ns())), (b"56", VENUE)]
         self.connection.sendall(encode(BEGIN_STRING, header + body))
+
+
+@contextlib.contextmanager
+def logged_on(copies: Sequence[DropCopy]) -> Iterator[list[socket.socket]]:
+    with contextlib.ExitStack() as stack:
+        yield [stack.enter_context(copy.logged_on()) for copy in copies]
 
 
 def query_orders(address: tuple[str, int], user: UserConfig) -> None:

@@ -27,6 +27,7 @@ from perf.builds_in_turn import NoFigure, Run
 from perf.flows.catalog import FLOWS
 from perf.flows.plan import MIDDLE_PRICES, Request, expected_responses, plan_requests
 from perf.flows.sessions import FixClient, OuchClient, Session
+from perf.process_usage import cpu_ns
 from perf.started_venue import load_config
 from perf.stolen_time import STOLEN, StolenTime
 
@@ -112,7 +113,7 @@ class FlowVenue:
 
     def _cpu_ns(self) -> Counter[str]:
         pids = self._venue.pids()
-        return Counter({name: process_cpu_ns(pid) for name, pid in pids.items() if pid})
+        return Counter({name: cpu_ns(pid) for name, pid in pids.items() if pid})
 
     def _count_paths(self, gateway: str) -> Counter[tuple[str, str]]:
         """Return the orders so far by process and path. An older release has no such metrics."""
@@ -173,8 +174,3 @@ def _compiled_percents(counts: Counter[tuple[str, str]]) -> Run:
         for role in ("gateway", "history")
         if (total := counts[role, "compiled"] + counts[role, "general"])
     }
-
-
-def process_cpu_ns(pid: int) -> int:
-    """Read the clock that clock_getcpuclockid(3) returns on Linux. /proc counts only in 10 ms."""
-    return time.clock_gettime_ns(~pid << 3 | 2)

@@ -21,6 +21,7 @@ from oms.wire.fix_values import write_time
 from perf.bench_fix import ANSWER_S, OuchLine
 from perf.flows.catalog import Flow, Kind
 from perf.flows.plan import Action, Order, Request
+from perf.timed_client import Wire
 
 _PARTIES: Final = (
     (b"453", b"2"),
@@ -54,6 +55,7 @@ class Session(Protocol):
     """One client's session. `socket` is connected from `prepare` until `finish`."""
 
     socket: socket.socket
+    wire: Wire
 
     def prepare(self, requests: Sequence[Request]) -> list[bytes]:
         """Return a message for each request."""
@@ -67,6 +69,8 @@ class Session(Protocol):
 
 class FixClient:
     """A FIX 4.4 session without heartbeats, which stays logged on between rounds."""
+
+    wire = Wire.FIX
 
     def __init__(self, address: tuple[str, int], user: UserConfig, flow: Flow) -> None:
         self.socket = socket.create_connection(address, ANSWER_S)
@@ -124,10 +128,12 @@ class OuchClient:
     """An OUCH session. It logs in for each round, because an idle one would need heartbeats."""
 
     socket: socket.socket
+    wire = Wire.OUCH
 
     def __init__(self, address: tuple[str, int], user: UserConfig) -> None:
-        self._address = address
+        self.address = address
         self._user = user
+        self._is_logged_in = False
         self._next_number = 1
         self._splitter = soupbin.FrameSplitter()
         self._frames: list[bytes] = []
@@ -139,8 +145,9 @@ class OuchClient:
             soupbin.unsequenced(ouch.encode(_ouch_message(request, first + at, first)))
             for at, request in enumerate(requests)
         ]
-        self.socket = OuchLine(self._address, self._user).socket
-        self._splitter = soupbin.FrameSplitter()
+        if not self._is_logged_in:
+            self.socket, self._is_logged_in = OuchLine(self.address, self._user).socket, True
+            self._splitter = soupbin.FrameSplitter()
         return messages
 
     def receive(self, data: bytes) -> int:
@@ -150,6 +157,7 @@ class OuchClient:
 
     def finish(self) -> Counter[str]:
         self.socket.close()
+        self._is_logged_in = False
         frames, self._frames = self._frames, []
         counts = Counter(_OUCH_TYPES[frame[:2]] for frame in frames if frame[:2] in _OUCH_TYPES)
         executions = (frame for frame in frames if frame[:2] == b"SE")

@@ -17,6 +17,7 @@ from oms.local.venue import LocalVenue
 from oms.replay.flow import Flow
 from oms.replay.stream import SessionStream
 from perf.figures import quantiles
+from perf.host_usage import HostUsage
 from perf.peers.grpc_wire import CallFailed, Channel, field_bytes
 
 GIVE_UP_S: Final = 30.0
@@ -43,7 +44,7 @@ def put_loop(
     number = 0
     counted_from_s = time.perf_counter() + warm_up_s
     end_s = counted_from_s + seconds
-    cpu_s = -1.0
+    cpu_s, host = -1.0, HostUsage()
 
     def begin(channel: Channel) -> None:
         nonlocal number
@@ -77,7 +78,8 @@ def put_loop(
         for channel in used:
             channel.flush()
     cpu_share = round((time.process_time() - cpu_s) / (time.perf_counter() - counted_from_s), 3)
-    return Measured(round(len(latencies_us) / seconds, 1), quantiles(latencies_us), cpu_share)
+    latency_us = host.figures() | quantiles(latencies_us)
+    return Measured(round(len(latencies_us) / seconds, 1), latency_us, cpu_share)
 
 
 def put_message(key: bytes, value: bytes) -> bytes:
@@ -98,7 +100,7 @@ def order_loop(
         stream.start()
         counted_from_ns = time.monotonic_ns() + round(warm_up_s * 1e9)
         end_ns = counted_from_ns + round(seconds * 1e9)
-        cpu_s = -1.0
+        cpu_s, host = -1.0, HostUsage()
         while (now_ns := time.monotonic_ns()) < end_ns:
             if cpu_s < 0 and now_ns >= counted_from_ns:
                 cpu_s = time.process_time()
@@ -109,7 +111,9 @@ def order_loop(
             if stream.next_time_ns is None:
                 raise CallFailed("more orders were answered than had been prepared")
         cpu_share = round((time.process_time() - cpu_s) / seconds, 3)
-        return Measured(*_counted(stream, counted_from_ns, end_ns, seconds), cpu_share)
+        usage = host.figures()
+        per_s, latency_us = _counted(stream, counted_from_ns, end_ns, seconds)
+        return Measured(per_s, latency_us | usage, cpu_share)
     finally:
         stream.close()
 

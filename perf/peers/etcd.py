@@ -44,6 +44,7 @@ from oms.replay.flow import Flow, build
 from oms.replay.lobster import MESSAGE, Kind
 from perf.disk import sync_alone
 from perf.figures import Figures, progress, show
+from perf.host_usage import HOST_CPU
 from perf.peers.closed_loop import Measured, order_loop, put_loop, put_message
 from perf.peers.grpc_wire import CallFailed, Channel, fields
 
@@ -251,6 +252,7 @@ def _compare(rounds: dict[str, list[Series]], concurrency: int) -> Figures:
             "per_s": _median([one.per_s for one in measured]),
             "p50_us": _median([one.latency_us["p50"] for one in measured]),
             "p99_us": _median([one.latency_us["p99"] for one in measured]),
+            HOST_CPU: _median([one.latency_us[HOST_CPU] for one in measured]),
             "client_cpu_share": measured[0].client_cpu_share,
         }
     for name in ("log", "venue"):
