@@ -110,6 +110,25 @@ def test_it_has_the_last_trade_before_a_node_failed(busy, venue, fault):
         venue.restart(name)
 
 
+def test_a_trading_gateway_on_standby_survives_a_failover(busy, venue):
+    """The first orders may be committed before the leader stops, and the others are in flight."""
+    leader = venue.leader()
+    busy.until_standby("g1")  # The orders of this method arrive through that gateway.
+    sells = [busy.seller.enter("FIG", "SELL", 1, "10.00") for _ in range(50)]
+    venue.kill(leader, signal.SIGSTOP)
+    try:
+        buys = [busy.buyer.enter("FIG", "BUY", 1, "10.00") for _ in range(50)]
+        venue.kill(leader)
+        for order in (*sells, *buys):
+            order.wait(ANSWER_S)
+    finally:
+        venue.restart(leader)
+    assert [order.cum_qty for order in (*sells, *buys)] == [1] * 100
+    book = busy.ask("/v1/instruments/FIG/book")[1]
+    assert (book["bids"], book["asks"]) == ([], [])
+    busy.until_standby("g1")
+
+
 def test_it_has_the_new_day(busy, venue):
     today = busy.ask("/v1/cluster")[1]["trading_date"]
     busy.until_standby("h1")

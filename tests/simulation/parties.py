@@ -190,9 +190,10 @@ class GatewayProcess(LoopProcess):
         super().__init__(seams, name)
         self._settings = settings
         self._task: asyncio.Task[None] | None = None
+        self.gateway: Gateway | None = None
 
     def begin_in(self, loop: VirtualLoop) -> None:
         """As `oms.gateways.binary.main` does."""
         settings = load(self._settings, GatewaySettings)
-        gateway = Gateway(settings, cast("Log", SaidLog(self.world, self.name)))
-        self._task = loop.create_task(gateway.run())
+        self.gateway = Gateway(settings, cast("Log", SaidLog(self.world, self.name)))
+        self._task = loop.create_task(self.gateway.run())

@@ -10,8 +10,9 @@ from typing import Final, TypeVar
 
 from oms.replication.packed_file import PACKED
 from tests.simulation import ambushes, real_hosts, troubles
-from tests.simulation.hits import Venue, start_later
+from tests.simulation.hits import Venue, cut_apart, start_later
 from tests.simulation.member import Member
+from tests.simulation.parties import GatewayProcess
 from tests.simulation.world import MS, SECOND
 
 _T = TypeVar("_T")
@@ -103,7 +104,41 @@ def cut_power_after_snapshot(venue: Venue, draw: Random) -> None:
     venue.later(1_350 * MS, take_snapshot)
 
 
+def fail_over_on_standby(venue: Venue, _draw: Random) -> None:
+    """The leader fails in three ways, each time while a gateway on standby awaits an outcome."""
+
+    def kill(leader: Member) -> None:
+        leader.kill()
+        start_later(leader, 500 * MS)
+
+    def isolate(leader: Member) -> None:
+        others = [name for name in (*venue.nodes, *venue.gateways) if name != leader.name]
+        cut_apart(venue, [leader.name], others)
+        venue.later(2 * SECOND, venue.seams.network.heal)
+
+    blows = [kill, lambda leader: leader.pause(2 * SECOND), isolate]
+
+    def watch() -> None:
+        leader = venue.leader()
+        if leader is None or not any(map(_awaits_outcome_on_standby, venue.gateways.values())):
+            venue.later(MS, watch)
+            return
+        blows.pop(0)(leader)
+        if blows:
+            venue.later(3 * SECOND, watch)
+        else:
+            venue.world.seen["failovers on standby"] += 1
+
+    watch()
+
+
+def _awaits_outcome_on_standby(process: GatewayProcess) -> bool:
+    link = process.gateway.link
+    return link.standby.is_active and any(one.in_flight for one in link._courier.windows.values())
+
+
 RARE_STATES: Final = {
+    "failovers on standby": fail_over_on_standby,
     "power cut after a lagging snapshot": cut_power_after_snapshot,
     "volume emptied": empty_witness,
     "archive_not_tidied": fill_disk_in_compression,

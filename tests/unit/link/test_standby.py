@@ -198,6 +198,47 @@ def test_an_idle_session_gets_its_response_at_once(busy):
     assert busy.link.standby.is_active
 
 
+def test_a_trading_session_keeps_the_gateway_on_standby(busy):
+    client = busy.log_in(CLIENT)
+    busy.stand_by()
+    for number in range(1, 301):  # The session sends 100 orders a second.
+        busy.link.submit(client.window, [own_order(busy, client, number)])
+        busy.step()
+        assert client.accepted[-1] == number
+        busy.wait(number % 5 == 0, orders=1)
+        busy.trade()
+        assert not busy.is_current
+
+
+@pytest.mark.parametrize("fate", ["lost", "committed", "published late"])
+def test_commands_in_flight_on_standby_survive_a_failover(busy, fate):
+    """The old leader has held other events too, so the successor's events begin after a gap."""
+    client = busy.log_in(CLIENT)
+    busy.stand_by()
+    busy.link.submit(client.window, [own_order(busy, client, number) for number in range(1, 31)])
+    busy.is_slow = True
+    if fate != "lost":
+        busy.step(lost=fate == "committed")
+    busy.run()
+    late, busy.unread, busy.is_slow = busy.unread, [], False
+    busy.pushed.clear()
+    assert (client.accepted, busy.link.standby.is_active) == ([], True)
+    busy.fail_over("n2")
+    busy.statuses()
+    busy.step()
+    busy.unread += late
+    busy.transmit()
+    assert client.accepted == list(range(1, 31))
+    assert len(busy.engine.session_orders(CLIENT)) == 30
+    assert not client.window.in_flight
+    assert busy.is_current
+    busy.stand_by()
+
+
+def own_order(venue, client, number):
+    return msgspec.structs.replace(venue.order(client, number), account_id=2)
+
+
 def test_a_new_day_arrives_at_once(busy):
     today = busy.link.events.trading_date
     busy.new_day()
