@@ -30,9 +30,12 @@ RECORDINGS: Final = {
 
 BENCHMARKS: Final = {
     "production": [Command("bench_production.py", has_target=True, limit_s=900)],
+    "quickfixj": [Command("peers/quickfixj.py", has_target=True, limit_s=1_200)],
+    "gateways": [Command("bench_gateways.py", has_target=True)],
     "latency": [
         Command("bench_full.py --rounds 6 --seconds 4"),
         Command("bench_full.py --idle-clients --rounds 3 --seconds 4"),
+        Command("bench_wire.py --floor --rate 300 --seconds 4"),
     ],
     "throughput": [Command("oms replay $APPLE --repeat 20 --json")],
     "flows": [Command("bench_flows.py", has_target=True)],

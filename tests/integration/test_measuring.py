@@ -87,10 +87,35 @@ def test_each_large_request_is_measured_beside_other_members_orders(tmp_path):
 
 
 def test_every_reader_of_the_production_venue_receives_its_messages(tmp_path):
-    sizes = ("--rounds", "1", "--orders", "320", "--seconds", "0.1")
-    figures = run(tmp_path, "bench_production.py", *sizes)
-    assert all(table(figures, "ratios").values())
-    assert table(figures, "cases")["ouch_websocket"]["http_us"]
+    figures = run(tmp_path, "bench_production.py", "--rounds", "1", "--seconds", "0.1")
+    cases = table(figures, "cases")
+    assert len(table(figures, "ratios")) == 5
+    assert cases["ouch_websocket"]["http_us"]
+    assert cases["fix_production"]["sustained_per_s"] < cases["fix_production"]["burst_per_s"]
+    assert {"p50_us", "copy_p50_us", "host_cpu_percent"} <= set(cases["latency_production"])
+
+
+def test_four_gateways_are_measured_beside_one(tmp_path):
+    figures = run(tmp_path, "bench_gateways.py", "--rounds", "1", "--seconds", "0.2")
+    cases = table(figures, "cases")
+    assert [name for name, case in cases.items() if "copy_p50_us" in case] == ["copies", "four"]
+    assert all(case["gateway_wakeups_per_request"] for case in cases.values())
+
+
+def test_the_venue_is_measured_beside_the_floor(tmp_path):
+    figures = run(tmp_path, "bench_full.py", "--rounds", "1", "--seconds", "1", "--rate", "100")
+    assert table(figures, "venue")["pss_mib"] > table(figures, "floor")["pss_mib"]
+    assert "host_cpu_percent" in table(figures, "floor")
+    assert {"p50_us", "p99_us", "cpu_us_per_order"} <= set(table(figures, "venue_to_floor"))
+
+
+@pytest.mark.skipif(shutil.which("mvn") is None, reason="mvn is not installed")
+def test_quickfixj_is_measured_in_the_same_run(tmp_path):
+    sizes = ("--rounds", "1", "--seconds", "0.1", "--rates", "500")
+    cases = table(run(tmp_path, "peers/quickfixj.py", *sizes), "cases")
+    for server in ("three_nodes", "one_node", "synced", "unsynced"):
+        assert cases[f"{server}_window_100"]["seconds"] >= 0.1
+        assert {"p50_us", "host_cpu_percent"} <= set(cases[f"{server}_at_500"])
 
 
 def test_a_venue_at_rest_is_measured_by_process(tmp_path):
