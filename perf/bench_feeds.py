@@ -33,9 +33,9 @@ from oms.replay import runner
 from oms.replay.stream import SessionStream
 from oms.wire.itch_book import ItchBooks
 from perf.bench_rest import processor_s
-from perf.bench_wire import SYMBOL, orders_flow
 from perf.figures import progress, quantiles, show
 from perf.host_usage import HostUsage
+from perf.pair_flow import SYMBOL, orders_flow
 
 READERS = (0, 1, 10)
 RATE, SECONDS = 400, 5

@@ -38,10 +38,10 @@ from oms.replay.stream import SessionStream
 from oms.replication.journal_archive import SEGMENTS
 from oms.replication.packed_file import PACKED, PackedFile, is_packed
 from perf import order_flow
-from perf.bench_wire import SYMBOL, orders_flow
 from perf.builds_in_turn import OWN
 from perf.figures import Figures, quantiles, show
 from perf.host_usage import HostUsage
+from perf.pair_flow import SYMBOL, orders_flow
 from perf.prepared_log import prepare
 
 NOW_NS: Final = 1_772_461_800_000_000_000

@@ -27,9 +27,9 @@ from oms.local.venue import LocalVenue
 from oms.replay import runner
 from oms.replay.stream import SessionStream
 from perf import report_workload
-from perf.bench_wire import SYMBOL, orders_flow
 from perf.figures import progress, quantiles, show
 from perf.host_usage import HostUsage
+from perf.pair_flow import SYMBOL, orders_flow
 from perf.yardsticks import HostSpeed
 
 try:

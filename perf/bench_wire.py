@@ -19,8 +19,6 @@ import argparse
 import sys
 from pathlib import Path
 
-import numpy as np
-
 from oms.bounds import ELECTION_TIMEOUT_MS
 
 # Behind PYTHONPATH, by which builds_in_turn.py names the build whose venue is measured.
@@ -29,34 +27,15 @@ sys.path.append(str(Path(__file__).resolve().parent.parent))
 from oms.admin.samples import replay_config
 from oms.client.latency import LatencyHistogram
 from oms.local.venue import LocalVenue
-from oms.replay.flow import Flow, build
-from oms.replay.lobster import MESSAGE, Kind
 from perf import builds_in_turn, floor
 from perf.bench_rest import processor_s
 from perf.disk import SyncProbe
 from perf.figures import progress, quantiles, show
 from perf.host_usage import HOST_CPU
+from perf.pair_flow import SYMBOL
 from perf.pair_load import logged_in
 
-SYMBOL = "AAPL"
-PRICE = 5_850_000
-QTY = 100
 WARM_UP_S = 2
-NS = 1_000_000_000
-
-
-def orders_flow(rate: int, seconds: int, firms: list[str]) -> Flow:
-    """`rate` orders a second, evenly spaced; each pair trades."""
-    count = rate * seconds
-    messages = np.zeros(count, MESSAGE)
-    numbers = np.arange(count)
-    messages["time_ns"] = numbers * NS // rate
-    messages["kind"] = Kind.NEW
-    messages["direction"] = np.where(numbers % 2 == 0, 1, -1)
-    messages["size"] = QTY
-    messages["order_id"] = numbers + 1
-    messages["price"] = PRICE
-    return build(messages, symbol=SYMBOL, firms=firms)[0]
 
 
 def measure(rate: int, seconds: int) -> dict[str, object]:

@@ -20,7 +20,8 @@ SATURATED_PERCENT: Final = 70
 
 _PROC: Final = Path("/proc")
 _IS_REPORTED: Final = (_PROC / "stat").exists()
-# A benchmark that was started on some of the cores is saturated when those are full.
+# A benchmark that was started on some of the cores is saturated when those are full. Its usage is
+# then an upper bound, because a process that may run on them counts wherever it has run.
 _CORES: Final = os.sched_getaffinity(0) if _IS_REPORTED else set[int]()
 _CHILDREN_TICKS: Final = slice(13, 15)  # proc_pid_stat(5): cutime and cstime, after the name.
 

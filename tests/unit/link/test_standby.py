@@ -216,20 +216,24 @@ def test_commands_in_flight_on_standby_survive_a_failover(busy, fate):
     client = busy.log_in(CLIENT)
     busy.stand_by()
     busy.link.submit(client.window, [own_order(busy, client, number) for number in range(1, 31)])
+    busy.step()
+    busy.wait(1)
+    busy.trade()
+    busy.link.submit(client.window, [own_order(busy, client, number) for number in range(31, 61)])
     busy.is_slow = True
     if fate != "lost":
         busy.step(lost=fate == "committed")
     busy.run()
     late, busy.unread, busy.is_slow = busy.unread, [], False
     busy.pushed.clear()
-    assert (client.accepted, busy.link.standby.is_active) == ([], True)
+    assert (len(client.accepted), busy.link.standby.is_active) == (30, True)
     busy.fail_over("n2")
     busy.statuses()
     busy.step()
     busy.unread += late
     busy.transmit()
-    assert client.accepted == list(range(1, 31))
-    assert len(busy.engine.session_orders(CLIENT)) == 30
+    assert client.accepted == list(range(1, 61))
+    assert len(busy.engine.session_orders(CLIENT)) == 60
     assert not client.window.in_flight
     assert busy.is_current
     busy.stand_by()

@@ -9,6 +9,8 @@ import pytest
 
 from perf import timed_client
 from perf.builds_in_turn import NoFigure
+from perf.flows.plan import Action
+from perf.flows.timed_rounds import lasting
 from perf.timed_client import Schedule, Script, Wire
 
 REQUEST = b"request."
@@ -111,6 +113,17 @@ def test_a_failed_round_gives_no_figure(ends, wire, data, message):
 
     with pytest.raises(NoFigure, match=message):
         play(ends, serve, wire, 1, 1, silence_s=0.05 if data == b"" else 60)
+
+
+def test_a_round_at_saturation_grows_until_it_is_long_enough():
+    """The server accepts 1,000 orders a second, and then needs 0.2 s to catch up."""
+
+    def saturate(plans):
+        orders = sum(request.action is Action.NEW for plan in plans for request in plan)
+        seconds = orders / 1_000 + 0.2
+        return {"seconds": seconds, "burst_per_s": 1_000, "sustained_per_s": orders / seconds}
+
+    assert lasting(4, saturate)[1]["sustained_per_s"] >= 950
 
 
 def test_a_schedule_must_fit_the_requests(ends):
