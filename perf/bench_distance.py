@@ -11,6 +11,7 @@ import argparse
 import math
 import sys
 import tempfile
+import time
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
@@ -24,7 +25,7 @@ from oms.local.venue import LocalVenue
 from perf.delay_line import delayed
 from perf.figures import progress, quantiles, show
 from perf.flows.cases import Round, medians_by_case
-from perf.pair_load import logged_in
+from perf.pair_load import PairLoad, logged_in
 from perf.started_venue import load_config
 from perf.timed_client import at_random
 
@@ -43,13 +44,14 @@ def main() -> int:
     if why_not := networks.why_not():
         parser.error(f"cannot create network namespaces: {why_not}")
     rounds: list[Round] = []
-    with _venue() as address:
+    with _venue() as address, logged_in([address], CONFIG.users[:1]) as load:
         for seed in range(options.rounds):
             rounds.append({})
             for round_trip_ms in options.round_trips:
                 progress(f"a round trip of {round_trip_ms:g} ms")
                 with delayed(round_trip_ms):
-                    rounds[-1] |= _measure(address, round_trip_ms, options.seconds, seed)
+                    rounds[-1] |= _measure(load, round_trip_ms, options.seconds, seed)
+                    time.sleep(0.1)  # Packets in the delay line are lost when it is removed.
     show(medians_by_case(rounds), as_json=options.json)
     return 0
 
@@ -67,14 +69,12 @@ def _venue() -> Iterator[tuple[str, int]]:
         yield venue.addresses_of("binary")[0]
 
 
-def _measure(address: tuple[str, int], round_trip_ms: float, seconds: float, seed: int) -> Round:
+def _measure(load: PairLoad, round_trip_ms: float, seconds: float, seed: int) -> Round:
     """Measure one distance. An order takes two round trips, and at most about 1 ms without them."""
     orders_per_s = 1_000 / (2 * round_trip_ms + 1)
-    with logged_in([address], CONFIG.users[:1]) as load:
-        load.one_at_a_time(math.ceil(SETTLE_S * orders_per_s))
-        single = load.one_at_a_time(math.ceil(seconds * orders_per_s))
-        arrivals = at_random([math.ceil(seconds * RATE)], seconds=seconds, seed=seed)
-        loaded = load.by_schedule(arrivals)
+    load.one_at_a_time(math.ceil(SETTLE_S * orders_per_s))
+    single = load.one_at_a_time(math.ceil(seconds * orders_per_s))
+    loaded = load.by_schedule(at_random([math.ceil(seconds * RATE)], seconds=seconds, seed=seed))
     return {
         f"rtt_{round_trip_ms:g}_{name}_us": quantiles(waits.each_us) | waits.host
         for name, waits in (("single", single), ("loaded", loaded))
