@@ -43,7 +43,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
         )  # fmt: skip
         self._addresses = read_addresses(addresses)
         self._reconnect = reconnect
-        self._retrying = Retrying()
+        self._retrying = Retrying(len(self._addresses))
         self._why_lost = ""  # why the last connection ended, or could not be made
         self._events: deque[AnyEvent] = deque()
         self._lost_events = 0

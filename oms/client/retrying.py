@@ -19,7 +19,9 @@ SOON_NS: Final = 2 * CLIENT_RETRY_MAX_NS  # within this time the other client lo
 class Retrying:
     """The attempts of one client, for its whole life."""
 
-    def __init__(self) -> None:
+    def __init__(self, address_count: int) -> None:
+        """The client tries every address within CLIENT_RETRY_MAX_NS, however many are down."""
+        self._delay_max_ns = max(CLIENT_RETRY_MIN_NS, CLIENT_RETRY_MAX_NS // address_count)
         self.is_thrown_out = False  # for good: another client uses the login
         self._takeovers = 0  # in a row, each followed by an early loss of the login
         self._delay_ns = CLIENT_RETRY_MIN_NS
@@ -40,5 +42,5 @@ class Retrying:
         if live_ns > CLIENT_RETRY_MAX_NS:
             self._delay_ns = CLIENT_RETRY_MIN_NS
         delay_ns = self._delay_ns
-        self._delay_ns = min(2 * delay_ns, CLIENT_RETRY_MAX_NS)
+        self._delay_ns = min(2 * delay_ns, self._delay_max_ns)
         return delay_ns

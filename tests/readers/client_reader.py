@@ -144,7 +144,7 @@ class ClientReader:
     def restart(self):
         """A new client must find the same open orders. Afterwards, the first client reconnects."""
         before = {order.order_id: order for order in self._client.open_orders()}
-        self._client._retrying = Retrying()  # It would give up after a few takeovers.
+        self._client._retrying = Retrying(1)  # It would give up after a few takeovers.
         network = InMemory(self._truth.stage)
         with Client.connect(("memory", 1), "alice", "", outside=network) as client:
             name, orders = f"{NAME} after a restart", client.open_orders()

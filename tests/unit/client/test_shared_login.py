@@ -175,7 +175,7 @@ def test_only_who_is_thrown_out_again_and_again_gives_way() -> None:
         ((9, SOON_NS, 9), False),
         ((9, SOON_NS, 9, 9), True),
     ):
-        retrying = Retrying()
+        retrying = Retrying(1)
         retrying.went_live(1, is_taken_over=False)
         for live_ns in lives_ns:
             assert not retrying.is_thrown_out
