@@ -11,15 +11,13 @@ from typing import Final
 
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.questions import LISTED_WITHIN_S, NODE_ANSWERS_S, Questions
+from oms.gateways.api.questions import LISTED_WITHIN_S, Questions
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.recovery import Recovery
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.link import GetDirectory
 from oms.messages.order import OrderState
 from oms.messages.views import Directory
-
-_POLL_S: Final = 0.005
 
 
 class LiveOrders:
@@ -64,22 +62,12 @@ class LiveOrders:
         while True:
             async with self._turn:
                 found, seq = await self._questions.open_orders(session_id)
-            await self._wait_for_event(seq)
             orders = states.table.open_after(seq)
             if not any(one.event_seq > seq and not one.first_seq for one in orders):
                 break  # No old order has changed since the node's answer.
         for view in found.orders:
             if view.account_id == states.account_id:
                 states.adopt(view, self._reader.time_ns)
-
-    async def _wait_for_event(self, seq: int) -> None:
-        loop = asyncio.get_running_loop()
-        until = loop.time() + NODE_ANSWERS_S
-        while self._reader.event_seq < seq:
-            if loop.time() > until:
-                text = "timed out while loading the account's orders"
-                raise Refusal("UNAVAILABLE", text, retry_after_s=1)
-            await asyncio.sleep(_POLL_S)
 
     async def follow(
         self, states: OrderStates, orders: Iterable[OrderState], within_s: float = LISTED_WITHIN_S

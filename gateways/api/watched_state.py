@@ -166,7 +166,7 @@ class WatchedAccount(WatchedState):
     async def _read_account(self) -> Reading | None:
         venue, is_for_newcomers = self._venue, bool(self._newcomers)
         await self._check_for_fees()
-        view, seq = await venue.questions.account(self._account_id)
+        view, seq = await venue.questions.peek_at_account(self._account_id)
         holdings = _without_valuation(view)
         if holdings != self._holdings:
             await venue.wait_for_account(self._account_id, seq)  # Its events are sent first.
@@ -174,7 +174,7 @@ class WatchedAccount(WatchedState):
             return None
         found = describe.account(view, venue.names, seq, self._describe_positions(view))
         value = replace(found, seq="")
-        if value != self._value:
+        if value != self._value or is_for_newcomers:
             await venue.wait_for_account(self._account_id, seq)
         # A reading for newcomers must not make the next one look unnecessary.
         self._holdings, self._needs_valuation = holdings, is_for_newcomers

@@ -33,7 +33,6 @@ class PositionTracker:
         venue = request.call.venue
         account_id = venue.account_id(request.call.asker, queries.own_account(request))
         account = await venue.account(account_id, seq)
-        await venue.wait_for_seq(int(account.seq))
         states = await venue.orders_of(request.call.asker, account_id)
         positions = {one.symbol: Decimal(one.qty) for one in account.positions}
         self._by_seq.clear()

@@ -66,7 +66,7 @@ class FixLink(VenueLink):
     ) -> Job:
         """Add the fetched events to a piece. Then pass it on, or fetch what it still lacks."""
 
-        def take(body: bytes, _: int) -> bool:
+        def take(body: bytes) -> bool:
             fetched = self._events_decoder.decode(body).data
             if not fetched:
                 return False  # The events are still to come.
@@ -86,7 +86,7 @@ class FixLink(VenueLink):
             self.end_alone(session_id, error)
         self._jobs.pop(replay, None)
 
-    def _fetch_events(self, first_seq: int, take: Callable[[bytes, int], bool]) -> Question:
+    def _fetch_events(self, first_seq: int, take: Callable[[bytes], bool]) -> Question:
         """The leader serves the newest events, which no follower is known to have yet."""
         request, events = ReplayEvents(first_seq), self.events
         if first_seq > events.event_seq:

@@ -35,16 +35,15 @@ class AccountReader:
         self._link = link
         self._directory = directory
         self._done = done
-        self._min_seq = link.events.event_seq
-        self._question = link.read(GetAccount(wanted.account_id), self._use_account, self._min_seq)
+        self._question = link.read_state(
+            GetAccount(wanted.account_id), AccountView, self._use_account, link.events.event_seq
+        )
 
     def cancel(self) -> None:
         self._link.cancel(self._question)
 
-    def _use_account(self, body: bytes, event_seq: int) -> bool:
-        account = msgspec.msgpack.decode(body, type=AccountView)
-        is_stale = (account.event_seq or event_seq) < self._min_seq
-        if is_stale or not has_names(account, self._directory()):
+    def _use_account(self, account: AccountView, _event_seq: int) -> bool:
+        if not has_names(account, self._directory()):
             return False
         if self._unsent is None or not account.event_seq:
             self._done(account, None)
@@ -53,7 +52,7 @@ class AccountReader:
         return True
 
     def _find_place(self, account: AccountView, stream: Replay, first: int) -> None:
-        def use(body: bytes, _event_seq: int) -> bool:
+        def use(body: bytes) -> bool:
             piece = msgspec.msgpack.decode(body, type=Records)
             if piece.event_seq < account.event_seq or not (piece.data or piece.is_end):
                 return False

@@ -16,11 +16,13 @@ _ORDER_DECODER: Final = msgspec.msgpack.Decoder(OrderView)
 
 
 class OrderList(msgspec.Struct, frozen=True, array_like=True):
-    """The first fields of `oms.messages.link.Orders`, with the orders still encoded."""
+    """The fields of `oms.messages.link.Orders`, with the orders still encoded."""
 
     applied_index: int
     orders: list[msgspec.Raw]
     session: SessionView | None = None
+    ahead: list[int | None] | None = None
+    event_seq: int = 0
 
     def parts(self) -> Iterator[list[OrderView]]:
         for start in range(0, len(self.orders), PART_ORDERS):

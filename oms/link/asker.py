@@ -45,12 +45,12 @@ class Wires(Protocol):
 
 @dataclass(slots=True, eq=False)
 class Question:
-    """One request until it is answered. `use` is handed the raw answer and the event_seq its node
-    was known to have when asked; False: not usable yet, ask again.
+    """One request until it is answered. `use` receives the body of a response, and returns False
+    if the request must be repeated.
     """
 
     request: Request
-    use: Callable[[bytes, int], bool]
+    use: Callable[[bytes], bool]
     is_for_followers: bool
     min_seq: int
     attempts: int = 0
@@ -58,7 +58,7 @@ class Question:
     asked_ns: int = 0
     retry_ns: int = 0
     node_id: str = ""
-    event_seq: int = 0
+    event_seq: int = 0  # The node's last event, as far as it was known at the attempt.
     is_retried: bool = True
     on_unavailable: Callable[[], None] | None = None
     rejected_ns: dict[str, int] = field(default_factory=dict)  # Each node's first rejection.
@@ -69,7 +69,7 @@ class Question:
 class _Attempt(NamedTuple):
     node_id: str
     request: Request
-    event_seq: int  # The response includes at least the events up to this one.
+    event_seq: int  # The node is expected to have the events up to this one.
     is_for_status: bool = False
 
 
@@ -92,7 +92,7 @@ class Asker:
         self._requests = Requests()
         self._open: dict[bytes, Question] = {}
         self._waiting: list[Question] = []
-        self._late: dict[bytes, tuple[Question, int]] = {}  # Each has its attempt's `event_seq`.
+        self._late: dict[bytes, Question] = {}
         self.on_asked: Callable[[], None] = lambda: None
         # Whether bytes of a response have arrived from a node within so many nanoseconds.
         self.is_receiving: Callable[[str, int], bool] = lambda _node_id, _within_ns: False
@@ -107,7 +107,7 @@ class Asker:
     def ask(
         self,
         request: Request,
-        use: Callable[[bytes, int], bool],
+        use: Callable[[bytes], bool],
         now_ns: int,
         *,
         is_for_followers: bool = False,
@@ -126,9 +126,7 @@ class Asker:
         self.on_asked()
         return question
 
-    def ask_once(
-        self, node_id: str, request: Request, use: Callable[[bytes, int], bool]
-    ) -> Question:
+    def ask_once(self, node_id: str, request: Request, use: Callable[[bytes], bool]) -> Question:
         """Ask one node, without retries. The question stays open until a reply or `cancel`."""
         question = Question(request, use, is_for_followers=False, min_seq=0, is_retried=False)
         request_id, body = self._requests.frames(request)
@@ -141,7 +139,7 @@ class Asker:
         """Nobody wants the answer any more."""
         self._open = {key: value for key, value in self._open.items() if value is not question}
         self._waiting = [waiting for waiting in self._waiting if waiting is not question]
-        self._late = {key: late for key, late in self._late.items() if late[0] is not question}
+        self._late = {key: late for key, late in self._late.items() if late is not question}
 
     def _send(self, question: Question, now_ns: int, leader: Status | None = None) -> None:
         """`leader` is a status that was requested for this question."""
@@ -220,8 +218,8 @@ class Asker:
         """A reply from a node: request id, code, body."""
         reply = parse(frames)
         if reply and reply.request_id in self._late:
-            overdue, event_seq = self._late.pop(reply.request_id)
-            if reply.code == ANSWER and overdue.use(reply.body, event_seq):
+            overdue = self._late.pop(reply.request_id)
+            if reply.code == ANSWER and overdue.use(reply.body):
                 self.cancel(overdue)
             return
         question = self._open.pop(reply.request_id, None) if reply else None
@@ -237,7 +235,7 @@ class Asker:
             return
         is_used = False
         try:
-            is_used = reply.code == ANSWER and question.use(reply.body, question.event_seq)
+            is_used = reply.code == ANSWER and question.use(reply.body)
         finally:  # an unreadable answer raises: the caller logs it, another node is asked
             if not is_used and question.is_retried:
                 self._ask_later(question, now_ns)
@@ -282,7 +280,7 @@ class Asker:
                 if self._followers is not None:
                     self._followers.avoid(question.node_id)
                 if not question.awaits_status:
-                    self._late[request_id] = question, question.event_seq
+                    self._late[request_id] = question
                 if len(self._late) > LATE_MAX:
                     del self._late[next(iter(self._late))]
                 self._send(question, now_ns)

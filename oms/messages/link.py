@@ -402,6 +402,7 @@ class Orders(msgspec.Struct, frozen=True, array_like=True):
     session: SessionView | None = None  # if it was requested, and the node's release supports it
     # The quantity that has priority over each order, likewise. None stands for no place in a book.
     ahead: list[int | None] | None = None
+    event_seq: int = 0  # This is the last event that the list includes.
 
 
 class Entry(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -485,6 +486,7 @@ class Usage(msgspec.Struct, frozen=True, array_like=True):
     applied_index: int
     tables: list[TableUsage]
     is_rejecting: bool = False  # An order was rejected with CAPACITY in the last five minutes.
+    event_seq: int = 0  # This is the last event at `applied_index`.
 
 
 class Rehearsal(msgspec.Struct, frozen=True, array_like=True):

@@ -280,6 +280,7 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
         sessions: The sessions, each with `session_id`, `user_id`, `protocol` and its settings.
         is_killed: Whether the venue's kill switch is on.
         rule_version: The venue's rule version.
+        event_seq: The sequence number of the last event that this state includes.
     """
 
     applied_index: int
@@ -310,6 +311,7 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     capacities: dict[str, int] = {}  # These are the sizes of tables, by configuration key.
     counts: RowCounts | None = None  # It is set only in a part (directory_parts.py).
     rules_12_since_ns: int = 0  # The time of the entry that began rule version 12, or 0 before it.
+    event_seq: int = 0
 
 
 class TableUsage(msgspec.Struct, frozen=True, array_like=True):
@@ -519,12 +521,14 @@ class BookView(msgspec.Struct, frozen=True, array_like=True):
         bids: The buy side, as a list of `LevelView` with the highest price first.
         asks: The sell side, as a list of `LevelView` with the lowest price first.
         applied_index: The index of the last log entry that this state includes.
+        event_seq: The sequence number of the last event that this state includes.
     """
 
     instrument_id: int
     bids: list[LevelView]
     asks: list[LevelView]
     applied_index: int = 0
+    event_seq: int = 0
 
     def _repr_html_(self) -> str:
         """Show both sides as one table in a notebook."""
@@ -553,6 +557,7 @@ class Totals(msgspec.Struct, frozen=True, array_like=True):
         hold_of_orders: The cash that the open orders require in that currency.
         applied_index: The index of the last log entry that this state includes.
         currencies: The cash and holds of every currency, ordered by currency number.
+        event_seq: The sequence number of the last event that this state includes.
     """
 
     cash_issued: int
@@ -563,6 +568,7 @@ class Totals(msgspec.Struct, frozen=True, array_like=True):
     hold_of_orders: int
     applied_index: int = 0  # where they were read
     currencies: list[CurrencyTotals] = []  # by currency_id, from 1
+    event_seq: int = 0
 
     @property
     def is_balanced(self) -> bool:

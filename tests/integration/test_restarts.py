@@ -64,8 +64,7 @@ def state_of(venue):
         parts: list[object] = [timeless(ask(node_id, link.GetTotals(), views.Totals, ASK_S))]
         for firm in directory.accounts:
             request = link.GetAccount(firm.account_id)
-            account = timeless(ask(node_id, request, views.AccountView, ASK_S))
-            parts.append(msgspec.structs.replace(account, event_seq=0))
+            parts.append(timeless(ask(node_id, request, views.AccountView, ASK_S)))
         for session in directory.sessions:
             orders = ask(node_id, link.GetOpenOrders(session.session_id), link.Orders, ASK_S)
             parts.append((orders.orders, session.out_seq, session.last_user_ref_num))
@@ -79,7 +78,7 @@ def state_of(venue):
 
 def timeless(view):
     """A view without the log index at which it was read."""
-    return msgspec.structs.replace(view, applied_index=0)
+    return msgspec.structs.replace(view, applied_index=0, event_seq=0)
 
 
 def outputs_of(venue):

@@ -55,7 +55,20 @@ class MemoryLink(Member):
 
     def read(self, request, use, _wanted):
         answer = self._stage.queries.answer(request, Role.GATEWAY)
-        assert use(msgspec.msgpack.encode(answer), self.event_seq)
+        assert use(msgspec.msgpack.encode(answer))
+
+    def read_state(self, request, answer, use, wanted):
+        self.read(
+            request,
+            lambda body: use(msgspec.msgpack.decode(body, type=answer), self.event_seq),
+            wanted,
+        )
+
+    def has_been_current(self):
+        return True
+
+    def has_directory_at(self, _event_seq):
+        return True
 
     def cancel(self, _question):
         """Every question is answered at once."""

@@ -29,6 +29,7 @@ from oms.testvenue.robots.auditor import is_conserved
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet
 from tests.simulation.agreement import Agreement
 from tests.simulation.archives import Archives
+from tests.simulation.gateway_reads import GatewayRead
 from tests.simulation.node_clients import Answer, Read
 from tests.simulation.parties import NodeProcess
 from tests.simulation.traders import Tape, TraderProcess, Visitor
@@ -74,10 +75,11 @@ class Judge(Agreement):
         traders: Sequence[TraderProcess],
         visitors: Sequence[Visitor],
         reads: Sequence[Read] = (),
+        gateway_reads: Sequence[GatewayRead] = (),
     ) -> None:
         """Replay the log, and compare."""
-        at_index: defaultdict[int, list[Read]] = defaultdict(list)
-        for read in reads:
+        at_index: defaultdict[int, list[Read | GatewayRead]] = defaultdict(list)
+        for read in (*reads, *gateway_reads):
             at_index[read.answer.applied_index].append(read)
         engine, sessions = self._replay(at_index)
         directory = DirectoryIndex(engine.directory())
@@ -100,7 +102,9 @@ class Judge(Agreement):
         self._compare_times(reads, days)
         self.archives.close(self._events)
 
-    def _replay(self, reads: dict[int, list[Read]]) -> tuple[Engine, dict[int, _Days]]:
+    def _replay(
+        self, reads: dict[int, list[Read | GatewayRead]]
+    ) -> tuple[Engine, dict[int, _Days]]:
         """The oracle's state at the end, and what it sends to each session."""
         engine, verdict = Engine(), Verdict()
         links = LinkRules(verdict)
@@ -120,15 +124,27 @@ class Judge(Agreement):
                 self._world.fault(f"the oracle has another state at {log_index}")
                 break
             for read in reads.get(log_index, ()):
-                expected = _answer(engine, read.request)
-                if expected is not None:
-                    expected = msgspec.structs.replace(expected, applied_index=log_index)
-                if expected != read.answer:
-                    self._world.fault(f"{read.node} answered {read.answer!r}, not {expected!r}")
+                self._compare_read(read, engine, log_index)
         for text in verdict.examples:
             self._world.fault(text)
         self._world.seen["link"] += verdict.links
         return engine, sessions
+
+    def _compare_read(self, read: Read | GatewayRead, engine: Engine, log_index: int) -> None:
+        """The engine is at the log index of the response."""
+        expected, event_seq = _answer(engine, read.request), engine.event_seq
+        if expected is not None:
+            position = {"applied_index": log_index, "event_seq": event_seq}
+            expected = msgspec.structs.replace(expected, **position)
+        if expected != read.answer:
+            self._world.fault(f"{read[0]} answered {read.answer!r}, not {expected!r}")
+        if isinstance(read, GatewayRead):
+            self._world.seen["read through a gateway"] += 1
+            if not read.least_seq <= read.claimed_seq == event_seq:
+                self._world.fault(
+                    f"{read.gateway} returned the state at event {event_seq} as that at event "
+                    f"{read.claimed_seq}, after it had event {read.least_seq}"
+                )
 
     def _add_to_day(self, engine: Engine) -> None:
         """Add an entry's events to their day. Events before the first day belong to that day."""
@@ -251,8 +267,7 @@ def _answer(engine: Engine, request: link.Read) -> Answer | None:
         case link.GetBook(instrument_id, depth):
             return engine.book(instrument_id, depth)
         case link.GetAccount(account_id):
-            account = engine.account(account_id)
-            return account and msgspec.structs.replace(account, event_seq=engine.event_seq)
+            return engine.account(account_id)
         case link.GetOpenOrders(session_id):
             return link.Orders(0, engine.session_orders(session_id))
         case _:

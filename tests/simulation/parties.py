@@ -22,6 +22,7 @@ from oms.node.main import Node
 from oms.replication.raft_log import RaftLog
 from oms.runtime.process_log import Log
 from tests.simulation.event_loop import VirtualLoop
+from tests.simulation.gateway_reads import GatewayRead, read_forever
 from tests.simulation.member import Committed, Member, SaidLog
 from tests.simulation.seams import Seams
 from tests.simulation.world import MS, NEVER, SECOND, Process, World
@@ -191,9 +192,14 @@ class GatewayProcess(LoopProcess):
         self._settings = settings
         self._task: asyncio.Task[None] | None = None
         self.gateway: Gateway | None = None
+        self.reads: list[GatewayRead] | None = None  # With a list, the gateway reads the state.
 
     def begin_in(self, loop: VirtualLoop) -> None:
         """As `oms.gateways.binary.main` does."""
         settings = load(self._settings, GatewaySettings)
         self.gateway = Gateway(settings, cast("Log", SaidLog(self.world, self.name)))
         self._task = loop.create_task(self.gateway.run())
+        if self.reads is not None:
+            draw = self.world.stream(f"reads {self.name} {self.life}")
+            reading = read_forever(self.name, self.gateway.link, draw, self.reads)
+            self._reading = loop.create_task(reading)

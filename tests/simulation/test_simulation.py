@@ -28,6 +28,7 @@ RARE = (
     "gateway_lost",
     "message overtaken",
     "message repeated",
+    "read through a gateway",
     "several entries in flight",
     "snapshot_restored",
     "volume emptied",

@@ -113,11 +113,6 @@ async def read_holdings(request: DialectRequest) -> tuple[AccountView, int, list
     venue = request.call.venue
     content = await queries.account_content(request, queries.own_account(request))
     account, seq = await account_view(request)
-    try:
-        await venue.wait_for_seq(seq)
-    except Refusal:
-        text = "the gateway has not yet received the account's latest events"
-        raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
     turnovers = await adjusted_turnovers(
         request, content.history, account_id=account.account_id, seq=seq
     )

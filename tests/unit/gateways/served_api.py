@@ -11,7 +11,6 @@ import json
 from collections.abc import Awaitable, Callable
 from typing import NamedTuple
 
-import msgspec
 import numpy as np
 import uvloop
 import websockets.asyncio.client as ws
@@ -56,11 +55,11 @@ class ApiVenue(LinkVenue):
     def _answer(self, node_id: str, request: Request) -> list[bytes]:
         if isinstance(request, GetOpenOrders) and node_id not in self.refusing:
             orders = self.engine.session_orders(request.session_id)
-            return [b"1", msgspec.msgpack.encode(Orders(self.log_index, orders))]
+            return [b"1", self.state(Orders(0, orders))]
         if isinstance(request, GetTotals):
-            return [b"1", msgspec.msgpack.encode(self.engine.totals())]
+            return [b"1", self.state(self.engine.totals())]
         if isinstance(request, GetUsage):
-            return [b"1", msgspec.msgpack.encode(Usage(self.log_index, self.engine.usage()))]
+            return [b"1", self.state(Usage(0, self.engine.usage()))]
         return super()._answer(node_id, request)
 
 

@@ -311,7 +311,7 @@ def test_a_deposit_is_sent_although_it_was_read_for_a_subscriber_that_has_left(r
         )
         venue = SimpleNamespace(
             recent_directory=directory,
-            questions=SimpleNamespace(account=lambda _: asyncio.sleep(0, (cash, 0))),
+            questions=SimpleNamespace(peek_at_account=lambda _: asyncio.sleep(0, (cash, 0))),
             wait_for_account=lambda _account_id, seq: asyncio.sleep(seq),
             names=None,
         )
@@ -356,7 +356,7 @@ def test_large_accounts_share_a_budget_of_valued_positions(run, monkeypatch):
     async def scenario():
         venue = SimpleNamespace(
             recent_directory=SimpleNamespace(commands=[(-1, 0)]),
-            questions=SimpleNamespace(account=read),
+            questions=SimpleNamespace(peek_at_account=read),
             wait_for_account=lambda _account_id, seq: asyncio.sleep(seq),
             names=Names(engine.directory(), "H1"),
         )

@@ -49,7 +49,7 @@ def test_a_late_response_is_used_once():
     asker.tick(2 * ATTEMPT_NS)
     for request_id, body in zip(sent, (b"first", b"second", b"third"), strict=True):
         asker.answered([request_id, ANSWER, body], 2 * ATTEMPT_NS)
-    assert used == [(b"first", 8)]
+    assert used == [(b"first",)]
     assert not asker.is_waiting
 
 

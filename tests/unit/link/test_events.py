@@ -4,6 +4,7 @@ import io
 import random
 from dataclasses import dataclass, field
 
+import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
@@ -131,5 +132,6 @@ def test_rows_that_do_not_fit_cause_a_full_reload(venue, reader, monkeypatch):
     monkeypatch.setattr(RecentChanges, "between", lambda *_, **__: SETTINGS)
     venue.apply([Login(1, 4711, 1), add(3, 1)])
     venue.run()
-    assert reader.told.directories[-1].views == venue.engine.directory()
+    whole = msgspec.structs.replace(venue.engine.directory(), event_seq=venue.engine.event_seq)
+    assert reader.told.directories[-1].views == whole
     assert reader.events.has_delivered(venue.engine.event_seq)

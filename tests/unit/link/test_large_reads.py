@@ -13,7 +13,9 @@ from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.admin.session import AdminSession
 from oms.gateways.api.questions import Questions
 from oms.link.asker import ATTEMPT_NS, Asker
+from oms.link.commands import VenueLink
 from oms.link.followers import Followers
+from oms.link.freshness import Freshness
 from oms.link.leader_view import LeaderView
 from oms.messages import link
 from oms.messages.event_records import EVENT, unpack_event, unpack_events
@@ -82,7 +84,7 @@ class Nodes:
             return link.Records(b"".join(page), index, index, len(seqs) <= PAGE_EVENTS, day_seq=1)
         if isinstance(request, link.GetOpenOrders):
             self.served.append(node_id)
-        return link.Orders(index, [])
+        return link.Orders(index, [], event_seq=index)
 
 
 class Gateway:
@@ -94,7 +96,14 @@ class Gateway:
         self.receive_statuses(nodes.node_ids)
         nodes.applied["n1"] = self.view.event_seqs["n1"] = 100
         self.asker = Asker(self, nodes.node_ids, lambda: "n1", self.view.event_seqs, self.followers)
-        self.events = SimpleNamespace(events_base=0)
+        self.events = SimpleNamespace(
+            events_base=0,
+            asker=self.asker,
+            freshness=Freshness(self.view),
+            has_been_current=lambda: True,
+            has_directory_at=lambda _event_seq: True,
+        )
+        self._clock = SimpleNamespace(monotonic_ns=lambda: self.now_ns)
         self.questions = Questions(self, SimpleNamespace(event_seq=100, day_seq=1, know_day=int))
 
     def receive_statuses(self, node_ids):
@@ -106,8 +115,15 @@ class Gateway:
         self.sent.append(frames)
         return True
 
-    def read(self, request, use, min_seq):
-        self.asker.ask(request, use, self.now_ns, is_for_followers=True, min_seq=min_seq)
+    def read(self, *arguments):
+        VenueLink.read(self, *arguments)
+        self._run()
+
+    def read_state(self, *arguments):
+        VenueLink.read_state(self, *arguments)
+        self._run()
+
+    def _run(self):
         for _ in range(4):  # A client's request ends after this number of attempts.
             while self.sent:
                 self._respond(*self.sent.pop())

@@ -10,6 +10,7 @@ import pytest
 from oms.link import standby
 from oms.link.pace import TICK_NS
 from oms.messages import link
+from oms.messages.views import BookView
 from oms.node.egress import Egress
 from oms.plane.node import FeedBase
 from oms.transport import topics
@@ -134,7 +135,9 @@ def full_leader(venue, moment_ms):
 def rejected_request(venue, moment_ms):
     venue.relax(moment_ms)
     responses, venue.refusing = [], set(NODES)
-    venue.link.read(link.GetBook(1, 1), lambda *response: responses.append(response) or True)
+    venue.link.read_state(
+        link.GetBook(1, 1), BookView, lambda *found: not responses.append(found), 0
+    )
     venue.run()
     venue.refusing = set()
     return venue.run_for(2_000, lambda: responses)
