@@ -104,6 +104,19 @@ def cut_power_after_snapshot(venue: Venue, draw: Random) -> None:
     venue.later(1_350 * MS, take_snapshot)
 
 
+def restart_all_nodes(venue: Venue, draw: Random) -> None:
+    """All nodes crash and return several times, while the gateways continue to read."""
+
+    def crash() -> None:
+        venue.world.seen["all nodes restarted"] += 1
+        for node in venue.nodes.values():
+            node.kill()
+            start_later(node, draw.randrange(100, 400) * MS)
+
+    for number in range(8):
+        venue.later(number * 1_500 * MS, crash)
+
+
 def fail_over_on_standby(venue: Venue, _draw: Random) -> None:
     """The leader fails in three ways, each time while a gateway on standby awaits an outcome."""
 
@@ -138,6 +151,7 @@ def _awaits_outcome_on_standby(process: GatewayProcess) -> bool:
 
 
 RARE_STATES: Final = {
+    "all nodes restarted": restart_all_nodes,
     "failovers on standby": fail_over_on_standby,
     "power cut after a lagging snapshot": cut_power_after_snapshot,
     "volume emptied": empty_witness,
