@@ -4,7 +4,7 @@
 next response, because the node may have restarted and be replaying its log. This module is pure.
 """
 
-from typing import NamedTuple, Protocol
+from typing import Protocol
 
 from oms.link.leader_view import LeaderView
 
@@ -21,34 +21,21 @@ class State(Protocol):
         """The last event that the state includes. A node of release 0.38.0 or older can send 0."""
 
 
-class Position(NamedTuple):
-    """A place in the log."""
-
-    log_index: int
-    event_seq: int
-
-
 class Freshness:
     """Remembers the newest state that this process has accepted, so that no read goes back."""
 
     def __init__(self, view: LeaderView) -> None:
         self._view = view
-        self._newest = Position(0, 0)
+        # These fields are the position of the newest state that has been accepted.
+        self.log_index = self.event_seq = 0
 
-    def required(self, min_seq: int) -> Position:
-        """Return the least position for a read that begins now, and must include this event.
-
-        Later responses do not raise it. Otherwise, a large read at a follower could be overtaken
-        by small reads at the leader in every attempt.
-        """
-        return Position(self._newest.log_index, max(self._newest.event_seq, min_seq))
-
-    def accept(self, state: State, required: Position) -> int | None:
+    def accept(self, state: State, *, min_index: int, min_seq: int) -> int | None:
         """Return the last event that the state includes, or None if the state is too old."""
         event_seq = self.last_event(state)
-        if state.applied_index < required.log_index or event_seq < required.event_seq:
+        if state.applied_index < min_index or event_seq < min_seq:
             return None
-        self._newest = max(self._newest, Position(state.applied_index, event_seq))
+        if state.applied_index >= self.log_index:
+            self.log_index, self.event_seq = state.applied_index, max(self.event_seq, event_seq)
         return event_seq
 
     def last_event(self, state: State) -> int:

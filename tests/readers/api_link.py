@@ -57,11 +57,11 @@ class MemoryLink(Member):
         answer = self._stage.queries.answer(request, Role.GATEWAY)
         assert use(msgspec.msgpack.encode(answer))
 
-    def read_state(self, request, answer, use, wanted):
+    def read_state(self, request, answer, use, min_seq):
         self.read(
             request,
             lambda body: use(msgspec.msgpack.decode(body, type=answer), self.event_seq),
-            wanted,
+            min_seq,
         )
 
     def has_been_current(self):

@@ -15,9 +15,9 @@ def test_a_state_that_is_older_than_it_claims_is_found(monkeypatch):
         credited[0] = question.event_seq if question else 0
         answered(asker, frames, now_ns)
 
-    def accept_by_credit(_freshness, state, required):
+    def accept_by_credit(_freshness, state, min_seq, **_):
         event_seq = max(state.event_seq, credited[0])
-        return event_seq if event_seq >= required.event_seq else None
+        return event_seq if event_seq >= min_seq else None
 
     monkeypatch.setattr(Asker, "answered", answered_with_credit)
     monkeypatch.setattr(Freshness, "accept", accept_by_credit)

@@ -119,8 +119,8 @@ class Gateway:
         VenueLink.read(self, *arguments)
         self._run()
 
-    def read_state(self, *arguments):
-        VenueLink.read_state(self, *arguments)
+    def read_state(self, *arguments, min_seq):
+        VenueLink.read_state(self, *arguments, min_seq)
         self._run()
 
     def _run(self):
