@@ -6,14 +6,14 @@ import sqlite3
 import sys
 import tempfile
 from collections.abc import Iterator
-from itertools import chain
+from itertools import chain, islice
 from pathlib import Path
 from typing import Annotated, Final, NamedTuple
 
 import typer
 
 from oms.cli.report.command import ReportCommand
-from oms.cli.report.output import FORMS, output
+from oms.cli.report.output import FORMS, TABLE_ROWS_MAX, Rows, output
 from oms.cli.report.places import (
     Data,
     File,
@@ -25,13 +25,15 @@ from oms.cli.report.places import (
     wrong,
 )
 from oms.cli.report.selection import Filters, catalog_of, covered_dates, period_note, selection
+from oms.cli.report.spool import spooled_output
 from oms.cli.texts import say
 from oms.errors import StorageError
+from oms.history.cells import Value
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
 from oms.history.described import changes_rows, described, stored_description
 from oms.history.gaps import missing_days
 from oms.history.log_files import LogFile
-from oms.history.reports import REPORTS, missing, order_selection, rows
+from oms.history.reports import REPORTS, Report, missing, order_selection, rows
 from oms.history.safe_text import date_text
 from oms.history.store import DamagedStateError, Store, is_older
 
@@ -168,24 +170,36 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
     with output(asked.out) as file, _open_tables(places, name) as store:
         if places.data is None and places.file is None:
             _say_if_incomplete(store)
-        store.db.execute("BEGIN")  # All queries of the report read the same moment.
-        description = stored_description(store.db)
-        if name == "admin":
-            refuse_scaled(description)
-        report = described(REPORTS[name], description)
-        catalog = catalog_of(store.db, REPORTS[name])
-        wanted = order_selection(order) if name == "order" else selection(catalog, name, filters)
-        warn_of(missing(store.db, REPORTS[name], wanted))
-        with contextlib.closing(rows(store.db, report, wanted)) as found:
-            first = next(found, None)
-            if first is None and name == "order":
-                raise wrong(
-                    f"there is no order {order}", "list the orders with `oms report orders`"
-                )
-            if first is None:
-                say(f"{name}: no rows{period_note(wanted, covered_dates(store.db))}")
-            there = chain(() if first is None else (first,), found)
-            FORMS[form](file, report, there)
+        table: list[tuple[Value, ...]] = []
+        with spooled_output(), contextlib.closing(store):
+            store.db.execute("BEGIN")  # All queries of the report read the same moment.
+            with _selected_rows(store.db, name, filters, order) as (report, found):
+                if form == "table":  # Its layout depends on the terminal, so it is not spooled.
+                    table += islice(found, TABLE_ROWS_MAX + 1)
+                else:
+                    FORMS[form](file if asked.out else sys.stdout, report, found)
+        if form == "table":
+            FORMS[form](file, report, iter(table))
+
+
+@contextlib.contextmanager
+def _selected_rows(
+    db: sqlite3.Connection, name: str, filters: Filters, order: str
+) -> Iterator[tuple[Report, Rows]]:
+    description = stored_description(db)
+    if name == "admin":
+        refuse_scaled(description)
+    report = described(REPORTS[name], description)
+    catalog = catalog_of(db, REPORTS[name])
+    wanted = order_selection(order) if name == "order" else selection(catalog, name, filters)
+    warn_of(missing(db, REPORTS[name], wanted))
+    with contextlib.closing(rows(db, report, wanted)) as found:
+        first = next(found, None)
+        if first is None and name == "order":
+            raise wrong(f"there is no order {order}", "list the orders with `oms report orders`")
+        if first is None:
+            say(f"{name}: no rows{period_note(wanted, covered_dates(db))}")
+        yield report, chain(() if first is None else (first,), found)
 
 
 def _say_if_incomplete(store: Store) -> None:
