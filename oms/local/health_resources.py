@@ -42,19 +42,23 @@ def on_one_host(reports: Mapping[str, Resources]) -> dict[str, Resources]:
 def _shortages(report: Resources) -> Iterator[tuple[str, str]]:
     """Yield each text with its remedy. A figure that was not measured is 0."""
     free, size = report.disk_free_bytes, report.disk_size_bytes
-    if size and (100 * free < FREE_PERCENT_MIN * size or free < FREE_BYTES_MIN):
+    if is_disk_short(free=free, size=size):
         yield (
-            f"the disk has only {100 * free // size}% free ({_size_text(free)})",
+            f"the disk has only {100 * free // size}% free ({size_text(free)})",
             "enlarge the disk, or move archived days to another disk",
         )
     used, limit = report.memory_used_bytes, report.memory_limit_bytes
     if 100 * used > MEMORY_PERCENT_MAX * limit:
-        sizes = f"{_size_text(used)} of {_size_text(limit)}"
+        sizes = f"{size_text(used)} of {size_text(limit)}"
         yield (
             f"memory is {100 * used // limit}% used ({sizes}), and a snapshot needs more",
             f"add memory or raise the memory limit ({_SIZES})",
         )
 
 
-def _size_text(size: int) -> str:
+def is_disk_short(*, free: int, size: int) -> bool:
+    return size > 0 and (100 * free < FREE_PERCENT_MIN * size or free < FREE_BYTES_MIN)
+
+
+def size_text(size: int) -> str:
     return f"{size / (1 << 30):,.1f} GiB" if size >= 1 << 30 else f"{size >> 20:,} MiB"
