@@ -87,7 +87,7 @@ def measure(venue: LocalVenue, orders: int) -> Figures:
     oms("report", "rebuild", *place)
     tables = tables_of(venue.folder.path)
     with contextlib.closing(sqlite3.connect(tables)) as database:
-        (state_bytes,) = database.execute("SELECT length(data) FROM state").fetchone()
+        (state_bytes,) = database.execute("SELECT sum(length(data)) FROM state_rows").fetchone()
     totals = {
         "journal": journal_bytes,
         "events": event_bytes,

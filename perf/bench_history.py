@@ -175,7 +175,7 @@ def old_days(commands: int, entry_commands: int) -> Figures:
         oms("report", "rebuild", *place)
         tables = tables_of(venue.folder.path)
         with contextlib.closing(sqlite3.connect(tables)) as db:
-            (state,) = db.execute("SELECT length(data) FROM state").fetchone()
+            (state,) = db.execute("SELECT sum(length(data)) FROM state_rows").fetchone()
             ask = "SELECT count(*), sum(filled_e4 > 0) FROM orders"
             orders, filled = db.execute(ask).fetchone()
         (events,) = day.glob(f"{EVENTS}*")

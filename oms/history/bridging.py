@@ -43,8 +43,8 @@ def bridge(store: Store, engine: Engine, cluster_id: str) -> None:
         rows[NAME] = rows_of_snapshot(directory, now.log_index)
         day = _carry_holdings(store, engine, names, now, stored_seq, rows)
         carry_orders(store.db, engine, names, rows, stored_seq=stored_seq, day=day)
-    rows[into("state", 3)].append((1, now.log_index, engine.snapshot()))
-    store.commit(before, now, [*rows.items(), *names.rows(directory), Marks(engine).take_changes()])
+    written = [*rows.items(), *names.rows(directory), Marks(engine).take_changes()]
+    store.commit(before, now, written, snapshot=engine.snapshot())
 
 
 def _first_missing_date(store: Store, before: Progress | None) -> int:

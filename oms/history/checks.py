@@ -148,7 +148,7 @@ def damaged(db: sqlite3.Connection) -> list[str]:
             for (written,) in db.execute("SELECT sum FROM sums WHERE name = ?", (name,)).fetchall():
                 rows = db.execute(f"SELECT * FROM {name}")
                 is_right = is_right and written == sum_of_rows(rows)
-            if name == "state":
+            if name == "state_rows":
                 stored_engine(db)
         except (sqlite3.DatabaseError, ValueError):
             is_right = False

@@ -10,10 +10,9 @@ from contextlib import closing
 from pathlib import Path
 from typing import Final
 
-from oms.history.store import BUSY_S, refuse_foreign, schema_script
+from oms.history.store import BUSY_S, definitions_of, refuse_foreign
 
 LAYOUT_WITH_TABLE: Final = 5
-_ADDED: Final = "SELECT sql FROM sqlite_schema WHERE name IN ('mark_rows', 'positions')"
 _RENAMING: Final = (
     "ALTER TABLE positions RENAME TO position_rows",
     "UPDATE sums SET name = 'position_rows' WHERE name = 'positions'",
@@ -26,9 +25,7 @@ _RENAMING: Final = (
 
 def add_positions_view(path: Path) -> None:
     """Raises: SettingsError for the database of another program."""
-    with closing(sqlite3.connect(":memory:")) as current:
-        current.executescript(schema_script())
-        added = [statement for (statement,) in current.execute(_ADDED)]
+    added = definitions_of("mark_rows", "positions")
     with closing(sqlite3.connect(path, timeout=BUSY_S, isolation_level=None)) as db:
         refuse_foreign(db, path)
         # Other views, including those of users, must go on reading `positions`.

@@ -33,7 +33,7 @@ WHERE first_seq >> {BLOCK_BITS} = :block AND client_order_id = :client_order_id
 _CONTENTS: Final = f"""
 SELECT last_seq, filled_e4 OR value_e4, has_entry,
   EXISTS (SELECT 1 FROM event_rows WHERE first_seq = :order), has_end,
-  EXISTS (SELECT 1 FROM fill_rows WHERE first_seq = :order AND busted_seq IS NOT NULL)
+  EXISTS (SELECT 1 FROM fill_rows WHERE first_seq + 0 = :order AND busted_seq IS NOT NULL)
 FROM order_rows AS o CROSS JOIN kinds USING (kind) WHERE first_seq = :order AND {_MAY_READ}
 """
 # The report's columns. The source of the lines is joined to the order `o`, whose kind is `k`.
@@ -90,7 +90,7 @@ _BUSTS: Final = _LINES.format(
     quantity="f.quantity_e4", open=_OPEN_AT_BUST, order_id=_ID_AT_FILL, seq="f.busted_seq",
     explanation="''", source="CROSS JOIN fill_rows AS f INDEXED BY busted_fills",
     entry_seq="(SELECT max(event_seq) FROM entries WHERE event_seq <= f.busted_seq)",
-    condition="f.first_seq = :order",
+    condition="f.first_seq + 0 = :order",  # This is the expression in the index.
 )  # fmt: skip
 _SOURCES: Final = (_ENTRY, _OTHERS, _END, _BUSTS)
 

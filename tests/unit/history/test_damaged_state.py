@@ -1,4 +1,4 @@
-"""A changed row of the table `state` is named by the check, and a rebuild repairs it."""
+"""A changed row of the table `state_rows` is named by the check, and a rebuild repairs it."""
 
 import contextlib
 import sqlite3
@@ -9,6 +9,7 @@ from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.errors import StorageError
+from oms.history import state_rows
 from oms.history.following import Keeper
 from oms.history.log_files import LogFile
 from oms.history.store import FILE
@@ -22,13 +23,16 @@ def report(*words):
 @pytest.mark.parametrize(
     "change",
     [
-        "data = zeroblob(length(data))",
-        "data = x''",
-        "log_index = log_index - 1",
-        "log_index = log_index + 1",
+        "UPDATE state_rows SET data = zeroblob(length(data)) WHERE part = 2",
+        "UPDATE state_rows SET data = x''",
+        "UPDATE state_rows SET log_index = log_index - 1",
+        "UPDATE state_rows SET log_index = log_index + 1",
+        "UPDATE state_rows SET log_index = log_index + 1 WHERE part = 2",
+        "DELETE FROM state_rows WHERE part = (SELECT max(part) FROM state_rows)",
     ],
 )
-def test_a_changed_state_is_named_and_rebuilt(tmp_path, change):
+def test_a_changed_state_is_named_and_rebuilt(tmp_path, monkeypatch, change):
+    monkeypatch.setattr(state_rows, "PART_BYTES_MAX", 1_000)
     days = DaysByHand("2026-03-02 14:00:00")
     days.order("NRTH", BUY, 1, "10.00")
     days.order("STH", SELL, 1, "10.00")
@@ -36,12 +40,12 @@ def test_a_changed_state_is_named_and_rebuilt(tmp_path, change):
     places = "--store", tmp_path, "--file", path
     expected = report("fills", *places).stdout
     with contextlib.closing(sqlite3.connect(tmp_path / FILE)) as db, db:
-        assert db.execute(f"UPDATE state SET {change}").rowcount == 1
+        assert db.execute(change).rowcount
 
     for options in (places[:2], places):
         done = report("check", *options)
         assert done.exit_code == 1
-        assert done.stdout.startswith("no   every table is intact: state\n")
+        assert done.stdout.startswith("no   every table is intact: state_rows\n")
     with pytest.raises(StorageError, match="oms report rebuild"):
         report("fills", *places)
     log = LogFile(path)

@@ -141,7 +141,7 @@ def test_current_balances_without_a_state_are_a_complete_update(tmp_path, days, 
         keeper.turn(lambda: 0.0)
         assert "its last update is not complete" in note()
         keeper.turn(lambda: 10.0)
-    assert rows(tmp_path, "state")[0][1] < len(days.entries)
+    assert rows(tmp_path, "state_rows")[0][1] < len(days.entries)
     assert note() == ""
     assert "no " not in said("check", "--store", tmp_path)
 

@@ -27,7 +27,7 @@ def test_work_rests_after_each_slice_until_the_turn_is_late():
 def test_a_large_state_is_stored_only_after_many_events_or_a_change_of_day(tmp_path, monkeypatch):
     monkeypatch.setattr(stored_state, "SMALL_STATE_BYTES", 0)
     days, times = DaysByHand("2026-03-02 14:00:00"), itertools.count(step=10)
-    query = "SELECT p.log_index, s.log_index = p.log_index FROM progress AS p, state AS s"
+    query = "SELECT p.log_index, s.log_index = p.log_index FROM progress AS p, state_rows AS s"
 
     def stores_state():
         now_s = next(times)

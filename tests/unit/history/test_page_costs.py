@@ -1,5 +1,6 @@
 """The number of SQLite's steps for a page depends on the page, and not on the database's size."""
 
+import itertools
 import sqlite3
 from contextlib import closing
 
@@ -70,3 +71,33 @@ def test_searches_pass_from_block_to_block(databases) -> None:
             after = page.next
         assert (len(rows),) == db.execute(f"SELECT count(*) FROM {query}").fetchone()
         assert len(set(rows)) == len(rows) > 97
+
+
+@pytest.mark.parametrize(
+    "join",
+    [
+        "executions AS a JOIN executions AS b USING (match_id) WHERE a.side <> b.side",
+        "trades JOIN executions USING (match_id)",
+    ],
+)
+def test_a_join_on_the_match_id_is_linear_without_an_automatic_index(databases, join) -> None:
+    """From 3.47 on, SQLite builds no automatic index on a column that leads another index."""
+    db, _ = databases
+    calls = itertools.count()
+    db.execute("PRAGMA automatic_index = OFF")
+    db.set_progress_handler(lambda: next(calls) > 200, SMALL)  # It allows 200 steps for a fill.
+    try:
+        assert db.execute(f"SELECT count(*) FROM {join}").fetchone() == (SMALL,)
+    finally:
+        db.set_progress_handler(None, 0)
+        db.execute("PRAGMA automatic_index = ON")
+
+
+@pytest.mark.parametrize("column", ["match_id", "first_seq"])
+def test_no_partial_index_hides_a_key_of_the_fills_from_a_newer_sqlite(databases, column) -> None:
+    db, _ = databases
+    hiding = """
+    SELECT list.name FROM pragma_index_list('fill_rows') AS list, pragma_index_info(list.name) AS i
+    WHERE list.partial AND i.seqno = 0 AND i.name = ?
+    """
+    assert db.execute(hiding, (column,)).fetchall() == []
