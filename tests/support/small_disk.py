@@ -20,6 +20,10 @@ class SmallDisk:
                 if error.errno != errno.ENOSPC:
                     raise
 
+    def remount(self, mode):
+        """`mode` is "ro" or "rw"."""
+        subprocess.run(["mount", "-o", f"remount,{mode}", self.path], check=True)
+
     def free(self):
         (self.path / "ballast").unlink()
 

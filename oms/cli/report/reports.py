@@ -142,7 +142,7 @@ def check(data: Data = None, store: Where = None, file: File = None) -> None:
         tables = _current_tables(places)
     except (sqlite3.DatabaseError, DamagedStateError):  # The check names the damaged tables.
         tables = Store(path_of(places), is_read_only=True)
-    with contextlib.closing(tables):
+    with tables.last_read():
         for name in (AS_WRITTEN, *CHECKS):
             found = (
                 damaged(tables.db) if name == AS_WRITTEN else faults(tables.db, name, FAULTS_SHOWN)
@@ -171,7 +171,7 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
         if places.data is None and places.file is None:
             _say_if_incomplete(store)
         table: list[tuple[Value, ...]] = []
-        with spooled_output(), contextlib.closing(store):
+        with spooled_output(), store.last_read():
             store.db.execute("BEGIN")  # All queries of the report read the same moment.
             with _selected_rows(store.db, name, filters, order) as (report, found):
                 if form == "table":  # Its layout depends on the terminal, so it is not spooled.

@@ -16,6 +16,7 @@ from oms.history.described import changes_rows, stored_description
 from oms.history.postgres.errors import Unavailable, cannot_export
 from oms.history.postgres.lineage import Gap, Lineage, Restore
 from oms.history.postgres.rows import BUSTS, FILLS, MOVEMENTS, Rows, read_rows
+from oms.history.read_access import CHANGED, ReadAccess
 from oms.history.sqlite_library import require_sqlite
 from oms.history.store import LAYOUT
 
@@ -122,7 +123,8 @@ class Source:
 def open_source(path: Path) -> Iterator[Source]:
     """Open the file for one batch, because a rebuild replaces it. Raises: QuorateError."""
     require_sqlite()
-    uri = f"{path.absolute().as_uri()}?mode=ro"
+    access = ReadAccess(path)
+    uri = access.read_only_uri
     try:
         inode = path.stat().st_ino
         with contextlib.closing(sqlite3.connect(uri, uri=True, isolation_level=None)) as db:
@@ -131,11 +133,17 @@ def open_source(path: Path) -> Iterator[Source]:
             if path.stat().st_ino != inode:  # SQLite may have opened the other file's journal.
                 raise cannot_export(f"{path} was replaced", "repeat the command", Unavailable)
             _check_format(db, layout, path)
-            yield Source(db)
+            try:
+                yield Source(db)
+            finally:
+                if access.has_changed:
+                    why = f"cannot read the reporting database {path}: {CHANGED}"
+                    raise cannot_export(why, "repeat the command", Unavailable)
     except (OSError, sqlite3.Error) as error:
         reason = error.strerror if isinstance(error, OSError) else error
+        reason, do = access.obstacle() or (reason, _START_HISTORY)
         why = f"cannot read the reporting database {path}: {reason}"
-        raise cannot_export(why, _START_HISTORY, Unavailable) from error
+        raise cannot_export(why, do, Unavailable) from error
 
 
 def _check_format(db: sqlite3.Connection, layout: int, path: Path) -> None:
