@@ -222,7 +222,7 @@ class LateLog:
     """A venue whose nodes have just started, with one more entry after each wait."""
 
     cluster_id = CLUSTER_ID
-    last_index = 0
+    last_index, doubt = 0, ""
 
     def __init__(self, days: DaysByHand, missing: int, patience: int) -> None:
         self.days, self.missing, self.patience = days, missing, patience

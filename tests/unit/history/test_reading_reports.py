@@ -21,7 +21,7 @@ HOLD = "SELECT hold_e4 FROM balances WHERE account_id = 1 AND trading_date = 0"
 class Scene:
     """A venue's log and its `history`, which takes a turn whenever a report sleeps."""
 
-    cluster_id, last_index = "1", 0
+    cluster_id, last_index, doubt = "1", 0, ""
 
     def __init__(self, data):
         self.days = DaysByHand("2026-03-02 10:00:00")

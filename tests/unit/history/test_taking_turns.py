@@ -73,7 +73,7 @@ class GrowingLog:
     """A log as read from a venue's nodes: the one that answers may be behind, or none answers."""
 
     cluster_id = CLUSTER_ID
-    last_index = 0
+    last_index, doubt = 0, ""
 
     def __init__(self, entries: list[bytes], dice: random.Random) -> None:
         self.all, self.dice = entries, dice

@@ -12,9 +12,12 @@ import pytest
 
 from oms.admin.requests import NoAnswer
 from oms.cli.report import source
+from oms.cli.report.places import ReportPaths
 from oms.cli.report.source import VenueLog
+from oms.cli.report.tables import log_of
 from oms.errors import StorageError
 from oms.messages import link
+from oms.replication.vote_file import VoteFile
 from tests.support.node_on_disk import NodeOnDisk
 
 ALL = [(index, b"%d" % index) for index in range(1, 10)]
@@ -199,3 +202,50 @@ def test_files_tell_what_a_majority_has(
     assert [index for index, _ in found] == list(nodes["n3"].events_at)
     assert [next(log.entries(index)) for index, _ in found] == found
     assert list(log.entries(found[-1][0] + 1)) == []
+
+
+@pytest.mark.parametrize(
+    ("disks", "named"),
+    [
+        ("6 4 4", ""),  # No majority has had the last entries of n1.
+        ("6 lost 6", ""),
+        ("6 lost 4", "n2"),
+        ("6 joining 4", "n2"),
+        ("6 lost 4 4 4", ""),
+        ("6 lost 6 4 4", "n2"),
+        ("6 lost lost 4 4", "n2 and n3"),
+    ],
+)
+def test_a_missing_disk_that_may_have_committed_more_is_named(
+    opened, tmp_path, monkeypatch, capsys, disks, named
+):
+    """Each word describes a node, and a number counts the orders in its log."""
+    kinds = {f"n{number}": word for number, word in enumerate(disks.split(), 1)}
+    folders = {
+        name: NodeOnDisk(
+            tmp_path / name, node_id=name, order_count=int(word) if word.isdigit() else 0
+        ).folder
+        for name, word in kinds.items()
+        if word != "lost"
+    }
+    if kinds["n2"] == "joining":
+        with closing(VoteFile(folders["n2"].journal / "vote", folders["n2"].cluster_id)) as vote:
+            vote.begin_joining()
+    nodes = [SimpleNamespace(node_id=name) for name in kinds]
+    venue = SimpleNamespace(venue=SimpleNamespace(nodes=nodes), is_lost=lambda n: n not in folders)
+    monkeypatch.setattr(source, "open_folder", lambda _: venue)
+    monkeypatch.setattr(source, "chosen_nodes", lambda _, name: [folders[name]])
+    opened({})
+    with log_of(ReportPaths(tmp_path, None, None)) as log:
+        assert list(log.entries(1))
+    expected = f"warning: the log of {named} is missing or incomplete" if named else ""
+    assert capsys.readouterr().err.partition(",")[0] == expected
+
+
+@pytest.mark.parametrize(
+    ("silent", "is_doubted"), [(["n1"], False), (["n2", "n3"], False), (["n1", "n2"], True)]
+)
+def test_a_minority_without_a_leader_may_lack_entries(opened, silent, is_doubted):
+    log = opened({"n1": 9, "n2": 9, "n3": 9}, **dict.fromkeys(silent, 0))
+    assert list(log.entries(1)) == ALL
+    assert bool(log.doubt) == is_doubted
