@@ -14,6 +14,7 @@ from oms.cli.cluster.market import READ_S
 from oms.cli.cluster.probes import ANSWER_S
 from oms.config.venue_kind import is_test_venue
 from oms.local.health import FENCED, Health, leader_of
+from oms.local.health_database import database_warnings
 from oms.local.health_finding import Finding, unanswered
 from oms.local.health_resources import on_one_host, resource_warnings
 from oms.local.venue import LocalVenue
@@ -57,6 +58,10 @@ def _local_disks(venue: LocalVenue) -> dict[str, link.Resources]:
     return reports
 
 
+def _check_database(venue: LocalVenue, _requests: NodeRequests, _found: Health) -> list[Finding]:
+    return database_warnings(venue.folder.path)
+
+
 def _check_endless_states(
     venue: LocalVenue, requests: NodeRequests, found: Health
 ) -> list[Finding]:
@@ -75,4 +80,4 @@ def _check_endless_states(
     return warnings
 
 
-_CHECKS: Final = (_check_resources, _check_endless_states)
+_CHECKS: Final = (_check_resources, _check_database, _check_endless_states)

@@ -1,6 +1,7 @@
 """`oms cluster health` warns before a node's disk or memory runs out, on any host."""
 
 import shutil
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -8,6 +9,7 @@ import pytest
 from oms.admin.requests import NoAnswer, RequestRefused
 from oms.admin.samples import demo_config
 from oms.cli.cluster.warning_checks import gather_warnings
+from oms.history.store import tables_of
 from oms.local.health import Health, NodeHealth, Verdict, with_warnings
 from oms.local.new_venue import format_folder
 from oms.local.venue import LocalVenue
@@ -15,7 +17,8 @@ from oms.messages.link import Resources
 from oms.runtime import memory
 
 MIB, GIB = 1 << 20, 1 << 30
-OPERATORS_HOST = SimpleNamespace(folder=SimpleNamespace(is_operators=True))
+NOWHERE = Path("/nonexistent")
+OPERATORS_HOST = SimpleNamespace(folder=SimpleNamespace(is_operators=True, path=NOWHERE))
 
 
 def warnings(venue=OPERATORS_HOST, **answers):
@@ -55,7 +58,7 @@ def test_only_the_node_with_the_shortage_is_named(answer, expected):
 
 @pytest.mark.parametrize(("available", "is_warned"), [(600, False), (599, True)])
 def test_nodes_on_one_host_need_memory_for_all_their_snapshots(available, is_warned):
-    one_host = SimpleNamespace(folder=SimpleNamespace(is_operators=False), nodes=[])
+    one_host = SimpleNamespace(folder=SimpleNamespace(is_operators=False, path=NOWHERE), nodes=[])
     report = Resources(GIB, GIB, 200 * MIB, (200 + available) * MIB)
     assert not warnings(n1=report, n2=report, n3=report)
     found = warnings(one_host, n1=report, n2=report, n3=report)
@@ -67,6 +70,26 @@ def test_the_shared_disk_of_stopped_nodes_is_named_once(tmp_path, monkeypatch):
     venue = LocalVenue(format_folder(tmp_path / "venue", demo_config(1), node_count=2))
     monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=0, total=GIB))
     assert warnings(venue) == ["warning: n1, n2: the disk has only 0% free (0 MiB)"]
+
+
+@pytest.mark.parametrize(
+    ("size", "free", "expected"),
+    [
+        (64 * MIB, GIB, None),
+        (64 * MIB + 1, GIB, "64 MiB"),
+        (4 * MIB, 9 * MIB, None),
+        (4 * MIB + 1, 9 * MIB, "4 MiB, and its disk has only 9 MiB free"),
+    ],
+)
+def test_a_large_write_ahead_log_is_named(tmp_path, monkeypatch, size, free, expected):
+    journal = Path(f"{tables_of(tmp_path)}-wal")
+    journal.parent.mkdir()
+    with journal.open("wb") as file:
+        file.truncate(size)
+    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=free, total=GIB))
+    found = warnings(SimpleNamespace(folder=SimpleNamespace(is_operators=True, path=tmp_path)))
+    line = f"warning: history: the write-ahead log {journal} has grown to {expected}"
+    assert found == ([line] if expected else [])
 
 
 @pytest.mark.parametrize(
