@@ -58,6 +58,10 @@ class WaitingTopics:
             pending.owner = 0
             self.defer(pending)
 
+    def unpark_all(self) -> None:
+        for owner in list(self._parked):
+            self._next_round += self._take(owner)
+
     def wait_ns(self, now_ns: int) -> int:
         """Return how long there is nothing to do, unless an event or a request arrives."""
         if self.due or self.watch.has_news():
@@ -89,8 +93,7 @@ class WaitingTopics:
         self.watch.news.clear()
         if self.watch.has_admin_news:  # Permissions or holdings may have changed.
             self.watch.has_admin_news = False
-            for owner in list(self._parked):
-                self._next_round += self._take(owner)
+            self.unpark_all()
 
     def _take(self, owner: int) -> list[Pending]:
         taken = self._parked.pop(owner, [])

@@ -2,16 +2,19 @@
 
 import json
 import os
+import time
 
 import msgspec
 import zmq
+
+from oms.node.feed_watch import IS_STARTING
 
 REPLAY_TOPIC, FOLLOW_TOPIC, FOLLOW_ACCOUNT = 5, 14, 40
 WAIT_MS = 60_000
 
 
 def ask(key, node_id, *request):
-    """Return the code and the decoded body of a node's response."""
+    """Return the code and the decoded body of a node's response, once the node has started."""
     nodes = json.loads((key / "feed.json").read_text())["nodes"]
     [address] = [node["router"] for node in nodes if node["node_id"] == node_id]
     with zmq.Context() as context, context.socket(zmq.DEALER) as socket:
@@ -21,9 +24,13 @@ def ask(key, node_id, *request):
         socket.routing_id, socket.linger = os.urandom(16).hex().encode(), 0
         socket.rcvtimeo = WAIT_MS
         socket.connect(f"tcp://{address}")
-        socket.send_multipart([bytes(8), msgspec.msgpack.encode(request)])
-        _, code, body = socket.recv_multipart()
-    return code, msgspec.msgpack.decode(body)
+        deadline = time.monotonic() + WAIT_MS / 1_000
+        while True:
+            socket.send_multipart([bytes(8), msgspec.msgpack.encode(request)])
+            _, code, body = socket.recv_multipart()
+            found = msgspec.msgpack.decode(body)
+            if found != [IS_STARTING] or time.monotonic() > deadline:
+                return code, found
 
 
 def read_into(copy, key, node_id):
