@@ -34,6 +34,7 @@ PAUSE_S: Final = 1.0  # A longer time between two checks is a pause of the progr
 UNREACHED_S: Final = 15.0  # After this time without any connection, the reader logs a warning.
 WARN_AGAIN_S: Final = 60.0
 _ARRIVING_S: Final = 0.9  # A large response may pause for this long.
+_LARGE_BYTES: Final = 4_096  # On a slow network, a larger response delays the status after it.
 _IDENTITY_BYTES: Final = 16  # They are random, because responses are addressed to the identity.
 _STATUS_ID: Final = b"status.."  # Numbered requests never reach this request ID.
 _GET_STATUS: Final = _STATUS_ID, msgspec.msgpack.encode(GetStatus())
@@ -173,8 +174,8 @@ class FeedLinks:
         if self._choice is not None:
             self._choice.forget(number)
 
-    def read(self, dealer: Socket, now: float) -> Iterator[requests.Reply]:
-        """Yield the waiting responses, except for statuses. Raises: ValueError."""
+    def read(self, dealer: Socket, now: float, unread_s: float = 0.0) -> Iterator[requests.Reply]:
+        """Yield the responses of the last `unread_s`, except for statuses. Raises: ValueError."""
         number = [link.dealer for link in self.all].index(dealer)
         self.all[number].watchdog.received()
         self.all[number].read_at = now
@@ -184,10 +185,12 @@ class FeedLinks:
             except zmq.Again:
                 return
             if reply is not None and reply.request_id != _STATUS_ID:
+                if self._choice is not None and len(reply.body) > _LARGE_BYTES:
+                    self._choice.skip_timing(number)
                 yield reply
             elif reply is not None and self._choice is not None:
                 status = _decode_status(reply.body) if reply.code == ANSWER else None
-                self._choice.take(number, status, now)
+                self._choice.take(number, status, now, unread_s)
 
     def ranks(self, now: float, *, is_replay: bool) -> dict[int, int]:
         """Return the rank of each server that can take a request. A lower rank is better."""

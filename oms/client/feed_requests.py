@@ -158,13 +158,13 @@ class FeedRequests:
             request.awaited_until = min(request.settled_at, now + CATCH_UP_S)
 
     def read(
-        self, dealer: Socket, now: float
+        self, dealer: Socket, now: float, unread_s: float = 0.0
     ) -> Iterator[tuple[bytes, FramesWithHistory | FeedForbidden]]:
         """Yield topics with their responses, which need `accept` or `decline`, or with an error.
 
         Raises: ValueError.
         """
-        for reply in self._links.read(dealer, now):
+        for reply in self._links.read(dealer, now, unread_s):
             topic = self._topic_of_request.get(reply.request_id)
             if topic is None:
                 continue

@@ -6,7 +6,8 @@ choice affects the latency and the load, and never the messages.
 """
 
 import math
-from dataclasses import dataclass
+from collections import deque
+from dataclasses import dataclass, field
 from typing import Final
 
 from oms.messages.link import Status
@@ -14,6 +15,9 @@ from oms.messages.link import Status
 ROUND_S: Final = 1.0  # The interval between status requests.
 SILENT_S: Final = 2.0  # A node is avoided if a status request has no response for this long.
 FIRST_CHOICE_S: Final = 0.3  # After the first status, a new reader waits this long for others.
+RESPONSES_KEPT: Final = 7  # The median of this many response times is compared.
+SLOWER_TIMES: Final = 4  # A follower is slow if it takes this many times as long as another,
+SLOWER_BY_S: Final = 0.02  # and at least this much longer.
 PREFERRED, USABLE, UNSOUND, SILENT = range(4)
 
 
@@ -25,6 +29,15 @@ class _Node:
     asked_at: float = math.inf  # The time of the status request that has no response yet.
     status_at: float = math.inf  # The time at which `status` was requested.
     required_index: int = 0  # The node lags if that response has a lower applied index.
+    is_timed: bool = False  # No large response has delayed the awaited status.
+    # The bounds of the last response times. They differ if the program was not reading.
+    least_s: deque[float] = field(default_factory=lambda: deque(maxlen=RESPONSES_KEPT))
+    most_s: deque[float] = field(default_factory=lambda: deque(maxlen=RESPONSES_KEPT))
+    is_slow: bool = False
+
+    @property
+    def is_sound_follower(self) -> bool:
+        return self.is_sound and self.status is not None and self.status.role == "follower"
 
 
 class NodeChoice:
@@ -45,7 +58,7 @@ class NodeChoice:
         if node.status is None or not node.is_sound:
             return UNSOUND
         wanted = "leader" if self._prefers_leader and not is_replay else "follower"
-        return PREFERRED if node.status.role == wanted else USABLE
+        return PREFERRED if node.status.role == wanted and not node.is_slow else USABLE
 
     def is_silent(self, number: int, now: float) -> bool:
         return now - self._nodes[number].asked_at > SILENT_S
@@ -81,14 +94,27 @@ class NodeChoice:
     def asked(self, number: int, now: float) -> None:
         node = self._nodes[number]
         node.is_due, node.asked_at, node.required_index = False, now, self._committed_index
+        node.is_timed = True
 
     def extend_wait(self, number: int, now: float) -> None:
         """Restart the wait for a status that is queued behind a large response."""
         self._nodes[number].asked_at = now
+        self.skip_timing(number)
 
-    def take(self, number: int, status: Status | None, now: float) -> None:
-        """Record the response to a status request. None stands for a rejection."""
+    def skip_timing(self, number: int) -> None:
+        """Ignore the response time of the awaited status, because the reader's data delay it."""
+        self._nodes[number].is_timed = False
+
+    def take(self, number: int, status: Status | None, now: float, unread_s: float = 0.0) -> None:
+        """Record the response to a status request. None stands for a rejection.
+
+        The response may have waited in the socket for up to `unread_s`.
+        """
         node = self._nodes[number]
+        if node.is_timed:
+            node.least_s.append(now - unread_s - node.asked_at)
+            node.most_s.append(now - node.asked_at)
+        node.is_timed = False
         node.status, node.status_at, node.asked_at = status, node.asked_at, math.inf
         node.is_sound = (
             status is not None
@@ -97,10 +123,30 @@ class NodeChoice:
             and not status.is_joining
             and status.room != "low"
         )
+        node.is_slow = node.is_sound_follower and self._has_faster_follower(node, now)
         is_follower = self.rank(number, now, is_replay=True) == PREFERRED
         is_enough = is_follower or all(one.status for one in self._nodes)
         self._decide_at = min(self._decide_at, now if is_enough else now + FIRST_CHOICE_S)
 
+    def _has_faster_follower(self, node: _Node, now: float) -> bool:
+        own_s = _median(node.least_s)
+        others_s = [
+            _median(one.most_s)
+            for number, one in enumerate(self._nodes)
+            if one.is_sound_follower and not self.is_silent(number, now)
+        ]
+        return own_s is not None and any(
+            own_s >= max(SLOWER_TIMES * one, one + SLOWER_BY_S)
+            for one in others_s
+            if one is not None
+        )
+
     def forget(self, number: int) -> None:
         """Discard the status of a node whose connection has ended."""
         self._nodes[number] = _Node()
+
+
+def _median(times_s: deque[float]) -> float | None:
+    """Return the time that a majority of `RESPONSES_KEPT` has reached, or None without one."""
+    majority = RESPONSES_KEPT // 2 + 1
+    return sorted(times_s)[-majority] if len(times_s) >= majority else None

@@ -56,6 +56,7 @@ class FakeNode:
         self.history = None  # Like release 0.37.0, the node ignores the option by default.
         self.is_busy = False
         self.is_silent = False
+        self.status_delay_s = 0.0
         self.sent = []  # The numbers of the frames in its responses.
         self._parked = {}
         self.asked = 0
@@ -134,6 +135,7 @@ class FakeNode:
         if self.is_silent:
             return
         if isinstance(request, GetStatus):
+            self._stop.wait(self.status_delay_s)
             role = "leader" if self.reports_leading else "follower"
             leader_id = "other" if self.has_leader else None
             status = ["n", role, 1, leader_id, True, 0, 0, 0, "", 0, 0, "disk", 0, 0, 0]

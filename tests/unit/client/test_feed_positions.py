@@ -216,7 +216,14 @@ def test_the_leader_serves_no_replay(nodes, connect, prefer_leader, monkeypatch)
 
 
 @pytest.mark.parametrize(
-    "change", [{"reports_leading": True}, {"has_leader": False}, {"is_silent": True}], ids=str
+    "change",
+    [
+        {"reports_leading": True},
+        {"has_leader": False},
+        {"is_silent": True},
+        {"status_delay_s": 0.2},
+    ],
+    ids=str,
 )
 def test_a_reader_leaves_a_node_that_no_longer_follows(nodes, connect, monkeypatch, change):
     monkeypatch.setattr(node_choice, "FIRST_CHOICE_S", WAIT_S)
