@@ -89,6 +89,7 @@ class Arena:
     def restore_power(self, names: Sequence[str]) -> None:
         for name in names:
             self.disks[name].restore()
+            self.switches[name].sync_delay_ms = 0
         self.restart(names)
 
     def replace(self, lost: Sequence[str]) -> list[str]:

@@ -6,6 +6,7 @@ Called by `strike.py`; `forgetful_disk.py` is the disk. Functions complete and d
 import asyncio
 import random
 import time
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -19,6 +20,7 @@ SLOW_SYNC_MS: Final = (20, 60, 150, 400)
 SYNCING_MS: Final = 150
 LAGGING_MS: Final = 50
 LAGGING_SYNCS: Final = 4  # The first slow sync moves the later ones to the leader's thread.
+FROZEN_S: Final = 12.0  # Two long polls of a subscriber end within this time.
 DAMAGED: Final = "journal damaged at log index"
 
 
@@ -37,12 +39,28 @@ async def cut_power_syncing(due: DueFault) -> str:
 
 async def cut_power_lagging(due: DueFault) -> str:
     """Cut the leader's power while its followers commit entries that its own disk lacks."""
-    due.arena.disks[due.leader].slow_syncs(LAGGING_MS)
+    due.arena.switches[due.leader].sync_delay_ms = LAGGING_MS
     await asyncio.sleep(LAGGING_SYNCS * LAGGING_MS / 1_000)
     return await cut_power(due, due.leader)
 
 
-async def fill(due: DueFault, *names: str) -> str:
+async def fill_follower(due: DueFault) -> str:
+    """Fill the disk of the plain subscriber's follower, until that subscriber has left it."""
+    subscriber = due.control.plain_subscriber
+    await _wait_until(lambda: subscriber.node_id not in {"", due.leader})
+    name = subscriber.node_id
+    if name in {"", due.leader}:
+        name = due.follower
+    return await fill(due, name, is_over=lambda: subscriber.node_id != name)
+
+
+async def _wait_until(is_over: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + FROZEN_S
+    while not is_over() and time.monotonic() < deadline:  # noqa: ASYNC110 - a thread's state
+        await asyncio.sleep(LOOK_S)
+
+
+async def fill(due: DueFault, *names: str, is_over: Callable[[], bool] = lambda: True) -> str:
     """Fill the disks until the nodes have noticed, and a while longer."""
     arena, lasts_s, began = due.arena, due.fault.lasts_s, time.monotonic()
     in_flight = await due.control.aim()
@@ -57,14 +75,14 @@ async def fill(due: DueFault, *names: str) -> str:
             f"{' '.join(names)} did not notice that the disk is full",
         )
         noticed_s = time.monotonic() - began
-        await asyncio.sleep(lasts_s)
+        await asyncio.gather(asyncio.sleep(lasts_s), _wait_until(is_over))
     finally:
         for name in names:
             arena.disks[name].free_room()
             arena.switches[name].disarm()
     return (
         f"{' '.join(names)}, {in_flight} in flight, noticed after {noticed_s:.1f} s,"
-        f" for {lasts_s:.1f} s more"
+        f" for {time.monotonic() - began - noticed_s:.1f} s more"
     )
 
 
@@ -87,14 +105,14 @@ async def fail_sync(due: DueFault) -> str:
 async def slow(due: DueFault, *names: str) -> str:
     delay_ms = SLOW_SYNC_MS[due.fault.choice % len(SLOW_SYNC_MS)]
     in_flight, lasts_s = await due.control.aim(), due.fault.lasts_s
-    disks = [due.arena.disks[name] for name in names]
-    for disk in disks:
-        disk.slow_syncs(delay_ms)
+    switches = [due.arena.switches[name] for name in names]
+    for switch in switches:
+        switch.sync_delay_ms = delay_ms
     try:
         await asyncio.sleep(lasts_s)
     finally:
-        for disk in disks:
-            disk.slow_syncs(0)
+        for switch in switches:
+            switch.sync_delay_ms = 0
     return f"{' '.join(names)}, {in_flight} in flight, {delay_ms} ms for {lasts_s:.1f} s"
 
 

@@ -18,6 +18,7 @@ from typing import Final, NamedTuple, TypeVar
 from oms.chaos.arena import READ, Arena
 from oms.chaos.clients import Clients
 from oms.chaos.kinds import Fault
+from oms.chaos.plain_subscriber import PlainSubscriber
 from oms.check.history import SUFFIX, Clock, Recorder
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
@@ -67,6 +68,7 @@ class FaultControl:
     worker: ThreadPoolExecutor
     draw: random.Random
     guest_logins: GuestLogins
+    plain_subscriber: PlainSubscriber
     done: Done = field(default_factory=Done)
     midnight_ns: int = 0
     _struck_at: float = 0.0  # perf_counter at the start of a fail-over

@@ -8,6 +8,7 @@ and a process of its own writes each snapshot. The product has no such points.
 import os
 import signal
 import sys
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Final
@@ -24,6 +25,7 @@ from oms.replication.journal_writer import JournalWriter
 from oms.replication.raft_log import RaftLog
 
 SEGMENT_BYTES: Final = 4 << 20
+_DELAY_STEP_S: Final = 0.01  # A waiting sync notices a changed delay within this time.
 _IN_WRITE: Final = frozenset({Place.SEGMENT_BEGUN, Place.SEGMENT_READY, Place.SEGMENT_WANTED})
 
 Look = Callable[..., object]  # type: ignore[explicit-any]  # gets the function's arguments
@@ -37,6 +39,22 @@ def _anywhere(*_: object) -> bool:
 def switch_of(arguments: list[str]) -> Switch:
     folder = Path(arguments[arguments.index("--settings") + 1]).parent
     return Switch(path_of(folder.parent, folder.name))
+
+
+def delayed(sync: Callable[[int], None], switch: Switch) -> Callable[[int], None]:
+    """Return `sync` with the switch's delay before the system call.
+
+    A delay in the file system would also stop the file's writes, because the kernel locks a FUSE
+    file during its sync. A real disk lets them continue.
+    """
+
+    def wait_and_sync(descriptor: int) -> None:
+        began_s = time.monotonic()
+        while (left_s := began_s + switch.sync_delay_ms / 1_000 - time.monotonic()) > 0:
+            time.sleep(min(left_s, _DELAY_STEP_S))
+        sync(descriptor)
+
+    return wait_and_sync
 
 
 class WrongClock(Clock):
@@ -64,6 +82,8 @@ class FaultPoints:
             os.kill(os.getpid(), signal.SIGKILL if blow is Blow.KILL else signal.SIGSTOP)
 
     def install(self) -> None:
+        for name in ("fsync", "fdatasync"):
+            setattr(os, name, delayed(getattr(os, name), self._switch))
         watch = self._watch
         watch(RaftLog, "propose", behind=lambda is_taken, *_: is_taken and Place.PROPOSED)
         for name in ("sync", "start_sync"):

@@ -65,6 +65,7 @@ KINDS: Final[dict[str, Kind]] = {
     "cut-power-in-rotation": Kind(_POWER, "power cut while a segment is started"),
     "cut-power-syncing": Kind(_POWER, "power cut of all nodes during slow syncs"),
     "full-disk": Kind(_DISK, "the leader's disk is temporarily full"),
+    "full-follower": Kind(_DISK, "a subscriber's follower has a full disk"),
     "full-disks": Kind(_DISK, "two disks are temporarily full"),
     "io-error": Kind(_DISK, "a sync fails with EIO: the node must exit"),
     "slow-disk": Kind(_DISK, "the leader's syncs are temporarily slow"),
@@ -108,6 +109,7 @@ NEEDS_FIVE: Final = frozenset(
 # They need disks that obey commands (`forgetful_disk.py`).
 NEEDS_DISKS: Final = frozenset(name for name, kind in KINDS.items() if kind.family is _POWER) | {
     "full-disk",
+    "full-follower",
     "full-disks",
     "full-majority",
     "io-error",

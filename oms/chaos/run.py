@@ -22,11 +22,14 @@ from pathlib import Path
 from typing import Final
 
 from oms.chaos.arena import READ, Arena
-from oms.chaos.clients import SIGNS, Clients
+from oms.chaos.clients import HTTP_TRADERS, SIGNS, Clients
 from oms.chaos.fault_control import Done, FaultControl, GuestLogins
 from oms.chaos.http_identity import CERTIFICATE, give_key, trusting
 from oms.chaos.kinds import NEEDS_DISKS, round_of, schedule
+from oms.chaos.plain_subscriber import PlainSubscriber
+from oms.chaos.read_checks import ReadResults
 from oms.chaos.record import Mark, RunRecord, Timeline
+from oms.chaos.rest_reader import RestReader
 from oms.chaos.strike import strike
 from oms.chaos.subscriber import Booking, Subscriber
 from oms.chaos.trader import Gateways
@@ -73,6 +76,7 @@ class Outcome:
     nodes_differ: str = ""
     verdict: Verdict = field(default_factory=Verdict)
     booking: Booking = field(default_factory=Booking)
+    reads: ReadResults = field(default_factory=ReadResults)
 
     def broken(self) -> list[str]:
         violations, unsettled = self.verdict.violations, self.unsettled
@@ -81,6 +85,7 @@ class Outcome:
             self.not_whole,
             self.nodes_differ,
             *self.booking.problems,
+            *self.reads.problems,
             f"{unsettled:,} orders have no outcome at their clients" if unsettled else "",
         ]
         return [why for why in found if why]
@@ -105,6 +110,8 @@ class Outcome:
             )
         if not (self.booking.fills or self.not_whole):
             found.append("the subscriber's account had no fill")
+        if not self.not_whole:
+            found += self.reads.omissions()
         if not self.done.faults:
             found.append("no fault was injected")
         return found
@@ -123,6 +130,7 @@ class Outcome:
             "failover_ms": spread(self.done.failover_ms),
             **{protocol: self.others.get(protocol) for protocol in SPOKEN},
             "subscriber": self.booking.figures(),
+            "reads": self.reads.figures(),
         }
 
     def record(self, plan: Plan, arena: Arena, command: str) -> RunRecord:
@@ -187,8 +195,12 @@ class Run:
         self._histories = plan.folder / HISTORIES
         passwords = {user.name: user.password for user in config.users}
         guest_logins = GuestLogins(passwords, self._histories, self._clock)
-        self._control = FaultControl(arena, self._crowd, self._worker, draw, guest_logins)
         self._subscriber = Subscriber(arena, config)
+        self._plain_subscriber = PlainSubscriber(self._subscriber.key, self._subscriber.account)
+        self._rest_reader = RestReader(config, HTTP_TRADERS[0])
+        self._control = FaultControl(
+            arena, self._crowd, self._worker, draw, guest_logins, self._plain_subscriber
+        )
 
     async def run(self, stop: asyncio.Event) -> Outcome:
         """Trade and cause faults until `stop` or the plan's end, then stop the venue."""
@@ -207,12 +219,14 @@ class Run:
                 await self._crowd.connect(self._arena.links.doors(), recorders)
                 await self._control.in_worker(self._give_key)
                 await self._control.in_worker(self._subscriber.start)
+                self._plain_subscriber.start()
                 for protocol in self._crowd.others:
                     gateways = self._gateways(protocol)
                     self._crowd.connect_others(protocol, gateways, self._histories, self._clock)
                 await self._trade(stop, outcome)
             finally:
                 await self._control.in_worker(self._subscriber.stop)
+                await self._control.in_worker(self._plain_subscriber.stop)
                 with contextlib.suppress(OSError):
                     await self._crowd.close()
                 await self._control.in_worker(self._arena.close)
@@ -229,6 +243,8 @@ class Run:
             for _, batch in log_source.entries(log):
                 file.write(batch)
         outcome.verdict = check([self._histories], log)
+        outcome.reads.check_rest(self._rest_reader.reads, log_source.entries(log))
+        outcome.reads.check_feed(self._plain_subscriber.updates, self._rest_reader.reads)
         if not outcome.not_whole:  # Such a run has failed before the subscriber could catch up.
             self._subscriber.compare(log_source.entries(log))
 
@@ -253,7 +269,8 @@ class Run:
         reading = asyncio.create_task(self._crowd.read())
         trading = asyncio.create_task(self._crowd.trade(stop_trading))
         striking = asyncio.create_task(self._cause_faults(stop))
-        tasks = [reading, trading, striking]
+        polling = asyncio.create_task(self._rest_reader.run(self._gateways("http")))
+        tasks = [reading, trading, striking, polling]
         try:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             outcome.seconds = self._timeline.now_s
@@ -265,8 +282,9 @@ class Run:
                 outcome.not_whole = str(error)
             else:
                 await self._wait_until_settled(outcome)
-            if reading.done():
-                reading.result()  # raises what ended it
+            for task in (reading, polling):
+                if task.done():
+                    task.result()  # This raises the error that ended the task.
         finally:
             for task in tasks:
                 task.cancel()

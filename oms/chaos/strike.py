@@ -50,6 +50,7 @@ STRIKES: Final[dict[str, Callable[[DueFault], Awaitable[str]]]] = {
     "cut-power-in-rotation": lambda s: cut_power_at(s, s.either, *_ROTATION),
     "cut-power-syncing": disk.cut_power_syncing,
     "full-disk": lambda s: disk.fill(s, s.leader),
+    "full-follower": disk.fill_follower,
     "full-disks": lambda s: disk.fill(s, s.leader, s.follower),
     "io-error": disk.fail_sync,
     "slow-disk": lambda s: disk.slow(s, s.leader),

@@ -83,10 +83,10 @@ class Subscriber:
             )
         self.booking = Booking()
         self._arena = arena
-        self._account = next(user.accounts[0] for user in config.users if user.name == USER)
+        self.account = next(user.accounts[0] for user in config.users if user.name == USER)
         self._account_id = 0
         folder = arena.venue.folder.path.absolute() / "subscriber"
-        self._key = folder / "key"
+        self.key = folder / "key"
         self._database = folder / "fills.sqlite"
         self._output = folder / "output.txt"
         self._process: subprocess.Popen[bytes] | None = None
@@ -96,13 +96,13 @@ class Subscriber:
         """Start the process, unless it has been started. The venue must have a leader."""
         if self._process is not None:
             return
-        if not self._key.exists():
-            self._arena.oms("admin", "feed-key", USER, "--out", str(self._key))
-            accounts = json.loads((self._key / FEED_FILE).read_bytes())["accounts"]
-            self._account_id = accounts[self._account]
+        if not self.key.exists():
+            self._arena.oms("admin", "feed-key", USER, "--out", str(self.key))
+            accounts = json.loads((self.key / FEED_FILE).read_bytes())["accounts"]
+            self._account_id = accounts[self.account]
         with self._output.open("ab") as output:
             self._process = subprocess.Popen(  # noqa: S603  # our own example
-                [sys.executable, "-P", self._program, self._key, self._account, self._database],
+                [sys.executable, "-P", self._program, self.key, self.account, self._database],
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
@@ -123,7 +123,7 @@ class Subscriber:
             self.stop()
             self.booking.kills += 1
         if fault in _CHANGES_NODE_KEYS:
-            shutil.rmtree(self._key)
+            shutil.rmtree(self.key)
         self._fault_count += 1
 
     def finish(self) -> None:

@@ -1,4 +1,4 @@
-"""Controls a node under test: the error of its clock, and where it is killed or stopped.
+"""Controls a node under test: its clock's error, its syncs' delay, and where it is stopped.
 
 Written by the arena, read by `fault_node.py`. It is one page of shared memory, in a file outside
 the nodes' disks. Its words are aligned, so a reader sees the old or the new value of each.
@@ -11,7 +11,7 @@ from typing import Final
 
 FOLDER: Final = "switches"  # in the venue's folder
 _BYTES: Final = 4_096
-_SKEW, _PLACE, _BLOW = range(3)
+_SKEW, _PLACE, _BLOW, _SYNC_DELAY = range(4)
 
 
 @unique
@@ -57,6 +57,15 @@ class Switch:
     @skew_ns.setter
     def skew_ns(self, value: int) -> None:
         self._words[_SKEW] = value
+
+    @property
+    def sync_delay_ms(self) -> int:
+        """How long each of the node's syncs waits before its system call."""
+        return self._words[_SYNC_DELAY]
+
+    @sync_delay_ms.setter
+    def sync_delay_ms(self, value: int) -> None:
+        self._words[_SYNC_DELAY] = value
 
     @property
     def place(self) -> int:

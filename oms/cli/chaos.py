@@ -262,6 +262,9 @@ def _print_outcome(outcome: Outcome, plan: Plan) -> None:
     result.add_row("in flight at a kill, resolved later", f"{outcome.unknown_resolved:,}")
     result.add_row("fills booked by the subscriber", f"{outcome.booking.booked:,}")
     result.add_row("kills of the subscriber", f"{outcome.booking.kills:,}")
+    result.add_row("REST accounts checked", f"{outcome.reads.accounts:,}")
+    result.add_row("REST books checked", f"{outcome.reads.books:,}")
+    result.add_row("feed updates checked", f"{outcome.reads.updates:,}")
     result.add_row("processes killed", f"{done.kills:,}")
     result.add_row("power cuts", f"{done.power_cuts:,}")
     for name, value in spread(done.failover_ms).items() if done.failover_ms else ():

@@ -12,7 +12,7 @@ import pytest
 
 from oms.chaos import fault_control
 from oms.chaos import run as chaos_run
-from oms.chaos.arena import GATEWAYS, OTHER_GATEWAYS, arena
+from oms.chaos.arena import GATEWAYS, NODE_MODULE, OTHER_GATEWAYS, arena
 from oms.chaos.clients import FIX_TRADERS, GRPC_TRADERS, HTTP_TRADERS, chaos_config
 from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
 from oms.chaos.run import Plan, Run
@@ -78,6 +78,7 @@ def test_faults_are_done_and_the_saved_histories_can_be_judged_again(tmp_path):
     assert report["failover_ms"]["max"] > 0
     assert report["subscriber"]["booked"] == report["subscriber"]["fills"] > 0
     assert report["subscriber"]["kills"] >= 3
+    assert min(report["reads"].values()) > 0
     assert ("NO POWER CUTS" in done.stderr) is not has_power
     kept = tmp_path / "kept"
     assert sorted(item.name for item in kept.iterdir()) == [HISTORIES, LOG_FILE, "run.json"]
@@ -177,6 +178,17 @@ def test_a_venue_that_does_not_sync_is_found_out(tmp_path, monkeypatch):
     outcome = run_in(tmp_path, ["cut-power-all"], troubles.MODULE)
     assert outcome.verdict.lost > 0, outcome
     assert outcome.broken()
+
+
+@pytest.mark.parametrize("is_planted", [False, True])
+def test_a_frozen_subscriber_is_found_out(tmp_path, is_planted):
+    reason = why_not()
+    if reason is not None:
+        pytest.skip(reason)
+    module = "tests.support.frozen_feed_node" if is_planted else NODE_MODULE
+    outcome = run_in(tmp_path, ["full-follower"], module)
+    assert ["silently behind" in one for one in outcome.broken()] == [True] * is_planted
+    assert outcome.reads.updates
 
 
 @pytest.mark.slow

@@ -23,7 +23,9 @@ from typing import Final
 import pytest
 
 from oms.chaos.disk import fuse
+from oms.chaos.fault_node import delayed
 from oms.chaos.forgetful_disk import DiskError, ForgetfulDisk, why_not
+from oms.chaos.switch import Switch
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(60)]
 PATIENCE_S: Final = 20.0
@@ -362,6 +364,23 @@ def test_a_slow_sync_is_no_sync_until_it_is_answered(disk):
         os.close(fd)
     assert len(failed) == 1
     assert contents(disk.backing) == {"old": b"old content"}
+
+
+def test_writes_continue_during_the_delayed_sync_of_a_chaos_node(disk, tmp_path):
+    with (
+        closing(Switch(tmp_path / "switch")) as switch,
+        (disk.mountpoint / "old").open("r+b", 0) as file,
+    ):
+        switch.sync_delay_ms = 30_000
+        thread = threading.Thread(target=delayed(os.fdatasync, switch), args=(file.fileno(),))
+        thread.start()
+        for _ in range(100):
+            os.pwrite(file.fileno(), b"NEW", 0)
+        was_waiting, synced = thread.is_alive(), contents(disk.backing)
+        switch.sync_delay_ms = 0
+        thread.join()
+    assert (was_waiting, synced) == (True, {"old": b"old content"})
+    assert contents(disk.backing) == {"old": b"NEW content"}
 
 
 def test_slow_syncs_come_to_their_end(disk):

@@ -3,6 +3,7 @@
 import pytest
 
 from oms.chaos.fault_control import Done
+from oms.chaos.read_checks import ReadResults
 from oms.chaos.run import ORDERS_A_MINUTE_MIN, Outcome
 from oms.chaos.subscriber import Booking
 from oms.check.verdict import Kind
@@ -19,6 +20,7 @@ def good() -> Outcome:
         others=others,
         seconds=60.0,
         booking=Booking(fills=1, booked=1),
+        reads=ReadResults(accounts=1, books=1, updates=1),
     )
 
 
@@ -27,7 +29,7 @@ def test_the_report_has_the_keys_that_readers_rely_on() -> None:
     report = good().report()
     assert list(report) == [
         "acknowledged", "lost", "duplicated", "reordered", "unknown_resolved", "kills",
-        "power_cuts", "faults", "failover_ms", "fix", "http", "grpc", "subscriber",
+        "power_cuts", "faults", "failover_ms", "fix", "http", "grpc", "subscriber", "reads",
     ]  # fmt: skip
     assert report["failover_ms"] == {"p50": 40.0, "p99": 40.0, "max": 40.0}
     assert report["faults"] == {"kill-leader": 1}
@@ -102,6 +104,19 @@ def test_a_subscriber_without_fills_proves_nothing():
     outcome = good()
     outcome.booking.compare(booked=[], fills=[])
     assert outcome.proves_nothing() == ["the subscriber's account had no fill"]
+
+
+def test_a_stale_read_breaks_a_promise():
+    outcome = good()
+    outcome.reads.problems.append("planted")
+    assert outcome.broken() == ["planted"]
+
+
+@pytest.mark.parametrize("name", ["accounts", "books", "updates"])
+def test_a_run_without_reads_proves_nothing(name):
+    outcome = good()
+    setattr(outcome.reads, name, 0)
+    assert outcome.proves_nothing() == [f"no {name} were checked"]
 
 
 def test_no_fault_proves_nothing() -> None:

@@ -1,0 +1,9 @@
+"""The node of `oms chaos` with a planted bug: it never sends its subscribers away."""
+
+import runpy
+
+from oms.node.feed_watch import FeedWatch
+
+if __name__ == "__main__":
+    FeedWatch.refusal = lambda *_, **__: ""
+    runpy.run_module("oms.chaos.fault_node", run_name="__main__")
