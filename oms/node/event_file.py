@@ -10,7 +10,7 @@ import os
 import zlib
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -18,6 +18,7 @@ from typing import Final, NamedTuple
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of
+from oms.replication.errors import NO_SPACE
 from oms.replication.packed_file import PACKED, PackedFile, is_packed
 from oms.runtime import system
 
@@ -35,6 +36,10 @@ def seq_at(data: bytes, offset: int = 0) -> int:
 def topic_seq_at(record: bytes) -> int:
     """topic_seq of a record; 0 when it has none."""
     return int.from_bytes(record[_TOPIC_OFFSET : _TOPIC_OFFSET + 8], "little")
+
+
+class SyncFailed(OSError):
+    """A sync has failed, and not for lack of space. A later sync may succeed without the data."""
 
 
 class EventFile:
@@ -168,9 +173,10 @@ class EventFile:
 
     def sync(self) -> None:
         """Put on disk what the file holds. If it is a node's current one, its name too, and the
-        files of the days before: all were renamed at a change of day. Raises: OSError.
+        files of the days before: all were renamed at a change of day.
+        Raises: SyncFailed, or another OSError after which the call may be repeated.
         """
-        system.sync_data(self._fd)
+        _sync_descriptor(self._fd, system.sync_data)
         if self._node is None:
             return
         while self._rolled:  # the loop's thread may add one meanwhile
@@ -190,9 +196,22 @@ def _sync(path: Path) -> None:
     """Put a file's bytes, or a folder's names, on disk."""
     fd = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
     try:
-        os.fsync(fd)
+        _sync_descriptor(fd, os.fsync)
     finally:
         os.close(fd)
+
+
+def _sync_descriptor(fd: int, sync: Callable[[int], None]) -> None:
+    try:
+        sync(fd)
+    except OSError as error:
+        if error.errno in NO_SPACE:
+            raise
+        # The kernel now regards the lost pages as written. The next start must check the disk's.
+        if hasattr(os, "posix_fadvise"):
+            with contextlib.suppress(OSError):
+                os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_DONTNEED)
+        raise SyncFailed(error.errno, f"cannot sync the event log: {error.strerror}") from error
 
 
 def archived(node: Path) -> Iterator[Path]:

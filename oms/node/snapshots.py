@@ -19,7 +19,7 @@ from typing import Final
 from oms.bounds import EVENT_BYTES, SNAPSHOT_EVERY_ENTRIES, SNAPSHOT_LARGE_BYTES, SNAPSHOTS_KEPT
 from oms.messages import link
 from oms.node.engine import Engine
-from oms.node.event_file import EventFile
+from oms.node.event_file import EventFile, SyncFailed
 from oms.node.event_log import EventLog
 from oms.node.state_copy import StateCopy, copy_state
 from oms.replication import snapshot_file
@@ -69,6 +69,7 @@ class _Work:
     started_ns: int
     state_bytes: int = 0
     error: str = ""
+    failed_sync: SyncFailed | None = None
     done: bool = False
 
 
@@ -241,6 +242,8 @@ class Snapshots:
                 work.taken.release_state()
             else:
                 work.error = f"the event log ends before event {snapshot.event_seq}"
+        except SyncFailed as error:
+            work.failed_sync = error
         except OSError as error:
             work.error = str(error)
         if not isinstance(work.outputs, OSError):
@@ -252,12 +255,17 @@ class Snapshots:
     def finish(self) -> link.SnapshotMade | link.Refusal | None:
         """Handle a write that is done. Returns its outcome; None: there is none. A failed write
         costs a longer replay, nothing else.
+
+        Raises: SyncFailed, which must end the process. Only the next start writes the events after
+        the last snapshot again.
         """
         work = self._work
         if work is None or not work.done:
             return None
         if self._thread is not None:
             self._thread.join()
+        if work.failed_sync is not None:
+            raise work.failed_sync
         self._work = self._thread = None
         snapshot = work.taken.snapshot
         self._state_bytes, self._state_seq = work.state_bytes, snapshot.event_seq

@@ -1,5 +1,6 @@
 """Snapshots: the newest that can be trusted and whose outputs are there; else an older, or none."""
 
+import errno
 import itertools
 import os
 import select
@@ -10,7 +11,7 @@ from types import SimpleNamespace
 import pytest
 
 from oms.bounds import EVENT_BYTES, SNAPSHOT_EVERY_ENTRIES, SNAPSHOTS_KEPT
-from oms.node.event_file import EVENTS
+from oms.node.event_file import EVENTS, SyncFailed
 from oms.node.event_log import EventLog
 from oms.node.restoring import restore_newest
 from oms.node.snapshots import Snapshots
@@ -21,6 +22,7 @@ from oms.runtime import paced_writer
 from tests.support.node_on_disk import flip
 from tests.support.node_parts import CLUSTER_ID, login, order, silent_log
 from tests.support.node_replica import OneReplica
+from tests.unit.node.test_trading_days import Venue
 
 
 @pytest.fixture
@@ -300,3 +302,44 @@ def test_a_snapshot_rests_until_the_node_stops(one, folder, monkeypatch):
     assert not steps.acquire(timeout=0.05)
     made.stop()
     assert snapshot_file.read(made.newest().path).state == one.engine.snapshot()
+
+
+def fail_sync_of(path, number, monkeypatch):
+    """Let the next sync of a file fail. It then loses its last record, as after a reboot."""
+    failed = []
+
+    def sync(fd):
+        if not failed and os.path.samestat(os.fstat(fd), path.stat()):
+            failed.append(fd)
+            os.truncate(path, path.stat().st_size - EVENT_BYTES)
+            raise OSError(number, os.strerror(number))
+
+    monkeypatch.setattr(os, "fdatasync", sync)
+    monkeypatch.setattr(os, "fsync", sync)
+
+
+@pytest.mark.parametrize("has_day_ended", [False, True])
+def test_a_failed_sync_of_events_is_fatal_and_the_next_start_repeats_them(
+    one, folder, monkeypatch, has_day_ended
+):
+    venue = Venue(one)
+    venue.write()
+    synced_index, synced = one.engine.applied_index, venue.outputs()
+    venue.trade()
+    if has_day_ended:
+        venue.roll(20261124)
+    path = next(folder.parent.glob(f"archive/*/{EVENTS}" if has_day_ended else EVENTS))
+    fail_sync_of(path, errno.EIO, monkeypatch)
+    with pytest.raises(SyncFailed, match="cannot sync the event log: Input/output error"):
+        venue.write()
+    restored, log, _ = venue.start_anew()
+    assert (restored.log_index, log.read(1, 1 << 20)) == (synced_index, synced)
+    log.close()
+
+
+@pytest.mark.parametrize("number", [errno.ENOSPC, errno.EDQUOT])
+def test_a_sync_of_events_without_space_only_costs_the_snapshot(one, folder, monkeypatch, number):
+    fail_sync_of(folder.parent / EVENTS, number, monkeypatch)
+    one.snapshots.stop()
+    assert snapshot_file.newest_first(folder) == []
+    assert "snapshot_failed" in one.said.getvalue()
