@@ -11,6 +11,7 @@ from oms.datadir.last_words import Ending
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.local.health_admission import TWO_HISTORIES, admission_findings, history_findings
 from oms.local.health_clocks import clock_findings, log_findings
+from oms.local.health_disks import damage_findings
 from oms.local.health_finding import Finding
 from oms.local.health_orders import NO_GATEWAY, leader_obstacles
 from oms.local.health_redundancy import loss_findings
@@ -122,7 +123,7 @@ def judge(
     """`digests`: at log index `compared_at`, of the nodes that had them. `ended`: gateways and
     other processes that do not run, with what this machine sees of each. `endings`: why.
     `certificates`: complaints about TLS certificates, by gateway. `probed`: the findings that a
-    single status cannot show. With `is_for_restart`, clocks and slow disks are only remarks.
+    single status cannot show. With `is_for_restart`, clocks, disks and CPU are only remarks.
     `order_gateways`: all of the venue's. `unreached`: the finding that none reaches the leader.
     """
     answering = {node_id: item for node_id, item in statuses.items() if item is not None}
@@ -134,6 +135,7 @@ def judge(
         *clock_findings(responses, len(statuses)),
         *log_findings(log_ahead_ns),
         *slow_disks,
+        *damage_findings(responses),
     ]
     emptied = [*history_findings(responses), *admission_findings(responses, len(statuses))]
     findings = [*emptied, *losses, *probed, *([] if is_for_restart else tolerable)]

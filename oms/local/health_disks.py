@@ -1,14 +1,14 @@
-"""The health check's findings about slow disks. Pure.
+"""The health check's findings about slow disks and damaged event logs. Pure.
 
 The check measures one sync on every node at the same time, and repeats that while any disk seems
 slow. Only a disk that is slow in every round is reported, so a single stall does not count.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from oms.local.health_finding import Finding
-from oms.messages.link import SyncTime
+from oms.messages.link import Status, SyncTime
 from oms.replication.sync_times import is_much_slower
 
 SLOW_SYNC_NS: Final = 50_000_000  # The alert SlowSyncs has the same limit.
@@ -47,6 +47,17 @@ def judge_disks(rounds: Sequence[Round], leader_id: str, node_count: int) -> Dis
         elif faster is not None or best.sync_ns >= SLOW_SYNC_NS:
             report.remarks.append(f"{name}: {text}")
     return report
+
+
+def damage_findings(statuses: Iterable[Status]) -> Iterator[Finding]:
+    for status in statuses:
+        if status.damaged_event_seq:
+            yield Finding(
+                status.node_id,
+                f"its event log is damaged at event {status.damaged_event_seq:,}",
+                f"check the disk of {status.node_id}, and see docs/trouble.md, The event log of a"
+                " node is lost or damaged",
+            )
 
 
 def _faster_node(name: str, rounds: Sequence[Round]) -> tuple[str, int] | None:

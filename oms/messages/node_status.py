@@ -97,6 +97,8 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
         awaited: The nodes for which this node's admission waits.
         of_other_history: The nodes whose logs began separately from this node's log.
         founders: On a leader, the name and disk ID of each known founder of its history.
+        damaged_event_seq: The first event that the node has found damaged in its `events.log` since
+            it started, or 0.
     """
 
     node_id: str
@@ -146,3 +148,4 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
     awaited: tuple[str, ...] = ()
     of_other_history: tuple[str, ...] = ()
     founders: tuple[tuple[str, str], ...] = ()
+    damaged_event_seq: int = 0

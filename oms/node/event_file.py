@@ -2,7 +2,7 @@
 
 Called by the snapshot's helper thread, by a start, by replays of older days and by the offline
 verbs. Its first record has a number, from which `base` follows, and record n stands at
-(n - 1 - base) x 128. Promises: no byte is written; a record that is not in its place is not read.
+(n - 1 - base) x 128. No byte is written. Clients get only what `read_checked` returns.
 """
 
 import contextlib
@@ -13,14 +13,18 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of
+from oms.node.rejections import EventsDamaged
 from oms.replication.errors import NO_SPACE
 from oms.replication.packed_file import PACKED, PackedFile, is_packed
 from oms.runtime import system
+
+if TYPE_CHECKING:
+    from oms.plane.node import EventChecksums
 
 EVENTS: Final = "events.log"
 ARCHIVE: Final = "archive"
@@ -71,6 +75,7 @@ class EventFile:
         self.base = max(0, seq_at(first) - 1) if base is None and first else base or 0
         self.event_seq = self.base + size // EVENT_BYTES if event_seq is None else event_seq
         self.odd_bytes = size % EVENT_BYTES
+        self.checksums: EventChecksums | None = None  # Only the file's writer has them.
 
     @classmethod
     def open(cls, path: Path) -> "EventFile":
@@ -122,6 +127,18 @@ class EventFile:
             return data
         intact = next(at for at, number in enumerate(numbers) if number != from_event_seq + at)
         return data[: intact * EVENT_BYTES]
+
+    def read_checked(self, from_event_seq: int, count: int) -> bytes:
+        """Like `read`. Raises: EventsDamaged, unless all of these records are intact."""
+        if self.checksums is None:
+            data = self.read_intact(from_event_seq, count)
+            intact = len(data) // EVENT_BYTES
+        else:
+            data = self.read(from_event_seq, count)
+            intact = self.checksums.count_intact(data, from_event_seq)
+        if from_event_seq > self.base and intact < min(count, self.event_seq - from_event_seq + 1):
+            raise EventsDamaged(f"at event {from_event_seq + intact} in the archive")
+        return data
 
     def is_whole_day(self, node: Path) -> bool:
         """Whether every record is in its place, and none is missing at the end.
@@ -208,9 +225,10 @@ def _sync_descriptor(fd: int, sync: Callable[[int], None]) -> None:
         if error.errno in NO_SPACE:
             raise
         # The kernel now regards the lost pages as written. The next start must check the disk's.
-        if hasattr(os, "posix_fadvise"):
+        drop_pages = getattr(os, "POSIX_FADV_DONTNEED", None)
+        if drop_pages is not None and hasattr(os, "posix_fadvise"):
             with contextlib.suppress(OSError):
-                os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_DONTNEED)
+                os.posix_fadvise(fd, 0, 0, drop_pages)
         raise SyncFailed(error.errno, f"cannot sync the event log: {error.strerror}") from error
 
 
@@ -223,16 +241,22 @@ def archived(node: Path) -> Iterator[Path]:
 
 def read_archived(node: Path, from_event_seq: int, count: int) -> bytes:
     """Records of days that are over, from one day at a time; empty when no file has them."""
+    with contextlib.suppress(OSError), archived_file(node, from_event_seq) as file:
+        return b"" if file is None else file.read_intact(from_event_seq, count)
+    return b""
+
+
+def archived_file(
+    node: Path, event_seq: int
+) -> contextlib.AbstractContextManager[EventFile | None]:
+    """Open the newest archived file that begins with this event or earlier. It may end earlier."""
     days = list(archived(node))
 
     def begins_before(number: int) -> bool:
         with _first_usable(days[number:]) as file:
-            return file is None or file.base < from_event_seq
+            return file is None or file.base < event_seq
 
-    number = bisect_left(range(len(days)), True, key=begins_before)
-    with contextlib.suppress(OSError), _first_usable(days[number:]) as file:
-        return b"" if file is None else file.read_intact(from_event_seq, count)
-    return b""
+    return _first_usable(days[bisect_left(range(len(days)), True, key=begins_before) :])
 
 
 @contextlib.contextmanager

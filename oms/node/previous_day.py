@@ -6,8 +6,10 @@ node. A large file is indexed on a thread, which releases the interpreter after 
 """
 
 import contextlib
+import errno
 import threading
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
@@ -16,6 +18,7 @@ from oms.node import archive_fetch
 from oms.node.admin_marks import AdminMarks
 from oms.node.event_file import EventFile, archived
 from oms.node.event_log import EventLog
+from oms.node.rejections import EventsDamaged
 from oms.node.session_streams import FileStreams, Table
 from oms.replication.errors import SCARCE
 from oms.runtime import affinity
@@ -23,6 +26,7 @@ from oms.wire.event_positions import add_positions
 
 CHUNK_RECORDS: Final = 1_024  # They are indexed in about 0.1 ms.
 INLINE_RECORDS_MAX: Final = 1 << 15  # The node's loop indexes so many in a few milliseconds.
+_WHERE: Final = "in the last day of the archive"
 
 
 class StillIndexingError(Exception):
@@ -56,12 +60,15 @@ def index_day(file: EventFile) -> DayIndex | None:
 
 
 class _Indexing:
-    """Indexes one file, which it owns."""
+    """Indexes one file, which it owns. A file that does not end at `end_seq` is only checked."""
 
-    def __init__(self, file: EventFile) -> None:
+    def __init__(self, file: EventFile, node: Path, end_seq: int) -> None:
         self.day: DayIndex | None = None
         self.is_done = False
+        self.is_damaged = True  # This value is valid once the work is done.
         self._file = file
+        self._node = node
+        self._end_seq = end_seq
         if file.event_seq - file.base <= INLINE_RECORDS_MAX:
             self._index()
             return
@@ -76,8 +83,12 @@ class _Indexing:
 
     def _index(self) -> None:
         try:
-            with contextlib.suppress(OSError):  # The day then counts as missing on this node.
-                self.day = index_day(self._file)
+            with contextlib.suppress(OSError, EventsDamaged):
+                if self._file.event_seq == self._end_seq:
+                    self.day = index_day(self._file)
+                    self.is_damaged = self.day is None
+                else:
+                    self.is_damaged = not self._file.is_whole_day(self._node)
         finally:
             self.is_done = True
 
@@ -100,7 +111,7 @@ class PreviousDay:
         """Begin to build the index, so that the first client does not have to wait for it."""
         if not self._is_prepared:
             self._is_prepared = True
-            with contextlib.suppress(StillIndexingError):
+            with contextlib.suppress(StillIndexingError, EventsDamaged):
                 self.get()
 
     @property
@@ -115,7 +126,7 @@ class PreviousDay:
         return is_missing and (self._log.folder / archive_fetch.MARKER).exists()
 
     def get(self) -> DayIndex | None:
-        """Return None if this node lacks the file. Raises: StillIndexingError."""
+        """Return None if this node lacks the file. Raises: StillIndexingError, EventsDamaged."""
         if self._known is not None or not self._log.base:
             return self._known
         if self._indexing is None or (self._indexing.is_done and self._indexing.day is None):
@@ -124,21 +135,23 @@ class PreviousDay:
             except OSError as error:
                 if error.errno in SCARCE:
                     raise StillIndexingError from error
+                if error.errno != errno.ENOENT:
+                    raise EventsDamaged(_WHERE) from error
         if self._indexing is None:
             return None
         if not self._indexing.is_done:
             raise StillIndexingError
+        if self._indexing.is_damaged:  # Its messages have not expired, because others have them.
+            raise EventsDamaged(_WHERE)
         return self._indexing.day
 
     def _begin(self) -> None:
         path = next(archived(self._log.folder), None)
         if path is None:
+            self._indexing, self._tried = None, (0, 0)
             return
         status = path.stat()
         if (version := (status.st_ino, status.st_mtime_ns)) == self._tried:
             return
-        file = EventFile.open(path)
-        if file.event_seq == self._log.base:
-            self._indexing, self._tried = _Indexing(file), version
-        else:
-            file.close()
+        self._indexing = _Indexing(EventFile.open(path), self._log.folder, self._log.base)
+        self._tried = version

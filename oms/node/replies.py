@@ -14,6 +14,7 @@ import zmq
 
 from oms.messages import link
 from oms.node.queries import CannotAnswer, Queries
+from oms.node.rejections import EventsDamaged
 from oms.node.slow_requests import SlowRequests
 from oms.plane.zmq_socket import ZmqSocket
 from oms.replication.errors import SCARCE
@@ -60,6 +61,8 @@ class Replies:
         try:
             return read()
         except CannotAnswer as error:
+            if isinstance(error, EventsDamaged):
+                self._queries.on_damage(error)
             self.refuse(asker, str(error))
         except OSError as error:
             if error.errno not in SCARCE:

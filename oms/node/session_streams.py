@@ -5,6 +5,7 @@ CARRIED event stands for. A stream consists of runs, because its last records ca
 day's file. One call reads at most EVENTS_MAX events.
 """
 
+import contextlib
 from array import array
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator
@@ -16,6 +17,7 @@ from oms.messages.enums import EventKind
 from oms.messages.event_records import Event, lead_of, pick, pick_within, place_of, unpack_event
 from oms.node.event_file import EventFile
 from oms.node.event_log import EventLog
+from oms.node.rejections import EventsDamaged
 
 EVENTS_MAX: Final = 256  # Each needs a system call or two.
 _STAND_INS_MAX: Final = 4_096
@@ -28,7 +30,8 @@ Table = dict[int, "array[int]"]
 
 
 def read_at(file: EventFile | EventLog, position: int, count: int = 1) -> bytes:
-    return file.read(file.base + 1 + position, count)
+    """Raises: EventsDamaged."""
+    return file.read_checked(file.base + 1 + position, count)
 
 
 def read_led(file: EventFile | EventLog, position: int) -> bytes:
@@ -121,8 +124,9 @@ class FileStreams:
         runs = self.ended.get(unpack_event(carried, offset).session_id, [])
         end = unpack_event(carried, offset).event_seq - 2 - self.file.base
         place = bisect_left(runs, end, key=lambda run: run[0]) - 1
-        if place >= 0 and Run(self.file, runs[place]).event(-1).kind == EventKind.CARRIED:
-            del runs[place]
+        with contextlib.suppress(EventsDamaged):  # The run stays, and its replay is rejected.
+            if place >= 0 and Run(self.file, runs[place]).event(-1).kind == EventKind.CARRIED:
+                del runs[place]
 
 
 def runs_before(

@@ -136,6 +136,7 @@ class StatusReader:
             awaited=log.awaited,
             of_other_history=log.of_other_history,
             founders=log.founders if log.role == "leader" else (),
+            damaged_event_seq=self.event_log.damaged_seq,
         )
         self.seen = Seen(status, monotonic_ns, engine.open_orders)
         return status

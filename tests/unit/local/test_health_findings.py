@@ -164,3 +164,12 @@ def test_a_slow_disk_does_not_block_the_restart_that_raises_the_election_timeout
     findings = judge_disks(rounds((200, 200, 200)), "n1", 3).findings
     assert look(cluster(), slow_disks=findings).verdict is Verdict.DEGRADED
     assert look(cluster(), slow_disks=findings, is_for_restart=True).verdict is Verdict.HEALTHY
+
+
+def test_damaged_events_degrade_the_venue_but_allow_the_restart_that_repairs_them():
+    damaged = cluster(n2={"damaged_event_seq": 1_281})
+    found = look(damaged)
+    assert found.verdict is Verdict.DEGRADED
+    assert found.reasons == ["n2: its event log is damaged at event 1,281"]
+    assert hint(found).startswith("check the disk of n2")
+    assert look(damaged, is_for_restart=True).verdict is Verdict.HEALTHY

@@ -10,6 +10,7 @@ from oms.messages.enums import EventKind
 from oms.node.event_file import AllEvents, EventFile, read_archived
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
+from oms.node.rejections import EventsDamaged
 from tests.support.node_parts import event
 
 
@@ -110,6 +111,10 @@ def test_a_torn_day_is_not_recalled_for_the_topics(tmp_path: Path, *, is_torn: b
     log = EventLog(tmp_path / "events.log")
     log.begin_at(3)
     index = EventIndex(log)
-    assert index.instruments.read(1, 2, 1) == (b"" if is_torn else trades[1])
+    if is_torn:
+        with pytest.raises(EventsDamaged):
+            index.instruments.read(1, 2, 1)
+    else:
+        assert index.instruments.read(1, 2, 1) == trades[1]
     index.roll(None)
     log.close()

@@ -13,6 +13,7 @@ from oms.node.event_file import EventFile
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
 from oms.node.previous_day import StillIndexingError
+from oms.node.rejections import EventsDamaged
 from tests.support.node_parts import event
 
 K = EventKind
@@ -77,9 +78,12 @@ def test_carried_numbers_stand_for_the_last_original_events(node, process, monke
 def test_a_missing_day_is_announced_until_its_file_has_been_fetched(node, is_torn):
     log, _, path = node
     whole = path.rename(path.with_name("whole"))
-    if is_torn:
-        path.write_bytes(b"".join([*YESTERDAY[:2], bytes(EVENT_BYTES), YESTERDAY[3]]))
     index = EventIndex(log)
+    if is_torn:  # Another node has to serve the day, until the operator removes the file.
+        path.write_bytes(b"".join([*YESTERDAY[:2], bytes(EVENT_BYTES), YESTERDAY[3]]))
+        with pytest.raises(EventsDamaged):
+            carried(index)
+        path.unlink()
     news, _, *rest = carried(index)
     assert (news.kind, news.side) == (K.SESSION_MESSAGE, NEWS)
     assert [one.event_seq for one in rest] == [5, 7, 10]

@@ -1,0 +1,16 @@
+"""The exceptions with which a node rejects a request that it cannot serve.
+
+`replies.py` sends their text with the code that makes gateways and subscribers ask another node.
+"""
+
+
+class CannotAnswer(Exception):
+    """The request is understood and rejected. The response contains the text."""
+
+
+class EventsDamaged(CannotAnswer):
+    """A stored event record is not what the node has written. `where` names the place."""
+
+    def __init__(self, where: str) -> None:
+        super().__init__(f"this node's event log is damaged {where}; use another node")
+        self.where = where

@@ -1,0 +1,155 @@
+"""A request gets the response of an intact node, or a rejection that sends it to another node."""
+
+import io
+import os
+
+import msgspec
+import pytest
+
+from oms.bounds import EVENT_BYTES
+from oms.messages import link
+from oms.messages.commands import Login
+from oms.node.account_feed import AccountFeed
+from oms.node.damage_log import LOG_EVERY_NS, DamageLog
+from oms.node.event_index import EventIndex
+from oms.node.rejections import CannotAnswer, EventsDamaged
+from oms.runtime.process_log import Log
+from oms.transport.keys import Role
+from tests.support.node_parts import ADMIN_SESSION, SESSION, login, order
+from tests.unit.node.test_login_requests import KEY, KeyedReader, set_key
+from tests.unit.node.test_requests import ask, refusal
+from tests.unit.node.test_trading_days import Venue
+
+ORDERS = 4
+
+
+def overwrite(path, offset, data):
+    with path.open("r+b") as file:
+        file.seek(offset)
+        file.write(data)
+
+
+def zeroed(record):
+    return bytes(len(record))
+
+
+def with_other_price(record):
+    return record[:72] + bytes([record[72] ^ 1]) + record[73:]
+
+
+@pytest.fixture
+def two_days(one):
+    """Return the venue, the file of its first day, and requests for all of its events."""
+    venue, first_day = Venue(one), one.days.trading_date
+    cursor = AccountFeed(one.queries).update(link.FollowAccount(1, None), 100).cursor
+    venue.trade(ORDERS)
+    venue.roll(20261124)
+    venue.trade(ORDERS)
+    one.index.catch_up()
+    requests = [link.FollowAccount(1, cursor)]
+    for number in range(1, ORDERS + 2):
+        requests += [
+            link.ReplaySession(SESSION, number),
+            link.ReplaySession(SESSION, number, first_day),
+            link.ReplayTopic("exec.1|", 3 * number - 2),
+            link.ReplayTopic("md.OAK|", number, as_records=True),
+        ]
+    requests += map(link.ReplayEvents, (1, one.event_log.base, one.event_log.base + 1))
+    return venue, venue.folder / "archive" / str(first_day) / "events.log", requests
+
+
+def responses(one, requests):
+    """None stands for a rejection."""
+    found = []
+    for request in requests:
+        try:
+            if isinstance(request, link.FollowAccount):
+                found.append(AccountFeed(one.queries).update(request, 100))
+            else:
+                found.append(one.queries.answer(request, Role.GATEWAY))
+        except CannotAnswer:
+            found.append(None)
+    return found
+
+
+def restart(one):
+    one.queries.index, one.event_log.previous_checksums = EventIndex(one.event_log), None
+
+
+@pytest.mark.parametrize(
+    ("is_archived", "is_restarted", "damage"),
+    [
+        (False, False, zeroed),
+        (False, False, with_other_price),
+        (True, False, zeroed),
+        (True, False, with_other_price),
+        (True, True, zeroed),
+    ],
+)
+def test_no_damaged_record_changes_a_response(one, two_days, is_archived, is_restarted, damage):
+    venue, archived, requests = two_days
+    path = archived if is_archived else venue.folder / "events.log"
+    intact, content = responses(one, requests), path.read_bytes()
+    assert None not in intact
+    rejected = set()
+    for offset in range(0, len(content), EVENT_BYTES):
+        record = content[offset : offset + EVENT_BYTES]
+        overwrite(path, offset, damage(record))
+        if is_restarted:
+            restart(one)
+        found = responses(one, requests)
+        assert None in found
+        for request, response, expected in zip(requests, found, intact, strict=True):
+            assert response in (None, expected), (offset, request)
+            rejected |= set() if response else {type(request)}
+        overwrite(path, offset, record)
+    assert rejected == set(map(type, requests))
+
+
+def test_a_short_previous_day_is_rejected_until_it_is_replaced(one, two_days):
+    _, archived, requests = two_days
+    intact, content = responses(one, requests), archived.read_bytes()
+    os.truncate(archived, 3 * EVENT_BYTES)
+    restart(one)
+    with pytest.raises(EventsDamaged):
+        one.queries.replay_topic("exec.1|", 1, 100)
+    assert one.queries.replay_topic("exec.1|", 3 * ORDERS, 1).frames
+    archived.with_name("copy").write_bytes(content)
+    archived.with_name("copy").replace(archived)
+    assert responses(one, requests) == intact
+
+
+def test_gateways_and_subscribers_are_sent_away_and_the_operator_is_informed(leader):
+    leader.apply(Login(ADMIN_SESSION, 5, 1), login())
+    set_key(leader, 1, KEY)
+    event_seq = leader.apply(order(1))[0].event_seq
+    leader.index.catch_up()
+    overwrite(leader.event_log.folder / "events.log", (event_seq - 1) * EVENT_BYTES, bytes(64))
+    lines, times = io.StringIO(), iter([0, LOG_EVERY_NS - 1, LOG_EVERY_NS])
+    leader.queries.on_damage = DamageLog(times.__next__, Log("n1", lines)).note
+    reason = f"this node's event log is damaged at event {event_seq}; use another node"
+    for request in (link.ReplaySession(SESSION, 1), link.ReplayEvents(1)):
+        ask(leader, request)
+        assert refusal(leader) == reason
+    reader = KeyedReader(leader)
+    reader.ask(link.FollowTopic("exec.1|", 1))
+    reader.turn()
+    assert reader.refusal() == (link.REFUSAL, reason)
+    logged = [msgspec.json.decode(line)["event"] for line in lines.getvalue().splitlines()]
+    assert logged == ["events_damaged"] * 2
+    assert leader.status.status().damaged_event_seq == event_seq
+
+
+def test_the_index_is_not_built_from_a_damaged_record(one):
+    one.event_log.flush()
+    overwrite(one.event_log.folder / "events.log", EVENT_BYTES, bytes(EVENT_BYTES))
+    with pytest.raises(EventsDamaged, match="at event 2;"):
+        one.index.catch_up()
+
+
+def test_every_changed_bit_of_a_record_is_found(one):
+    path, record = one.event_log.folder / "events.log", one.event_log.read(1, 1)
+    for bit in range(8 * EVENT_BYTES):
+        overwrite(path, 0, (int.from_bytes(record) ^ 1 << bit).to_bytes(EVENT_BYTES))
+        with pytest.raises(EventsDamaged):
+            one.event_log.read(1, 1)
