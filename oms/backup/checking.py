@@ -64,7 +64,7 @@ def verify(backup: Path, on_progress: OnProgress) -> Verified:
             check_archive(node, files_below(node.path / ARCHIVE), None, on_progress)
         replay = _replay(node, kept.log_index, kept.digest, on_progress, None)
         with closing(AllEvents(node.events)) as events:
-            if events.event_seq < replay.report.event_seq:
+            if events.event_seq < replay.report.event_seq and _needs_events(replay, node):
                 raise damaged(backup, f"{node.events.relative_to(backup)} is incomplete")
         for view in snapshot_shelf.load_all(node)[0]:
             if view.fault:
@@ -74,6 +74,12 @@ def verify(backup: Path, on_progress: OnProgress) -> Verified:
         return _replay_followed(verified, on_progress) if kept.is_followed else verified
     except (ArchiveDamaged, CopyDiffers, OSError) as error:
         raise damaged(backup, str(error)) from error
+
+
+def _needs_events(replay: LogReplay, node: NodeFolder) -> bool:
+    """An offline backup that has lost the day's events ends with a snapshot that needs none."""
+    snapshot = replay.snapshot(node.cluster_id)
+    return snapshot is None or snapshot.events_base < snapshot.event_seq
 
 
 def _check_settings(paths: list[Path], node_ids: Collection[str]) -> None:

@@ -6,7 +6,7 @@ The previous backup stays valid until the new one is complete, checked and synce
 
 import re
 import shutil
-from contextlib import closing
+from collections.abc import Callable
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -18,7 +18,8 @@ from oms.backup.followed import read_end, time_of_batch
 from oms.backup.generation import Generation
 from oms.backup.kept import FORMAT_VERSION, GENERATIONS, NODE, READ, Backup, damaged, files_below
 from oms.backup.missing import missing_days, stored_events
-from oms.backup.rebuilding import EventsMissing, Rebuilder
+from oms.backup.rebuilding import EventsMissing
+from oms.backup.salvage import Salvage
 from oms.config import SettingsError
 from oms.datadir.folder import DataFolder, is_of_several, venue_of_several
 from oms.errors import StorageError
@@ -44,15 +45,21 @@ class Agreed(NamedTuple):
 
 
 def copy_venue(
-    folder: DataFolder, node: NodeFolder, end: Agreed | None, out: Path, on_progress: OnProgress
+    folder: DataFolder,
+    node: NodeFolder,
+    end: Agreed | None,
+    out: Path,
+    on_progress: OnProgress,
+    on_change: Callable[[str], None] = lambda _text: None,
 ) -> Backup:
     """Copy a node's directory up to `end`, which it has already applied.
 
-    Without `end`, the node must be stopped, and all of its journal is used. Raises: SettingsError.
+    Without `end`, the node must be stopped, and all of its journal is used. `on_change` then gets a
+    text for each file that is rebuilt or omitted. Raises: SettingsError.
     """
     try:
         with claimed(out, data=folder.path, node=node.path) as destination:
-            made = _write_generation(folder, node, end, destination, on_progress)
+            made = _write_generation(folder, node, end, destination, on_progress, on_change)
             destination.switch_to(made)
     except (OSError, *_DAMAGE) as error:
         copy = re.escape(f"{out}/{GENERATIONS}/") + rf"\d+/{NODE}"
@@ -74,6 +81,7 @@ def _write_generation(
     agreed: Agreed | None,
     destination: Destination,
     on_progress: OnProgress,
+    on_change: Callable[[str], None],
 ) -> Backup:
     previous = destination.current
     if previous is not None and agreed is None:
@@ -83,7 +91,7 @@ def _write_generation(
             destination.path, f"the backup there is of another venue ({previous.cluster_id})"
         )
     if agreed is None:
-        generation, end = _copy_stopped_node(node, destination, on_progress)
+        generation, end = _copy_stopped_node(node, destination, on_progress, on_change)
     else:
         generation, end = _copy_node(node, agreed, destination, on_progress), agreed
     copy = _copy_of(node, destination)
@@ -92,8 +100,9 @@ def _write_generation(
         _refuse_unless_continued(destination.path, previous, copy, end.log_index)
         generation.copied_archive += _keep_earlier_entries(destination.path, previous, copy)
         earlier = previous.node(destination.path) if previous.generation else None
-    unchecked = generation.copied_archive if earlier else files_below(copy.path / ARCHIVE)
-    check_archive(copy, unchecked, earlier, on_progress)
+    if agreed is not None:  # The salvage of an offline backup has checked its archive.
+        unchecked = generation.copied_archive if earlier else files_below(copy.path / ARCHIVE)
+        check_archive(copy, unchecked, earlier, on_progress)
     if previous is not None:
         _refuse_lost_events(destination.path, previous, copy, on_progress)
     generation.copy_settings_and_venue(folder)
@@ -194,25 +203,25 @@ def _copy_node(
 
 
 def _copy_stopped_node(
-    node: NodeFolder, destination: Destination, on_progress: OnProgress
+    node: NodeFolder,
+    destination: Destination,
+    on_progress: OnProgress,
+    on_change: Callable[[str], None],
 ) -> tuple[Generation, Agreed]:
-    """A power cut may have torn the event log, so the copy's events are written again."""
     with checking.open_journal(node) as journal:  # Only the original shows what had been synced.
         if journal.damage is not None:
             raise checking.CopyDiffers(f"{node.journal}: {journal.damage}")
         destination.next_content.mkdir(mode=0o700)
         generation = Generation(destination.next_content, destination.path, None)
-        generation.copy_node(node.path, may_link=False)
         copy = _copy_of(node, destination)
-        with closing(Rebuilder(copy, journal.base_index)) as state:
-            engine = state.engine
-            for entry in journal.entries(engine.applied_index + 1):
-                state.apply(entry.log_index, entry.batch)
-            if not engine.has_genesis:
-                raise checking.CopyDiffers(f"{node.journal} is empty")
-            state.finish()
+        salvage = Salvage(copy, journal, generation.copy_stopped_node(node.path))
+        engine = salvage.run(on_progress)
+        if not engine.has_genesis:
+            raise checking.CopyDiffers(f"{node.journal} is empty")
     end = Agreed(engine.applied_index, f"{engine.digest():016x}", engine.last_timestamp_ns)
     checking.complete(copy, end.log_index, end.digest, on_progress)
+    for text in salvage.changes():
+        on_change(text)
     return generation, end
 
 

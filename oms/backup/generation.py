@@ -4,6 +4,7 @@ A file that has not changed since the previous generation is not copied again, b
 is only read. If it moves a file meanwhile, FileNotFoundError is raised, and the caller starts over.
 """
 
+import errno
 import os
 import time
 from pathlib import Path
@@ -14,6 +15,7 @@ from oms.backup.selection import ADMINISTERS, ROBOTS_FILE, ROBOTS_OMITTED, share
 from oms.config import GatewaySettings, NodeSettings, load
 from oms.datadir.folder import DataFolder
 from oms.local import administering
+from oms.node import skip_orders
 from oms.node.event_file import ARCHIVE, EVENTS
 from oms.node.stored_files import is_stored, node_files
 from oms.replication.packed_file import PACKED
@@ -22,6 +24,7 @@ from oms.runtime.paced_writer import STEP_BYTES, PacedWriter
 
 _ARCHIVED: Final = f"{NODE}/{ARCHIVE}/"
 _CURRENT_EVENTS: Final = f"{NODE}/{EVENTS}"
+_BAD_SECTOR: Final = frozenset({errno.EIO, errno.EBADMSG})
 
 
 class Generation:
@@ -54,6 +57,23 @@ class Generation:
                 _copy(source, self._content / name)
                 if name.startswith(_ARCHIVED):
                     self.copied_archive.append(self._content / name)
+
+    def copy_stopped_node(self, node: Path) -> list[Path]:
+        """Return the copy's paths of the files outside the journal that the disk cannot read."""
+        unread = []
+        for source in node_files(node):
+            target = self._content / NODE / source.relative_to(node)
+            try:
+                _copy(source, target)
+            except OSError as error:
+                is_needed = (
+                    source.parent == node / "journal" or source.name == skip_orders.FILE_NAME
+                )
+                if is_needed or error.errno not in _BAD_SECTOR:
+                    raise
+                target.unlink(missing_ok=True)
+                unread.append(target)
+        return unread
 
     def keep_earlier_days(self, *, has_same_segments: bool) -> None:
         """Days that the node lacks stay in the backup. Two nodes' segments cannot be mixed."""

@@ -53,17 +53,17 @@ class Rebuilder:
             raise EventsMissing(f"{node.events} is incomplete or damaged")
         self._events.day_crc, self._events_base = start.events_crc, start.events_base
 
-    def apply(self, log_index: int, batch: bytes) -> None:
-        """An empty batch stands for an entry without commands."""
+    def apply(self, log_index: int, batch: bytes) -> bool:
+        """Return whether the entry has ended a day. An empty batch is one without commands."""
         engine = self.engine
         if not batch or skip_orders.find(self._skips, log_index, batch):
             engine.skip_to(log_index)
-            return
+            return False
         may_begin_day = CommandKind.START_DAY in batch[BATCH_HEADER_BYTES::COMMAND_BYTES]
         ended_date = engine.directory().trading_date if may_begin_day else 0
         day_end = self._snapshot(0, engine.event_seq) if ended_date else None
         if not engine.apply(log_index, batch):
-            return
+            return False
         events = engine.events()
         if day_end is not None and EventKind.DAY_STARTED in events[::EVENT_BYTES]:
             if self._events.event_seq > self._events.base:
@@ -73,6 +73,7 @@ class Rebuilder:
             self._events.day_crc, self._events_base = 0, day_end.event_seq
             self._day_end = day_end
         self._events.append(events)
+        return day_end is not None and self._day_end is day_end
 
     def finish(self) -> None:
         """Sync the events, and write the snapshots that the node needs. Raises: OSError."""

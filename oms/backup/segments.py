@@ -3,6 +3,7 @@
 The checksums form a chain through consecutive segments, which reveals a segment of another log.
 """
 
+from collections import deque
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -10,7 +11,7 @@ from oms.node.stored_files import node_files
 from oms.plane.log import record_bytes
 from oms.replication import journal_format as fmt
 from oms.replication.packed_file import PACKED, read_file
-from oms.replication.stored_log import SEGMENT, SegmentDamaged, read_header, records
+from oms.replication.stored_log import EXCERPT, SEGMENT, SegmentDamaged, read_header, records
 
 
 def check_segments(paths: Sequence[Path]) -> None:
@@ -28,6 +29,14 @@ def check_segments(paths: Sequence[Path]) -> None:
             end = record.offset + record_bytes(record.length)
         if path != paths[-1] and data.count(0, end) != len(data) - end:
             raise SegmentDamaged(f"{path} is damaged at offset {end:,}")
+
+
+def check_excerpt(path: Path) -> None:
+    """An excerpt's records must reach the last index in its name. Raises: OSError."""
+    name, header = EXCERPT.fullmatch(path.name), _read_header(path)
+    last = deque(records(read_file(path), header) if header else (), maxlen=1)
+    if not (name and last and last[0].log_index == int(name[2])):
+        raise SegmentDamaged(f"{path} is damaged")
 
 
 def segments_of(node: Path) -> list[Path]:

@@ -178,8 +178,11 @@ def _copy_stopped(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Back
             do="stop the node first, or leave out --offline if the venue still has a leader",
             read="docs/disaster-recovery.md, Recover from the surviving disk",
         )
+    changes: list[str] = []
     with stopped(node), progress(f"{node.node_id} checking", "entries") as on_progress:
-        made = copy_venue(venue.folder, node, None, out, on_progress)
+        made = copy_venue(venue.folder, node, None, out, on_progress, changes.append)
+    for text in changes:
+        print(f"{node.node_id}: {text}")
     print(f"the log of {node.node_id} ends in term {term} at index {made.log_index:,}")
     return made
 

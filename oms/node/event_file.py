@@ -295,10 +295,14 @@ class AllEvents:
         self._open: dict[Path, EventFile] = {}
         self.odd_bytes = 0
         for path in (*reversed(list(archived(current.parent))), current):
-            if path.exists():
+            try:
                 file = self._file_at(path)
-                self._days.append(_Day(path, file.base, file.event_seq))
-                self.odd_bytes = file.odd_bytes
+            except OSError as error:
+                if path == current and not isinstance(error, FileNotFoundError):
+                    raise
+                continue  # An archived day that cannot be opened counts as missing.
+            self._days.append(_Day(path, file.base, file.event_seq))
+            self.odd_bytes = file.odd_bytes
         self.event_seq = max((day.event_seq for day in self._days), default=0)
         self._days.sort(key=lambda day: day.base)
 

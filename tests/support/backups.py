@@ -28,13 +28,13 @@ FORMAT_1_FIELDS = 9
 
 
 class StoppedVenue:
-    def __init__(self, path, monkeypatch):
+    def __init__(self, path, monkeypatch, hours=1):
         monkeypatch.setattr(bounds, "JOURNAL_SEGMENT_BYTES", SEGMENT_BYTES)
         monkeypatch.setattr(journal_folder, "FIRST_SEGMENT_BYTES", SEGMENT_BYTES)
         sample = demo_config(1)
         # Users and more instruments would only make the tests slower.
         config = msgspec.structs.replace(sample, users=[], instruments=sample.instruments[:2])
-        self.folder = format_with_past(path, config, 1, node_count=2)
+        self.folder = format_with_past(path, config, hours, node_count=2)
         self.cluster_id = int(self.folder.venue.cluster_id, 16)
         for name in ("n1", "n2"):
             self.node(name).events.touch()

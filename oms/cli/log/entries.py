@@ -9,6 +9,7 @@ from typing import Annotated, BinaryIO
 import msgspec
 import typer
 
+from oms.cli.log.archive_ends import ArchiveEnds
 from oms.cli.log.directory import open_log
 from oms.cli.log.node_choice import open_best_log
 from oms.cli.node_folders import chosen_nodes
@@ -223,6 +224,7 @@ def entry_line(entry: JournalEntry, *, has_records: bool) -> EntryLine:
 def _verify_node(folder: NodeFolder) -> VerifyLine:
     """Check a node. Snapshots and events are read before the log, which a running node extends."""
     views, snapshots = snapshot_shelf.load_all(folder)
+    ends = ArchiveEnds(folder.path)
     events = AllEvents(folder.events) if folder.events.exists() else None
     try:
         with open_log(folder) as reader:
@@ -230,6 +232,7 @@ def _verify_node(folder: NodeFolder) -> VerifyLine:
                 make_engine(folder.engine),
                 snapshots=snapshots,
                 events=events,
+                on_events=ends.note_events,
                 spare=make_engine(folder.engine) if snapshots else None,
                 skips=skip_orders.load(folder.path),
             )
@@ -241,7 +244,7 @@ def _verify_node(folder: NodeFolder) -> VerifyLine:
             damage += [
                 Difference("snapshot", view.file, view.fault) for view in views if view.fault
             ]
-            differences = damage + report.differences
+            differences = [*damage, *report.differences, *ends.differences()]
             kept = 0 if events is None else events.event_seq
             return VerifyLine(
                 node_id=folder.node_id,
