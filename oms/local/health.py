@@ -11,6 +11,7 @@ from oms.datadir.last_words import Ending
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.local.health_admission import TWO_HISTORIES, admission_findings, history_findings
 from oms.local.health_clocks import clock_findings, log_findings
+from oms.local.health_cpu import cpu_findings
 from oms.local.health_disks import damage_findings
 from oms.local.health_finding import Finding
 from oms.local.health_orders import NO_GATEWAY, leader_obstacles
@@ -136,6 +137,7 @@ def judge(
         *log_findings(log_ahead_ns),
         *slow_disks,
         *damage_findings(responses),
+        *cpu_findings(leader),
     ]
     emptied = [*history_findings(responses), *admission_findings(responses, len(statuses))]
     findings = [*emptied, *losses, *probed, *([] if is_for_restart else tolerable)]

@@ -99,6 +99,8 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
         founders: On a leader, the name and disk ID of each known founder of its history.
         damaged_event_seq: The first event that the node has found damaged in its `events.log` since
             it started, or 0.
+        wake_delay_ns: On a leader, the median time for which it has recently waited for a CPU, in
+            nanoseconds, or 0 if unknown.
     """
 
     node_id: str
@@ -149,3 +151,4 @@ class Status(msgspec.Struct, frozen=True, array_like=True, gc=False):
     of_other_history: tuple[str, ...] = ()
     founders: tuple[tuple[str, str], ...] = ()
     damaged_event_seq: int = 0
+    wake_delay_ns: int = 0

@@ -33,6 +33,7 @@ class LoopState:
     is_accepting: bool = False  # the log accepts, and the genesis is applied
     is_fenced: bool = False
     order_gateways: int = 0
+    wake_delay_ns: int = 0
 
 
 class Seen(NamedTuple):
@@ -137,6 +138,7 @@ class StatusReader:
             of_other_history=log.of_other_history,
             founders=log.founders if log.role == "leader" else (),
             damaged_event_seq=self.event_log.damaged_seq,
+            wake_delay_ns=loop_state.wake_delay_ns,
         )
         self.seen = Seen(status, monotonic_ns, engine.open_orders)
         return status
