@@ -10,6 +10,7 @@ import numpy as np
 from oms.messages import link
 from oms.messages.event_dtype import EVENT_DTYPE
 from oms.node.queries import RECORDS_MAX, Queries
+from oms.node.rejections import EventsDamaged
 
 
 def why_not(request: link.SubmitOrder, queries: Queries, *, is_idle: bool) -> str:
@@ -20,7 +21,10 @@ def why_not(request: link.SubmitOrder, queries: Queries, *, is_idle: bool) -> st
     count = queries.event_seq - request.event_seq
     if not 0 <= count <= RECORDS_MAX:
         return link.BOOK_CHANGED
-    since = np.frombuffer(queries.event_log.read(request.event_seq + 1, count), EVENT_DTYPE)
+    try:
+        since = np.frombuffer(queries.event_log.read(request.event_seq + 1, count), EVENT_DTYPE)
+    except EventsDamaged:
+        return link.BOOK_CHANGED
     if len(since) != count or request.command.instrument_id in since["instrument_id"]:
         return link.BOOK_CHANGED
     return "" if is_idle else link.LEADER_BUSY
