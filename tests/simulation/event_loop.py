@@ -60,7 +60,7 @@ class Wire(asyncio.Transport):
         end.take, end.on_closed, end.on_room = self._take, self._lost, self._room
         protocol.connection_made(self)
         end.peer.resume()
-        if end.is_closed:  # A kernel also reports a close that arrived before the transport existed.
+        if end.is_closed:  # A kernel also reports a close that precedes the transport.
             self._lost("closed by the other end")
 
     # ---- what the protocol calls
