@@ -75,7 +75,7 @@ class EventFile:
         self.base = max(0, seq_at(first) - 1) if base is None and first else base or 0
         self.event_seq = self.base + size // EVENT_BYTES if event_seq is None else event_seq
         self.odd_bytes = size % EVENT_BYTES
-        self.checksums: EventChecksums | None = None  # Only the file's writer has them.
+        self.checksums: EventChecksums | None = None  # Only a running node has them.
 
     @classmethod
     def open(cls, path: Path) -> "EventFile":

@@ -8,18 +8,20 @@ node. A large file is indexed on a thread, which releases the interpreter after 
 import contextlib
 import errno
 import threading
+import zlib
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
-from oms.node import archive_fetch
+from oms.node import archive_fetch, day_checksum
 from oms.node.admin_marks import AdminMarks
 from oms.node.event_file import EventFile, archived
 from oms.node.event_log import EventLog
 from oms.node.rejections import EventsDamaged
 from oms.node.session_streams import FileStreams, Table
+from oms.plane.node import EventChecksums
 from oms.replication.errors import SCARCE
 from oms.runtime import affinity
 from oms.wire.event_positions import add_positions
@@ -85,12 +87,21 @@ class _Indexing:
         try:
             with contextlib.suppress(OSError, EventsDamaged):
                 if self._file.event_seq == self._end_seq:
-                    self.day = index_day(self._file)
+                    self.day = index_day(self._file) if self._take_checksums() else None
                     self.is_damaged = self.day is None
                 else:
                     self.is_damaged = not self._file.is_whole_day(self._node)
         finally:
             self.is_done = True
+
+    def _take_checksums(self) -> bool:
+        """Take each record's checksum for later reads. Return False if the file has changed."""
+        file, crc = self._file, 0
+        file.checksums = EventChecksums(file.base)
+        for first_seq in range(file.base + 1, file.event_seq + 1, CHUNK_RECORDS):
+            crc = zlib.crc32(file.read_checked(first_seq, CHUNK_RECORDS), crc)
+        saved = day_checksum.load(self._node, base=file.base, event_seq=file.event_seq)
+        return saved is None or saved == crc
 
     def __del__(self) -> None:
         """The thread can outlive the day, so the last user closes the file."""

@@ -14,6 +14,7 @@ from typing import Final, Protocol
 from oms.bounds import EVENT_BYTES
 from oms.messages.directory_parts import SETTINGS
 from oms.messages.enums import EventKind
+from oms.node import day_checksum
 from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile
 from oms.node.event_index import EventIndex
@@ -89,7 +90,12 @@ class TradingDays:
         self.trading_date = self._engine.directory_part(SETTINGS).trading_date
         if day_end is None:
             return
-        base = day_end.taken.snapshot.event_seq
+        ended = day_end.taken.snapshot
+        base = ended.event_seq
+        if ended.events_base < base:  # A start from the day's last snapshot has no such checksum.
+            day_checksum.save(
+                self._archive.parent, base=ended.events_base, event_seq=base, crc=ended.events_crc
+            )
         self._ended = self._archive / str(day_end.trading_date)
         self._roll_files(base, self._ended / EVENTS)
         self._snapshots.start_day(day_end.taken)

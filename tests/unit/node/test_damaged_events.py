@@ -84,6 +84,7 @@ def restart(one):
         (True, False, zeroed),
         (True, False, with_other_price),
         (True, True, zeroed),
+        (True, True, with_other_price),
     ],
 )
 def test_no_damaged_record_changes_a_response(one, two_days, is_archived, is_restarted, damage):
@@ -116,6 +117,17 @@ def test_a_short_previous_day_is_rejected_until_it_is_replaced(one, two_days):
     assert one.queries.replay_topic("exec.1|", 3 * ORDERS, 1).frames
     archived.with_name("copy").write_bytes(content)
     archived.with_name("copy").replace(archived)
+    assert responses(one, requests) == intact
+
+
+@pytest.mark.parametrize("content", [None, b"", bytes(24)], ids=["missing", "torn", "zeroed"])
+def test_an_intact_day_is_served_without_its_saved_checksum(one, two_days, content):
+    venue, _, requests = two_days
+    intact, path = responses(one, requests), venue.folder / "previous_day.crc"
+    path.unlink()
+    if content is not None:
+        path.write_bytes(content)
+    restart(one)
     assert responses(one, requests) == intact
 
 
