@@ -34,7 +34,6 @@ PAUSE_S: Final = 1.0  # A longer time between two checks is a pause of the progr
 UNREACHED_S: Final = 15.0  # After this time without any connection, the reader logs a warning.
 WARN_AGAIN_S: Final = 60.0
 _ARRIVING_S: Final = 0.9  # A large response may pause for this long.
-_LARGE_BYTES: Final = 4_096  # On a slow network, a larger response delays the status after it.
 _IDENTITY_BYTES: Final = 16  # They are random, because responses are addressed to the identity.
 _STATUS_ID: Final = b"status.."  # Numbered requests never reach this request ID.
 _GET_STATUS: Final = _STATUS_ID, msgspec.msgpack.encode(GetStatus())
@@ -185,8 +184,8 @@ class FeedLinks:
             except zmq.Again:
                 return
             if reply is not None and reply.request_id != _STATUS_ID:
-                if self._choice is not None and len(reply.body) > _LARGE_BYTES:
-                    self._choice.skip_timing(number)
+                if self._choice is not None:
+                    self._choice.note_data(number, len(reply.body))
                 yield reply
             elif reply is not None and self._choice is not None:
                 status = _decode_status(reply.body) if reply.code == ANSWER else None

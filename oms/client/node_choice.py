@@ -18,6 +18,7 @@ FIRST_CHOICE_S: Final = 0.3  # After the first status, a new reader waits this l
 RESPONSES_KEPT: Final = 7  # The median of this many response times is compared.
 SLOWER_TIMES: Final = 4  # A follower is slow if it takes this many times as long as another,
 SLOWER_BY_S: Final = 0.02  # and at least this much longer.
+SLOW_BYTES_PER_S: Final = 250_000  # A network this slow does not make a node seem slow.
 PREFERRED, USABLE, UNSOUND, SILENT = range(4)
 
 
@@ -29,7 +30,8 @@ class _Node:
     asked_at: float = math.inf  # The time of the status request that has no response yet.
     status_at: float = math.inf  # The time at which `status` was requested.
     required_index: int = 0  # The node lags if that response has a lower applied index.
-    is_timed: bool = False  # No large response has delayed the awaited status.
+    is_timed: bool = False  # The wait for the awaited status has not been extended.
+    data_bytes: int = 0  # The size of the responses that have arrived during that wait.
     # The bounds of the last response times. They differ if the program was not reading.
     least_s: deque[float] = field(default_factory=lambda: deque(maxlen=RESPONSES_KEPT))
     most_s: deque[float] = field(default_factory=lambda: deque(maxlen=RESPONSES_KEPT))
@@ -94,16 +96,16 @@ class NodeChoice:
     def asked(self, number: int, now: float) -> None:
         node = self._nodes[number]
         node.is_due, node.asked_at, node.required_index = False, now, self._committed_index
-        node.is_timed = True
+        node.is_timed, node.data_bytes = True, 0
 
     def extend_wait(self, number: int, now: float) -> None:
         """Restart the wait for a status that is queued behind a large response."""
         self._nodes[number].asked_at = now
-        self.skip_timing(number)
-
-    def skip_timing(self, number: int) -> None:
-        """Ignore the response time of the awaited status, because the reader's data delay it."""
         self._nodes[number].is_timed = False
+
+    def note_data(self, number: int, size: int) -> None:
+        """Count a response that may have delayed the awaited status on the network."""
+        self._nodes[number].data_bytes += size
 
     def take(self, number: int, status: Status | None, now: float, unread_s: float = 0.0) -> None:
         """Record the response to a status request. None stands for a rejection.
@@ -112,7 +114,8 @@ class NodeChoice:
         """
         node = self._nodes[number]
         if node.is_timed:
-            node.least_s.append(now - unread_s - node.asked_at)
+            transfer_s = node.data_bytes / SLOW_BYTES_PER_S
+            node.least_s.append(now - unread_s - transfer_s - node.asked_at)
             node.most_s.append(now - node.asked_at)
         node.is_timed = False
         node.status, node.status_at, node.asked_at = status, node.asked_at, math.inf

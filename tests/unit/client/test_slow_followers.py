@@ -8,14 +8,13 @@ from oms.messages.link import Status
 FOLLOWER = Status("n2", "follower", 1, "n1", False, 0, 0, 0, "", 0, 0, "disk", 0, 0, 0)
 
 
-def ranks_of_first(times_ms, other_ms=1, *, is_unread=False, is_queued=False):
+def ranks_of_first(times_ms, other_ms=1, *, is_unread=False, data_bytes=0):
     """Return the first follower's rank after each round, in which it has the given time."""
     choice, ranks = NodeChoice(2, prefers_leader=False), []
     for now, own_ms in enumerate(times_ms):
         for number in choice.due(now):
             choice.asked(number, now)
-        if is_queued:
-            choice.skip_timing(0)
+        choice.note_data(0, data_bytes)
         choice.take(1, FOLLOWER, now + other_ms / 1e3)
         choice.take(0, FOLLOWER, now + own_ms / 1e3, own_ms / 1e3 if is_unread else 0.0)
         ranks.append(choice.rank(0, now + 0.9, is_replay=False))
@@ -28,6 +27,11 @@ def test_four_slow_responses_of_seven_demote_a_follower_until_it_recovers():
     assert ranks == [PREFERRED] * 12 + [USABLE] * 2 + [PREFERRED]
 
 
+def test_a_slow_follower_is_left_although_its_topic_is_busy():
+    """A full response of 128 messages arrives before each status."""
+    assert ranks_of_first([200] * 5, data_bytes=40_000)[-1] == USABLE
+
+
 @pytest.mark.parametrize(
     ("times_ms", "options"),
     [
@@ -35,7 +39,7 @@ def test_four_slow_responses_of_seven_demote_a_follower_until_it_recovers():
         ([390] * 20, {"other_ms": 100}),
         ([800, 800, 800, 1, 1, 1, 1] * 3, {}),
         ([500] * 20, {"is_unread": True}),
-        ([500] * 20, {"is_queued": True}),
+        ([500] * 20, {"data_bytes": 125_000}),
     ],
     ids=["near", "both slow", "outliers", "paused program", "large responses"],
 )
