@@ -271,7 +271,12 @@ class AdminSession:
     def _read_once(self, request: link.Request, answer: type[_T], timeout_s: float) -> _T | None:
         """Like `_ask_leader`, but a follower serves a large read if one is available."""
         if not is_large(request) or len(self._asks.node_ids) == 1:
-            return self._ask_leader(request, answer, timeout_s)
+            try:
+                return self._ask_leader(request, answer, timeout_s)
+            except RequestRefused:
+                # The leader's event log can be damaged while a follower's is intact.
+                if not isinstance(request, link.ReplayEvents):
+                    raise
         for_follower = request
         if isinstance(request, link.Read) and request.linearizable:
             confirmation = link.GetDirectory(request.min_index, linearizable=True, wanted=SETTINGS)
