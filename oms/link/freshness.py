@@ -4,9 +4,12 @@
 next response, because the node may have restarted and be replaying its log. This module is pure.
 """
 
-from typing import Protocol
+from collections import deque
+from typing import Final, Protocol
 
-from oms.link.leader_view import LeaderView
+from oms.messages.link import Status
+
+POSITIONS_MAX: Final = 2_048  # So many statuses cover the minute that a large response may take.
 
 
 class State(Protocol):
@@ -24,24 +27,25 @@ class State(Protocol):
 class Freshness:
     """Remembers the newest state that this process has accepted, so that no read goes back."""
 
-    def __init__(self, view: LeaderView) -> None:
-        self._view = view
+    def __init__(self) -> None:
+        self._positions: deque[tuple[int, int]] = deque(maxlen=POSITIONS_MAX)
         # These fields are the position of the newest state that has been accepted.
         self.log_index = self.event_seq = 0
 
+    def observe(self, status: Status) -> None:
+        """Remember which event belongs to a log index, for the responses of older releases."""
+        self._positions.append((status.applied_index, status.event_seq))
+
     def accept(self, state: State, *, min_index: int, min_seq: int) -> int | None:
         """Return the last event that the state includes, or None if the state is too old."""
-        event_seq = self.last_event(state)
+        event_seq = state.event_seq or self._proven_seq(state)
         if state.applied_index < min_index or event_seq < min_seq:
             return None
         if state.applied_index >= self.log_index:
             self.log_index, self.event_seq = state.applied_index, max(self.event_seq, event_seq)
         return event_seq
 
-    def last_event(self, state: State) -> int:
-        """Return the state's own last event, or the latest that a status proves it to include."""
-        if state.event_seq:
-            return state.event_seq
-        statuses = self._view.statuses.values()
-        earlier = (one.event_seq for one in statuses if one.applied_index <= state.applied_index)
+    def _proven_seq(self, state: State) -> int:
+        """Return the last event that a status proves the state to include."""
+        earlier = (seq for index, seq in self._positions if index <= state.applied_index)
         return max(earlier, default=0)

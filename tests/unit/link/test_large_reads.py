@@ -99,7 +99,7 @@ class Gateway:
         self.events = SimpleNamespace(
             events_base=0,
             asker=self.asker,
-            freshness=Freshness(self.view),
+            freshness=Freshness(),
             has_been_current=lambda: True,
             has_directory_at=lambda _event_seq: True,
         )
@@ -156,6 +156,22 @@ def test_an_administrator_reads_the_state_of_the_leader(followers, server, linea
     assert nodes.timeouts == followers.count("frozen") + followers.count("stuck")
 
 
+def test_an_administrator_replays_events_from_a_follower_if_the_leader_rejects(monkeypatch):
+    nodes = Nodes(["rejecting", "well"])
+    ask = nodes.ask
+
+    def ask_damaged_leader(node_id, request, *_):
+        if not isinstance(request, link.ReplayEvents):
+            return ask(node_id, request)
+        if node_id != "n3":
+            raise RequestRefused
+        return link.Records(b"intact", 95, 95, is_end=True)
+
+    monkeypatch.setattr(nodes, "ask", ask_damaged_leader)
+    session = AdminSession(nodes, monotonic_ns=lambda: 0)
+    assert session.read(link.ReplayEvents(1), link.Records).data == b"intact"
+
+
 @pytest.mark.parametrize(("followers", "server"), CASES)
 def test_a_gateway_reads_a_state_with_all_its_events(followers, server):
     nodes = Nodes(followers)
@@ -197,6 +213,15 @@ def test_a_gateway_skips_silent_and_lagging_followers_until_they_recover():
     gateway.receive_statuses(["n2"])
     asyncio.run(gateway.questions.open_orders(1))
     assert (nodes.served, nodes.timeouts) == (["n1", "n2"], 0)
+
+
+def test_a_slow_response_of_an_older_release_is_judged_by_the_statuses_before_it():
+    nodes, freshness = Nodes([]), Freshness()
+    for index in range(100, 700):  # A minute of statuses passes before the response arrives.
+        nodes.applied["n1"] = index
+        freshness.observe(nodes.status("n1"))
+    assert freshness.accept(link.Orders(105, []), min_index=0, min_seq=105) == 105
+    assert freshness.accept(link.Orders(105, []), min_index=0, min_seq=106) is None
 
 
 def test_a_new_gateway_reads_the_directory_from_a_follower(venue):
