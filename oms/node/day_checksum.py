@@ -9,10 +9,17 @@ import contextlib
 import struct
 import zlib
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 FILE_NAME: Final = "previous_day.crc"
 _FIELDS: Final = struct.Struct("<QQI")  # The day's base, its last event and its CRC-32.
+
+
+class SavedDay(NamedTuple):
+    """`crc` is the checksum of the day's events, which begin after `base`."""
+
+    base: int
+    crc: int
 
 
 def save(node: Path, *, base: int, event_seq: int, crc: int) -> None:
@@ -20,13 +27,13 @@ def save(node: Path, *, base: int, event_seq: int, crc: int) -> None:
         (node / FILE_NAME).write_bytes(_encode(base, event_seq, crc))
 
 
-def load(node: Path, *, base: int, event_seq: int) -> int | None:
-    """Return the checksum of exactly these events, or None if it is unknown."""
+def load(node: Path, *, event_seq: int) -> SavedDay | None:
+    """Return the day that ends with this event, or None if it is unknown."""
     with contextlib.suppress(OSError, struct.error):
         data = (node / FILE_NAME).read_bytes()
-        crc: int = _FIELDS.unpack_from(data)[2]
+        base, _, crc = _FIELDS.unpack_from(data)
         if data == _encode(base, event_seq, crc):
-            return crc
+            return SavedDay(base, crc)
     return None
 
 

@@ -90,9 +90,14 @@ class _Indexing:
                     self.day = index_day(self._file) if self._take_checksums() else None
                     self.is_damaged = self.day is None
                 else:
-                    self.is_damaged = not self._file.is_whole_day(self._node)
+                    self.is_damaged = self._is_short() or not self._file.is_whole_day(self._node)
         finally:
             self.is_done = True
+
+    def _is_short(self) -> bool:
+        """Whether the file ends within the previous day. Events can follow DAY_ENDED."""
+        saved = day_checksum.load(self._node, event_seq=self._end_seq)
+        return saved is not None and saved.base < self._file.event_seq < self._end_seq
 
     def _take_checksums(self) -> bool:
         """Take each record's checksum for later reads. Return False if the file has changed."""
@@ -100,8 +105,8 @@ class _Indexing:
         file.checksums = EventChecksums(file.base)
         for first_seq in range(file.base + 1, file.event_seq + 1, CHUNK_RECORDS):
             crc = zlib.crc32(file.read_checked(first_seq, CHUNK_RECORDS), crc)
-        saved = day_checksum.load(self._node, base=file.base, event_seq=file.event_seq)
-        return saved is None or saved == crc
+        saved = day_checksum.load(self._node, event_seq=file.event_seq)
+        return saved is None or saved.base != file.base or saved.crc == crc
 
     def __del__(self) -> None:
         """The thread can outlive the day, so the last user closes the file."""

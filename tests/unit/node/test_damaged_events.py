@@ -8,6 +8,7 @@ import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.messages import link
+from oms.messages.admin_commands import EndDay
 from oms.messages.commands import Login
 from oms.node.account_feed import AccountFeed
 from oms.node.damage_log import LOG_EVERY_NS, DamageLog
@@ -18,7 +19,7 @@ from oms.transport.keys import Role
 from tests.support.node_parts import ADMIN_SESSION, SESSION, login, order
 from tests.unit.node.test_login_requests import KEY, KeyedReader, set_key
 from tests.unit.node.test_requests import ask, refusal
-from tests.unit.node.test_trading_days import Venue
+from tests.unit.node.test_trading_days import LATER_NS, Venue
 
 ORDERS = 4
 
@@ -118,6 +119,23 @@ def test_a_short_previous_day_is_rejected_until_it_is_replaced(one, two_days):
     archived.with_name("copy").write_bytes(content)
     archived.with_name("copy").replace(archived)
     assert responses(one, requests) == intact
+
+
+def test_a_previous_day_that_lacks_only_events_after_its_end_has_not_expired(one):
+    venue, first_day = Venue(one), one.days.trading_date
+    venue.trade()
+    venue.admin_seq += 1
+    one.apply(EndDay(ADMIN_SESSION, 1, venue.admin_seq, LATER_NS))
+    while one.engine.is_work_pending:
+        one.apply()
+    ended_seq = one.engine.event_seq
+    venue.trade()
+    venue.roll(20261124)
+    assert ended_seq < one.event_log.base
+    os.truncate(venue.folder / "archive" / str(first_day) / "events.log", ended_seq * EVENT_BYTES)
+    restart(one)
+    with pytest.raises(EventsDamaged):
+        one.queries.replay_topic("exec.1|", 1, 100)
 
 
 @pytest.mark.parametrize("content", [None, b"", bytes(24)], ids=["missing", "torn", "zeroed"])
