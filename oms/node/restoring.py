@@ -7,13 +7,16 @@ other nodes.
 """
 
 from collections.abc import Callable
+from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 
 from oms.errors import StorageError
+from oms.node import day_checksum
 from oms.node.engine import Engine
-from oms.node.event_file import ARCHIVE, EVENTS, EventFile, archived
+from oms.node.event_file import ARCHIVE, CRC_RECORDS, EVENTS, EventFile, archived
 from oms.node.event_log import EventLog
+from oms.node.rejections import EventsDamaged
 from oms.replication import snapshot_file
 from oms.replication.packed_file import is_packed
 from oms.replication.snapshot_file import Snapshot, SnapshotDamaged
@@ -54,6 +57,8 @@ def restore_newest(
             say.warning("snapshot_passed_over", file=path.name, reason=str(error))
             base = log_base() if base is None else base
             continue
+        if snapshot.event_seq == snapshot.events_base:
+            _drop_damaged_days(event_log, snapshot.events_base, say)
         _cut_event_log(event_log, source, snapshot)
         say.info("snapshot_restored", log_index=snapshot.log_index, event_seq=snapshot.event_seq)
         return _restored(node, cluster_id, snapshot)
@@ -105,11 +110,34 @@ def _find_outputs(node: Path, snapshot: Snapshot) -> Path | None:
             continue
         try:
             is_there = file.base <= base and file.has(event_seq)
+            is_there = is_there and _has_intact_days(file, node, base)
             if is_there and file.crc(base, event_seq) == snapshot.events_crc:
                 return path
         finally:
             file.close()
     return None
+
+
+def _has_intact_days(file: EventFile, node: Path, end_seq: int) -> bool:
+    """Check the events up to `end_seq`, which a file has only if their day was not archived."""
+    try:
+        for at in range(file.base, end_seq, CRC_RECORDS):
+            file.read_checked(at + 1, min(CRC_RECORDS, end_seq - at))
+        saved = day_checksum.load(node, event_seq=end_seq)
+        return saved is None or saved.base < file.base or file.crc(saved.base, end_seq) == saved.crc
+    except (EventsDamaged, OSError):
+        return False
+
+
+def _drop_damaged_days(event_log: EventLog, end_seq: int, say: Log) -> None:
+    """Empty the event log if the days before a day-end snapshot are in it, and are damaged."""
+    if not event_log.base < end_seq <= event_log.event_seq:
+        return
+    with closing(event_log.file()) as file:
+        is_intact = _has_intact_days(file, event_log.folder, end_seq)
+    if not is_intact:
+        say.error("events_dropped", from_event_seq=event_log.base + 1, to_event_seq=end_seq)
+        event_log.begin_at(end_seq)
 
 
 def _cut_event_log(event_log: EventLog, source: Path, snapshot: Snapshot) -> None:

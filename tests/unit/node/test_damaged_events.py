@@ -19,7 +19,7 @@ from oms.transport.keys import Role
 from tests.support.node_parts import ADMIN_SESSION, SESSION, login, order
 from tests.unit.node.test_login_requests import KEY, KeyedReader, set_key
 from tests.unit.node.test_requests import ask, refusal
-from tests.unit.node.test_trading_days import LATER_NS, Venue
+from tests.unit.node.test_trading_days import LATER_NS, Venue, no_space, replay
 
 ORDERS = 4
 
@@ -168,6 +168,22 @@ def test_gateways_and_subscribers_are_sent_away_and_the_operator_is_informed(lea
     logged = [msgspec.json.decode(line)["event"] for line in lines.getvalue().splitlines()]
     assert logged == ["events_damaged"] * 2
     assert leader.status.status().damaged_event_seq == event_seq
+
+
+@pytest.mark.parametrize("damage", [bytes, zeroed, with_other_price])
+def test_a_start_drops_a_damaged_day_that_was_not_archived(one, monkeypatch, damage):
+    venue, path = Venue(one), one.event_log.folder / "events.log"
+    monkeypatch.setattr(one.event_log, "roll", no_space)
+    venue.trade()
+    day_end_index, base = venue.roll(20261124)
+    venue.trade()
+    venue.write()
+    content = venue.outputs()
+    overwrite(path, EVENT_BYTES, damage(content[EVENT_BYTES : 2 * EVENT_BYTES]))
+    restored, log, engine = venue.start_anew(log_base=day_end_index)
+    EventIndex(log).catch_up()
+    replay(venue, restored, log, engine)
+    assert path.read_bytes() == (content if damage is bytes else content[base * EVENT_BYTES :])
 
 
 def test_the_index_is_not_built_from_a_damaged_record(one):
