@@ -51,10 +51,12 @@ def judge_disks(rounds: Sequence[Round], leader_id: str, node_count: int) -> Dis
 
 def damage_findings(statuses: Iterable[Status]) -> Iterator[Finding]:
     for status in statuses:
-        if status.damaged_event_seq:
+        if event_seq := status.damaged_event_seq:
+            is_archived = event_seq <= status.events_base
+            where = "in the last day of the archive" if is_archived else f"at event {event_seq:,}"
             yield Finding(
                 status.node_id,
-                f"its event log is damaged at event {status.damaged_event_seq:,}",
+                f"its event log is damaged {where}",
                 f"check the disk of {status.node_id}, and see docs/trouble.md, The event log of a"
                 " node is lost or damaged",
             )

@@ -32,6 +32,12 @@ CRC_RECORDS: Final = 8_192  # read at a time for the checksum
 _SEQ_OFFSET: Final = place_of("event_seq")
 _TOPIC_OFFSET: Final = place_of("topic_seq")
 
+Version = tuple[int, int]  # It changes when a file is replaced or written.
+
+
+def version_of(status: os.stat_result) -> Version:
+    return status.st_ino, status.st_mtime_ns
+
 
 def seq_at(data: bytes, offset: int = 0) -> int:
     return int.from_bytes(data[offset + _SEQ_OFFSET : offset + _SEQ_OFFSET + 8], "little")
@@ -76,6 +82,7 @@ class EventFile:
         self.event_seq = self.base + size // EVENT_BYTES if event_seq is None else event_seq
         self.odd_bytes = size % EVENT_BYTES
         self.checksums: EventChecksums | None = None  # Only a running node has them.
+        self.damaged_version: Version | None = None  # A read has found this version damaged.
 
     @classmethod
     def open(cls, path: Path) -> "EventFile":
@@ -137,8 +144,12 @@ class EventFile:
             data = self.read(from_event_seq, count)
             intact = self.checksums.count_intact(data, from_event_seq)
         if from_event_seq > self.base and intact < min(count, self.event_seq - from_event_seq + 1):
+            self.note_damage()
             raise EventsDamaged(f"at event {from_event_seq + intact} in the archive")
         return data
+
+    def note_damage(self) -> None:
+        self.damaged_version = version_of(os.fstat(self._fd))
 
     def is_whole_day(self, node: Path) -> bool:
         """Whether every record is in its place, and none is missing at the end.

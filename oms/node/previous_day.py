@@ -17,7 +17,7 @@ from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
 from oms.node import archive_fetch, day_checksum
 from oms.node.admin_marks import AdminMarks
-from oms.node.event_file import EventFile, archived
+from oms.node.event_file import EventFile, archived, version_of
 from oms.node.event_log import EventLog
 from oms.node.rejections import EventsDamaged
 from oms.node.session_streams import FileStreams, Table
@@ -28,6 +28,7 @@ from oms.wire.event_positions import add_positions
 
 CHUNK_RECORDS: Final = 1_024  # They are indexed in about 0.1 ms.
 INLINE_RECORDS_MAX: Final = 1 << 15  # The node's loop indexes so many in a few milliseconds.
+RECHECK_NS: Final = 1_000_000_000
 _WHERE: Final = "in the last day of the archive"
 
 
@@ -122,6 +123,8 @@ class PreviousDay:
         self._indexing: _Indexing | None = None
         self._tried = (0, 0)  # A damaged file is read again only after it has been replaced.
         self._is_prepared = False
+        self._is_unreadable = False
+        self._recheck_ns = 0
 
     def prepare(self) -> None:
         """Begin to build the index, so that the first client does not have to wait for it."""
@@ -136,6 +139,33 @@ class PreviousDay:
         return self._known if self._indexing is None else self._indexing.day
 
     @property
+    def file(self) -> EventFile | None:
+        """The file of the complete index."""
+        file = self.ready and self.ready.streams.file
+        return file if isinstance(file, EventFile) else None
+
+    @property
+    def is_damaged(self) -> bool:
+        """Whether the indexing or a later read has found the file damaged."""
+        if (file := self.file) is not None:
+            return file.damaged_version is not None
+        indexing = self._indexing
+        return self._is_unreadable or bool(indexing and indexing.is_done and indexing.is_damaged)
+
+    def recheck(self, now_ns: int) -> None:
+        """Index a damaged file again if it has been replaced, although no client asks for it."""
+        if now_ns < self._recheck_ns or not self.is_damaged:
+            return
+        self._recheck_ns = now_ns + RECHECK_NS
+        with contextlib.suppress(OSError, StillIndexingError, EventsDamaged):
+            if (file := self.file) is not None:
+                path = next(archived(self._log.folder), None)
+                if path is not None and version_of(path.stat()) == file.damaged_version:
+                    return
+                self._known, self._indexing, self._tried = None, None, (0, 0)
+            self.get()
+
+    @property
     def is_being_fetched(self) -> bool:
         """Whether this node lacks the day, and may still get it from another node."""
         is_missing = self._log.base > 0 and self.ready is None
@@ -146,12 +176,14 @@ class PreviousDay:
         if self._known is not None or not self._log.base:
             return self._known
         if self._indexing is None or (self._indexing.is_done and self._indexing.day is None):
+            self._is_unreadable = False
             try:
                 self._begin()
             except OSError as error:
                 if error.errno in SCARCE:
                     raise StillIndexingError from error
                 if error.errno != errno.ENOENT:
+                    self._is_unreadable = True
                     raise EventsDamaged(_WHERE) from error
         if self._indexing is None:
             return None
@@ -166,8 +198,7 @@ class PreviousDay:
         if path is None:
             self._indexing, self._tried = None, (0, 0)
             return
-        status = path.stat()
-        if (version := (status.st_ino, status.st_mtime_ns)) == self._tried:
+        if (version := version_of(path.stat())) == self._tried:
             return
         self._indexing = _Indexing(EventFile.open(path), self._log.folder, self._log.base)
         self._tried = version

@@ -14,6 +14,7 @@ from oms.node.clock_watch import ClockWatch
 from oms.node.digests import Scrub
 from oms.node.disk_watch import DiskWatch
 from oms.node.engine import Engine
+from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
 from oms.node.trading_days import TradingDays
 from oms.node.venue_clock import VenueClock
@@ -51,6 +52,7 @@ class StatusReader:
     node_id: str
     engine: Engine
     event_log: EventLog
+    index: EventIndex
     days: TradingDays
     clock: VenueClock
     cluster_id: int
@@ -137,11 +139,16 @@ class StatusReader:
             awaited=log.awaited,
             of_other_history=log.of_other_history,
             founders=log.founders if log.role == "leader" else (),
-            damaged_event_seq=self.event_log.damaged_seq,
+            damaged_event_seq=self._damaged_event_seq(),
             wake_delay_ns=loop_state.wake_delay_ns,
         )
         self.seen = Seen(status, monotonic_ns, engine.open_orders)
         return status
+
+    def _damaged_event_seq(self) -> int:
+        """The previous day's last event stands for damage anywhere in that day's file."""
+        log = self.event_log
+        return log.damaged_seq or (log.base if self.index.previous.is_damaged else 0)
 
     def latest(self) -> link.Status | None:
         """Return the last status that the loop has made. Any thread may call this method."""

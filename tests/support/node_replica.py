@@ -88,6 +88,7 @@ class OneReplica:
             node_id="n1",
             engine=self.engine,
             event_log=self.event_log,
+            index=self.index,
             days=self.days,
             clock=venue_clock,
             clock_watch=ClockWatch(1),

@@ -7,12 +7,14 @@ import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
+from oms.local.health_disks import damage_findings
 from oms.messages import link
 from oms.messages.admin_commands import EndDay
 from oms.messages.commands import Login
 from oms.node.account_feed import AccountFeed
 from oms.node.damage_log import LOG_EVERY_NS, DamageLog
 from oms.node.event_index import EventIndex
+from oms.node.previous_day import RECHECK_NS
 from oms.node.rejections import CannotAnswer, EventsDamaged
 from oms.runtime.process_log import Log
 from oms.transport.keys import Role
@@ -75,6 +77,7 @@ def responses(one, requests):
 
 def restart(one):
     one.queries.index, one.event_log.previous_checksums = EventIndex(one.event_log), None
+    one.status.index = one.queries.index
 
 
 @pytest.mark.parametrize(
@@ -119,6 +122,44 @@ def test_a_short_previous_day_is_rejected_until_it_is_replaced(one, two_days):
     archived.with_name("copy").write_bytes(content)
     archived.with_name("copy").replace(archived)
     assert responses(one, requests) == intact
+
+
+def health_findings(one, now_ns):
+    one.queries.index.previous.prepare()
+    one.queries.index.previous.recheck(now_ns)
+    return [str(finding) for finding in damage_findings([one.status.status()])]
+
+
+@pytest.mark.parametrize(
+    "finder", ["start", "topic", "events", "topic after a start", "day before"]
+)
+def test_health_names_a_damaged_previous_day_until_it_is_replaced(one, two_days, finder):
+    venue, path, _ = two_days
+    if finder == "day before":
+        path = venue.folder / "events.log"
+    if "start" in finder:
+        restart(one)
+    if finder != "start":
+        assert health_findings(one, 0) == []
+    content = path.read_bytes()
+    overwrite(path, EVENT_BYTES, bytes(len(content) - 2 * EVENT_BYTES))
+    if finder == "events":
+        assert responses(one, [link.ReplayEvents(1)]) == [None]
+    elif finder == "day before":
+        assert responses(one, [link.ReplayEvents(one.event_log.base + 1)]) == [None]
+        venue.roll(20261125)
+        path = venue.folder / "archive" / "20261124" / "events.log"
+        content += path.read_bytes()[len(content) :]
+    elif finder != "start":
+        assert responses(one, [link.ReplayTopic("exec.1|", 1)]) == [None]
+    for now_ns in (0, RECHECK_NS):
+        assert health_findings(one, now_ns) == [
+            "n1: its event log is damaged in the last day of the archive"
+        ]
+    path.with_name("copy").write_bytes(content)
+    path.with_name("copy").replace(path)
+    assert health_findings(one, 2 * RECHECK_NS) == []
+    assert None not in responses(one, [link.ReplayEvents(1), link.ReplayTopic("exec.1|", 1)])
 
 
 def test_a_previous_day_that_lacks_only_events_after_its_end_has_not_expired(one):
