@@ -39,6 +39,7 @@ class Salvage:
         )
         self._replaced = set(unread)
         self._lost_seq = 0  # The day in which the replay begins lacks the events up to this one.
+        self._has_day_ended = False
 
     def run(self, on_progress: OnProgress) -> Engine:
         """Return the state at the journal's end. Raises: EventsMissing, SettingsError."""
@@ -69,15 +70,23 @@ class Salvage:
         """Describe each file that the copy does not have as the node has it."""
         names = {path.with_name(path.name.removesuffix(PACKED)) for path in self._replaced}
         for path in sorted(names):
-            result = "rebuilt from the log" if path.exists() else "omitted"
-            yield f"{path.relative_to(self._copy.path)} was not usable, and is {result}"
-        if self._lost_seq and not any(
-            events.start > self._lost_seq for _, events in _archived_events(self._copy.path)
-        ):
+            yield f"{path.relative_to(self._copy.path)} was not usable, and is {self._result(path)}"
+        if self._lost_seq and self._has_day_ended:
+            yield f"an earlier day's events up to {self._lost_seq:,} are lost"
+        elif self._lost_seq:
             yield (
                 f"the current day's events up to {self._lost_seq:,} are lost; after a restore, end"
                 " the day and start the next one before clients log in"
             )
+
+    def _result(self, path: Path) -> str:
+        if not path.exists():
+            return "omitted"
+        if self._lost_seq and path.name == EVENTS:
+            with closing(EventFile.open(path)) as file:
+                if file.base == self._lost_seq:
+                    return f"rebuilt from the log, starting at event {file.base + 1:,}"
+        return "rebuilt from the log"
 
     def _remove(self, path: Path) -> None:
         path.unlink()
@@ -152,6 +161,7 @@ class Salvage:
                 self._remove(path)
 
     def _take_ended_day(self) -> None:
+        self._has_day_ended = True
         for made in sorted((self._work.path / ARCHIVE).glob("*/*")):
             target = self._copy.path / made.relative_to(self._work.path)
             if made.name == EVENTS and not _have_same_events(made, target):

@@ -16,6 +16,7 @@ from oms.backup.opening import open_backup
 from oms.backup.rebuilding import Rebuilder
 from oms.bounds import EVENT_BYTES
 from oms.lab import made_up_past
+from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import no_progress
 from oms.replication.packed_file import pack_in_steps
 from tests.support.backups import StoppedVenue
@@ -43,6 +44,7 @@ class Survivor:
             for day, end in zip(self.days, ends, strict=True):
                 journal.archive(day, end)
             assert journal.base_index
+            self.base_index = journal.base_index
         self.events = event_logs(self.node.path)
 
     def name(self, path):
@@ -131,3 +133,27 @@ def test_one_snapshot_from_within_the_day_is_enough(survivor, has_events):
     printed, stored = survivor.back_up()
     assert stored == {"events.log": survivor.events["events.log"] if has_events else b""}
     assert ("the current day's events up to" in printed) != has_events
+
+
+def test_a_day_that_is_rebuilt_only_in_part_is_named(survivor, tmp_path):
+    node = survivor.node
+    other = NodeFolder(tmp_path / "other", node.node_id, node.cluster_id, node.engine)
+    other.path.mkdir()
+    with closing(Rebuilder(other, 0)) as state:
+        for one in survivor.venue.entries:
+            if one.log_index <= survivor.base_index:
+                state.apply(one.log_index, one.batch)
+        state.finish()
+        lost_seq = state.engine.event_seq
+    shutil.rmtree(node.path / "archive")
+    shutil.rmtree(node.snapshots)
+    node.snapshots.mkdir()
+    shutil.copy(max(other.snapshots.iterdir()), node.snapshots)
+    printed, stored = survivor.back_up()
+    name = min(stored)
+    assert survivor.events[name].endswith(stored[name])
+    assert survivor.events[name] != stored[name]
+    rebuilt = f"rebuilt from the log, starting at event {lost_seq + 1:,}"
+    assert f"n1: {name} was not usable, and is {rebuilt}" in printed
+    assert f"n1: an earlier day's events up to {lost_seq:,} are lost" in printed
+    assert printed.count("starting at event") == 1
