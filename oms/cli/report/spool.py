@@ -78,6 +78,7 @@ class _Spool(io.RawIOBase):
 
     def write(self, data: bytes, /) -> int:  # type: ignore[override]  # It gets only bytes.
         try:
+            self._free_sent()
             self._backlog.seek(self._stored)
             count = self._backlog.write(data)
             self._backlog.flush()
@@ -90,9 +91,20 @@ class _Spool(io.RawIOBase):
         self._stored += count
         while self._sent < self._stored and self._poll.poll(0):
             self._send(select.PIPE_BUF)  # A pipe that is ready has room for this many bytes.
-        if self._sent == self._stored:
-            self._sent = self._stored = 0
         return count
+
+    def _free_sent(self) -> None:
+        """Move the unsent bytes to the front, once that frees at least as much as it copies."""
+        unsent = self._stored - self._sent
+        if not self._sent or self._sent < unsent:
+            return
+        for position in range(0, unsent, _DRAIN_BYTES):
+            self._backlog.seek(self._sent + position)
+            data = self._backlog.read(_DRAIN_BYTES)
+            self._backlog.seek(position)
+            self._backlog.write(data)
+        self._backlog.truncate(unsent)
+        self._sent, self._stored = 0, unsent
 
     def drain(self) -> None:
         while self._sent < self._stored:

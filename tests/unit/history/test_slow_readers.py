@@ -101,6 +101,23 @@ def test_a_prompt_reader_gets_rows_at_once_and_can_end_the_report():
             writer.close()
 
 
+def test_a_reader_that_stays_behind_does_not_make_the_backlog_grow(tmp_path, monkeypatch):
+    path, behind = tmp_path / "backlog", 20
+    monkeypatch.setattr(spool, "_temporary_file", lambda: path.open("w+b"))
+    pages = [f"{number:08}" * (PIPE_BYTES // 8) for number in range(10 * behind)]
+    with small_pipe() as (reader, writer), ThreadPoolExecutor() as pool:
+        received, sizes = b"", []
+        with writer, contextlib.redirect_stdout(writer), spool.spooled_output():
+            for number, page in enumerate(pages):
+                print(page, end="", flush=True)
+                sizes.append(path.stat().st_size)
+                if number >= behind:
+                    received += os.read(reader.fileno(), PIPE_BYTES)
+            rest = pool.submit(reader.read)
+        assert received + rest.result() == "".join(pages).encode()
+    assert max(sizes) <= 2 * (behind + 1) * PIPE_BYTES
+
+
 def test_a_full_temporary_directory_is_named(tmp_path, monkeypatch):
     monkeypatch.setattr(spool, "MEMORY_BYTES_MAX", 1_000)
     with small_disk(tmp_path / "disk", mib=1) as disk, small_pipe() as (_, writer):
