@@ -249,3 +249,13 @@ def test_a_minority_without_a_leader_may_lack_entries(opened, silent, is_doubted
     log = opened({"n1": 9, "n2": 9, "n3": 9}, **dict.fromkeys(silent, 0))
     assert list(log.entries(1)) == ALL
     assert bool(log.doubt) == is_doubted
+
+
+def test_the_doubt_ends_when_the_log_is_read_again_with_a_leader(opened):
+    log = opened({"n1": 9, "n2": 9, "n3": 9}, n1=0, n2=0)
+    assert list(log.entries(1)) == ALL
+    assert log.doubt
+    log._requests.left.clear()
+    log.look_around()
+    assert list(log.entries(len(ALL) + 1)) == []
+    assert not log.doubt
