@@ -1,8 +1,8 @@
 """Restarts the processes of this host one at a time, while the venue trades.
 
 Called by `oms cluster restart` and `oms cluster keys`. A process is stopped only while the venue is
-healthy apart from its clocks and slow disks, and a node only after it has handed over leadership.
-Every wait prints its reason.
+healthy apart from its clocks, slow disks, damaged events and CPU time, and a node only after it has
+handed over leadership. Every wait prints its reason.
 """
 
 import contextlib
