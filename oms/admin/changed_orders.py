@@ -74,7 +74,10 @@ def _inquire(session: AdminSession, inquiry: deficits.Inquiry) -> list[str]:
     try:
         read = next(inquiry)
         while True:
-            read = inquiry.send(session.read(*read))
+            if isinstance(read, link.ReplayEvents):
+                read = inquiry.send(session.read(read, link.Records))
+            else:
+                read = inquiry.send(session.read(*read))
     except StopIteration as end:
         return list(end.value)
     except (AdminRejected, AdminUnavailable):  # An error would hide that the command was applied.

@@ -18,7 +18,7 @@ from oms.messages.directory_parts import RowSelection
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 
-Inquiry = Generator[Read, msgspec.Struct, list[str]]
+Inquiry = Generator[Read | link.ReplayEvents, msgspec.Struct, list[str]]
 
 NOT_CHECKED: Final = "the buying power of the accounts could not be read; use `oms admin show risk`"
 
@@ -49,7 +49,7 @@ def after_command(*, first_seq: int, applied_seq: int) -> Inquiry:
     payments: list[Payment] = []
     parties: set[int] = set()
     while True:
-        records = yield Read(link.ReplayEvents(first_seq), link.Records)
+        records = yield link.ReplayEvents(first_seq)
         assert isinstance(records, link.Records)
         if not (data := records.data):
             return [NOT_CHECKED]

@@ -157,11 +157,16 @@ class ApiSecrets(NamedTuple):
     derive: Callable[[int, str], str]  # From a user ID and a key ID, it returns the key's secret.
 
 
-class Read(NamedTuple):
-    """A request to a node, and the type of its response."""
+StateView = (
+    views.Directory | views.AccountView | views.BookView | views.Totals | link.Orders | link.Usage
+)
 
-    request: link.Request
-    answer: type[msgspec.Struct]
+
+class Read(NamedTuple):
+    """A read of a node's state, and the type of its response."""
+
+    request: link.Read
+    answer: type[StateView]
 
 
 @dataclass(frozen=True, slots=True)
