@@ -30,6 +30,7 @@ from oms.local import api_secrets, pinning
 from oms.local.site import Placed, checked_places
 from oms.messages.enums import CredentialKind, Phase
 from oms.messages.records import RULES_OF_RESTORE
+from oms.replication.journal_reader import OnProgress
 
 _SYMBOLS_SHOWN: Final = 10
 
@@ -46,7 +47,7 @@ def restore_here(
     """`node_count` is the value of --nodes, if that was given. Raises: SettingsError."""
     refuse_content(data)
     _refuse_inside(backup, data, "--data")
-    with _restoring(backup, at, halts=halts, leftover=data) as (verified, options):
+    with _verified(backup, at, halts=halts) as (verified, options):
         if node_count not in {None, len(verified.kept.nodes)}:
             raise typer.BadParameter(
                 f"the backup has {len(verified.kept.nodes)} nodes; use `oms cluster init --from`"
@@ -55,7 +56,7 @@ def restore_here(
             )
         if pins:
             _check_cores(verified)
-        with progress("restoring", "entries") as on_progress:
+        with _restoring(leftover=data) as on_progress:
             restored = open_backup(verified, data, options, on_progress)
         print(f"created a venue in {data}: {_state_text(verified, options)}")
         _describe(verified, options, restored)
@@ -69,8 +70,8 @@ def restore_on_hosts(
     """Raises: SettingsError."""
     checked_places(out, nodes, gateways)  # A mistake must not wait for the verification.
     _refuse_inside(backup, out, "--out")
-    with _restoring(backup, at, halts=True, leftover=None) as (verified, options):
-        with progress("restoring", "entries") as on_progress:
+    with _verified(backup, at, halts=True) as (verified, options):
+        with _restoring(leftover=None) as on_progress:
             cluster, restored = restore_to_hosts(
                 verified, out, (nodes, gateways), options, on_progress
             )
@@ -104,10 +105,10 @@ def _refuse_inside(backup: Path, target: Path, option: str) -> None:
 
 
 @contextlib.contextmanager
-def _restoring(
-    backup: Path, at: str | None, *, halts: bool, leftover: Path | None
+def _verified(
+    backup: Path, at: str | None, *, halts: bool
 ) -> Iterator[tuple[Verified, RestoreOptions]]:
-    """Verify and hold the backup. `leftover` is the directory that a failure leaves behind."""
+    """Verify and hold the backup."""
     with held_for_reading(backup):
         with progress("verifying", "entries") as on_progress:
             verified = verify(backup, on_progress)
@@ -116,16 +117,23 @@ def _restoring(
             midnight_ns = verified.engine.directory().midnight_ns
             between = verified.day_began_ns, verified.end.timestamp_ns
             until_ns = moment_of(at, midnight_ns, between, time_zone=verified.kept.time_zone)
-        try:
-            yield verified, RestoreOptions(until_ns, halts)
-        except (EventsMissing, OSError) as error:
-            remove = f", remove {leftover}" if leftover is not None and leftover.exists() else ""
-            raise StorageError(
-                what="the backup was not restored",
-                why=str(error),
-                do=f"check the free space and permissions{remove}, and run the command again",
-                read=READ_RESTORE,
-            ) from error
+        yield verified, RestoreOptions(until_ns, halts)
+
+
+@contextlib.contextmanager
+def _restoring(*, leftover: Path | None) -> Iterator[OnProgress]:
+    """Explain a failed restore. `leftover` is the directory that a failure leaves behind."""
+    try:
+        with progress("restoring", "entries") as on_progress:
+            yield on_progress
+    except (EventsMissing, OSError) as error:
+        remove = f", remove {leftover}" if leftover is not None and leftover.exists() else ""
+        raise StorageError(
+            what="the backup was not restored",
+            why=str(error),
+            do=f"check the free space and permissions{remove}, and run the command again",
+            read=READ_RESTORE,
+        ) from error
 
 
 def _state_text(backup: Verified, options: RestoreOptions) -> str:

@@ -1,5 +1,8 @@
 """Offline backups, and the directories that a restore writes for several hosts."""
 
+import contextlib
+import io
+import os
 import random
 import shutil
 
@@ -230,6 +233,19 @@ def test_the_operator_does_not_inherit_the_reporting_process_of_a_host(stopped, 
     assert list(out.rglob("history.toml"))
     init_from(out, tmp_path / "site")
     assert not (tmp_path / "site/operator/history.toml").exists()
+
+
+def test_a_closed_output_is_not_reported_as_a_failed_restore(stopped, out, tmp_path):
+    stopped.back_up(out)
+    reading, writing = os.pipe()
+    os.close(reading)
+    with (
+        io.TextIOWrapper(io.FileIO(writing, "w"), write_through=True) as closed,
+        contextlib.redirect_stdout(closed),
+        pytest.raises(BrokenPipeError),
+    ):
+        restore_here(out, tmp_path / "new", None, halts=True, node_count=None)
+    assert open_folder(tmp_path / "new").venue.nodes
 
 
 @pytest.mark.parametrize("halts", [False, True])
