@@ -43,7 +43,7 @@ def current_status(venue: LocalVenue, candidates: Mapping[str, Rank]) -> Status:
     running = [name for name in candidates if name in venue.asked()]
     if not running:
         names = ", ".join(candidates)
-        raise _no_source(f"{names} is not running" if names else "this host has no node")
+        raise _no_source(f"no node is running ({names})" if names else "this host has no node")
     # On one host of several, only that node's own key is present.
     asks_as = keys.Role.ADMIN if venue.folder.may_ask else keys.node_name(running[0])
     path = venue.folder.path

@@ -10,11 +10,12 @@ import time
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from oms.cli.log.changed_events import has_changed
 from oms.cli.log.directory import directory_of, open_log, running_statuses
 from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.texts import say
 from oms.config import SettingsError
-from oms.errors import InvalidArgument
+from oms.errors import InvalidArgument, StorageError
 from oms.history.safe_text import date_text
 from oms.messages import views
 from oms.node.event_file import EventFile, archived
@@ -108,9 +109,29 @@ def _end_of_log(folder: NodeFolder, applied_index: int) -> tuple[int, int]:
 def best_day_file(data: Path, node_id: str | None, day: int) -> DayFile:
     """Find a day's events on the named node, or on the node that has most of them.
 
-    Day 0 is the current or last trading day. Raises: SettingsError.
+    Day 0 is the current or last trading day. A damaged file is never chosen. Raises: SettingsError.
     """
-    folders = _candidates(data, node_id)
+    folders, damaged_seq = _candidates(data, node_id), 0
+    found = _fullest_day_file(data, folders, day)
+    while has_changed(found.folder, found.path):
+        name, date = found.folder.node_id, date_text(found.day)
+        folders = [folder for folder in folders if folder.node_id != name]
+        if not folders:
+            raise StorageError(
+                what=f"the events of {date} are damaged on {name}",
+                why=f"{found.path} does not match its checksum",
+                do="read another node's files, and run `oms log verify` to find the damage",
+                read="docs/logs.md, Which node is read",
+            )
+        say(f"{name}: the events of {date} are damaged, so another node is read")
+        damaged_seq = max(damaged_seq, _last_event(found.path))
+        found = _fullest_day_file(data, folders, found.day)
+    if damaged_seq and (missing := damaged_seq - _last_event(found.path)) > 0:
+        say(f"{found.folder.node_id} is {missing:,} events behind the damaged node")
+    return found
+
+
+def _fullest_day_file(data: Path, folders: list[NodeFolder], day: int) -> DayFile:
     ended = _best_archived(folders, day)
     if ended is not None:
         folder, path, is_torn = ended

@@ -2,19 +2,26 @@
 
 import json
 import shutil
+import zlib
 from contextlib import closing
 from types import SimpleNamespace
 
 import pytest
 
+from oms.bounds import EVENT_BYTES
 from oms.cli.log import entries, node_choice
+from oms.cli.log.directory import kept_directory
 from oms.cli.log.events import EventFilter, Form, events
 from oms.cli.node_folders import chosen_nodes
 from oms.cli.report.source import VenueLog
 from oms.config import VenueConfig
+from oms.errors import StorageError
 from oms.local.new_venue import format_folder
 from oms.messages import admin_commands as ac
-from oms.messages.enums import Phase
+from oms.messages.enums import EventKind, Phase
+from oms.messages.event_records import place_of
+from oms.node import day_checksum
+from oms.replication import snapshot_file
 from oms.replication.journal import DiskJournal
 from tests.support.node_parts import CLUSTER_ID, NOW_NS
 from tests.support.raft_cluster import raise_fatal
@@ -77,6 +84,48 @@ def test_a_day_is_read_from_the_node_whose_archive_has_all_of_it(nodes, tmp_path
     if damage == "removed":
         shutil.rmtree(file.parent)
     assert matches(tmp_path, capsys, TODAY) == [1, 2]
+
+
+def store_checksums(folder):
+    """Store what a node stores at a change of day, and when it stops."""
+    yesterday = (folder.path / "archive" / str(TODAY) / "events.log").read_bytes()
+    today = folder.events.read_bytes()
+    base = len(yesterday) // EVENT_BYTES
+    day_checksum.save(folder.path, base=0, event_seq=base, crc=zlib.crc32(yesterday))
+    event_seq = base + len(today) // EVENT_BYTES
+    snapshot = snapshot_file.Snapshot(CLUSTER_ID, 99, event_seq, 0, b"", zlib.crc32(today), base)
+    snapshot_file.write(folder.snapshots, snapshot)
+
+
+@pytest.mark.parametrize(("day", "expected"), [(TODAY, [1, 2]), (TOMORROW, [3])])
+def test_a_changed_fill_is_never_printed(nodes, tmp_path, capsys, monkeypatch, day, expected):
+    directory = kept_directory(nodes[1])
+    use_stopped_nodes(monkeypatch, *nodes[1:])
+    monkeypatch.setattr(node_choice, "directory_of", lambda _data, _folder: directory)
+    for folder in nodes[1:]:
+        store_checksums(folder)
+    assert matches(tmp_path, capsys, day) == expected
+    wanted = EventFilter(str(day), fills=True)
+    events(tmp_path, None, wanted, Form.CSV)
+    intact = capsys.readouterr().out
+
+    def change_a_price(folder):
+        file = folder.events if day == TOMORROW else folder.path / f"archive/{TODAY}/events.log"
+        data = bytearray(file.read_bytes())
+        fill = data[::EVENT_BYTES].index(EventKind.ORDER_EXECUTED)
+        data[fill * EVENT_BYTES + place_of("price") + 2] ^= 2
+        file.write_bytes(data)
+
+    change_a_price(nodes[1])
+    assert events(tmp_path, None, wanted, Form.CSV) == 0
+    printed = capsys.readouterr()
+    assert printed.out == intact
+    assert printed.err.startswith("n2: the events of 2026-09-2")
+    assert "are damaged" in printed.err
+    change_a_price(nodes[2])
+    with pytest.raises(StorageError, match="are damaged on n3"):
+        events(tmp_path, None, wanted, Form.CSV)
+    assert capsys.readouterr().out == ""
 
 
 def test_a_log_that_begins_later_is_passed_over(nodes, tmp_path, capsys):
