@@ -11,7 +11,7 @@ from typing import Final, cast
 from oms.check.history import Recorder
 from oms.client import orders as o
 from oms.client.aio import CLIENT_SILENT_S
-from oms.client.errors import ClientError
+from oms.client.errors import ClientError, LoginShared
 from oms.client.links import OrderRequest
 from oms.client.session import SessionState
 from oms.messages.enums import Side
@@ -51,6 +51,10 @@ class WatchedClient(TapedClient):
         loop = cast("VirtualLoop", asyncio.get_running_loop())
         self._process = cast("TraderProcess | Visitor", loop.process)
         self._process.took_on(self)
+
+    @property
+    def failure(self) -> BaseException | None:
+        return self._failure
 
     def _dispatch(self, events: list[o.AnyEvent]) -> None:
         super()._dispatch(events)
@@ -102,9 +106,14 @@ class TraderProcess(LoopProcess):
             if client.session.connection.session == ended:
                 self.world.fault(f"{self.name}: was shut out of the day {ended!r}, which goes on")
             await self._trade(client)
-            ended = client.session.connection.session
+            ended = b"" if self._has_yielded(client) else client.session.connection.session
             if self.recorder is not None:
                 self.recorder.close()
+
+    def _has_yielded(self, client: WatchedClient) -> bool:
+        """Whether the client has left its login to others after two takeovers, as documented."""
+        visits = self.world.seen[f"visit as {self.user}"]
+        return isinstance(client.failure, LoginShared) and visits > 2
 
     async def _log_in(self) -> WatchedClient:
         while True:
@@ -227,6 +236,7 @@ class Visitor(LoopProcess):
 
     async def _visit(self) -> None:
         seams = self.seams
+        seams.world.seen[f"visit as {self.user}"] += 1
         seams.world.stream(self.name).shuffle(self._addresses)
         recorder = (
             self._client_histories.recorder(self.user)
