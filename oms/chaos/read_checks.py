@@ -31,7 +31,7 @@ class RestRead(NamedTuple):
 
     connection: int
     received_s: float
-    kind: str  # It is ACCOUNT or BOOK.
+    kind: str  # The kind is ACCOUNT or BOOK.
     name: str
     seq: int
     state: str  # The compared fields, as text that needs little memory.

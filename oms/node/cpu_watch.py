@@ -13,7 +13,7 @@ from typing import Final
 # A CPU quota stops a process at a fixed phase of its period, which is usually 100 ms. The status
 # period would always meet the same phase. This period visits all phases evenly.
 PERIOD_NS: Final = 261_803_000
-SAMPLES: Final = 24  # They span about six seconds.
+SAMPLES: Final = 24  # The samples span about six seconds.
 
 
 class CpuWatch:

@@ -32,7 +32,7 @@ CRC_RECORDS: Final = 8_192  # read at a time for the checksum
 _SEQ_OFFSET: Final = place_of("event_seq")
 _TOPIC_OFFSET: Final = place_of("topic_seq")
 
-Version = tuple[int, int]  # It changes when a file is replaced or written.
+Version = tuple[int, int]  # A file's version changes when it is replaced or written.
 
 
 def version_of(status: os.stat_result) -> Version:

@@ -174,7 +174,7 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
         with spooled_output(), store.last_read():
             store.db.execute("BEGIN")  # All queries of the report read the same moment.
             with _selected_rows(store.db, name, filters, order) as (report, found):
-                if form == "table":  # Its layout depends on the terminal, so it is not spooled.
+                if form == "table":  # A table depends on the terminal, so it is not spooled.
                     table += islice(found, TABLE_ROWS_MAX + 1)
                 else:
                     FORMS[form](file if asked.out else sys.stdout, report, found)
