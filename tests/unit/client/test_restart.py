@@ -43,7 +43,17 @@ def test_the_gateway_finds_the_last_message_that_a_node_has_included(monkeypatch
     accepted = buyer.enter("AA", "BUY", 500, "10.00").outcome(1)
     monkeypatch.setattr(queries, "RECORDS_MAX", 2)
     questions, results = [], []
-    link = SimpleNamespace(events=venue.events, read=lambda *question: questions.append(question))
+
+    def read_state(request, answer, use, min_seq):
+        def decode(body):
+            state = msgspec.msgpack.decode(body, type=answer)
+            return use(state, state.event_seq)
+
+        questions.append((request, decode, min_seq))
+
+    link = SimpleNamespace(
+        events=venue.events, read=lambda *one: questions.append(one), read_state=read_state
+    )
     session_id = venue.directory.credentials("A", Protocol.OUCH).session_id
     wanted = ReadAccount(1, Replay(session_id, accepted.seq + 1, venue.directory.trading_date))
     AccountReader(wanted, link, lambda: venue.directory.views, lambda *found: results.append(found))
@@ -52,7 +62,7 @@ def test_the_gateway_finds_the_last_message_that_a_node_has_included(monkeypatch
         for _ in range(fills):
             seller.enter("AA", "SELL", 1, "10.00").outcome(1)
         request, use, _ = questions.pop()
-        assert use(msgspec.msgpack.encode(venue.queries.answer(request, Role.GATEWAY)), 0)
+        assert use(msgspec.msgpack.encode(venue.queries.answer(request, Role.GATEWAY)))
         fills = later
     ((account, seq),) = results
     assert (account.positions[0].qty, seq) == (1_000 + included, accepted.seq + included)
