@@ -34,6 +34,12 @@ class _Array(msgspec.Struct, array_like=True):
     offset: int
 
 
+# msgspec analyzes a type at its first use, and can crash if two threads of a sweep do so at once.
+# A decoder keeps the analysis in the class, and the import lock allows only one thread here.
+msgspec.msgpack.Decoder(PreparedDay)
+msgspec.msgpack.Decoder(_Array)
+
+
 def write(file: BinaryIO, key: str, day: PreparedDay) -> None:
     parts: list[bytes | memoryview] = []
     offset = _HEADER.size
