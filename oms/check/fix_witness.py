@@ -274,7 +274,9 @@ def _facts_told(fields: Mapping[bytes, bytes]) -> Facts:
     if msg_type == b"8":
         if said[0] not in _SAME_EVERYWHERE:
             said[0] = b""
-        if b"32" not in fields:
+        if said[-2:] == [b"0", b"0"] and fields[b"8"] == b"FIX.4.2":  # The report is not a fill.
+            said[-2:] = b"", b""
+        if not said[-2]:
             said[1] = b""
     return msg_type, *said
 

@@ -106,6 +106,19 @@ def test_what_is_only_copied_is_clean(recorded: Path, tmp_path: Path) -> None:
     assert verdict.is_clean, verdict
 
 
+@pytest.mark.parametrize("begin_string", [b"FIX.4.2", b"FIX.4.4"])
+def test_only_fix_42_has_zeros_in_reports_without_a_fill(
+    recorded: Path, tmp_path: Path, begin_string: bytes
+) -> None:
+    def with_zeros(fields: dict[bytes, bytes]) -> bool:
+        if fields[b"35"] == b"8" and b"32" not in fields:
+            fields |= {b"8": begin_string, b"32": b"0", b"31": b"0", b"10": fields.pop(b"10")}
+        return True
+
+    verdict = told_otherwise(recorded, tmp_path, with_zeros, FrameKind.RECEIVED)
+    assert verdict.is_clean == (begin_string == b"FIX.4.2"), verdict
+
+
 def changed(tag: bytes, value: bytes, **where: bytes) -> Change:
     """Change one field of the messages in which other fields have these values."""
 
