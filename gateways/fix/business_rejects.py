@@ -70,9 +70,14 @@ _ID_TAGS: Final = {
 
 def pack_business_reject(text: bytes, message: Mapping[bytes, bytes]) -> bytes:
     """The text for the log. The identifier is left out if it does not fit."""
-    ref_id = next(filter(None, map(message.get, _ID_TAGS.get(message[b"35"], ()))), b"")
+    ref_id = ref_id_of(message)
     packed = ref_id + SOH + _CODES.get(text, text)
     return packed if ref_id and len(packed) <= TEXT_BYTES_MAX else text
+
+
+def ref_id_of(message: Mapping[bytes, bytes]) -> bytes:
+    """BusinessRejectRefID (379) for a rejected message, or b"" if it has no identifier."""
+    return next(filter(None, map(message.get, _ID_TAGS.get(message[b"35"], ()))), b"")
 
 
 def unpack_business_reject(packed: bytes) -> tuple[bytes, bytes]:

@@ -8,6 +8,7 @@ client's messages are handled in the order of their numbers; no message follows 
 from collections.abc import Callable, Iterator
 from typing import Final
 
+from oms.gateways.fix.business_rejects import ref_id_of
 from oms.gateways.fix.dictionary import WRONG_TYPE, WRONG_VALUE, Dictionary, Fault, fault_of
 from oms.gateways.fix.head import SENDING_TIME, check_head, check_repeat
 from oms.gateways.fix.inbound import Inbound, Taken, read_number
@@ -18,6 +19,7 @@ from oms.gateways.fix.versions import check_appl_version
 from oms.gateways.fix_md.bodies import Body
 from oms.gateways.fix_md.request_fields import Fields
 from oms.gateways.fix_md.requests import ID_TAGS, Requests
+from oms.messages.rule_versions import RULES_REQUIRED_FIELDS
 from oms.wire.fix import Field, encode
 from oms.wire.fix_values import write_time
 
@@ -132,7 +134,7 @@ class Conversation:
         if not self._dictionary.is_known(msg_type):
             yield self._reject(message, fault_of(WRONG_TYPE, b""))
         elif not self._dictionary.is_taken(msg_type):
-            yield _decline(
+            yield self._decline(
                 message,
                 "this gateway serves only market data; send orders to the FIX order gateway",
             )
@@ -149,7 +151,7 @@ class Conversation:
         elif msg_type == b"A":
             yield self.logout("Logon received while the session is already logged on")
         elif msg_type not in _WITHOUT_RESPONSE:
-            yield _decline(message, "this message type is sent only by the venue")
+            yield self._decline(message, "this message type is sent only by the venue")
 
     def _check(self, fields: list[Field], message: Fields) -> Fault | None:
         msg_type, dictionary = message[b"35"], self._dictionary
@@ -199,10 +201,11 @@ class Conversation:
             fields.append((b"373", b"%d" % fault.reason))
         return b"3", [*fields, (b"58", fault.text.encode())]
 
-
-def _decline(message: Fields, text: str) -> Body:
-    about = [(b"45", message[b"34"]), (b"372", message[b"35"])]
-    return b"j", [*about, (b"380", _UNSUPPORTED_TYPE), (b"58", text.encode())]
+    def _decline(self, message: Fields, text: str) -> Body:
+        about = [(b"45", message[b"34"]), (b"372", message[b"35"])]
+        if self.requests.rule_version >= RULES_REQUIRED_FIELDS and (ref_id := ref_id_of(message)):
+            about.append((b"379", ref_id))
+        return b"j", [*about, (b"380", _UNSUPPORTED_TYPE), (b"58", text.encode())]
 
 
 def _is_resent(message: Fields) -> bool:

@@ -39,6 +39,7 @@ def test_a_session_from_logon_to_logout(rig, begin):
     assert texts(client.ask("1", "112=here")) == ["34=2|35=0|112=here"]
     declined = client.one("D", "11=a")
     assert (declined["35"], declined["372"], declined["380"]) == ("j", "D", "3")
+    assert declined["379"] == "a"
     assert client.one("Y", "262=a")["58"] == "this message type is sent only by the venue"
     assert client.one("?")["373"] == "11"
     assert client.one("V", "262=a")["373"] == "1"
