@@ -11,6 +11,7 @@ from oms.gateways.fix import reasons
 from oms.gateways.fix.order_sums import sums_at
 from oms.gateways.fix.order_terms import TermsWriter, terms_at, terms_of
 from oms.gateways.fix.parties import as_sent, list_id_in, read_security_id, reported_parties
+from oms.gateways.fix.required_fields import has_required_fields
 from oms.gateways.fix.subjects import (
     EXPIRED,
     Subject,
@@ -143,6 +144,7 @@ class ExecutionWriter:
             own, side, terms_at(data, offset), price_scale=price_scale,
             quantity_scale=quantity_scale, has_ratios=wording is CURRENT,
             has_triggers=0 < self.names.views.rules_10_since_ns < timestamp_ns,
+            has_offsets=self._is_42 and has_required_fields(timestamp_ns, self.names.views),
         )  # fmt: skip
         if is_trade:
             fields.append((b"32", write_decimal(qty, quantity_scale)))

@@ -106,18 +106,19 @@ class TermsWriter:
 
     def fields(
         self, order: OrderName, side: int, kept: KeptTerms, *, price_scale: int,
-        quantity_scale: int, has_ratios: bool, has_triggers: bool,
+        quantity_scale: int, has_ratios: bool, has_triggers: bool, has_offsets: bool = False,
     ) -> list[Field]:  # fmt: skip
         """`has_ratios` is false before rule version 9, where every trail was a distance.
 
         `has_triggers` is false before version 10, where every stop was reported as an ordinary one.
+        With `has_offsets`, a rejected order has its peg offset even if the report omits its type.
         """
         terms, ord_type = kept.terms, order.ord_type
         letter = self._ord_types.get(ord_type, b"")
         if self._is_42 and order.time_in_force == TimeInForce.AT_THE_CLOSE:
             letter = _AT_THE_CLOSE_42.get(ord_type, b"")
         is_trailing = ord_type in _TRAILING
-        if ord_type in _PEGS:
+        if ord_type in _PEGS or (has_offsets and not ord_type):
             distance = -terms.peg_offset if side != Side.BUY else terms.peg_offset
         else:
             distance = terms.trail if is_trailing else 0

@@ -312,6 +312,7 @@ class Directory(msgspec.Struct, frozen=True, array_like=True):
     counts: RowCounts | None = None  # It is set only in a part (directory_parts.py).
     rules_12_since_ns: int = 0  # The time of the entry that began rule version 12, or 0 before it.
     event_seq: int = 0
+    rules_14_since_ns: int = 0  # The time of the entry that began rule version 14, or 0 before it.
 
 
 class TableUsage(msgspec.Struct, frozen=True, array_like=True):

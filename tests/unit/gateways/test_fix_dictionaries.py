@@ -151,7 +151,9 @@ def test_every_message_is_one_of_its_version(version: str, events: object) -> No
     spoken = VERSIONS[version.encode()]
     own = load(spoken.name.lower(), {})
     names = DirectoryIndex(
-        msgspec.structs.replace(NAMES.views, rules_9_since_ns=1, rules_10_since_ns=1)
+        msgspec.structs.replace(
+            NAMES.views, rules_9_since_ns=1, rules_10_since_ns=1, rules_14_since_ns=1
+        )
     )
     security_ids = {b"OAK": (b"US0000000001", b"4")}
     reporter = Reporter(
