@@ -19,7 +19,6 @@ class AwaitedLogout:
     """Creating it sends the Logout. The session closes the connection after a timeout."""
 
     def __init__(self, conversation: Conversation, actions: list[Action], text: str = "") -> None:
-        self.last_counted = 0  # The log must count the client's messages up to this MsgSeqNum.
         self._conversation = conversation
         conversation.awaits_logout = True
         conversation.leave(actions, text)
@@ -28,8 +27,8 @@ class AwaitedLogout:
         message, conversation = dict(fields), self._conversation
         msg_type, inbound = message.get(b"35"), conversation.inbound
         if msg_type in _COUNTED and read_number(message.get(b"34")) == inbound.expected:
-            self.last_counted = inbound.expected
             inbound.expected += 1
+            conversation.note_handled()
         if msg_type == b"5":
             conversation.has_client_left = True
             conversation.awaits_logout = False

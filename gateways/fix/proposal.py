@@ -8,6 +8,7 @@ import struct
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
+from oms.gateways.fix.guessed_resets import is_logon_unanswered
 from oms.gateways.fix.inbound import NUMBER_MAX, read_number
 from oms.gateways.fix.versions import (
     BEGIN_STRINGS,
@@ -105,10 +106,10 @@ class Proposal(NamedTuple):
             bool(flags & LoginOption.ASKED_FOR_OTHER_VERSION),
         )
 
-    def login_options(self, *, begins_anew: bool) -> int:
-        """The options of the LOGIN command. `begins_anew`: the numbers restart."""
-        flags = LoginOption(0)
-        if begins_anew:
+    def login_options(self, *, is_valid: bool) -> int:
+        """The options of the LOGIN command. An invalid Logon never restarts the numbers."""
+        flags = LoginOption(0) if is_valid else LoginOption.INVALID
+        if is_valid and (self.begins_anew or self.always_begins_anew):
             flags |= LoginOption.BEGINS_ANEW
         if self.begins_anew:
             flags |= LoginOption.ASKED_TO_BEGIN_ANEW
@@ -156,13 +157,17 @@ class Proposal(NamedTuple):
         return is_ahead and not self.always_begins_anew
 
     def is_unanswered(self, texts: LogonTexts, opening: int) -> bool:
-        """Whether the gateway only closes the connection, because a number would mislead."""
-        if opening & Opening.MAY_HAVE_RESET:
-            return self.next_expected == 1
+        """Whether the gateway only closes the connection, because a number would mislead.
+
+        QuickFIX C++ counts every Logout, and would then skip the first messages after a restart.
+        """
+        if is_logon_unanswered(
+            opening, next_expected=self.next_expected, begins_anew=self.begins_anew
+        ):
+            return True
+        is_restart_due = opening & (Opening.TENTATIVE | Opening.WOULD_RESTART)
         states_numbers = self.begins_anew or self.next_expected
-        if opening & Opening.WAS_LOW:  # QuickFIX C++ would count every further Logout.
-            return not states_numbers
-        return bool(opening & Opening.TENTATIVE and not states_numbers and self.wrong_terms(texts))
+        return bool(is_restart_due and not states_numbers and self.wrong_terms(texts))
 
     def answer(
         self, texts: LogonTexts, *, expected: int, next_number: int, opening: int = 0
@@ -176,6 +181,8 @@ class Proposal(NamedTuple):
             why_not = texts.number_too_low.format(expected=expected, number=self.number)
         if not why_not and self.next_expected > next_number:
             why_not = texts.next_expected_too_high.format(next_number=next_number)
+        if not why_not and opening & Opening.REJECTED:  # The numbers would have restarted.
+            why_not = texts.next_expected_too_high.format(next_number=1)
         if not why_not and not opening and self._has_old_numbers(expected):
             why_not = texts.number_too_high.format(expected=expected, number=self.number)
         if why_not:

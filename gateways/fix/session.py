@@ -21,9 +21,9 @@ from oms import bounds
 from oms.gateways.fix.awaited_logout import AwaitedLogout
 from oms.gateways.fix.conversation import Conversation, Now
 from oms.gateways.fix.first_logon import logon_problem
-from oms.gateways.fix.inbound import Inbound, read_number
+from oms.gateways.fix.inbound import Inbound
 from oms.gateways.fix.logon import Shared, Terms, password_of, terms_of
-from oms.gateways.fix.opening import HAS_RESET, OLD_NUMBERS, Ending, OpeningWatch
+from oms.gateways.fix.opening import OLD_NUMBERS, Ending, OpeningWatch
 from oms.gateways.fix.outbound import Outbound
 from oms.gateways.fix.proposal import Proposal, asks_to_begin_anew, refuse_version
 from oms.gateways.fix.pulse import Due, Pulse
@@ -134,6 +134,8 @@ class Session(tcp.Session):
             self._leave(actions, str(error))
         if self.state is State.WAIT_LOGON and self._framer.garbled:
             self._close(actions, "the received data is not a valid FIX message", is_fault=True)
+        if self.conversation is not None:
+            self.conversation.note_handled()
         return actions
 
     def _take_message(self, message: bytes, actions: list[Action]) -> None:
@@ -227,7 +229,6 @@ class Session(tcp.Session):
             self._close(actions, f"the first message must be a {SUPPORTED} Logon")
             return
         credentials = self._shared.senders.credentials(logon, self._directory)
-        self._shared.lost_logons.note(credentials.session_id, read_number(logon.get(b"34")))
         terms = terms_of(credentials.session_id, self._directory)
         if problem := logon_problem(fields, dictionary, terms, self._comp_id, self._now.log_ns):
             self._close(actions, problem)
@@ -273,9 +274,7 @@ class Session(tcp.Session):
     def _start_login(self, now_ns: int, actions: list[Action]) -> None:
         """Send the login to the log. If the Logon will be refused, it does not reset numbers."""
         proposal = self._proposal
-        is_wanted = proposal.always_begins_anew or proposal.begins_anew
-        is_valid = not proposal.wrong_terms(CURRENT.logon)
-        options = proposal.login_options(begins_anew=is_wanted and is_valid)
+        options = proposal.login_options(is_valid=not proposal.wrong_terms(CURRENT.logon))
         self._since_ns = now_ns
         self.state = State.CHECKING
         actions.append(StartLogin(self.session_id, proposal.number, options))
@@ -298,17 +297,11 @@ class Session(tcp.Session):
         texts = wording_at(login.timestamp_ns, self._directory.views).logon
         self.conversation = None  # It belongs to the login before a reset.
         has_first_gap = expected == 1 < proposal.number and not proposal.always_begins_anew
-        flags = login.opening
-        would_replay = flags and proposal.number >= expected and outbound.receipts.last_report > 1
-        if would_replay and self._shared.lost_logons.suggest_reset(self.session_id):
-            flags |= Opening.MAY_HAVE_RESET
-        self._opening = OpeningWatch(flags, has_first_gap=has_first_gap, now_ns=now_ns)
-        if proposal.is_unanswered(texts, flags):
+        self._opening = OpeningWatch(login.opening, has_first_gap=has_first_gap, now_ns=now_ns)
+        if proposal.is_unanswered(texts, login.opening):
             too_low = texts.number_too_low.format(expected=expected, number=proposal.number)
-            why = proposal.wrong_terms(texts) or too_low
-            rejected = Ending(f"Logon rejected: {why}", LogoutOption.UNUSED)
-            has_reset = Opening.MAY_HAVE_RESET in self._opening.flags
-            self._end_opening(HAS_RESET if has_reset else rejected, actions)
+            ending = self._opening.unanswered(proposal.wrong_terms(texts) or too_low)
+            self._end_opening(ending, actions)
             return actions
         msg_type, body = proposal.answer(
             texts, expected=expected, next_number=outbound.logon_number, opening=login.opening
@@ -321,7 +314,6 @@ class Session(tcp.Session):
         self.conversation = self._converse(login, outbound, proposal, actions)
         self.state = State.LIVE
         self._shared.logged_on[self.session_id] = self
-        self._shared.lost_logons.forget(self.session_id)
         self._receive_held(actions)
         return actions
 
@@ -571,7 +563,7 @@ class Session(tcp.Session):
         )
         options |= LogoutOption.HAS_MARKS | (LogoutOption.INCOMPLETE if is_incomplete else 0)
         return Farewell(
-            msg_seq=0 if self._awaited is None else self._awaited.last_counted,
+            msg_seq=conversation.last_handled,
             options=int(options),
             grace_ms=max(self._return_by_ns - self._now.now_ns, 0) // 1_000_000,
             marks=marks,

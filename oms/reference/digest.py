@@ -391,7 +391,7 @@ def session_words(s: Session) -> Iterator[int]:
     if s.version or s.time_digits or s.settings or s.name.strip(b"\0"):
         yield s.version | s.time_digits << 8 | s.settings << 32
         yield from words_of(s.name.ljust(_NAME_BYTES, b"\0"))
-    fix_days = (*_REPORT_WORDS(s.reports), *_FIX_NUMBER_WORDS(s.fix_numbers))
+    fix_days = (*_REPORT_WORDS(s.reports), *_FIX_NUMBER_WORDS(s.fix_numbers), s.rejected_nonce)
     for place, word in enumerate((*_DELIVERY_WORDS(s.delivery), s.grace_until_ns, *fix_days)):
         if word:
             yield from (place, word)

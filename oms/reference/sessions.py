@@ -4,6 +4,8 @@ Called by the engine for every record. Promises: a command of a stale connection
 no answer; each client_seq is processed at most once.
 """
 
+import dataclasses
+
 import msgspec
 
 from oms.messages import records
@@ -15,13 +17,19 @@ from oms.messages.enums import (
     LoginFlag,
     LoginOption,
     LogoutOption,
+    LogoutReason,
     Opening,
     Protocol,
     SessionOption,
     SessionSetting,
 )
 from oms.messages.event_records import pick_within
-from oms.messages.rule_versions import RULES_CARRIED_REPORTS, RULES_FIX_DAYS, RULES_LOGOUT_GRACE
+from oms.messages.rule_versions import (
+    RULES_CARRIED_REPORTS,
+    RULES_FIX_DAYS,
+    RULES_LOGOUT_GRACE,
+    RULES_STATED_RESETS,
+)
 from oms.reference import delivery, mass_cancel
 from oms.reference.delivery import Carry, Delivery, LastReports
 from oms.reference.draft import Draft
@@ -77,8 +85,17 @@ def login(venue: Venue, events: Events, record: bytes, timestamp_ns: int) -> Non
             head = msgspec.structs.replace(head, conn_epoch=0, client_seq=nonce)
             events.answer(EventKind.COMMAND_EXPIRED, head)
             return
+        logon = Logon(
+            number=msg_seq,
+            options=options,
+            heard=session.client_msg_seq,
+            sent=session.out_seq,
+            follows_login=session.login_out_seq > 0,
+        )
+        if _has_stated_resets(venue, session) and _reject(venue, events, session, logon, nonce):
+            return
         if _has_marks(venue, session):
-            carry = _decide_carry(venue, session, msg_seq, options)
+            carry = _decide_carry(venue, session, logon)
             options |= LoginOption.BEGINS_ANEW if carry.restarts else 0
         session.conn_epoch += 1
         session.client_seq = 0
@@ -115,6 +132,34 @@ def login(venue: Venue, events: Events, record: bytes, timestamp_ns: int) -> Non
     _write_carry(events, session, carry)
 
 
+def _reject(venue: Venue, events: Events, session: Session, logon: Logon, nonce: int) -> bool:
+    """Return whether the Logon is rejected. Its Logout uses a number, but only once."""
+    if nonce and nonce == session.rejected_nonce:
+        return True
+    opening = session.fix_numbers.judge(logon, _clock(venue))
+    if not opening:
+        return False
+    session.rejected_nonce = nonce
+    session.out_seq += 1
+    event = Draft(
+        kind=EventKind.LOGON_REJECTED,
+        reason=opening,
+        session_id=session.session_id,
+        out_seq=session.out_seq,
+        client_seq=nonce,
+        order_id=session.out_seq,
+        qty=session.client_msg_seq,
+    )
+    events.emit(event)
+    note_quiet(venue, session)
+    return True
+
+
+def _clock(venue: Venue) -> Clock:
+    numbers = venue.numbers
+    return Clock(numbers.last_timestamp, numbers.midnight_ns, numbers.is_day_open)
+
+
 def _has_marks(venue: Venue, session: Session) -> bool:
     is_fix = session.protocol == Protocol.FIX and session.options & SessionOption.NUMBERS_LOGINS
     return bool(is_fix) and venue.numbers.rule_version >= RULES_CARRIED_REPORTS
@@ -126,6 +171,10 @@ def _repeats(session: Session) -> bool:
 
 def _has_fix_days(venue: Venue, session: Session) -> bool:
     return _has_marks(venue, session) and venue.numbers.rule_version >= RULES_FIX_DAYS
+
+
+def _has_stated_resets(venue: Venue, session: Session) -> bool:
+    return _has_marks(venue, session) and venue.numbers.rule_version >= RULES_STATED_RESETS
 
 
 def note_quiet(venue: Venue, session: Session, count: int = 1) -> None:
@@ -142,27 +191,22 @@ def _assume_sent(venue: Venue, session: Session) -> None:
         marks.confirmed = marks.sent
 
 
-def _decide_carry(venue: Venue, session: Session, msg_seq: int, options: int) -> Carry:
-    marks, numbers = session.delivery, venue.numbers
+def _decide_carry(venue: Venue, session: Session, logon: Logon) -> Carry:
+    marks, clock = session.delivery, _clock(venue)
     if session.is_logged_in:
         _assume_sent(venue, session)
     if not _has_fix_days(venue, session):
-        resets = bool(options & LoginOption.BEGINS_ANEW)
+        resets = bool(logon.options & LoginOption.BEGINS_ANEW)
         return delivery.log_in(marks, session.out_seq, resets=resets, repeats=_repeats(session))
-    logon = Logon(
-        number=msg_seq,
-        options=options,
-        heard=session.client_msg_seq,
-        follows_login=session.login_out_seq > 0,
-    )
-    clock = Clock(numbers.last_timestamp, numbers.midnight_ns, numbers.is_day_open)
-    resets = session.fix_numbers.log_in(logon, clock)
+    may_guess = not _has_stated_resets(venue, session)
+    needs_warning = not may_guess and session.fix_numbers.needs_warning(logon, clock)
+    resets = session.fix_numbers.log_in(logon, clock, may_guess=may_guess)
     carry = delivery.carry_over(
         marks, session.reports, session.out_seq, resets=resets, settings=session.settings
     )
     if carry.count:
         session.fix_numbers.opening |= Opening.HAS_CARRIED
-    return carry
+    return dataclasses.replace(carry, is_incomplete=carry.is_incomplete or needs_warning)
 
 
 def _write_carry(events: Events, session: Session, carry: Carry) -> None:
@@ -204,7 +248,8 @@ def logout(venue: Venue, events: Events, head: Head, record: bytes) -> None:
     msg_seq, options, grace_ms, *marks = _LOGOUT.unpack(record)
     session.hear(msg_seq)
     if _has_fix_days(venue, session) and session.login_out_seq:
-        session.fix_numbers.log_out(options)
+        may_guess = not _has_stated_resets(venue, session)
+        session.fix_numbers.log_out(options, session.client_msg_seq, may_guess=may_guess)
         session.delivery.is_incomplete |= bool(options & LogoutOption.HAS_RESET)
     if not options & LogoutOption.UNUSED:
         _set_grace(venue, session, grace_ms)
@@ -247,6 +292,9 @@ def session_message(venue: Venue, events: Events, session: Session, record: byte
     session.hear(msg_seq)
     if msg_type in b"01" and reason == HeartbeatReason.CONFIRMED and _has_marks(venue, session):
         session.delivery.take_marks(Marks(confirmed=fields[0], sent=fields[0]), session.out_seq)
+    is_stated = msg_type == ord("5") and reason == LogoutReason.NUMBER_ONE
+    if is_stated and session.login_out_seq and _has_stated_resets(venue, session):
+        session.fix_numbers.has_reset = True
     events.session_message(session, msg_type, reason, *fields)
     note_quiet(venue, session)
 
@@ -284,6 +332,12 @@ def begin_fix_days(venue: Venue) -> None:
         session.fix_numbers.began_ns = session.began_ns or venue.numbers.last_timestamp
 
 
+def begin_stated_resets(venue: Venue) -> None:
+    """Assume that each session has logged on today, because the state does not say so."""
+    for session in venue.sessions:
+        session.fix_numbers.has_continued = False
+
+
 def keep_undelivered(venue: Venue) -> None:
     """Note the lengths of the streams, before a new day restarts them."""
     for session in venue.sessions:
@@ -292,7 +346,8 @@ def keep_undelivered(venue: Venue) -> None:
         continues = False
         if _has_fix_days(venue, session):
             session.reports.start_day(session.delivery.earlier + session.out_seq)
-            continues = session.fix_numbers.start_day(session.client_msg_seq)
+            may_guess = not _has_stated_resets(venue, session)
+            continues = session.fix_numbers.start_day(session.client_msg_seq, may_guess=may_guess)
             session.fix_numbers.day_ns = venue.numbers.last_timestamp
         session.delivery.start_day(session.out_seq, continues=continues)
 

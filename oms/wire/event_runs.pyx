@@ -10,7 +10,7 @@ from libc.stdint cimport uint8_t, uint32_t, uint64_t
 
 from oms._core.layout.event_records cimport EventRecord
 from oms._core.layout.types cimport (
-    EVENT_BYTES, EVENT_COMMAND_EXPIRED, EVENT_GAP, EVENT_SESSION_LOGGED_IN,
+    EVENT_BYTES, EVENT_COMMAND_EXPIRED, EVENT_GAP, EVENT_LOGON_REJECTED, EVENT_SESSION_LOGGED_IN,
     EVENT_SESSION_LOGGED_OUT, EVENT_TRADE,
 )
 
@@ -53,7 +53,7 @@ cdef inline bint is_about_login(uint8_t kind) noexcept nogil:
     """Whether it is a login, a logout or a request to resend: earlier events are handled first."""
     return (
         kind == EVENT_GAP or kind == EVENT_COMMAND_EXPIRED or kind == EVENT_SESSION_LOGGED_IN
-        or kind == EVENT_SESSION_LOGGED_OUT
+        or kind == EVENT_SESSION_LOGGED_OUT or kind == EVENT_LOGON_REJECTED
     )
 
 

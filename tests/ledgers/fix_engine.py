@@ -4,6 +4,7 @@ It uses a number for each attempt to log on, requests what it has missed, resend
 requests, and passes messages to its application in the order of their numbers.
 """
 
+import copy
 import re
 import time
 from collections.abc import Callable
@@ -32,6 +33,20 @@ class FixEngine:
     def reset(self) -> None:
         self._sent, self._expected = 0, 1
         self._store: dict[int, tuple[str, str]] = {}
+
+    def saved(self, deliver: Callable[[Message], None]) -> "FixEngine":
+        """Return an engine without a connection that starts from a copy of this engine's store."""
+        twin = copy.copy(self)
+        twin._store, twin._deliver, twin.line = dict(self._store), deliver, None
+        return twin
+
+    def forget_received(self) -> None:
+        """The next Logon of the venue causes a ResendRequest from number 1."""
+        self._expected = 1
+
+    @property
+    def next_number(self) -> int:
+        return self._sent + 1
 
     def lose_logon(self) -> None:
         self._sent += 1
@@ -75,7 +90,7 @@ class FixEngine:
     def send(self, msg_type: str, fields: str) -> None:
         """Without a connection, a request is only stored."""
         self._sent += 1
-        if msg_type in {"D", "F", "G"}:
+        if msg_type in {"D", "F", "G", "q"}:
             self._store[self._sent] = msg_type, f"43=Y|122={self.now()}|{fields}"
         self._write(self._sent, msg_type, fields)
 

@@ -1,17 +1,21 @@
 """The ledger of a FIX client or drop copy, whose engine resets once a day by its own clock.
 
-It discards a known ExecID only if the report has PossResend (97).
+It discards a known ExecID only if the report has PossResend (97), or in the one case in which
+docs/reference/fix-resets.md lets earlier reports arrive again with PossDupFlag (43).
 """
 
+import copy
+from collections.abc import Callable
 from enum import Enum, auto
 from typing import NamedTuple
 
-from oms.messages.rule_versions import RULES_FIX_DAYS
+from oms.messages.rule_versions import RULES_FIX_DAYS, RULES_STATED_RESETS
 from tests.ledgers.fix_engine import FixEngine, Message
 from tests.ledgers.ledger import Ledger, amount, decimal
 from tests.ledgers.venue import SYMBOL, Booking, Line, Venue
 
 LOGONS_MAX = 5
+BOOKS = "orders", "fills", "_exec_ids", "_order_ids", "_last_reports"
 
 
 class ResetTime(Enum):
@@ -30,6 +34,10 @@ class Settings(NamedTuple):
     drop_copy: bool = False
 
 
+def _is_status(report: Message) -> bool:
+    return report["150"] == "I" or report.get("20") == "3"
+
+
 class FixLedger(Ledger):
     def __init__(self, venue: Venue, user: str, settings: Settings) -> None:
         super().__init__(venue, user)
@@ -43,6 +51,11 @@ class FixLedger(Ledger):
         self._last_reports: dict[str, Message] = {}  # The key is the OrderID.
         self._logon_day = self._count = 0
         self._is_reset_due = False
+        self._accepted_day = 0  # The venue has last accepted a Logon on this trading day.
+        self._stream_ids: set[str] = set()  # These ExecIDs have arrived since the last reset.
+        self._repeated_ids: set[str] | None = None  # It is a set while a replay is expected.
+        self._number_before_reset = 0  # It is 0 once the venue has accepted a later Logon.
+        self._warning_count = 0
         venue.admin.add_session(
             user,
             name=self._comp_id,
@@ -68,28 +81,58 @@ class FixLedger(Ledger):
         if self.is_connected and not self.line.is_deaf:
             self.leave()
         self.cut()
-        self._engine.reset()
+        self._reset_engine()
         self._is_reset_due = False
+
+    def _reset_engine(self) -> None:
+        self._number_before_reset = max(self._number_before_reset, self._engine.next_number)
+        self._engine.reset()
+        self._stream_ids.clear()
+
+    @property
+    def _must_state_reset(self) -> bool:
+        """Whether the engine has reset within a trading day, after an accepted Logon."""
+        directory = self.venue.engine.directory()
+        is_within_day = directory.is_day_open and self._accepted_day == self.venue.day
+        has_rules = directory.rule_version >= RULES_STATED_RESETS
+        has_reset = self._number_before_reset > 0 and not self.settings.resets
+        return has_rules and is_within_day and has_reset
 
     def catch_up(self) -> None:
         if self._logon_day < self.venue.day:
             self.venue.until(lambda: not self.is_connected, f"the daily logout of {self.name}")
         if self._is_reset_due:
             self._send_logon()
-            self._engine.synchronize()
+            if self._engine.synchronize():
+                self._accepted_day = self.venue.day
             self._reset()
+        must_state, warning_count = self._must_state_reset, self._warning_count
+        is_statement_lost = must_state and self._engine.next_number > 1 and not self.is_connected
         if self.settings.has_mishaps and not self.is_connected:
-            self._lose_logons()
-        for _ in range(LOGONS_MAX):
+            is_statement_lost |= self._lose_logons()
+        self.has_unconfirmed |= must_state
+        if must_state and is_statement_lost:
+            self.venue.done["resets within a day without number 1"] += 1
+            self._repeated_ids = set()
+            self._log_on(LOGONS_MAX + self._number_before_reset)
+            self._repeated_ids = None
+        else:
+            self._log_on(LOGONS_MAX)
+            is_warned = self._warning_count > warning_count
+            assert is_warned or not must_state, f"{self.name} is not warned after its reset"
+        if self.is_told_of_gap:
+            self.orders.clear()
+            self._request_open_orders()
+            assert self._engine.synchronize(), f"{self.name} is logged out"
+
+    def _log_on(self, attempts: int) -> None:
+        for _ in range(attempts):
             if not self.is_connected:
                 self._send_logon()
             if self._engine.synchronize():
                 break
         assert self.is_connected, f"{self.name} is locked out"
-        if self.is_told_of_gap:
-            self.orders.clear()
-            self._request_open_orders()
-            assert self._engine.synchronize(), f"{self.name} is logged out"
+        self._accepted_day, self._number_before_reset = self.venue.day, 0
 
     def _send_logon(self) -> None:
         self.venue.settle()
@@ -99,10 +142,13 @@ class FixLedger(Ledger):
         self.line = self._engine.send_logon(resets=self.settings.resets)
         self._lines.append(self.line)
 
-    def _lose_logons(self) -> None:
+    def _lose_logons(self) -> bool:
+        """Return whether the Logon with number 1 was lost."""
+        is_first_lost = False
         for _ in range(self.venue.draw.choice((0, 0, 1, 2))):
             if self.venue.draw.random() < 0.5:
                 self.venue.done["lost Logons"] += 1
+                is_first_lost |= self._engine.next_number == 1
                 self._engine.lose_logon()
             else:
                 self.venue.done["lost responses to Logons"] += 1
@@ -111,6 +157,71 @@ class FixLedger(Ledger):
                 self.venue.until(lambda: self.line.arrived or not self.is_connected, self.name)
                 self.venue.settle()
                 self.cut()
+        return is_first_lost
+
+    # ---- accidents with the store. Each begins with a connected client, within a trading day.
+
+    def start_stale_standby(self, go_on: Callable[[], None]) -> None:
+        """A second engine with an old copy of the store is rejected, and disturbs nothing."""
+        received: list[Message] = []
+        standby = self._engine.saved(received.append)
+        go_on()
+        self._chat()
+        if self.venue.draw.random() < 0.5:
+            self.leave()
+        was_connected = self.is_connected
+        for _ in range(2):
+            standby.send_logon(resets=False)
+            assert not standby.synchronize(), f"the standby of {self.name} is admitted"
+        self.venue.settle()
+        assert not received, f"the standby of {self.name} has received {received}"
+        assert self.is_connected == was_connected, f"the standby has disconnected {self.name}"
+
+    def restart_from_old_store(self, go_on: Callable[[], None]) -> None:
+        """The store and the books go back together, and the engine's Logons count up."""
+        engine = self._engine.saved(self._process)
+        books = {name: copy.copy(getattr(self, name)) for name in BOOKS}
+        go_on()
+        self._chat()
+        self.cut()
+        attempts = LOGONS_MAX + self._engine.next_number - engine.next_number
+        self._engine = engine
+        vars(self).update(books)
+        self.has_unconfirmed = True
+        self._log_on(attempts)
+
+    def lose_store(self, go_on: Callable[[], None]) -> None:
+        self.cut()
+        go_on()
+        self._reset_engine()
+
+    def reset_in_connection(self, go_on: Callable[[], None]) -> None:
+        self._reset_engine()
+        go_on()
+        self._engine.send("0", "112=idle")
+        self.venue.until(lambda: not self.is_connected, f"the Logout of {self.name}")
+        self.has_unconfirmed, warning_count = True, self._warning_count
+        self._log_on(LOGONS_MAX)
+        assert self._warning_count > warning_count, f"{self.name} is not warned after its reset"
+
+    def request_replay(self, go_on: Callable[[], None]) -> None:
+        """Every report of the stream arrives again, and the mass cancel does not run again."""
+        if self.settings.version != "4.2" and not self.settings.drop_copy:
+            self._engine.send("q", f"11={self._new_id()}|530=7|60={self._engine.now()}")
+        go_on()
+        assert self._engine.synchronize(), f"{self.name} is logged out"
+        self._engine.send("0", "112=idle")
+        self.cut()
+        self._engine.forget_received()
+        self._repeated_ids = set()
+        self._log_on(1)
+        lacking, self._repeated_ids = self._stream_ids - self._repeated_ids, None
+        assert not lacking, f"the replay of {self.name} lacks the reports {lacking}"
+
+    def _chat(self) -> None:
+        for _ in range(5):
+            self._engine.send("0", "112=idle")
+        assert self._engine.synchronize(), f"{self.name} is logged out"
 
     def _request_open_orders(self) -> None:
         if self.settings.version == "4.2":
@@ -144,13 +255,22 @@ class FixLedger(Ledger):
         return f"N{self._count}"
 
     def _process(self, message: Message) -> None:
+        if self._is_expected_repeat(message):
+            return
         match message["35"]:
             case "B" if message["148"] == "REPORTS_MISSING":
+                self._warning_count += 1
                 self._note_gap()
             case "8":
                 self._book(message)
             case "3" | "j":
                 raise AssertionError(f"{self.name} is rejected: {message}")
+
+    def _is_expected_repeat(self, message: Message) -> bool:
+        if self._repeated_ids is None or message.get("43") != "Y" or message["35"] != "8":
+            return False
+        self._repeated_ids.add(message["17"])
+        return message["17"] in self._exec_ids or _is_status(message)
 
     def _note_gap(self) -> None:
         """With the setting, the News can concern reports that arrived, but were never confirmed."""
@@ -161,7 +281,7 @@ class FixLedger(Ledger):
 
     def _book(self, report: Message) -> None:
         exec_id = report["17"]
-        if report["150"] != "I" and report.get("20") != "3":
+        if not _is_status(report):
             is_repeat = report.get("97") == "Y"
             assert self.settings.complete_reports or not is_repeat, f"{self.name}: {report}"
             if exec_id in self._exec_ids:
@@ -169,6 +289,7 @@ class FixLedger(Ledger):
                 self.venue.done["repeats with PossResend"] += 1
                 return
             self._exec_ids.add(exec_id)
+            self._stream_ids.add(exec_id)
             if report["150"] == "0" and "19" not in report and not self.settings.drop_copy:
                 first = self._order_ids.setdefault(report["11"], report["37"])
                 assert first == report["37"], f"{self.name} has entered an order twice: {report}"

@@ -23,7 +23,12 @@ from unittest import mock
 from oms.gateways.api import steps
 from oms.gateways.api.storage.block_file import BLOCKS
 from oms.link.standby import BUSY_EVENTS
-from oms.messages.rule_versions import RULES_CARRIED_REPORTS, RULES_FIX_DAYS, RULES_KNOWN
+from oms.messages.rule_versions import (
+    RULES_CARRIED_REPORTS,
+    RULES_FIX_DAYS,
+    RULES_KNOWN,
+    RULES_STATED_RESETS,
+)
 from tests.ledgers import api_ledgers as api
 from tests.ledgers.fix_engine import BEGIN_STRINGS
 from tests.ledgers.fix_ledger import FixLedger, ResetTime, Settings
@@ -39,6 +44,14 @@ DAYS = 4
 STEPS_PER_DAY = 20
 PRICE_STEP = 1_600  # Prices stay on the tick after a split on each night.
 
+ACCIDENTS = (
+    FixLedger.start_stale_standby,
+    FixLedger.restart_from_old_store,
+    FixLedger.lose_store,
+    FixLedger.reset_in_connection,
+    FixLedger.request_replay,
+)
+
 
 class Result(NamedTuple):
     seed: int
@@ -51,6 +64,7 @@ class Life:
     def __init__(self, venue: Venue, rule_version: int, *, is_production: bool) -> None:
         has_setting = rule_version >= RULES_CARRIED_REPORTS
         self._has_fix_days = rule_version >= RULES_FIX_DAYS
+        self._has_stated_resets = rule_version >= RULES_STATED_RESETS
         self.venue, self.draw = venue, venue.draw
         self._middle = 1_280_000
         self._date = dt.datetime.fromtimestamp(WALL_NS // SECOND, dt.UTC).date()
@@ -104,7 +118,7 @@ class Life:
         for client in reversed(self._clients):  # The drop copies log on before the first order.
             self.visit(client)
         for _ in range(DAYS - 1):
-            self._take_steps([*always, *[self.trade] * 6], STEPS_PER_DAY)
+            self._take_steps([*always, *[self.trade] * 6, *[self.upset] * 2], STEPS_PER_DAY)
             self._pass_time(ResetTime.BEFORE_CLOSE)
             self._take_steps([self.visit, self.visit, self.trade], 4)
             self._do("end of day")
@@ -154,6 +168,28 @@ class Life:
             self._cancel_or_replace(client)
             self._enter(client, "BUY")
             self._enter(client, "SELL")
+
+    def upset(self) -> None:
+        """A FIX client has an accident with its store, while it and the market continue."""
+        if not self._has_stated_resets:
+            return
+        clients = [one for one in self._clients if isinstance(one, FixLedger)]
+        client = self.draw.choice([one for one in clients if not one.settings.resets])
+        accident = self.draw.choice(ACCIDENTS)
+        if client.is_connected and client.line.is_deaf:
+            client.cut()
+        self.venue.settle()
+        self._do(accident.__name__.replace("_", " "), client.name)
+        client.catch_up()
+        client.compare()
+
+        def go_on() -> None:
+            if client in self._traders and client.is_connected:
+                self._enter(client, "BUY")
+            self.trade()
+
+        accident(client, go_on)
+        self.visit(client)
 
     def _enter(self, client: Ledger, side: str) -> None:
         distance = self.draw.randint(1, 3) * PRICE_STEP

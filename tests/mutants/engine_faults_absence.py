@@ -47,6 +47,14 @@ ABSENCE: Final = [
         "is_stale", "0", "(is_low and is_stale and",
     ),
     Change(
+        "standby admitted", "any low Logon restarts the numbers", "fix_numbers.pxd",
+        "is_stated", "1", "is_low_logon(logon) and is_stated and",
+    ),
+    Change(
+        "silent reset", "a reset within a day causes no News", "logins.pxd",
+        "carry.is_incomplete |= is_warned", "pass",
+    ),
+    Change(
         "old numbers trusted", "a high first Logon is not tentative", "fix_numbers.pxd",
         "numbers.opening |= OPENING_TENTATIVE", "pass",
     ),

@@ -27,7 +27,9 @@ from oms._core.state.state cimport (
 )
 from oms._core.trading.day_limits cimport clear_day_usage
 from oms._core.trading.last_price cimport correct_last_price
-from oms._core.trading.logins cimport begin_fix_days, begin_marks, restart_fix_numbers
+from oms._core.trading.logins cimport (
+    begin_fix_days, begin_marks, begin_stated_resets, restart_fix_numbers,
+)
 from oms._core.trading.movement_notes cimport note_price
 from oms._core.trading.revaluation cimport value_open_sales
 
@@ -127,6 +129,8 @@ cdef inline uint8_t apply_set_rules(State* state, const RulesRecord* record) noe
         begin_marks(state)
     if record.rule_version == RULES_FIX_DAYS:
         begin_fix_days(state)
+    if record.rule_version == RULES_STATED_RESETS:
+        begin_stated_resets(state)
     if record.rule_version == RULES_SALE_VALUES:
         value_open_sales(state)
     review_close_only(state)

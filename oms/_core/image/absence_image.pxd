@@ -1,5 +1,7 @@
 """Hashes, writes and reads what the venue keeps for absent clients (state/delivery.pxd)."""
 
+from libc.stdint cimport UINT64_MAX
+
 from oms._core.image.reader cimport Reader, expect, get_up_to
 from oms._core.image.writer cimport Writer, put_block
 from oms._core.layout.types cimport *
@@ -19,8 +21,10 @@ cdef inline void hash_absence(Hash* hash_, const Absence* absence) noexcept nogi
 
 
 cdef inline uint32_t stored_words(const State* state) noexcept nogil:
-    if state.numbers.rule_version >= RULES_FIX_DAYS:
+    if state.numbers.rule_version >= RULES_STATED_RESETS:
         return sizeof(Absence) // sizeof(uint64_t)
+    if state.numbers.rule_version >= RULES_FIX_DAYS:
+        return sizeof(Absence) // sizeof(uint64_t) - 1
     return DELIVERY_WORDS + 1
 
 
@@ -32,7 +36,8 @@ cdef inline void write_absences(Writer* writer, const State* state) noexcept nog
 
 cdef inline void read_absences(State* state, Reader* reader) noexcept nogil:
     cdef Absence* absence
-    cdef uint32_t id, i, words = stored_words(state)
+    cdef bint has_nonce = state.numbers.rule_version >= RULES_STATED_RESETS
+    cdef uint32_t id, i, words = stored_words(state) - has_nonce
     cdef bint is_flag
     for id in range(1, state.numbers.session_count + 1):
         absence = &state.identities.absences[id]
@@ -42,5 +47,7 @@ cdef inline void read_absences(State* state, Reader* reader) noexcept nogil:
         for i in range(<uint32_t>DELIVERY_WORDS + 1, words):
             is_flag = i + FIX_NUMBERS_FLAGS >= words
             (<uint64_t*>absence)[i] = get_up_to(reader, 1 if is_flag else INT64_MAX)
+        if has_nonce:
+            absence.rejected_nonce = get_up_to(reader, UINT64_MAX)
         expect(reader, absence.delivery.gap_after <= absence.delivery.gap_last)
     find_next_grace(state)

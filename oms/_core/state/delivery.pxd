@@ -35,6 +35,7 @@ cdef struct Absence:
     int64_t grace_until_ns  # Cancel on disconnect waits until then. It is 0 if nothing waits.
     LastReports reports  # This and the next field are 0 before rule version 13.
     FixNumbers numbers
+    uint64_t rejected_nonce  # The last LOGON_REJECTED had this nonce, from rule version 14 on.
 
 cdef struct Carry:
     uint64_t count

@@ -24,6 +24,7 @@ cdef struct Logon:
     uint64_t number
     uint64_t options
     uint64_t heard
+    uint64_t sent
     uint64_t now_ns
     uint64_t midnight_ns
     bint follows_login
@@ -42,25 +43,32 @@ cdef inline bint is_long_after(const Logon* logon, uint64_t since_ns) noexcept n
 cdef inline void end_fix_stream(FixNumbers* numbers, uint64_t heard) noexcept nogil:
     if heard or numbers.is_begun:
         numbers.old_msg_seq = heard
-    numbers.low_msg_seq = 0
     numbers.is_begun = 0
     numbers.has_continued = 0
     numbers.has_reset = 0
 
 
-cdef inline bint start_fix_day(FixNumbers* numbers, uint64_t heard) noexcept nogil:
+cdef inline bint start_fix_day(FixNumbers* numbers, uint64_t heard, bint may_guess) noexcept nogil:
     """Return whether the stream continues."""
     numbers.has_continued = numbers.continues
     numbers.continues = 0
     if not numbers.has_continued:
         end_fix_stream(numbers, heard)
+        if may_guess:
+            numbers.low_msg_seq = 0
     return numbers.has_continued != 0
 
 
-cdef inline void end_fix_login(FixNumbers* numbers, uint8_t options) noexcept nogil:
+cdef inline void end_fix_login(
+    FixNumbers* numbers, uint8_t options, uint64_t heard, bint may_guess
+) noexcept nogil:
+    if heard and not may_guess:
+        numbers.low_msg_seq = 0
     numbers.has_reset |= options & LOGOUT_HAS_RESET != 0
     numbers.is_begun |= options & LOGOUT_HAS_BEGUN != 0
-    if options & LOGOUT_OLD_NUMBERS and numbers.is_begun:
+    if options & LOGOUT_OLD_NUMBERS and numbers.low_msg_seq > 1 and not may_guess:
+        numbers.is_begun = 1
+    elif options & LOGOUT_OLD_NUMBERS and numbers.is_begun:
         numbers.is_begun = 0
         numbers.old_msg_seq = 0
 
@@ -70,6 +78,56 @@ cdef inline void begin_fix_stream(FixNumbers* numbers, const Logon* logon) noexc
     numbers.is_begun = is_small or logon.options >> 32 == 1
     if not numbers.is_begun:
         numbers.opening |= OPENING_TENTATIVE
+
+
+cdef inline bint is_low_logon(const Logon* logon) noexcept nogil:
+    return 0 < logon.number <= logon.heard
+
+
+cdef inline bint is_reset_expected(const FixNumbers* numbers, const Logon* logon) noexcept nogil:
+    return numbers.has_continued != 0 or not logon.is_day_open
+
+
+cdef inline bint needs_warning(const FixNumbers* numbers, const Logon* logon) noexcept nogil:
+    """Whether an accepted Logon gets REPORTS_MISSING, whatever the venue has delivered."""
+    if logon.options & LOGIN_BEGINS_ANEW:
+        return False
+    if is_low_logon(logon):
+        return not is_reset_expected(numbers, logon)
+    if logon.heard:
+        return numbers.low_msg_seq > 0 and logon.number <= numbers.low_msg_seq + 2
+    return numbers.is_begun != 0 and numbers.low_msg_seq > 1
+
+
+cdef inline uint8_t judge_logon(FixNumbers* numbers, const Logon* logon) noexcept nogil:
+    """Return the Opening of a Logon that is rejected without a login, or 0 for any other."""
+    cdef uint64_t next_expected = logon.options >> 32
+    cdef bint is_stated = numbers.has_reset != 0 or is_reset_expected(numbers, logon)
+    cdef bint may_restart = is_low_logon(logon) and is_stated and next_expected <= 1
+    cdef bint has_wrong_numbers
+    if not (numbers.is_begun or logon.heard) or not logon.follows_login:
+        return 0
+    if may_restart or logon.options & LOGIN_BEGINS_ANEW:
+        has_wrong_numbers = next_expected > 1
+    else:
+        has_wrong_numbers = is_low_logon(logon) or next_expected > logon.sent + 1
+    if not (logon.options & LOGIN_INVALID or has_wrong_numbers):
+        return 0
+    if is_low_logon(logon):
+        numbers.low_msg_seq = logon.number
+        numbers.has_reset |= logon.number == 1
+    return OPENING_DECIDED | OPENING_REJECTED | (OPENING_WOULD_RESTART if may_restart else 0)
+
+
+cdef inline void accept_logon(FixNumbers* numbers, const Logon* logon) noexcept nogil:
+    numbers.continues |= is_low_logon(logon) or numbers.low_msg_seq > 0 or not logon.is_day_open
+    if is_low_logon(logon):
+        end_fix_stream(numbers, logon.heard)
+        numbers.is_begun = 1
+    elif logon.heard:
+        numbers.low_msg_seq = 0
+    numbers.has_continued = 0
+    numbers.has_reset = 0
 
 
 cdef inline bint infer_reset(FixNumbers* numbers, const Logon* logon, bint is_stale) noexcept nogil:
@@ -82,6 +140,7 @@ cdef inline bint infer_reset(FixNumbers* numbers, const Logon* logon, bint is_st
         end_fix_stream(numbers, logon.heard)
         numbers.is_begun = 1
         numbers.continues = 1
+        numbers.low_msg_seq = 0
         return True
     if is_low and is_stale and 0 < low < number:
         numbers.opening |= OPENING_WAS_LOW
@@ -95,7 +154,9 @@ cdef inline bint infer_reset(FixNumbers* numbers, const Logon* logon, bint is_st
     return False
 
 
-cdef inline bint decide_opening(FixNumbers* numbers, const Logon* logon) noexcept nogil:
+cdef inline bint decide_opening(
+    FixNumbers* numbers, const Logon* logon, bint may_guess
+) noexcept nogil:
     """Set `opening`, and return whether the numbers restart."""
     cdef bint is_used = numbers.is_begun != 0 or logon.heard > 0
     cdef bint is_aged = numbers.has_continued != 0 or is_long_after(logon, numbers.began_ns)
@@ -110,11 +171,15 @@ cdef inline bint decide_opening(FixNumbers* numbers, const Logon* logon) noexcep
     if restarts:
         end_fix_stream(numbers, logon.heard)
         numbers.is_begun = 1
+        numbers.low_msg_seq = 0
         numbers.continues = is_asked and (numbers.continues != 0 or (is_used and is_stale))
     elif not is_used:
         restarts = logon.number > 1 or logon.follows_login
         begin_fix_stream(numbers, logon)
         numbers.continues |= was_tentative and numbers.is_begun != 0
+    elif not may_guess:
+        restarts = is_low_logon(logon)
+        accept_logon(numbers, logon)
     elif not is_asked:
         restarts = infer_reset(numbers, logon, is_stale)
     if restarts or not is_used:

@@ -13,7 +13,7 @@ from oms._core.state.delivery cimport (
     earlier_positions, last_report, start_delivery_day, take_marks,
 )
 from oms._core.state.fix_numbers cimport (
-    FixNumbers, Logon, decide_opening, end_fix_login, start_fix_day,
+    FixNumbers, Logon, decide_opening, end_fix_login, judge_logon, needs_warning, start_fix_day,
 )
 from oms._core.state.sessions cimport (
     BEGAN_NS, LOGIN_OUT_SEQ, MSG_SEQS, Session, begin_stream, hear, session_forget,
@@ -41,6 +41,8 @@ cdef inline void apply_login(State* state, const CommandRecord* command) noexcep
             event.client_seq = record.nonce
             return
         if delivery != NULL:
+            if not guesses_resets(state) and reject_logon(state, record):
+                return
             if session.is_logged_in:
                 end_without_marks(state, command.session_id)
             if state.numbers.rule_version >= RULES_FIX_DAYS:
@@ -77,22 +79,61 @@ cdef inline void apply_login(State* state, const CommandRecord* command) noexcep
         write_carry(state, command.session_id, &carry)
 
 
+cdef inline bint guesses_resets(const State* state) noexcept nogil:
+    return state.numbers.rule_version < RULES_STATED_RESETS
+
+
+cdef inline void read_logon(State* state, const LoginRecord* record, Logon* logon) noexcept nogil:
+    cdef const Session* session = &state.sessions[record.session_id]
+    logon.number = record.msg_seq
+    memcpy(&logon.options, record.options, sizeof(logon.options))
+    logon.heard = <uint32_t>session.window[MSG_SEQS]
+    logon.sent = session.out_seq
+    logon.follows_login = session.window[LOGIN_OUT_SEQ] != 0
+    logon.now_ns = <uint64_t>state.numbers.last_timestamp
+    logon.midnight_ns = <uint64_t>state.numbers.midnight_ns
+    logon.is_day_open = state.numbers.is_day_open != 0
+
+
+cdef inline bint reject_logon(State* state, const LoginRecord* record) noexcept nogil:
+    """Return whether the Logon is rejected. Its Logout uses a number, but only once."""
+    cdef Session* session = &state.sessions[record.session_id]
+    cdef Absence* absence = &state.identities.absences[record.session_id]
+    cdef EventRecord* event
+    cdef Logon logon
+    cdef uint8_t opening
+    if record.nonce and record.nonce == absence.rejected_nonce:
+        return True
+    read_logon(state, record, &logon)
+    opening = judge_logon(&absence.numbers, &logon)
+    if not opening:
+        return False
+    absence.rejected_nonce = record.nonce
+    session.out_seq += 1
+    event = add_event(state, EVENT_LOGON_REJECTED)
+    event.reason = opening
+    event.session_id = record.session_id
+    event.out_seq = session.out_seq
+    event.client_seq = record.nonce
+    event.order_id = session.out_seq
+    event.qty = <uint32_t>logon.heard
+    note_quiet(state, record.session_id, 1)
+    return True
+
+
 cdef inline void open_fix_stream(
     State* state, const LoginRecord* record, Carry* carry
 ) noexcept nogil:
     cdef uint32_t session_id = record.session_id
     cdef const Session* session = &state.sessions[session_id]
     cdef Absence* absence = &state.identities.absences[session_id]
+    cdef bint may_guess = guesses_resets(state)
     cdef Logon logon
-    logon.number = record.msg_seq
-    memcpy(&logon.options, record.options, sizeof(logon.options))
-    logon.heard = <uint32_t>session.window[MSG_SEQS]
-    logon.follows_login = session.window[LOGIN_OUT_SEQ] != 0
-    logon.now_ns = <uint64_t>state.numbers.last_timestamp
-    logon.midnight_ns = <uint64_t>state.numbers.midnight_ns
-    logon.is_day_open = state.numbers.is_day_open != 0
-    carry.restarts = decide_opening(&absence.numbers, &logon)
+    read_logon(state, record, &logon)
+    cdef bint is_warned = not may_guess and needs_warning(&absence.numbers, &logon)
+    carry.restarts = decide_opening(&absence.numbers, &logon, may_guess)
     carry_over(carry, absence, session.out_seq, state.identities.sessions[session_id].settings)
+    carry.is_incomplete |= is_warned
     if carry.count:
         absence.numbers.opening |= OPENING_HAS_CARRIED
 
@@ -191,7 +232,10 @@ cdef inline void apply_logout(State* state, const CommandRecord* command) noexce
     delivery = delivery_of(state, command.session_id)
     absence = fix_days_of(state, command.session_id)
     if absence != NULL and session.window[LOGIN_OUT_SEQ]:
-        end_fix_login(&absence.numbers, record.options[0])
+        end_fix_login(
+            &absence.numbers, record.options[0], <uint32_t>session.window[MSG_SEQS],
+            guesses_resets(state),
+        )
         absence.delivery.is_incomplete |= record.options[0] & LOGOUT_HAS_RESET != 0
     if not record.options[0] & LOGOUT_UNUSED:
         set_grace(state, command.session_id, record.grace_ms)
@@ -274,6 +318,13 @@ cdef inline void begin_fix_days(State* state) noexcept nogil:
         )
 
 
+cdef inline void begin_stated_resets(State* state) noexcept nogil:
+    """Assume that each session has logged on today, because the state does not say so."""
+    cdef uint32_t i
+    for i in range(1, state.numbers.session_count + 1):
+        state.identities.absences[i].numbers.has_continued = 0
+
+
 cdef inline void keep_undelivered(State* state) noexcept nogil:
     """Note the lengths of the streams, before a new day restarts them."""
     cdef Delivery* delivery
@@ -288,10 +339,11 @@ cdef inline void keep_undelivered(State* state) noexcept nogil:
 
 cdef inline void keep_reports(State* state, uint32_t session_id) noexcept nogil:
     cdef Absence* absence = &state.identities.absences[session_id]
+    cdef uint32_t heard = <uint32_t>state.sessions[session_id].window[MSG_SEQS]
     absence.reports.expired = absence.reports.before_today
     absence.reports.before_today = last_report(&absence.reports, absence.delivery.day_start)
     absence.numbers.day_ns = <uint64_t>state.numbers.last_timestamp
-    if start_fix_day(&absence.numbers, <uint32_t>state.sessions[session_id].window[MSG_SEQS]):
+    if start_fix_day(&absence.numbers, heard, guesses_resets(state)):
         absence.delivery.is_new_day = 0
 
 
@@ -354,6 +406,11 @@ cdef inline void write_session_message(
     cdef Delivery* delivery = delivery_of(state, (<const CommandRecord*>record).session_id)
     if delivery != NULL and record.msg_type in b"01" and record.reason == HEARTBEAT_CONFIRMED:
         take_marks(delivery, record.ref_msg_seq, record.ref_msg_seq, 0, 0, session.out_seq)
+    if (
+        delivery != NULL and record.msg_type == c"5" and record.reason == LOGOUT_REASON_NUMBER_ONE
+        and session.window[LOGIN_OUT_SEQ] and not guesses_resets(state)
+    ):
+        state.identities.absences[(<const CommandRecord*>record).session_id].numbers.has_reset = 1
     hear(session, record.msg_seq)
     session.out_seq += 1
     event.msg_type = record.msg_type

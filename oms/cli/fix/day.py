@@ -74,6 +74,7 @@ class Day:
         # Carried events can be older than the file, so their scales come from the directory.
         speaker = Speaker(session, DirectoryIndex(directory), parties, logons, self._read, 1)
         self._carried = CarriedMessages(folder.path, file, speaker, self.faults)
+        self._logons = logons
         self._listener = Listener(self._names, logons)
         self._numbered: list[Numbered] = []
         self._begin_ns, self._end_ns = 0, _FOR_EVER_NS
@@ -106,8 +107,12 @@ class Day:
                     continue
                 if event.kind == _LOGGED_IN:
                     nonce = event.client_seq
+                is_rejection = event.kind == EventKind.LOGON_REJECTED
+                if is_rejection:
+                    self._logons.rejected.add(event.client_seq)
                 if is_day and event.out_seq:
-                    own = Numbered(event.timestamp_ns, at + place, event.out_seq, nonce)
+                    own_nonce = event.client_seq if is_rejection else nonce
+                    own = Numbered(event.timestamp_ns, at + place, event.out_seq, own_nonce)
                     self._numbered.append(own)
             at += len(data) // EVENT_BYTES
         if missing:

@@ -34,7 +34,7 @@ from oms.wire.fix_values import write_decimal, write_time
 SPOKEN: Final = VERSIONS  # by FIX 8
 TIME_DIGITS: Final = 3  # if none are agreed
 _NUMBER_TIME: Final = pick("out_seq", "timestamp_ns")
-_LOGGED_IN: Final = int(EventKind.SESSION_LOGGED_IN)
+_ANSWERS_TO_LOGONS: Final = frozenset((EventKind.SESSION_LOGGED_IN, EventKind.LOGON_REJECTED))
 _LOGIN: Final = pick("reason", "client_seq", "qty")  # Opening, nonce, client's last MsgSeqNum
 _ORD_TYPES: Final = {ord_type.name: value for value, ord_type in ORD_TYPE_OF.items()}
 _PEGS: Final = {
@@ -88,6 +88,7 @@ class Logons:
     def __init__(self, usual: FixVersion) -> None:
         self._usual = BEGIN_STRINGS[usual]
         self._proposals: dict[int, Proposal] = {}
+        self.rejected: set[int] = set()  # The Logons with these nonces have caused no login.
 
     def hear(self, login: dict[str, Value]) -> None:
         proposal = Proposal.of_login(
@@ -147,7 +148,7 @@ class Speaker:
             number, time_ns = _NUMBER_TIME.unpack_from(whole, offset)
             if not number:
                 continue  # a leading record
-            if whole[offset] == _LOGGED_IN:
+            if whole[offset] in _ANSWERS_TO_LOGONS:
                 message = self._logon_answer(number, time_ns, *_LOGIN.unpack_from(whole, offset))
             else:
                 gap = b"4", [(b"36", b"%d" % (number + 1)), (b"123", b"Y")]
@@ -181,10 +182,12 @@ class Listener:
         if kind == "LOGIN":
             nonce = _whole_number(fields, "nonce")
             self._logons.hear(fields)
-            self._begin_string = self._logons.spoken(nonce)
-            proposal = self._logons.find(nonce)
+            begin_string = self._logons.spoken(nonce)
+            if nonce not in self._logons.rejected:
+                self._begin_string = begin_string
+            proposal, number = self._logons.find(nonce), _whole_number(fields, "msg_seq")
             body = [] if proposal is None else proposal.fields()
-            return self._message(time_ns, _whole_number(fields, "msg_seq"), b"A", body)
+            return FixMessage(begin_string, True, time_ns, number, b"A", body)
         if kind == "SESSION_MESSAGE":
             return self._message_without_effect(fields, time_ns)
         if kind == "NEW_LINK":

@@ -35,6 +35,7 @@ WORDS: Final[dict[int, str]] = ORDERS | {
     _K.ENTRY_ENABLED: "entry on",
     _K.SESSION_LOGGED_IN: "logged in",
     _K.SESSION_LOGGED_OUT: "logged out",
+    _K.LOGON_REJECTED: "logon rejected",
     _K.ADMIN_APPLIED: "applied",
     _K.ADMIN_REJECTED: "refused",
     _K.PHASE_CHANGED: "phase",

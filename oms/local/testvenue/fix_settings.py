@@ -38,7 +38,7 @@ _SETTINGS: Final = """\
 [DEFAULT]
 ConnectionType=initiator
 StartTime=00:00:00
-EndTime=00:00:00
+EndTime=23:59:59
 HeartBtInt=30
 ReconnectInterval=1
 ResetOnLogon={reset_on_logon}

@@ -38,7 +38,7 @@ class Client:
             1, spoken, FixVersion.EITHER, heartbeat_s=30, next_expected=0, begins_anew=True,
             is_encrypted=False,
         )  # fmt: skip
-        options = proposal.login_options(begins_anew=True)
+        options = proposal.login_options(is_valid=True)
         self._day.say(Login(SESSION, 100 + self._epoch, GATEWAY, msg_seq=1, options=options))
 
     def enter(self, name: bytes, *, times: int = 1) -> None:

@@ -12,7 +12,7 @@ from tests.support.seeds import seed_of_this_run
 
 OPTIONS = int(SessionOption.NUMBERS_LOGINS | SessionOption.CANCEL_ON_DISCONNECT)
 GATEWAY = 77
-LOGINS = 0, 0, 0, 0, 0, 0, 1, 2, 3, 1 << 32
+LOGINS = 0, 0, 0, 0, 0, 0, 1, 2, 3, 16, 1 << 32, 9 << 32
 
 
 def next_command(rng, directory, step):
@@ -25,9 +25,10 @@ def next_command(rng, directory, step):
     options = OPTIONS | rng.choice((0, 0, int(SessionOption.READS_COPIES)))
     number = rng.choice((1, 1, 2, 3, 4, 5, 6, 60, 90, 91, 200))
     farewell = rng.choice((0, 1, 1, 1, 3, 4, 4, 9, 20, 36))
+    nonce = (1 << 64) - 1 - step // 2  # A gateway sends some logins twice.
     day = ac.StartDay(*by_admin, directory.trading_date + 1, 1)
     weights = {
-        c.Login(session.session_id, step, GATEWAY, 0, number, rng.choice(LOGINS)): 12,
+        c.Login(session.session_id, nonce, GATEWAY, 0, number, rng.choice(LOGINS)): 12,
         c.Logout(*login, 0, farewell, rng.choice((0, 3)), *marks): 6,
         c.SessionMessage(*signed, rng.choice(b"015"), rng.randint(0, 1), number, marks[0]): 6,
         c.NewOrder(*signed, 0, step, 1, 1, 1, 2, 2, 1, 99_000, b"", b"", *b"YANN"): 6,
@@ -37,11 +38,11 @@ def next_command(rng, directory, step):
         ac.ForgetNames(*by_admin, 1): 0.3,
     }
     if step > 1_500:
-        weights[ac.SetRules(*by_admin, 13)] = 1
+        weights[ac.SetRules(*by_admin, directory.rule_version + 1)] = 0.3
     return rng.choices(list(weights), list(weights.values()))[0]
 
 
-@pytest.mark.parametrize("rule_version", [12, 13])
+@pytest.mark.parametrize("rule_version", [12, 13, 14])
 def test_the_engines_agree(rule_version):
     seed = seed_of_this_run()
     rng, seen = Random(seed), set()
@@ -62,3 +63,4 @@ def test_the_engines_agree(rule_version):
         assert one.state_digest() == other.state_digest(), (seed, step)
         command = next_command(rng, one.directory(), step)
     assert {EventKind.CARRIED, EventKind.ORDER_CANCELED} <= seen, seed
+    assert rule_version < 14 or EventKind.LOGON_REJECTED in seen, seed

@@ -1,5 +1,6 @@
 """A FIX engine with QuickFIX's session rules and default settings, and a venue without sockets."""
 
+import copy
 import time
 
 from oms.gateways.fix.logon import Shared
@@ -43,6 +44,7 @@ class RunningEngine:
     def __init__(self, floor, user, dialect="java", *, resets=False):
         self.floor, self.user, self.dialect, self.resets = floor, user, dialect, resets
         self.wire, self.is_on, self.reports, self.news = None, False, [], 0
+        self.logouts = []  # These are the texts of the venue's Logouts.
         self.reset()
 
     def reset(self):
@@ -52,17 +54,25 @@ class RunningEngine:
         self.next_out = self.next_in = 1
         self.store = {}
 
+    def saved(self):
+        """Return an engine that starts from a copy of the store, and of the books."""
+        twin = copy.copy(self)
+        twin.store, twin.reports = dict(self.store), list(self.reports)
+        twin.wire, twin.is_on = None, False
+        self.floor.standbys.append(twin)
+        return twin
+
     def cut(self):
         wire, self.wire, self.is_on = self.wire, None, False
         if wire is not None:
             wire.connection.connection_lost(None)
 
-    def begin_logon(self, heartbeat_s=30, password=None):
+    def begin_logon(self, heartbeat_s=30, password=None, fields=""):
         if self.resets:
             self.reset()
         self.wire, self.queue = Wire(self.floor), {}
         password = password or self.user.replace("u", "p")
-        self.send("A", f"98=0|108={heartbeat_s}|554={password}|" + "141=Y|" * self.resets)
+        self.send("A", f"98=0|108={heartbeat_s}|554={password}|{fields}" + "141=Y|" * self.resets)
 
     def connect(self, attempts=1, **terms):
         for _ in range(attempts):
@@ -104,6 +114,7 @@ class RunningEngine:
     def _take(self, message):
         kind, number = message["35"], int(message["34"])
         if kind == "5":
+            self.logouts.append(message.get("58", ""))
             if self.is_on or self.dialect != "go":
                 self.next_in += number == self.next_in or self.dialect == "c++"
                 self.send("5")
@@ -148,7 +159,7 @@ class Floor(Gateway):
 
     def __init__(self, dialect="java", **settings):
         super().__init__(FIX)
-        self.orders, self.shared = 0, Shared()
+        self.orders, self.shared, self.standbys = 0, Shared(), []
         self.engine = RunningEngine(self, "u1", dialect, **settings)
         self.seller = RunningEngine(self, "u2", resets=True)
 
@@ -164,7 +175,7 @@ class Floor(Gateway):
 
     def exchange(self):
         self.settle()
-        while self.engine.read() | self.seller.read():
+        while sum(one.read() for one in (self.engine, self.seller, *self.standbys)):
             self.settle()
 
     def wait(self, seconds):
@@ -208,3 +219,23 @@ class Floor(Gateway):
     def night(self):
         self.end_day()
         self.start_day()
+
+
+def with_bid(dialect="java", *, heartbeats=10, **settings):
+    """The engine has an open bid, and has confirmed a fill of one share."""
+    floor = Floor(dialect, **settings)
+    assert floor.engine.connect()
+    floor.engine.order(1, 1_000)
+    for _ in range(heartbeats):
+        floor.engine.send("0")
+    floor.sell(1)
+    floor.wait(31)
+    return floor, floor.engine
+
+
+def assert_trades(floor, fills, *, attempts=1, news=0):
+    """The engine has these fills, receives the next one, and has entered no order twice."""
+    assert floor.engine.connect(attempts)
+    floor.sell(len(fills) + 1)
+    assert (floor.engine.fills, floor.engine.news) == ([*fills, len(fills) + 1], news)
+    assert floor.venue.engine.open_orders == 1

@@ -6,46 +6,26 @@ from oms.messages.commands import GatewayLost
 from oms.messages.enums import SessionOption, SessionSetting
 from tests.support.link_venue import GATEWAY_ID
 from tests.unit.gateways.fix_agreement import agree
-from tests.unit.gateways.running_engine import HOUR_S, Floor, RunningEngine
+from tests.unit.gateways.running_engine import HOUR_S, RunningEngine, assert_trades, with_bid
 
 DIALECTS = "java", "c++", "go", "silent"
-
-
-def with_bid(dialect="java", *, heartbeats=10, **settings):
-    """The engine has an open bid, and has confirmed a fill of one share."""
-    floor = Floor(dialect, **settings)
-    assert floor.engine.connect()
-    floor.engine.order(1, 1_000)
-    for _ in range(heartbeats):
-        floor.engine.send("0")
-    floor.sell(1)
-    floor.wait(31)
-    return floor, floor.engine
-
-
-def assert_trades(floor, fills, *, attempts=1, news=0):
-    """The engine has these fills, receives the next one, and has entered no order twice."""
-    assert floor.engine.connect(attempts)
-    floor.sell(len(fills) + 1)
-    assert (floor.engine.fills, floor.engine.news) == ([*fills, len(fills) + 1], news)
-    assert floor.venue.engine.open_orders == 1
-
-
+# Each schedule has its steps, and the number of warnings for resets within a day after each day.
 DAYS = {
-    "before": "end reset connect start",
-    "before an immediate change of day": "reset connect end start",
-    "at": "end start reset",
-    "after": "end start connect reset",
-    "weekend": "end reset connect day reset connect day reset connect start",
-    "no schedule": "day reset",
-    "no schedule, on one date": "reset",
-    "absent until the night": "cut end start day reset connect end start",
+    "before": ("end reset connect start", (0, 0, 0)),
+    "before an immediate change of day": ("reset connect end start", (1, 2, 3)),
+    "at": ("end start reset", (0, 0, 0)),
+    "after": ("end start connect reset", (0, 1, 2)),
+    "weekend": ("end reset connect day reset connect day reset connect start", (0, 0, 0)),
+    "no schedule": ("day reset", (1, 2, 3)),
+    "no schedule, on one date": ("reset", (1, 2, 3)),
+    "absent until the night": ("cut end start day reset connect end start", (0, 0, 0)),
+    "back after the close": ("cut end connect reset start", (0, 0, 0)),
 }
 
 
 @pytest.mark.parametrize("dialect", DIALECTS)
-@pytest.mark.parametrize("steps", DAYS.values(), ids=DAYS)
-def test_the_time_of_the_daily_reset_does_not_matter(steps, dialect):
+@pytest.mark.parametrize(("steps", "warnings"), DAYS.values(), ids=DAYS)
+def test_the_time_of_the_daily_reset_does_not_matter(steps, warnings, dialect):
     floor, engine = with_bid(dialect)
     actions = {
         "end": floor.end_day,
@@ -55,64 +35,86 @@ def test_the_time_of_the_daily_reset_does_not_matter(steps, dialect):
         "connect": lambda: engine.connect(3),
         "day": lambda: floor.wait(24 * HOUR_S),
     }
-    for day in range(2, 5):
+    for day, news in enumerate(warnings, 2):
         for step in steps.split():
             actions[step]()
             floor.exchange()
-        assert_trades(floor, range(1, day), attempts=3)
+        assert_trades(floor, range(1, day), attempts=3, news=news)
         floor.wait(31)
 
 
-@pytest.mark.parametrize("lost", [1, 5, 12, 13, 14, 15, 16, 17, 40])
-@pytest.mark.parametrize("when", ["next day", "no schedule", "after the close"])
-def test_lost_logons_do_no_harm(when, lost):
+@pytest.mark.parametrize("lost", [1, 5, 12, 16, 17, 40])
+@pytest.mark.parametrize("how", ["lost", "wrong password"])
+def test_lost_logons_do_no_harm_on_the_next_day(how, lost):
     floor, engine = with_bid()
     engine.reset()
     floor.sell(2)
-    engine.next_out += lost
-    attempts = 5  # The engine counts up from 13 to the expected 17, and then logs on once more.
-    if when == "after the close":
-        floor.end_day()
-        assert engine.connect(attempts)
-        floor.start_day()
-    else:
-        floor.wait(24 * HOUR_S)
-    if when == "next day":
-        floor.night()
-    # A client with at least half of its old number may have wanted a replay, so it is told.
-    assert_trades(floor, [1, 2], attempts=attempts, news=int(lost > 5 and when != "next day"))
+    floor.night()
+    lose_logons(floor, lost, how)
+    assert_trades(floor, [1, 2])
 
 
 @pytest.mark.parametrize("dialect", ["java", "c++", "go"])
-@pytest.mark.parametrize("beyond_old_number", [-30, -8, -1, 1, 5, 16])
-def test_lost_logons_may_bring_an_engine_near_the_end_of_a_long_stream(beyond_old_number, dialect):
+@pytest.mark.parametrize("how", ["lost", "wrong password"])
+@pytest.mark.parametrize("short_by", [15, 1])
+def test_lost_logons_do_no_harm_between_two_days(short_by, how, dialect):
+    floor, engine = with_bid(dialect)
+    expected = engine.next_out + 1  # The engine logs out at its reset.
+    engine.reset()
+    floor.sell(2)
+    floor.end_day()
+    lose_logons(floor, expected - short_by - 1, how)
+    assert engine.connect()
+    floor.start_day()
+    assert_trades(floor, [1, 2])
+
+
+@pytest.mark.parametrize("beyond", [-5, 0, 20])
+@pytest.mark.parametrize("is_night", [False, True])
+def test_an_engine_that_counts_up_unseen_gets_marked_repeats_and_trades_on(is_night, beyond):
+    floor, engine = with_bid("go")
+    expected = engine.next_out + 1
+    engine.reset()
+    floor.sell(2)
+    if is_night:
+        floor.end_day()
+    engine.next_out = expected + (abs(beyond) if is_night else -1 - abs(beyond) // 2)
+    engine.reports = []
+    assert engine.connect(12)
+    assert [(one["32"], one["43"]) for one in engine.reports[1:]] == [("1", "Y"), ("2", "Y")]
+    if not is_night:
+        floor.end_day()
+    floor.start_day()
+    assert_trades(floor, [1, 2], news=int(not is_night))
+
+
+@pytest.mark.parametrize("dialect", ["java", "c++", "go"])
+@pytest.mark.parametrize("returns_at_night", [False, True])
+def test_an_early_reset_without_its_first_logon_costs_no_second_day(returns_at_night, dialect):
     floor, engine = with_bid(dialect, heartbeats=100)
-    for _ in range(20):  # The venue's numbers grow too.
-        floor.wait(31)
-    engine.cut()
-    old_number = engine.next_out
     engine.reset()
     floor.sell(2)
-    floor.wait(24 * HOUR_S)
-    engine.next_out = old_number + beyond_old_number
-    assert_trades(floor, [1, 2], attempts=35, news=1)
+    engine.next_out += 1
+    assert not engine.connect(8)
+    floor.end_day()
+    if returns_at_night:
+        assert engine.connect(8)
+    floor.start_day()
+    assert engine.connect(8)
+    floor.sell(3)
+    # QuickFIX C++ has counted the Logouts, and skips as many messages.
+    assert (engine.fills, engine.news > 0) == (
+        ([1, 3], True) if dialect == "c++" else ([1, 2, 3], False)
+    )
 
 
-@pytest.mark.parametrize("hours", [0, 24])
-@pytest.mark.parametrize("beyond_old_number", [0, 1])
-@pytest.mark.parametrize("heartbeats", [0, 70])
-def test_wrong_passwords_after_a_reset_cause_no_replay(heartbeats, beyond_old_number, hours):
-    floor, engine = with_bid(heartbeats=heartbeats)
-    engine.cut()
-    lost = engine.next_out - 1 + beyond_old_number
-    engine.reset()
-    floor.sell(2)
-    floor.wait(hours * HOUR_S)
-    for _ in range(lost):
-        assert not engine.connect(password="wrong")
+def lose_logons(floor, count, how):
+    if how == "lost":
+        floor.engine.next_out += count
+        return
+    for _ in range(count):
+        assert not floor.engine.connect(password="wrong")
         floor.wait(60)  # The gateway would delay a faster series of Logons.
-    assert engine.next_out == lost + 1
-    assert_trades(floor, [1, 2], attempts=2, news=1)
 
 
 def test_another_programs_wrong_password_does_not_prevent_a_replay():
@@ -190,14 +192,14 @@ def test_a_stream_that_continues_resends_the_previous_day_with_its_date():
     date = str(floor.link.events.trading_date)
     engine.reset()
     floor.sell(2)
-    floor.wait(24 * HOUR_S)
+    assert not engine.connect()
     engine.begin_logon()
     floor.trade(2, 3)
     engine.next_in = 2  # Only the venue's Logon arrives.
     engine.cut()
     floor.night()
     floor.sell(4)
-    assert_trades(floor, [1, 2, 3, 4])
+    assert_trades(floor, [1, 2, 3, 4], news=1)
     assert [one.get("75") for one in engine.reports[1:]] == [None, date, date, None, None]
 
 
@@ -219,9 +221,9 @@ def test_an_engine_that_resets_late_misses_only_its_first_morning():
     for day in range(2, 5):
         engine.reset()
         floor.wait(1)
-        assert engine.connect()
+        assert engine.connect(2)
         floor.night()
-        assert_trades(floor, range(1, day))
+        assert_trades(floor, range(1, day), news=day - 2)
 
 
 def test_an_engine_with_an_old_copy_of_its_store_never_catches_up():
@@ -271,7 +273,7 @@ def test_a_store_that_has_lost_its_tail_is_not_taken_for_a_reset():
     engine.cut()
     floor.wait(24 * HOUR_S)
     engine.next_out -= 4
-    assert_trades(floor, [1], attempts=4)
+    assert_trades(floor, [1], attempts=4, news=1)
 
 
 @pytest.mark.parametrize("hours", [0, 24])

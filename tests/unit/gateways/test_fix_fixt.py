@@ -63,7 +63,7 @@ def test_a_logon_for_another_application_version_gets_a_logout_and_resets_nothin
 def test_the_log_has_all_that_the_answer_to_a_logon_depends_on(version):
     logon = {b"8": FIXT, b"34": b"1", b"98": b"0", b"108": b"30", b"1137": version}
     proposal = Proposal.of(logon, FixVersion.FIX50SP2)
-    logged = Proposal.of_login(msg_seq=1, options=proposal.login_options(begins_anew=False))
+    logged = Proposal.of_login(msg_seq=1, options=proposal.login_options(is_valid=True))
     assert logged == proposal
     assert logged.wrong_terms(CURRENT.logon) == ("" if version == b"9" else WRONG_DEFAULT_VERSION)
 

@@ -51,7 +51,7 @@ def test_who_reads_the_log_gives_the_answer_that_the_client_got(
     text = " ".join([msg_type.decode(), *(f"{tag.decode()}={v.decode()}" for tag, v in body)])
     assert text.startswith(answered)
     assert msg_type == b"5" or text == answered
-    options = proposal.login_options(begins_anew=False)
+    options = proposal.login_options(is_valid=not proposal.wrong_terms(CURRENT.logon))
     assert Proposal.of_login(msg_seq=proposal.number, options=options) == proposal
 
 
@@ -72,7 +72,7 @@ def test_a_first_logon_with_another_number_counts_on_from_a_day_that_is_over(
     msg_type, body = proposal.answer(CURRENT.logon, expected=1, next_number=5)
     assert msg_type == (b"A" if is_let_in else b"5")
     assert is_let_in or b"expecting 1 but received 7" in dict(body)[b"58"]
-    options = proposal.login_options(begins_anew=always_begins_anew)
+    options = proposal.login_options(is_valid=True)
     assert Proposal.of_login(msg_seq=proposal.number, options=options) == proposal
 
 

@@ -1,0 +1,180 @@
+"""Within a trading day, only a client's statement restarts the numbers (docs, FIX resets)."""
+
+import pytest
+
+from oms.admin import genesis
+from oms.gateways.fix.logon import Shared
+from oms.messages.commands import Login
+from oms.messages.enums import EventKind
+from oms.messages.event_records import unpack_events
+from tests.unit.gateways.running_engine import HOUR_S, assert_trades, with_bid
+
+DIALECTS = "java", "c++", "go"
+
+
+def continue_from_the_night(floor):
+    floor.end_day()
+    floor.engine.reset()
+    assert floor.engine.connect()
+    floor.start_day()
+    assert floor.engine.connect()
+
+
+def chat(floor, count=40):
+    for _ in range(count):
+        floor.engine.send("0")
+    floor.wait(31)
+
+
+def at_another_gateway(floor):
+    """A gateway closes a second connection by itself, so the first one must be unknown to it."""
+    floor.shared = Shared()
+
+
+@pytest.mark.parametrize("is_live", [False, True])
+@pytest.mark.parametrize("age", ["of today", "from the night", "a day old"])
+def test_a_stale_standby_changes_nothing(age, is_live):
+    floor, primary = with_bid()
+    if age == "from the night":
+        continue_from_the_night(floor)
+    standby = primary.saved()
+    chat(floor)
+    if age == "a day old":
+        floor.wait(24 * HOUR_S)
+    if not is_live:
+        primary.cut()
+    floor.sell(2)
+    at_another_gateway(floor)
+    assert not standby.connect(5)
+    assert ["too low" in text for text in standby.logouts[-5:]] == [True] * 5
+    assert primary.is_on == is_live
+    assert_trades(floor, [1, 2])
+
+
+@pytest.mark.parametrize("terms", [{"heartbeat_s": 9_999}, {"fields": "789=999|"}])
+def test_any_rejected_logon_leaves_the_live_connection_alone(terms):
+    floor, primary = with_bid()
+    standby = primary.saved()
+    at_another_gateway(floor)
+    assert not standby.connect(**terms)
+    assert (len(standby.logouts), primary.is_on) == (1, True)
+    assert_trades(floor, [1])
+
+
+@pytest.mark.parametrize("dialect", DIALECTS)
+def test_an_engine_without_its_store_is_rejected_once_and_then_warned(dialect):
+    floor, engine = with_bid(dialect)
+    engine.cut()
+    floor.sell(2)
+    engine.reset()
+    assert not engine.connect()
+    assert_trades(floor, [1, 2], attempts=2, news=1)
+
+
+@pytest.mark.parametrize("dialect", DIALECTS)
+def test_an_engine_may_reset_within_its_connection(dialect):
+    floor, engine = with_bid(dialect)
+    engine.next_out = engine.next_in = 1
+    engine.store = {}
+    floor.sell(2)  # The engine does not process this fill, whose number is too high.
+    assert not engine.is_on
+    assert engine.connect(2)
+    floor.sell(3)
+    assert (engine.fills, engine.news) == ([1, 3], 1)
+
+
+def test_number_one_with_poss_dup_flag_is_no_statement():
+    floor, primary = with_bid()
+    standby = primary.saved()
+    primary.send("0", f"43=Y|122={floor.now}|", 1)
+    chat(floor)
+    primary.cut()
+    assert not standby.connect(3)
+    assert_trades(floor, [1])
+
+
+def test_an_accepted_logon_ends_the_statement():
+    floor, primary = with_bid()
+    empty, standby = primary.saved(), primary.saved()
+    chat(floor)
+    primary.cut()
+    empty.reset()
+    assert not empty.connect()
+    assert primary.connect()
+    primary.cut()
+    assert not standby.connect(3)
+    assert_trades(floor, [1])
+
+
+def test_a_login_that_is_pushed_twice_is_one_logon():
+    floor, _ = with_bid()
+    session = next(one for one in floor.venue.engine.directory().sessions if one.out_seq > 4)
+    before = len(floor.venue.events)
+    for _ in range(2):
+        floor.venue.apply([Login(session.session_id, 99, 5, msg_seq=1)])
+    events = unpack_events(floor.venue.events[before:])
+    assert [one.kind for one in events] == [EventKind.LOGON_REJECTED]
+    assert_trades(floor, [1])
+
+
+def test_a_standby_that_expects_later_messages_restarts_nothing_at_night():
+    floor, primary = with_bid()
+    standby = primary.saved()
+    chat(floor)
+    primary.cut()
+    floor.end_day()
+    assert not standby.connect(fields=f"789={standby.next_in}|")
+    assert primary.connect()
+
+
+@pytest.mark.parametrize("dialect", DIALECTS)
+def test_invalid_logons_at_night_restart_nothing_and_lock_nobody_out(dialect):
+    floor, engine = with_bid(dialect)
+    engine.cut()
+    old = engine.saved()
+    floor.end_day()
+    engine.reset()
+    assert not engine.connect(5, heartbeat_s=9_999)
+    assert old.connect()
+    old.cut()
+    assert engine.connect()
+
+
+@pytest.mark.parametrize("heartbeats", [0, 100])
+@pytest.mark.parametrize("has_crashed", [False, True])
+def test_a_request_for_number_one_is_answered(has_crashed, heartbeats):
+    floor, engine = with_bid()
+    continue_from_the_night(floor)
+    floor.sell(2)
+    chat(floor, heartbeats)
+    engine.next_out += has_crashed
+    engine.cut()
+    engine.next_in, engine.reports = 1, []
+    assert engine.connect()
+    assert (engine.fills, engine.news) == ([2], 0)
+
+
+def test_the_log_has_the_last_number_of_a_broken_connection():
+    floor, engine = with_bid()
+    engine.send("0")
+    floor.settle()
+    engine.cut()
+    floor.settle()
+    engine.begin_logon()
+    floor.settle()
+    assert [one[b"35"] for one in engine.wire.line.messages] == [b"A"]
+
+
+@pytest.mark.parametrize("dialect", DIALECTS)
+@pytest.mark.parametrize("beyond_old_number", [-70, -8, 5])
+def test_rule_version_13_still_guesses(beyond_old_number, dialect, monkeypatch):
+    monkeypatch.setattr(genesis, "RULE_VERSION", 13)
+    floor, engine = with_bid(dialect, heartbeats=100)
+    chat(floor, 0)
+    engine.cut()
+    old_number = engine.next_out
+    engine.reset()
+    floor.sell(2)
+    floor.wait(24 * HOUR_S)
+    engine.next_out = old_number + beyond_old_number
+    assert_trades(floor, [1, 2], attempts=12, news=int(beyond_old_number > -70))
