@@ -36,6 +36,7 @@ cdef object _directory_of(
         rules_9_since_ns=state.history.rules_9_since_ns,
         rules_10_since_ns=state.rules_10_since_ns,
         rules_12_since_ns=state.rules_12_since_ns,
+        rules_14_since_ns=state.rules_14_since_ns,
         history=state.history.number,
         restored_ns=state.history.restored_ns,
         first_restored_ns=state.history.first_restored_ns,

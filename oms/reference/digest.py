@@ -110,6 +110,8 @@ def counter_words(venue: Venue) -> Iterator[int]:
         yield n.rules_10_since_ns
     if n.rules_12_since_ns:
         yield n.rules_12_since_ns
+    if n.rules_14_since_ns:
+        yield n.rules_14_since_ns
     if n.history:
         yield from (n.history, n.restored_ns, n.first_restored_ns)
 

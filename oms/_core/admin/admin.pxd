@@ -71,6 +71,8 @@ cdef inline void begin_rules(State* state, uint32_t rule_version) noexcept nogil
         state.rules_10_since_ns = state.numbers.last_timestamp
     if rule_version >= RULES_BUSTED_STATUS and state.rules_12_since_ns == 0:
         state.rules_12_since_ns = state.numbers.last_timestamp
+    if rule_version >= RULES_REQUIRED_FIELDS and state.rules_14_since_ns == 0:
+        state.rules_14_since_ns = state.numbers.last_timestamp
 
 
 cdef inline void apply_genesis(State* state, const CommandRecord* command) noexcept nogil:

@@ -95,6 +95,8 @@ cdef inline void hash_counters(Hash* hash_, const State* state) noexcept nogil:
         take(hash_, state.rules_10_since_ns)
     if state.rules_12_since_ns:
         take(hash_, state.rules_12_since_ns)
+    if state.rules_14_since_ns:
+        take(hash_, state.rules_14_since_ns)
     if state.history.number:
         each(
             take, hash_, state.history.number, state.history.restored_ns,

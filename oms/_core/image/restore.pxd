@@ -174,6 +174,8 @@ cdef inline bint read_snapshot(
         read_absences(state, &reader)
     if reader.is_sound and state.numbers.rule_version >= RULES_SALE_VALUES:
         read_valuations(state, &reader)
+    if reader.is_sound and state.numbers.rule_version >= RULES_REQUIRED_FIELDS:
+        state.rules_14_since_ns = <int64_t>get_up_to(&reader, state.numbers.last_timestamp)
     if reader.is_sound:
         read_sale_prices(state, &reader)
     if not reader.is_sound or reader.at != reader.count:

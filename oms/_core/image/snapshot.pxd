@@ -136,6 +136,8 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
             write_absences(writer, state)
         if state.numbers.rule_version >= RULES_SALE_VALUES:
             write_valuations(writer, state)
+        if state.numbers.rule_version >= RULES_REQUIRED_FIELDS:
+            put(writer, <uint64_t>state.rules_14_since_ns)
         write_sale_prices(writer, state)
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)
