@@ -39,6 +39,7 @@ class Name(msgspec.Struct):
     asked: bytes = b""  # terms of the ended or refused order
     repeats_echo: bool = False  # answers about the order have `echo`
     expire_date: int = 0  # The root of a live order has its ExpireDate (expire_dates.py).
+    meant_root: int = 0  # A rejected replace or cancel has the slot of its order's first ID.
 
 
 class NewName(NamedTuple):
@@ -201,6 +202,16 @@ class ClientOrderIds(msgspec.Struct):
     def refuse(self, slot: int, summary: OrderSummary) -> None:
         """Let an id name a refusal."""
         self.names[slot].summary = summary
+
+    def root_meant_by(self, slot: int) -> int:
+        """Return the root of a rejected replace's or cancel's order, or 0 if it is not stored."""
+        rejected = self.names[slot]
+        root = rejected.meant_root
+        if root not in self.names or self.names[root].root != root:
+            return 0
+        summary = self.summary(root)  # The slot may have been given to another ID.
+        is_same = summary.order_id == rejected.summary.order_id
+        return root if is_same and summary.status != OrdStatus.REJECTED else 0
 
     def keep_refused(self, slot: int, asked: bytes, echo: bytes) -> None:
         """Store the terms and text of a refused new order."""

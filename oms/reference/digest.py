@@ -260,8 +260,8 @@ def id_words(ids: ClientOrderIds, slots: range) -> Iterator[int]:
                 yield name.expire_date
         elif name.root == slot:
             yield from (
-                s.order_id, s.value, s.account_id, s.instrument_id, s.side, s.ord_type,
-                s.time_in_force, s.price, s.order_qty, s.traded, s.status, s.reason,
+                s.order_id, s.value or name.meant_root, s.account_id, s.instrument_id, s.side,
+                s.ord_type, s.time_in_force, s.price, s.order_qty, s.traded, s.status, s.reason,
                 name.enter_before_ns,
             )  # fmt: skip
             if s.scale_mark:

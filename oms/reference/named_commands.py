@@ -37,7 +37,7 @@ from oms.messages.enums import (
 )
 from oms.messages.event_records import Figures
 from oms.messages.reasons import NameReject, RejectReason
-from oms.messages.rule_versions import RULES_ALWAYS_CANCEL
+from oms.messages.rule_versions import RULES_ALWAYS_CANCEL, RULES_PENDING_IDS
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
 from oms.reference import changes, expire_dates, hashing, mass_cancel, matcher, numbering
 from oms.reference.client_order_ids import NO_NAME, Key, Name, NewName
@@ -169,6 +169,7 @@ class Request:
         self._meant_id = self._other_id = names.meant.client_order_id  # its older, its present
         self._stated_id = names.meant.order_id
         self._last: Name | None = None  # of an order that has ended
+        self._root = 0  # This is the slot of the first ID of the order meant.
         self._is_in_force = True
         if not is_of_many:
             self._find(names.meant)
@@ -177,7 +178,12 @@ class Request:
         """Find the order meant, if the asker has any right for its account."""
         order, known = None, _NEVER_WAS
         slot = self._slot_of(meant.client_order_id, or_yesterdays=True)
-        if slot:
+        if slot and self._asker.protocol == Protocol.FIX and self._ids.root_meant_by(slot):
+            slot = self._ids.root_meant_by(slot)
+            order, known = self._ids.order_of(slot), self._ids.summary(slot)
+            # The ID of a rejected request leads to its order, but can never change that order.
+            self._is_in_force = order is None or self._kind == CommandKind.ORDER_STATUS_QUERY
+        elif slot:
             order, known = self._ids.order_of(slot), self._ids.summary(slot)
             is_any_good = meant.options & NameOption.ANY_NAME
             self._is_in_force = bool(is_any_good) or order is None or order.name_slot == slot
@@ -193,7 +199,9 @@ class Request:
             return  # the id of a refused request names no order
         self._order, self._known, self._last = order, known, self._ids.last(slot)
         if order is not None:
-            self._other_id = order.client_order_id
+            self._other_id, self._root = order.client_order_id, self._ids.root_of(order)
+        elif slot:
+            self._root = self._ids.names[slot].root
 
     def _slot_of(self, client_order_id: bytes, *, or_yesterdays: bool = False) -> int:
         """The slot of a known id of the asker's; 0: it is not known."""
@@ -309,6 +317,8 @@ class Request:
         if outcome.reason:
             sent = as_sent(self._venue, self._asker, self._record, self._known, outcome.reason)
             self._ids.refuse(slot, sent)
+            if not is_new and self._venue.numbers.rule_version >= RULES_PENDING_IDS:
+                self._ids.names[slot].meant_root = self._root
             if is_new and self._venue.repeats_terms:
                 asked = asked_by(self._record, self._record.expire_ns)
                 self._ids.keep_refused(slot, asked, self._echo)

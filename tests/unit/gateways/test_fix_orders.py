@@ -4,9 +4,11 @@ from typing import cast
 
 import pytest
 
+from oms.admin import genesis
 from oms.gateways.fix import refused_changes
 from oms.messages.admin_commands import AddCurrency, BustTrade
 from oms.messages.commands import Login
+from oms.messages.rule_versions import RULES_PENDING_IDS
 from tests.unit.gateways.fix_line import FIX, FixLine
 from tests.unit.gateways.served_venue import ServedVenue, play
 
@@ -308,13 +310,18 @@ def test_all_orders_are_canceled_at_once() -> None:
 
 
 @pytest.mark.parametrize("first_look", [4096, 1])
+@pytest.mark.parametrize(
+    ("rule_version", "finished_ids"),
+    [(RULES_PENDING_IDS - 1, "11=order-1 41=w3"), (RULES_PENDING_IDS, "11=w3 37=1")],
+)
 def test_a_refused_change_is_answered_by_how_its_order_stands(
-    first_look: int, monkeypatch: pytest.MonkeyPatch
+    first_look: int, rule_version: int, finished_ids: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Repeated or asked about: a live order, or a filled one, is not called rejected. However far
     the last event about it is behind.
     """
     monkeypatch.setattr(refused_changes, "_FIRST_LOOK", first_look)
+    monkeypatch.setattr(genesis, "RULE_VERSION", rule_version)
 
     async def scenario(served: ServedVenue) -> None:
         line, other = await logged_on(served), await logged_on(served, "u2")
@@ -340,7 +347,7 @@ def test_a_refused_change_is_answered_by_how_its_order_stands(
         line.send(b"F", (b"97", b"Y"), *cancel)
         check(await answer(served, line), "35=9 11=w3 39=2 434=1 102=0")
         line.send(b"H", (b"11", b"w3"), *request[:2])
-        check(await answer(served, line), "35=8 150=I 39=2 14=10 151=0 11=order-1 41=w3")
+        check(await answer(served, line), f"35=8 150=I 39=2 14=10 151=0 {finished_ids}")
         had = len(line.messages)
         line.send(b"2", (b"7", b"5"), (b"16", b"6"))
         await served.until(lambda: len(line.messages) == had + 2)

@@ -90,7 +90,7 @@ def test_a_stop_order_says_when_it_is_triggered(name: str) -> None:
 def test_a_refused_request_is_no_order() -> None:
     """The live order that the request was for is not shown as rejected."""
     listener = Listener()
-    listener.play(f"""{BEGIN.format(protocol="FIX")}
+    listener.play(f"""{BEGIN.format(protocol="HTTP")}
         alice buy 10 AAPL @ 10.00 named a
         alice replace a 12 @ 10.001 named b
         alice asks about b named -
