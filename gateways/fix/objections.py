@@ -51,7 +51,12 @@ def with_note(echo: bytes, objection: Objection, label: Label) -> bytes:
 
 def with_cause(echo: bytes, objection: Objection) -> bytes:
     """Append the cause as a note, unless that would displace a field that the report repeats."""
-    note = _beginning(objection.reason) + objection.cause
+    return with_sentence(echo, objection.reason, objection.cause)
+
+
+def with_sentence(echo: bytes, reason: RejectReason, sentence: bytes) -> bytes:
+    """Append a note that is shown if the engine rejects the request for this reason, if it fits."""
+    note = _beginning(reason) + sentence
     longer = echo + SOH + note if echo else note
     return longer if len(longer) <= ECHO_BYTES_MAX else echo
 

@@ -64,7 +64,8 @@ def _not_offered(tags: Sequence[int], *accepted: bytes) -> list[Row]:
 
 HONORED_ROWS: Final = (
     Row(_HONORED, _ALL, (43, 122)),
-    Row(_HONORED, "D E G F", (97,)),
+    Row(_HONORED, _CHANGES, (97,)),
+    Row(_HONORED, "K q", (60,)),
     Row(_HONORED, "D E G F H q", (11,)),
     Row(_HONORED, "D E G F q AF", (1, 54, *_SECURITY)),
     Row(_HONORED, _CHANGES, _MARKETS),
@@ -86,7 +87,7 @@ HARMLESS_ROWS: Final = (
     )),
     # These are notes, times, and the client's own references.
     Row(_HARMLESS, _ALL, (
-        23, 58, 60, 75, 117, 140, 229, 354, 355, 376, 494, 513, 526, 583, 586,
+        23, 58, 75, 117, 140, 229, 354, 355, 376, 494, 513, 526, 583, 586,
     )),
     # These describe the client and how it received the order.
     Row(_HARMLESS, _ALL, (
@@ -110,7 +111,8 @@ HARMLESS_ROWS: Final = (
     )),
     Row(_HARMLESS, "F", (38,)),  # A cancel always applies to the entire open quantity.
     Row(_HARMLESS, "F K q H AF", _PARTIES),  # They identify the sender of the request.
-    Row(_HARMLESS, "K q H AF", (97,)),
+    Row(_HARMLESS, "H AF", (97,)),
+    Row(_HARMLESS, "D E G F H AF", (60,)),
     Row(_HARMLESS, "H", (1, 37, 54, *_SECURITY)),
     Row(_HARMLESS, "H AF", _MARKETS),
 )  # fmt: skip

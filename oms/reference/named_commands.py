@@ -10,7 +10,8 @@ The first that applies decides: the asker's rights; queries and mass cancels, wh
 echoed; a malformed id; a known id (a repeated request may be answered by its order's state, any
 other is refused); a late request, checked only here, because a repeat of one that was in time is
 answered; room for another id, without which a cancel is applied but its id is not stored. Then the
-request is applied as without an id.
+request is applied as without an id. A repeated cancel key (cancel_keys.py) is rejected right after
+the check of the asker's rights.
 
 Each event of an order with an id comes after ORDER_NAME: the present id, and the order's sums after
 the event. An answer has the request's own id first, then the order's. Text to echo follows; a
@@ -39,7 +40,15 @@ from oms.messages.event_records import Figures
 from oms.messages.reasons import NameReject, RejectReason
 from oms.messages.rule_versions import RULES_ALWAYS_CANCEL, RULES_PENDING_IDS
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
-from oms.reference import changes, expire_dates, hashing, mass_cancel, matcher, numbering
+from oms.reference import (
+    cancel_keys,
+    changes,
+    expire_dates,
+    hashing,
+    mass_cancel,
+    matcher,
+    numbering,
+)
 from oms.reference.client_order_ids import NO_NAME, Key, Name, NewName
 from oms.reference.codes import ASKS_FOR_OTHERS
 from oms.reference.draft import asked_by
@@ -163,6 +172,7 @@ class Request:
             orig_user_ref_num=0,
         )
         self._fingerprint = fingerprint_of(data, names.meant_record)
+        self._cancel_key = cancel_keys.key_in(venue, names.meant)
         self._order: Order | None = None  # the order meant, if it is live
         is_of_many = self._kind == CommandKind.NAMED_MASS_CANCEL
         self._known = _NO_ORDER if is_of_many else _NEVER_WAS  # the state of the order meant
@@ -280,6 +290,16 @@ class Request:
 
     def decide(self) -> Outcome:
         """Apply, repeat or refuse the request."""
+        key = self._cancel_key
+        if key is None:
+            return self._decide_by_id()
+        if reason := cancel_keys.why_repeated(self._venue, self._owner, key, self._own):
+            return self.refuse(reason)
+        outcome = self._decide_by_id()
+        cancel_keys.keep(self._venue, self._owner, key, self._own, outcome.reason)
+        return outcome
+
+    def _decide_by_id(self) -> Outcome:
         own = self._own
         is_late = 0 < own.enter_before_ns < self._venue.numbers.last_timestamp
         if self._kind in _ONLY_ECHO:

@@ -13,6 +13,7 @@ from tests.unit.gateways.test_fix_fields import EVERY_REQUEST, tags_of, tags_wit
 PARTIES = "453=1|448=ANN|447=D|452=12|802=1|523=DESK|803=1"
 PEG = "40=P|18=P"  # It follows the best offer, and these cases enter no offer.
 OLD = "43=Y|122=20260919-12:00:00"
+LATER = "60=20260921-12:00:01"
 ACCEPTED, REPLACED, CANCELED, LEG = "150=0", "150=5", "150=4", "11=leg# 150=0"
 
 # Each row has the tags, the fields of the original of a replace, the request, and its report.
@@ -162,6 +163,10 @@ async def cancel_list(me, cases):
     assert await me.rejection("K", "128=BROKER") == "DeliverToCompID (128) is BROKER"
     await me.ask("K", OLD, "35=9 58=TOO_LATE")
     await me.ask("K", "128=QUORATE", CANCELED, CANCELED)
+    cases.begin("97 60")
+    await me.ask("E", f"66=L{me.case - 1}", ACCEPTED, LEG)
+    await me.ask("K", f"97=Y|66=L{me.case - 1}", "35=9 58=DUPLICATE_ORDER")
+    await me.ask("K", f"97=Y|66=L{me.case - 1}|{LATER}", CANCELED, CANCELED)
 
 
 async def mass_cancel(me, cases):
@@ -178,6 +183,11 @@ async def mass_cancel(me, cases):
     assert text == "NOT_OFFERED: MassCancelRequestType (530) is 3, but must be 1 or 7"
     await me.ask("q", OLD, "35=r 531=0 58=TOO_LATE")
     await me.ask("q", "530=1|1=A1|55=OAK|54=1", *one)
+    cases.begin("97 60")
+    await me.ask("q", "", "35=r 533=0")
+    await me.ask("D", "", ACCEPTED)
+    await me.ask("q", "97=Y", "35=r 531=0 58=DUPLICATE_ORDER")
+    await me.ask("q", f"97=Y|{LATER}", *one)
 
 
 async def mass_status(me, cases):

@@ -1,0 +1,58 @@
+"""Recognizes a resent mass cancel or list cancel, because neither has a unique client order ID.
+
+naming.pxd calls this file before and after it decides on such a request. It writes no event, and a
+full table never causes a rejection. oms/reference/cancel_keys.py has the rule.
+"""
+
+from oms._core.events.known_names cimport find_key, make_room_for, new_name
+from oms._core.events.yesterdays_ids cimport free_for_reuse
+from oms._core.layout.types cimport *
+from oms._core.state.order_names cimport OrderName, name_link
+from oms._core.state.state cimport State
+from oms._core.trading.named_request cimport Request, owner_of
+
+
+cdef inline bint has_cancel_key(const State* state, const Request* request) noexcept nogil:
+    return (
+        request.meant != NULL and request.meant.options & NAME_OPTION_HAS_CANCEL_KEY != 0
+        and state.numbers.rule_version >= RULES_CANCEL_KEYS
+    )
+
+
+cdef inline uint8_t why_repeated(State* state, const Request* request) noexcept nogil:
+    """Return the reason for rejecting a repeat, or NONE. A first rejection keeps its reason."""
+    cdef uint32_t owner = owner_of(state, request)
+    cdef const OrderName* name
+    cdef uint64_t key[2]
+    rare()
+    if not request.own.options & NAME_OPTION_ANSWERS_REPEAT:
+        return REJECT_NONE
+    read_cancel_key(key, request.meant)
+    find_key(state, owner, key)  # This removes an expired key, unless it is yesterday's.
+    name = &state.order_names.names[name_link(&state.order_names, owner, key)[0]]
+    if name == state.order_names.names:
+        return REJECT_NONE
+    return name.reason if name.reason else REJECT_DUPLICATE_ORDER
+
+
+cdef inline void keep_cancel_key(State* state, const Request* request) noexcept nogil:
+    """Store the outcome after the request's last command, which has the message's number."""
+    cdef uint32_t owner = owner_of(state, request)
+    cdef uint64_t key[2]
+    cdef uint32_t place
+    rare()
+    if request.own.msg_seq == 0:
+        return
+    read_cancel_key(key, request.meant)
+    place = find_key(state, owner, key)
+    if place == 0 and make_room_for(state, owner, 1):
+        free_for_reuse(&state.order_names, owner, key)
+        place = new_name(state, owner, request.own, key, 0)
+    if place:
+        state.order_names.names[place].status = ORD_STATUS_REJECTED  # A key names no order.
+        state.order_names.names[place].reason = request.reason
+
+
+cdef inline void read_cancel_key(uint64_t* key, const OrderNameRecord* meant) noexcept nogil:
+    key[0] = <uint64_t>meant.of_session_id << 32 | meant.of_user_ref_num
+    key[1] = 0

@@ -1,0 +1,45 @@
+"""Recognizes a resent mass cancel or list cancel, because neither has a unique client order ID.
+
+Named commands call this module. The gateway derives a key from the request, and the table of
+client order IDs stores that key for as long as an ID. Only a request that is marked as a repeat
+is rejected for its key. If the table is full, a request is applied and its key is not stored.
+"""
+
+from oms.messages.enums import NameOption
+from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_CANCEL_KEYS
+from oms.reference.client_order_ids import Key
+from oms.reference.order import OrderSummary
+from oms.reference.records import OrderName
+from oms.reference.state import Venue
+
+
+def key_in(venue: Venue, meant: OrderName) -> Key | None:
+    """Return the request's key, or None if it has none."""
+    has_rule = venue.numbers.rule_version >= RULES_CANCEL_KEYS
+    if not has_rule or not meant.options & NameOption.HAS_CANCEL_KEY:
+        return None
+    return meant.of_session_id << 32 | meant.of_user_ref_num, 0
+
+
+def why_repeated(venue: Venue, owner: int, key: Key, own: OrderName) -> int:
+    """Return the reason for rejecting a repeat, or NONE. A first rejection keeps its reason."""
+    if not own.options & NameOption.ANSWERS_REPEAT:
+        return RejectReason.NONE
+    slot = venue.client_order_ids.find(owner, key, venue.now(), or_yesterdays=True)
+    if not slot:
+        return RejectReason.NONE
+    return venue.client_order_ids.summary(slot).reason or RejectReason.DUPLICATE_ORDER
+
+
+def keep(venue: Venue, owner: int, key: Key, own: OrderName, reason: int) -> None:
+    """Store the outcome after the request's last command, which has the message's number."""
+    assert venue.capacities is not None, "no session exists before genesis"
+    if not own.msg_seq:
+        return
+    ids, now = venue.client_order_ids, venue.now()
+    slot = ids.find(owner, key, now)
+    if not slot and ids.make_room(owner, venue.capacities.client_order_ids_max, now):
+        slot = ids.add(owner, key, now, fingerprint=0, enter_before_ns=own.enter_before_ns)
+    if slot:
+        ids.refuse(slot, OrderSummary(reason=reason))
