@@ -12,7 +12,7 @@ import msgspec
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import NameOption, Policy, Protocol, SessionOption, TimeInForce
-from oms.messages.rule_versions import RULES_CARRIED_REPORTS
+from oms.messages.rule_versions import RULES_CANCEL_KEYS, RULES_CARRIED_REPORTS, RULES_PENDING_IDS
 from oms.reference.order import Order
 from oms.reference.state import Venue
 from tests.properties.steps import Planned, Step
@@ -24,6 +24,8 @@ ODD_IDS = (b"", b"two words", b"\x7f", b"x" * 64, b"a\0b")
 GATEWAY_SHARE = 0.5  # venues with a session that asks for others
 GATEWAY = 2  # its session
 REPEATED = 0.1
+BEHIND_CHANGE = 0.25
+KEYED = 0.4
 
 
 class Naming:
@@ -108,8 +110,36 @@ class Naming:
             self._asker(venue, command.session_id), self._deadline(venue), meant,
             ECHOES[self._count % len(ECHOES)],  # no draw: sequences stay what they were without
         )  # fmt: skip
+        named = self._keyed(venue, self._behind_change(venue, named))
         self._said = [*self._said[-20:], named]
         return named
+
+    def _behind_change(self, venue: Venue, named: c.Named) -> c.Named:
+        """Let some requests name the session's last replace or cancel, which may be rejected."""
+        if venue.numbers.rule_version < RULES_PENDING_IDS or named.meant is None:
+            return named
+        changes = [
+            said.client_order_id
+            for said in self._said
+            if isinstance(said, c.Named) and said.meant and said.session_id == named.session_id
+        ]
+        if not changes or self._rng.random() > BEHIND_CHANGE:
+            return named
+        return msgspec.structs.replace(named, meant=c.Meant(changes[-1], named.meant.options))
+
+    def _keyed(self, venue: Venue, named: c.Named) -> c.Named:
+        """Give some cancels and mass cancels one of a few cancel keys."""
+        is_cancel = isinstance(named.request, c.CancelOrder | c.MassCancel)
+        if venue.numbers.rule_version < RULES_CANCEL_KEYS or not is_cancel:
+            return named
+        meant = named.meant or c.Meant()
+        if meant.of_user_ref_num or self._rng.random() > KEYED:
+            return named
+        meant = msgspec.structs.replace(
+            meant, options=meant.options | NameOption.HAS_CANCEL_KEY,
+            of_session_id=self._rng.randint(0, 1), of_user_ref_num=self._rng.randint(0, 1),
+        )  # fmt: skip
+        return msgspec.structs.replace(named, meant=meant)
 
     def _dated(self, venue: Venue, request: c.Command) -> c.Command:
         """Give most GTD orders an ExpireDate. This draws no random number."""

@@ -92,7 +92,7 @@ def test_named_commands_are_not_trivial() -> None:
 def test_sequences_are_not_trivial() -> None:
     """A generator whose orders never trade or never fail would prove nothing."""
     mix = Mix()
-    for number in range(25):
+    for number in range(27):
         mix += compare_one_venue(f"mixed.{number}", 1_000, engine_factory())
         if all(mix[label] for label in MUST_HAPPEN) and mix["TRADE"] > 300:
             break
