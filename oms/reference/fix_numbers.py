@@ -91,7 +91,7 @@ class FixNumbers:
         if logon.is_low:
             return not self._is_reset_expected(clock)
         if logon.heard:
-            return self.low_msg_seq > 0 and logon.number <= self.low_msg_seq + 2
+            return self.has_reset or 0 < self.low_msg_seq >= logon.number - 2
         return self.is_begun and self.low_msg_seq > 1
 
     def _is_reset_expected(self, clock: "Clock") -> bool:

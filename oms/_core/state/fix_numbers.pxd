@@ -95,7 +95,9 @@ cdef inline bint needs_warning(const FixNumbers* numbers, const Logon* logon) no
     if is_low_logon(logon):
         return not is_reset_expected(numbers, logon)
     if logon.heard:
-        return numbers.low_msg_seq > 0 and logon.number <= numbers.low_msg_seq + 2
+        return numbers.has_reset != 0 or (
+            numbers.low_msg_seq > 0 and logon.number <= numbers.low_msg_seq + 2
+        )
     return numbers.is_begun != 0 and numbers.low_msg_seq > 1
 
 

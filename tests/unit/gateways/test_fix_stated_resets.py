@@ -103,7 +103,7 @@ def test_an_accepted_logon_ends_the_statement():
     assert primary.connect()
     primary.cut()
     assert not standby.connect(3)
-    assert_trades(floor, [1])
+    assert_trades(floor, [1], news=1)  # The sender of number 1 might have been the primary.
 
 
 def test_a_login_that_is_pushed_twice_is_one_logon():
