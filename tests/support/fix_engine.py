@@ -1,7 +1,7 @@
 """Foreign FIX engines as processes: built here, given what to send, read line by line.
 
 Used by the FIX tests in tests/integration. The programs are in tests/fix_peers; what they need
-comes from their languages' registries, by their own clients.
+comes from their languages' registries, by their own clients. QuickFIX for C++ comes from Debian.
 """
 
 import queue
@@ -66,6 +66,16 @@ def build_quickfixgo(directory: Path) -> tuple[list[str], Path]:
     return [program], Path(fetched(where, project).strip()) / "spec"
 
 
+def build_quickfixcpp(directory: Path) -> list[str]:
+    """Compile the peer for the system's QuickFIX, and return the command that runs the peer."""
+    if not Path("/usr/include/quickfix/Session.h").exists():
+        pytest.skip("the Debian package libquickfix-dev is not installed")
+    source, program = PEERS / "quickfixcpp" / "peer.cpp", str(directory / "peer")
+    options = ["-std=c++14", "-Wno-deprecated", "-pthread"]
+    subprocess.run(["g++", *options, "-o", program, str(source), "-lquickfix"], check=True)
+    return [program]
+
+
 def settings(path: Path, common: Mapping[str, str], sessions: Sequence[Mapping[str, str]]) -> Path:
     """The file that all engines of this family read."""
     parts = [("[DEFAULT]", common), *(("[SESSION]", session) for session in sessions)]
@@ -86,6 +96,7 @@ class Engine:
         self._said: dict[str, queue.Queue[str]] = {}
         self.messages: list[tuple[str, str, Message]] = []  # BeginString, in or out
         self.received: list[tuple[str, str]] = []  # BeginString and text, which keeps the groups
+        self.states: list[tuple[str, str]] = []  # BeginString, on or off
         self._reader = threading.Thread(target=self._read)
         self._reader.start()
 
@@ -97,6 +108,8 @@ class Engine:
             if text:
                 fields = [field.partition("=") for field in text.rstrip("|").split("|")]
                 self.messages.append((begin, way, {tag: value for tag, _, value in fields}))
+            if way in {"on", "off"}:
+                self.states.append((begin, way))
             if way == "in":
                 self.received.append((begin, text))
             if way != "out":
@@ -126,6 +139,11 @@ class Engine:
     def refused(self) -> list[Message]:
         """What the engine has refused of ours."""
         return [one for _, way, one in self.messages if way == "out" and one["35"] in {"3", "j"}]
+
+    def crash(self) -> None:
+        """End the process without a Logout."""
+        self._process.kill()
+        self.close()
 
     def close(self) -> None:
         """It logs out."""

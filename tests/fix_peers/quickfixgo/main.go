@@ -1,6 +1,6 @@
 // A counterparty on quickfixgo, told what to send by tests/integration/test_fix_engines.py.
 //
-// It hears and says the same lines as ../quickfixj/Peer.java.
+// It has the arguments and the lines of ../quickfixj/Peer.java.
 package main
 
 import (
@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/quickfixgo/quickfix"
+	filestore "github.com/quickfixgo/quickfix/store/file"
 )
 
 type peer struct {
@@ -103,14 +104,29 @@ func main() {
 		fail(err)
 		sessions[session.BeginString] = session
 	}
+	stores := quickfix.NewMemoryStoreFactory()
+	if settings.GlobalSettings().HasSetting("FileStorePath") {
+		stores = filestore.NewStoreFactory(settings)
+	}
 	initiator, err := quickfix.NewInitiator(
-		peer{passwords}, quickfix.NewMemoryStoreFactory(), settings, quickfix.NewNullLogFactory())
+		peer{passwords}, stores, settings, quickfix.NewNullLogFactory())
 	fail(err)
+	if len(os.Args) > 2 && os.Args[2] == "replay" {
+		for _, session := range sessions {
+			fail(quickfix.SetNextTargetMsgSeqNum(session, 1))
+		}
+	}
 	fail(initiator.Start())
 	lines := bufio.NewScanner(os.Stdin)
 	for lines.Scan() {
 		begin, text, _ := strings.Cut(lines.Text(), " ")
-		fail(quickfix.SendToTarget(read(text), sessions[begin]))
+		if text == "reset" {
+			store, err := quickfix.GetMessageStore(sessions[begin])
+			fail(err)
+			fail(store.Reset())
+		} else {
+			fail(quickfix.SendToTarget(read(text), sessions[begin]))
+		}
 	}
 	initiator.Stop()
 }

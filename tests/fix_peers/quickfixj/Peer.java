@@ -5,9 +5,14 @@
 // happens: `FIX.4.4 on`, `off`, `in MESSAGE`, `out MESSAGE`. The end of the input ends it.
 // Each order of a NewOrderList follows after ` + `, and so does each group entry of a
 // MarketDataRequest, and each party of a NewOrderSingle.
+//
+// The line `FIX.4.4 reset` restarts both numbers without disconnecting. With the second argument
+// `replay`, the engine expects number 1, and therefore requests all messages after its Logon.
 
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.Map;
 import quickfix.Application;
@@ -28,11 +33,25 @@ import quickfix.field.NoPartyIDs;
 import quickfix.field.NoRelatedSym;
 
 public final class Peer implements Application {
+    private final boolean wantsReplay;
+
+    private Peer(boolean wantsReplay) {
+        this.wantsReplay = wantsReplay;
+    }
+
     private static synchronized void say(SessionID session, String what) {
         System.out.println(session.getBeginString() + " " + what.replace('\u0001', '|'));
     }
 
-    @Override public void onCreate(SessionID session) {}
+    @Override public void onCreate(SessionID session) {
+        if (wantsReplay) {
+            try {
+                Session.lookupSession(session).setNextTargetMsgSeqNum(1);
+            } catch (IOException error) {
+                throw new UncheckedIOException(error);
+            }
+        }
+    }
 
     @Override public void onLogon(SessionID session) {
         say(session, "on");
@@ -87,8 +106,9 @@ public final class Peer implements Application {
         SessionSettings settings = new SessionSettings(arguments[0]);
         MessageStoreFactory store = settings.isSetting("FileStorePath")
             ? new FileStoreFactory(settings) : new MemoryStoreFactory();
+        Peer peer = new Peer(arguments.length > 1 && arguments[1].equals("replay"));
         SocketInitiator initiator = new SocketInitiator(
-            new Peer(), store, settings, new DefaultMessageFactory());
+            peer, store, settings, new DefaultMessageFactory());
         initiator.start();
         Map<String, SessionID> sessions = new HashMap<>();
         for (SessionID session : initiator.getSessions()) {
@@ -98,7 +118,11 @@ public final class Peer implements Application {
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             String[] parts = line.split(" ", 2);
             SessionID session = sessions.get(parts[0]);
-            Session.sendToTarget(read(parts[1], session), session);
+            if (parts[1].equals("reset")) {
+                Session.lookupSession(session).getStore().reset();
+            } else {
+                Session.sendToTarget(read(parts[1], session), session);
+            }
         }
         initiator.stop();
     }
