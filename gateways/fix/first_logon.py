@@ -5,9 +5,10 @@ text goes to the gateway's log.
 """
 
 from oms.gateways.fix.dictionary import Dictionary
-from oms.gateways.fix.head import CLOCKS_APART_NS, is_in_time
+from oms.gateways.fix.head import is_in_time
 from oms.gateways.fix.inbound import read_number
 from oms.gateways.fix.logon import Terms
+from oms.gateways.fix.resends import CLOCKS_APART_NS
 from oms.wire.fix import Field
 from oms.wire.fix_values import NS
 

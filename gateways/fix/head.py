@@ -6,11 +6,10 @@ Called by the FIX session. Pure. Missing and empty fields are refused later, by 
 from typing import Final
 
 from oms.gateways.fix.dictionary import REQUIRED_MISSING, WRONG_VALUE, Fault, fault_of
+from oms.gateways.fix.resends import CLOCKS_APART_NS
 from oms.gateways.fix.translate import ASKED_MARK, QUESTION_MARK, TEXT_BYTES_MAX, Fields
 from oms.wire.fix import SOH
 from oms.wire.fix_values import read_time
-
-CLOCKS_APART_NS: Final = 120_000_000_000  # at most, between 52 and the log's time
 
 # Values of FIX 373 beside the dictionary's. A client that gets one of these is logged out.
 COMP_ID: Final = 9

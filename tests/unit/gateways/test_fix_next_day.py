@@ -1,9 +1,15 @@
 """A FIX client's ClOrdIDs and ExpireDates on the next trading day."""
 
+import functools
+import time
+
+import pytest
+
 from oms.admin import genesis
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
-from oms.messages.rule_versions import RULES_BUSTED_STATUS
+from oms.messages.rule_versions import RULES_BUSTED_STATUS, RULES_EARLY_RESENDS
+from tests.support.link_venue import NOW_NS
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play
 from tests.unit.gateways.test_fix_copies import told
@@ -61,6 +67,34 @@ def test_yesterdays_order_and_list_are_not_entered_again(version):
         me.send(BRACKET.replace("35=E|", "35=E|97=Y|"))
         await me.expect("11=a1 39=C 66=L", "11=a2 151=0", "11=a3 151=0")
         await me.enter_bracket()
+
+    play(scenario, FIX)
+
+
+@pytest.mark.parametrize(
+    ("rules", "after_s", "expected"),
+    [
+        (RULES_EARLY_RESENDS, 120, "150=I 37=1 39=C"),
+        (RULES_EARLY_RESENDS, 121, "150=0 37=2"),
+        (RULES_EARLY_RESENDS - 1, 120, "150=0 37=2"),
+    ],
+)
+def test_a_clock_that_is_ahead_does_not_enter_an_order_again(rules, after_s, expected, monkeypatch):
+    monkeypatch.setattr(genesis, "RULE_VERSION", rules)
+
+    async def scenario(served):
+        me = await Trader.log_on(served)
+        me.send(new_order("X", 100))
+        await me.expect("150=0")
+        end_day(served)
+        await me.expect("11=X 151=0")
+        me = await next_day(served, me, LAST_DATE)
+        ahead_s = served.venue.clock.now_ns // 10**9 + after_s
+        served.venue.clock.now_ns += 10 * 10**9
+        me.line.send = functools.partial(me.line.send, after_s=ahead_s)
+        first = time.strftime("%Y%m%d-%H:%M:%S", time.gmtime(NOW_NS // 10**9 + ahead_s))
+        me.send(new_order("X", 100, header=f"43=Y|122={first}|"))
+        await me.expect(expected)
 
     play(scenario, FIX)
 

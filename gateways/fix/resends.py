@@ -1,0 +1,32 @@
+"""Decides from OrigSendingTime (122) whether a resent request can be from an earlier trading day.
+
+`translate.py` calls this module, which is pure. The time is that of the client's clock, which may
+be ahead of the venue's, so a request from just after the day's start can belong to either day.
+"""
+
+from collections.abc import Mapping
+from typing import Final
+
+from oms.wire.fix_values import read_time
+
+CLOCKS_APART_NS: Final = 120_000_000_000  # SendingTime (52) may differ so much from the log's time.
+
+
+def deadline_of(message: Mapping[bytes, bytes], day_began_ns: int) -> int:
+    """Return a past time for a resend from an earlier day, which must not enter, or else 0."""
+    first_ns = _first_sent_ns(message)
+    return 0 if first_ns is None or first_ns >= day_began_ns else max(first_ns, 1)
+
+
+def is_of_either_day(message: Mapping[bytes, bytes], day_began_ns: int) -> bool:
+    """Return whether only the ClOrdID can show that a resend arrived on the previous day.
+
+    A later resend is certainly today's, even if it equals a request of the previous day.
+    """
+    first_ns = _first_sent_ns(message)
+    # The start of the day is rounded down to a second.
+    return first_ns is not None and 0 <= first_ns - day_began_ns < CLOCKS_APART_NS + 10**9
+
+
+def _first_sent_ns(message: Mapping[bytes, bytes]) -> int | None:
+    return read_time(message.get(b"122", b"")) if message.get(b"43") == b"Y" else None
