@@ -2,7 +2,9 @@
 
 Named commands call this module. The gateway derives a key from the request, and the table of
 client order IDs stores that key for as long as an ID. Only a request that is marked as a repeat
-is rejected for its key. If the table is full, a request is applied and its key is not stored.
+is rejected for its key. If the table is full, a request is applied and its key is not stored. Room
+can return before the resend arrives, so the owner's marked requests with unknown keys are then
+rejected for as long as that key would have been kept.
 """
 
 from oms.messages.enums import NameOption
@@ -28,7 +30,9 @@ def why_repeated(venue: Venue, owner: int, key: Key, own: OrderName) -> int:
         return RejectReason.NONE
     slot = venue.client_order_ids.find(owner, key, venue.now(), or_yesterdays=True)
     if not slot:
-        return RejectReason.NONE
+        lost_on = venue.users[owner - 1].lost_key_date
+        kept_dates = venue.now().trading_date, venue.client_order_ids.previous_date
+        return RejectReason.CAPACITY if lost_on and lost_on in kept_dates else RejectReason.NONE
     return venue.client_order_ids.summary(slot).reason or RejectReason.DUPLICATE_ORDER
 
 
@@ -43,3 +47,5 @@ def keep(venue: Venue, owner: int, key: Key, own: OrderName, reason: int) -> Non
         slot = ids.add(owner, key, now, fingerprint=0, enter_before_ns=own.enter_before_ns)
     if slot:
         ids.refuse(slot, OrderSummary(reason=reason))
+    else:
+        venue.users[owner - 1].lost_key_date = now.trading_date

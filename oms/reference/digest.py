@@ -372,6 +372,8 @@ def user_words(u: User) -> Iterator[int]:
     yield from (
         u.user_id, u.participant_id, *words_of(u.name), *words_of(u.salt), *words_of(u.key_hash),
     )  # fmt: skip
+    if u.lost_key_date:
+        yield u.lost_key_date
     if u.names_of or u.others or u.credential_kind != CredentialKind.OUCH_PASSWORD:
         yield from (u.names_of, u.credential_kind)
         for place, credential in sorted(u.others.items()):

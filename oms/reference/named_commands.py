@@ -45,6 +45,7 @@ from oms.reference import (
     changes,
     expire_dates,
     hashing,
+    list_ids,
     mass_cancel,
     matcher,
     numbering,
@@ -66,6 +67,7 @@ _REPLACE_POLICIES = _POLICIES | int(UNCHANGED_FIELDS)
 _ANY = int(~Entitlement(0))
 _KEYS_KEPT = 4_096  # hashes of recently used ids
 _ONLY_ECHO = (CommandKind.ORDER_STATUS_QUERY, CommandKind.NAMED_MASS_CANCEL)  # name no order anew
+_CHANGES = (CommandKind.NAMED_REPLACE_ORDER, CommandKind.NAMED_CANCEL_ORDER)
 _NEVER_WAS = OrderSummary()
 _NO_ORDER = OrderSummary(status=0)  # a mass cancel is about no single order
 _BODY = slice(4, 16)  # of a record's words
@@ -188,7 +190,9 @@ class Request:
         """Find the order meant, if the asker has any right for its account."""
         order, known = None, _NEVER_WAS
         slot = self._slot_of(meant.client_order_id, or_yesterdays=True)
-        if slot and self._asker.protocol == Protocol.FIX and self._ids.root_meant_by(slot):
+        # In the other protocols, a query for a rejected request returns that rejection.
+        may_lead = self._asker.protocol == Protocol.FIX or self._kind in _CHANGES
+        if slot and may_lead and self._ids.root_meant_by(slot):
             slot = self._ids.root_meant_by(slot)
             order, known = self._ids.order_of(slot), self._ids.summary(slot)
             # The ID of a rejected request leads to its order, but can never change that order.
@@ -242,16 +246,19 @@ class Request:
 
     def _ask(
         self, order: Order | None = None, last: Name | None = None, *, is_refused: bool = False,
-        first: FirstOrderRecord | None = None,
+        first: FirstOrderRecord | None = None, is_attempt: bool = False,
     ) -> None:  # fmt: skip
         """Set the ids for the answer, which is the next event: the request's own, and the order's.
         `order`, `last`: whose text and terms an answer has that is no event of the order.
+        `is_attempt` is true before a change, which can still be rejected.
         """
         plain_kind = self._kind - CommandKind.NAMED_NEW_ORDER + CommandKind.NEW_ORDER
         ids = self._own.client_order_id, self._other_id
         echo, asked = (order.echo, order.present_terms()) if order else (self._echo, b"")
         if order is None and last is not None:
             echo, asked = last.echo if last.repeats_echo else echo, last.asked
+        if self._kind in _CHANGES and (is_refused or is_attempt):
+            echo = list_ids.echo_of_rejection(self._venue, self._asker, self._root, echo)
         is_called_else = is_refused and not self._is_in_force and self._venue.repeats_terms
         self._events.ask(
             ids, self._known, echo=echo, asked=asked, plain_kind=plain_kind,
@@ -403,14 +410,14 @@ class Request:
             record = replace(
                 self._record, user_ref_num=following, orig_user_ref_num=order.user_ref_num
             )
-            self._ask()
+            self._ask(is_attempt=True)
             expires_ns = order.expires_ns
             reason = changes.replace_found(venue, events, self._asker, order, record, name=name)
             if not reason and (self._expire_date or order.expires_ns != expires_ns):
                 self._ids.names[root].expire_date = self._expire_date
         else:
             record = replace(self._record, user_ref_num=order.user_ref_num)
-            self._ask()
+            self._ask(is_attempt=True)
             reason = changes.cancel_found(venue, events, self._asker, order, record)
             if name.slot and not reason:
                 self._ids.join(name.slot, root, order.summary())

@@ -37,6 +37,7 @@ class User(msgspec.Struct):
     names_of: int = 0  # the user whose client order ids it shares; 0: it has its own
     is_disabled: bool = False
     login_epoch: int = 0  # How often the user has been disabled, modulo 65,536.
+    lost_key_date: int = 0  # The last day on which a cancel key found no room (cancel_keys.py).
 
     def credentials(self) -> list[views.CredentialView]:
         first = Credential(self.credential_kind, self.salt, self.key_hash)

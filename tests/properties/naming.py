@@ -19,7 +19,10 @@ from tests.properties.steps import Planned, Step
 
 NOBODY = {"session_id": 0, "conn_epoch": 0, "client_seq": 0, "not_after_ns": 0}
 IDS_MAX = (0, 0, 0, 0, 0, 0, 8, 60)
-ECHOES = (b"", b"", b"desk-7", b"e" * 64, b"e" * 65, b"e" * 128, b"a\0b", b"\0", bytes(64) + b"x")
+ECHOES = (
+    b"", b"", b"desk-7", b"e" * 64, b"e" * 65, b"e" * 128, b"a\0b", b"\0", bytes(64) + b"x",
+    b"66=L", b"66=" + b"L" * 64 + b"\x01453=1\x0158=note", b"66=" + b"L" * 125, b"66=\0\x01",
+)  # fmt: skip
 ODD_IDS = (b"", b"two words", b"\x7f", b"x" * 64, b"a\0b")
 GATEWAY_SHARE = 0.5  # venues with a session that asks for others
 GATEWAY = 2  # its session

@@ -143,6 +143,8 @@ cdef inline void hash_user(Hash* hash_, const State* state, uint32_t i) noexcept
     )
     for word in range(4):
         take(hash_, user.key_hash[word])
+    if state.order_names.lost_key_dates[i]:
+        take(hash_, state.order_names.lost_key_dates[i])
     hash_credentials(hash_, state, i)
     if user.is_disabled or user.login_epoch:
         each(take, hash_, user.is_disabled, user.login_epoch)

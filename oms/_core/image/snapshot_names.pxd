@@ -25,10 +25,14 @@ from oms._core.state.trades cimport ended_by, first_trade, side_place
 cdef inline void write_names(Writer* writer, const State* state) noexcept nogil:
     cdef const OrderNames* names = &state.order_names
     cdef uint32_t place = names.free_head
+    cdef uint32_t owner
     cdef OrderName image
     each(put, writer, names.highest, names.looked_at)
     if state.numbers.rule_version >= RULES_YESTERDAYS_IDS:
         put(writer, names.previous_date)
+    if state.numbers.rule_version >= RULES_CANCEL_KEYS:
+        for owner in range(1, state.numbers.user_count + 1):
+            put(writer, names.lost_key_dates[owner])
     while place:
         put(writer, place)
         place = names.names[place].chain
@@ -91,12 +95,15 @@ cdef inline void read_names(State* state, Reader* reader) noexcept nogil:
     cdef OrderNames* names = &state.order_names
     cdef uint32_t* link = &names.free_head
     cdef uint32_t free_count = 0
-    cdef uint32_t place
+    cdef uint32_t place, owner
     names.highest = reserved_place(state, reader, get(reader))
     names.looked_at = <uint32_t>get_up_to(reader, names.highest)
     if state.numbers.rule_version >= RULES_YESTERDAYS_IDS:
         names.previous_date = <uint32_t>get_up_to(reader, 0xFFFFFFFFU)
         names.counted_date = date_of_names(state) if names.previous_date else 0
+    if state.numbers.rule_version >= RULES_CANCEL_KEYS:
+        for owner in range(1, state.numbers.user_count + 1):
+            names.lost_key_dates[owner] = <uint32_t>get_up_to(reader, 0xFFFFFFFFU)
     place = <uint32_t>get_up_to(reader, names.highest)
     while place and free_count < names.highest:
         link[0] = place

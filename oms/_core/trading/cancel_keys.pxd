@@ -1,14 +1,14 @@
 """Recognizes a resent mass cancel or list cancel, because neither has a unique client order ID.
 
 naming.pxd calls this file before and after it decides on such a request. It writes no event, and a
-full table never causes a rejection. oms/reference/cancel_keys.py has the rule.
+full table never blocks an unmarked request. oms/reference/cancel_keys.py has the rule.
 """
 
 from oms._core.events.known_names cimport find_key, make_room_for, new_name
 from oms._core.events.yesterdays_ids cimport free_for_reuse
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport OrderName, name_link
-from oms._core.state.state cimport State
+from oms._core.state.state cimport State, date_of_names
 from oms._core.trading.named_request cimport Request, owner_of
 
 
@@ -22,6 +22,7 @@ cdef inline bint has_cancel_key(const State* state, const Request* request) noex
 cdef inline uint8_t why_repeated(State* state, const Request* request) noexcept nogil:
     """Return the reason for rejecting a repeat, or NONE. A first rejection keeps its reason."""
     cdef uint32_t owner = owner_of(state, request)
+    cdef uint32_t lost_on = state.order_names.lost_key_dates[owner]
     cdef const OrderName* name
     cdef uint64_t key[2]
     rare()
@@ -31,6 +32,8 @@ cdef inline uint8_t why_repeated(State* state, const Request* request) noexcept 
     find_key(state, owner, key)  # This removes an expired key, unless it is yesterday's.
     name = &state.order_names.names[name_link(&state.order_names, owner, key)[0]]
     if name == state.order_names.names:
+        if lost_on and lost_on in (date_of_names(state), state.order_names.previous_date):
+            return REJECT_CAPACITY
         return REJECT_NONE
     return name.reason if name.reason else REJECT_DUPLICATE_ORDER
 
@@ -51,6 +54,8 @@ cdef inline void keep_cancel_key(State* state, const Request* request) noexcept 
     if place:
         state.order_names.names[place].status = ORD_STATUS_REJECTED  # A key names no order.
         state.order_names.names[place].reason = request.reason
+    else:
+        state.order_names.lost_key_dates[owner] = date_of_names(state)
 
 
 cdef inline void read_cancel_key(uint64_t* key, const OrderNameRecord* meant) noexcept nogil:

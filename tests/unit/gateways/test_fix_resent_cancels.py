@@ -89,6 +89,8 @@ def test_a_full_table_blocks_no_cancel(monkeypatch: pytest.MonkeyPatch) -> None:
         await me.expect("150=4", "35=9 37=1 39=4 102=0")
         me.send(mass_cancel(POSS_RESEND))
         await me.expect(*ONE_CANCELED)
+        me.send(mass_cancel(POSS_RESEND), mass_cancel())
+        await me.expect("35=r 531=0 58=CAPACITY", "35=r 531=7 533=0")
 
     play(scenario, FIX)
 
