@@ -30,6 +30,7 @@ TOOLS: Final = {
     "npm": ['"npm"'],
     "openssl": ['"openssl'],
     "promtool": ["prometheus import complaints", "prometheus import program"],
+    "quickfix": ["import build_quickfixcpp"],  # This is a library, which only a release test uses.
     "ssh": ['"dropbear"'],
     "systemd-nspawn": ['"systemd-nspawn"', '"systemd-analyze"'],
     "tshark": ['"tshark"'],

@@ -18,6 +18,9 @@ _NUMBERS: Final = pick("out_seq", "topic_seq")
 _TREATMENT: Final = pick_within("topic_seq", "topic_seq")
 _TREATMENT_AT: Final = place_of("topic_seq")
 _MSG_TYPE_AT: Final = place_of("msg_type")
+_STALE_KINDS: Final = frozenset(
+    (EventKind.ORDER_STATUS, EventKind.SESSION_LOGGED_IN, EventKind.LOGON_REJECTED)
+)
 
 
 @unique
@@ -37,7 +40,7 @@ def without_stale_messages(records: bytes) -> bytes:
     out = bytearray(records)
     for at in range(0, len(out), EVENT_BYTES):
         is_session_message = out[at] == EventKind.SESSION_MESSAGE and out[at + _MSG_TYPE_AT] != NEWS
-        if is_session_message or out[at] in {EventKind.ORDER_STATUS, EventKind.SESSION_LOGGED_IN}:
+        if is_session_message or out[at] in _STALE_KINDS:
             out[at] = EventKind.CARRIED
     return bytes(out)
 

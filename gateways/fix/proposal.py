@@ -56,7 +56,7 @@ def asks_to_begin_anew(logon: Mapping[bytes, bytes]) -> bool:
 class Proposal(NamedTuple):
     """What a Logon asks for. Shape: MsgSeqNum; its version, and the one agreed on; 108, or if that
     is invalid, a number above the maximum; 789, or 0; 141; whether 98 asks for encryption; whether
-    numbers restart with each Logon, by agreement; whether 1137 asks for an unsupported version.
+    numbers restart with each Logon, by agreement; whether 1137 asks for an unsupported version; 43.
     """
 
     number: int
@@ -68,6 +68,7 @@ class Proposal(NamedTuple):
     is_encrypted: bool
     always_begins_anew: bool = False
     has_wrong_default_version: bool = False
+    is_poss_dup: bool = False
 
     @classmethod
     def of(
@@ -86,6 +87,7 @@ class Proposal(NamedTuple):
             logon[b"98"] != b"0",
             always_begins_anew,
             has_wrong_default_version(logon),
+            logon.get(b"43") == b"Y",
         )
 
     @classmethod
@@ -104,6 +106,7 @@ class Proposal(NamedTuple):
             bool(flags & LoginOption.ASKED_TO_ENCRYPT),
             bool(flags & LoginOption.BEGINS_ANEW) and not flags & LoginOption.ASKED_TO_BEGIN_ANEW,
             bool(flags & LoginOption.ASKED_FOR_OTHER_VERSION),
+            bool(flags & LoginOption.POSS_DUP),
         )
 
     def login_options(self, *, is_valid: bool) -> int:
@@ -117,6 +120,8 @@ class Proposal(NamedTuple):
             flags |= LoginOption.ASKED_TO_ENCRYPT
         if self.has_wrong_default_version:
             flags |= LoginOption.ASKED_FOR_OTHER_VERSION
+        if self.is_poss_dup:
+            flags |= LoginOption.POSS_DUP
         versions = self.spoken | self.agreed << _VERSION_BITS
         options = _OPTIONS.pack(flags, versions, self.heartbeat_s, self.next_expected)
         return int.from_bytes(options, "little")
@@ -160,12 +165,13 @@ class Proposal(NamedTuple):
         """Whether the gateway only closes the connection, because a number would mislead.
 
         QuickFIX C++ counts every Logout, and would then skip the first messages after a restart.
+        The Logout for number 1 is harmless, because it only makes the engine skip a Logon.
         """
         if is_logon_unanswered(
             opening, next_expected=self.next_expected, begins_anew=self.begins_anew
         ):
             return True
-        is_restart_due = opening & (Opening.TENTATIVE | Opening.WOULD_RESTART)
+        is_restart_due = opening & (Opening.TENTATIVE | Opening.WOULD_RESTART) and self.number > 1
         states_numbers = self.begins_anew or self.next_expected
         return bool(is_restart_due and not states_numbers and self.wrong_terms(texts))
 

@@ -22,7 +22,7 @@ class FixNumbers:
     began_ns: int = 0  # This is the time of the stream's first Logon.
     old_msg_seq: int = 0  # This is the client's last number in the stream before this one.
     # This is the number of the last Logon, if it was too low. From rule version 14 on, it outlasts
-    # a restart until the client uses the new numbers.
+    # a restart if the client's retries continue from it (`_follow_retries`).
     low_msg_seq: int = 0
     opening: int = 0  # These are the `Opening` flags of the last login.
     is_begun: bool = False  # The client uses this stream, even if no message has been counted.
@@ -46,13 +46,11 @@ class FixNumbers:
             self.old_msg_seq = heard
         self.is_begun = self.has_continued = self.has_reset = False
 
-    def log_out(self, options: int, heard: int, *, may_guess: bool) -> None:
+    def log_out(self, options: int, *, may_guess: bool) -> None:
         """Take what the gateway has learned from the client's first messages."""
-        if heard and not may_guess:
-            self.low_msg_seq = 0
         self.has_reset |= bool(options & LogoutOption.HAS_RESET)
         self.is_begun |= bool(options & LogoutOption.HAS_BEGUN)
-        if options & LogoutOption.OLD_NUMBERS and self.low_msg_seq > 1 and not may_guess:
+        if options & LogoutOption.OLD_NUMBERS and self.low_msg_seq and not may_guess:
             self.is_begun = True  # The client may only have counted Logouts, so let it catch up.
         elif options & LogoutOption.OLD_NUMBERS and self.is_begun:
             self.is_begun, self.old_msg_seq = False, 0
@@ -74,25 +72,23 @@ class FixNumbers:
             has_wrong_numbers = logon.is_low or logon.next_expected > logon.sent + 1
         if not (is_invalid or has_wrong_numbers):
             return 0
-        if logon.is_low:
+        if logon.is_low and not logon.options & LoginOption.ASKED_TO_BEGIN_ANEW:
             self.low_msg_seq = logon.number
-            self.has_reset |= logon.number == 1
+            self.has_reset |= logon.number == 1 and not logon.options & LoginOption.POSS_DUP
         return Opening.DECIDED | Opening.REJECTED | (Opening.WOULD_RESTART if may_restart else 0)
 
     def needs_warning(self, logon: "Logon", clock: "Clock") -> bool:
         """Whether an accepted Logon gets REPORTS_MISSING, whatever the venue has delivered.
 
         After a reset within a day, the application may have lost its books with the store. An
-        engine that has counted up through rejected Logons may also have counted their Logouts, as
-        QuickFIX C++ does, and then skips as many messages. It answers each Logout with a number.
+        engine whose low Logons were rejected may have counted their Logouts, as QuickFIX C++ does,
+        and then skips as many messages. The venue cannot tell that engine from any other.
         """
         if logon.options & LoginOption.BEGINS_ANEW:
             return False
         if logon.is_low:
             return not self._is_reset_expected(clock)
-        if logon.heard:
-            return self.has_reset or 0 < self.low_msg_seq >= logon.number - 2
-        return self.is_begun and self.low_msg_seq > 1
+        return (self.is_begun or logon.heard > 0) and (self.has_reset or self.low_msg_seq > 0)
 
     def _is_reset_expected(self, clock: "Clock") -> bool:
         return self.has_continued or not clock.is_day_open
@@ -120,6 +116,9 @@ class FixNumbers:
             restarts = logon.number > 1 or logon.follows_login
             self._begin(logon)
             self.continues |= was_tentative and self.is_begun  # It resets after the day's start.
+            if not may_guess:
+                self._follow_retries(logon)
+                self.has_continued = logon.is_rejected_as_first  # A reset is still expected.
         elif not may_guess:
             restarts = logon.is_low
             self._accept(logon, clock)
@@ -139,9 +138,18 @@ class FixNumbers:
         if logon.is_low:
             self._end_stream(logon.heard)
             self.is_begun = True
+            self._follow_retries(logon)
         elif logon.heard:
             self.low_msg_seq = 0
         self.has_continued = self.has_reset = False
+
+    def _follow_retries(self, logon: "Logon") -> None:
+        """Forget the low Logons of the old stream, unless this Logon can be their next retry.
+
+        A client that has counted only the Logout for number 1 skips nothing.
+        """
+        if not 1 < self.low_msg_seq < logon.number <= self.old_msg_seq:
+            self.low_msg_seq = 0
 
     def _infer_reset(self, logon: "Logon", *, is_stale: bool) -> bool:
         number, expected, low = logon.number, logon.heard + 1, self.low_msg_seq
@@ -184,6 +192,11 @@ class Logon(NamedTuple):
     @property
     def is_low(self) -> bool:
         return 0 < self.number <= self.heard
+
+    @property
+    def is_rejected_as_first(self) -> bool:
+        """Whether the gateway will reject this Logon, if it is the first one of a stream."""
+        return bool(self.options & LoginOption.INVALID) or self.next_expected > self.sent + 1
 
     @property
     def next_expected(self) -> int:

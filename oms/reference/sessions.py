@@ -249,7 +249,7 @@ def logout(venue: Venue, events: Events, head: Head, record: bytes) -> None:
     session.hear(msg_seq)
     if _has_fix_days(venue, session) and session.login_out_seq:
         may_guess = not _has_stated_resets(venue, session)
-        session.fix_numbers.log_out(options, session.client_msg_seq, may_guess=may_guess)
+        session.fix_numbers.log_out(options, may_guess=may_guess)
         session.delivery.is_incomplete |= bool(options & LogoutOption.HAS_RESET)
     if not options & LogoutOption.UNUSED:
         _set_grace(venue, session, grace_ms)

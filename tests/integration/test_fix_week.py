@@ -71,10 +71,11 @@ def stale_standby_beside_the_primary(firm):
     wait_for_logons(standby, 3)
     firm.trade()
     assert firm.primary.engine.states == states, "the primary has lost its connection"
+    firm.check()
     firm.stop()
     firm.receive_fill()
     firm.start()
-    firm.check()
+    firm.check(must_reconcile=True)  # The venue cannot tell whose Logons it has rejected.
 
 
 def replay_after_a_crash(firm, books_at_number_1):

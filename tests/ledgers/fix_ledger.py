@@ -56,6 +56,7 @@ class FixLedger(Ledger):
         self._repeated_ids: set[str] | None = None  # It is a set while a replay is expected.
         self._number_before_reset = 0  # It is 0 once the venue has accepted a later Logon.
         self._warning_count = 0
+        self._has_rival = False  # A standby's Logon was rejected since the last accepted one.
         venue.admin.add_session(
             user,
             name=self._comp_id,
@@ -126,11 +127,13 @@ class FixLedger(Ledger):
             assert self._engine.synchronize(), f"{self.name} is logged out"
 
     def _log_on(self, attempts: int) -> None:
+        line = self.line
         for _ in range(attempts):
             if not self.is_connected:
                 self._send_logon()
             if self._engine.synchronize():
                 break
+        self._has_rival &= self.line is line
         assert self.is_connected, f"{self.name} is locked out"
         self._accepted_day, self._number_before_reset = self.venue.day, 0
 
@@ -138,6 +141,7 @@ class FixLedger(Ledger):
         self.venue.settle()
         if not (self._engine.has_logged_out or self.settings.complete_reports):
             self.has_unconfirmed = True
+        self.has_unconfirmed |= self._has_rival
         self._logon_day = self.venue.day
         self.line = self._engine.send_logon(resets=self.settings.resets)
         self._lines.append(self.line)
@@ -174,6 +178,7 @@ class FixLedger(Ledger):
             standby.send_logon(resets=False)
             assert not standby.synchronize(), f"the standby of {self.name} is admitted"
         self.venue.settle()
+        self._has_rival = True
         assert not received, f"the standby of {self.name} has received {received}"
         assert self.is_connected == was_connected, f"the standby has disconnected {self.name}"
 

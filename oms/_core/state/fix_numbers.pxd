@@ -59,14 +59,10 @@ cdef inline bint start_fix_day(FixNumbers* numbers, uint64_t heard, bint may_gue
     return numbers.has_continued != 0
 
 
-cdef inline void end_fix_login(
-    FixNumbers* numbers, uint8_t options, uint64_t heard, bint may_guess
-) noexcept nogil:
-    if heard and not may_guess:
-        numbers.low_msg_seq = 0
+cdef inline void end_fix_login(FixNumbers* numbers, uint8_t options, bint may_guess) noexcept nogil:
     numbers.has_reset |= options & LOGOUT_HAS_RESET != 0
     numbers.is_begun |= options & LOGOUT_HAS_BEGUN != 0
-    if options & LOGOUT_OLD_NUMBERS and numbers.low_msg_seq > 1 and not may_guess:
+    if options & LOGOUT_OLD_NUMBERS and numbers.low_msg_seq and not may_guess:
         numbers.is_begun = 1
     elif options & LOGOUT_OLD_NUMBERS and numbers.is_begun:
         numbers.is_begun = 0
@@ -94,11 +90,10 @@ cdef inline bint needs_warning(const FixNumbers* numbers, const Logon* logon) no
         return False
     if is_low_logon(logon):
         return not is_reset_expected(numbers, logon)
-    if logon.heard:
-        return numbers.has_reset != 0 or (
-            numbers.low_msg_seq > 0 and logon.number <= numbers.low_msg_seq + 2
-        )
-    return numbers.is_begun != 0 and numbers.low_msg_seq > 1
+    return (
+        (numbers.is_begun != 0 or logon.heard > 0)
+        and (numbers.has_reset != 0 or numbers.low_msg_seq > 0)
+    )
 
 
 cdef inline uint8_t judge_logon(FixNumbers* numbers, const Logon* logon) noexcept nogil:
@@ -115,10 +110,15 @@ cdef inline uint8_t judge_logon(FixNumbers* numbers, const Logon* logon) noexcep
         has_wrong_numbers = is_low_logon(logon) or next_expected > logon.sent + 1
     if not (logon.options & LOGIN_INVALID or has_wrong_numbers):
         return 0
-    if is_low_logon(logon):
+    if is_low_logon(logon) and not logon.options & LOGIN_ASKED_TO_BEGIN_ANEW:
         numbers.low_msg_seq = logon.number
-        numbers.has_reset |= logon.number == 1
+        numbers.has_reset |= logon.number == 1 and not logon.options & LOGIN_POSS_DUP
     return OPENING_DECIDED | OPENING_REJECTED | (OPENING_WOULD_RESTART if may_restart else 0)
+
+
+cdef inline void follow_retries(FixNumbers* numbers, const Logon* logon) noexcept nogil:
+    if not 1 < numbers.low_msg_seq < logon.number <= numbers.old_msg_seq:
+        numbers.low_msg_seq = 0
 
 
 cdef inline void accept_logon(FixNumbers* numbers, const Logon* logon) noexcept nogil:
@@ -126,6 +126,7 @@ cdef inline void accept_logon(FixNumbers* numbers, const Logon* logon) noexcept 
     if is_low_logon(logon):
         end_fix_stream(numbers, logon.heard)
         numbers.is_begun = 1
+        follow_retries(numbers, logon)
     elif logon.heard:
         numbers.low_msg_seq = 0
     numbers.has_continued = 0
@@ -179,6 +180,11 @@ cdef inline bint decide_opening(
         restarts = logon.number > 1 or logon.follows_login
         begin_fix_stream(numbers, logon)
         numbers.continues |= was_tentative and numbers.is_begun != 0
+        if not may_guess:
+            follow_retries(numbers, logon)
+            numbers.has_continued = (
+                logon.options & LOGIN_INVALID != 0 or logon.options >> 32 > logon.sent + 1
+            )
     elif not may_guess:
         restarts = is_low_logon(logon)
         accept_logon(numbers, logon)

@@ -232,10 +232,7 @@ cdef inline void apply_logout(State* state, const CommandRecord* command) noexce
     delivery = delivery_of(state, command.session_id)
     absence = fix_days_of(state, command.session_id)
     if absence != NULL and session.window[LOGIN_OUT_SEQ]:
-        end_fix_login(
-            &absence.numbers, record.options[0], <uint32_t>session.window[MSG_SEQS],
-            guesses_resets(state),
-        )
+        end_fix_login(&absence.numbers, record.options[0], guesses_resets(state))
         absence.delivery.is_incomplete |= record.options[0] & LOGOUT_HAS_RESET != 0
     if not record.options[0] & LOGOUT_UNUSED:
         set_grace(state, command.session_id, record.grace_ms)

@@ -12,7 +12,7 @@ from tests.support.seeds import seed_of_this_run
 
 OPTIONS = int(SessionOption.NUMBERS_LOGINS | SessionOption.CANCEL_ON_DISCONNECT)
 GATEWAY = 77
-LOGINS = 0, 0, 0, 0, 0, 0, 1, 2, 3, 16, 1 << 32, 9 << 32
+LOGINS = 0, 0, 0, 0, 0, 0, 1, 2, 3, 16, 32, 1 << 32, 9 << 32
 
 
 def next_command(rng, directory, step):

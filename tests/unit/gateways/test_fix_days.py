@@ -103,9 +103,8 @@ def test_an_early_reset_without_its_first_logon_costs_no_second_day(returns_at_n
     assert engine.connect(8)
     floor.sell(3)
     # QuickFIX C++ has counted the Logouts, and skips as many messages.
-    assert (engine.fills, engine.news > 0) == (
-        ([1, 3], True) if dialect == "c++" else ([1, 2, 3], False)
-    )
+    assert engine.fills == ([1, 3] if dialect == "c++" else [1, 2, 3])
+    assert engine.news or dialect != "c++"
 
 
 def lose_logons(floor, count, how):

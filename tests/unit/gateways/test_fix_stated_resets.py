@@ -48,7 +48,7 @@ def test_a_stale_standby_changes_nothing(age, is_live):
     assert not standby.connect(5)
     assert ["too low" in text for text in standby.logouts[-5:]] == [True] * 5
     assert primary.is_on == is_live
-    assert_trades(floor, [1, 2])
+    assert_trades(floor, [1, 2], news=int(not is_live))  # The low Logons might have been its own.
 
 
 @pytest.mark.parametrize("terms", [{"heartbeat_s": 9_999}, {"fields": "789=999|"}])
@@ -83,13 +83,58 @@ def test_an_engine_may_reset_within_its_connection(dialect):
     assert (engine.fills, engine.news) == ([1, 3], 1)
 
 
-def test_number_one_with_poss_dup_flag_is_no_statement():
+@pytest.mark.parametrize("message", ["Heartbeat", "Logon", "invalid reset"])
+def test_number_one_with_poss_dup_flag_or_in_an_invalid_reset_is_no_statement(message):
+    floor, primary = with_bid()
+    standby, other = primary.saved(), primary.saved()
+    at_another_gateway(floor)
+    other.reset()
+    if message == "Heartbeat":
+        primary.send("0", f"43=Y|122={floor.now}|", 1)
+    elif message == "Logon":
+        assert not other.connect(fields=f"43=Y|122={floor.now}|")
+    else:
+        assert not other.connect(heartbeat_s=9_999, fields="141=Y|")
+    chat(floor)
+    assert not standby.connect(3)
+    assert primary.is_on
+    assert_trades(floor, [1])
+
+
+def test_an_engine_that_has_counted_a_logout_is_warned_after_its_operators_correction():
+    floor, engine = with_bid("c++")
+    engine.cut()
+    floor.sell(2)
+    expected, engine.next_out = engine.next_out, 2
+    assert not engine.connect()
+    engine.next_out = expected
+    assert engine.connect()
+    assert (engine.fills, engine.news) == ([1], 1)
+
+
+def test_a_stale_standby_does_not_admit_old_numbers_on_the_next_day():
     floor, primary = with_bid()
     standby = primary.saved()
-    primary.send("0", f"43=Y|122={floor.now}|", 1)
     chat(floor)
     primary.cut()
-    assert not standby.connect(3)
+    assert not standby.connect()
+    floor.night()
+    floor.sell(2)
+    assert not primary.connect(20)
+    primary.reset()
+    assert_trades(floor, [1, 2])
+
+
+@pytest.mark.parametrize("terms", [{"heartbeat_s": 9_999}, {"fields": "789=70|"}])
+def test_a_days_first_logon_does_not_count_if_it_is_rejected(terms):
+    floor, engine = with_bid()
+    engine.reset()
+    floor.night()
+    for _ in range(2):
+        logouts = len(engine.logouts)
+        assert not engine.connect(**terms)
+        assert len(engine.logouts) == logouts + 1
+        engine.reset()
     assert_trades(floor, [1])
 
 
@@ -103,7 +148,7 @@ def test_an_accepted_logon_ends_the_statement():
     assert primary.connect()
     primary.cut()
     assert not standby.connect(3)
-    assert_trades(floor, [1], news=1)  # The sender of number 1 might have been the primary.
+    assert_trades(floor, [1], news=2)
 
 
 def test_a_login_that_is_pushed_twice_is_one_logon():
@@ -137,7 +182,7 @@ def test_invalid_logons_at_night_restart_nothing_and_lock_nobody_out(dialect):
     assert not engine.connect(5, heartbeat_s=9_999)
     assert old.connect()
     old.cut()
-    assert engine.connect()
+    assert engine.connect(2)
 
 
 @pytest.mark.parametrize("heartbeats", [0, 100])

@@ -19,7 +19,7 @@ LISTS: list[type[IntEnum] | type[IntFlag]] = [
     enums.Trigger, enums.SessionSetting, enums.LoginOption, enums.LoginFlag, enums.NameRole,
     enums.NameOption, enums.OrdStatus, enums.StatusFlag, enums.CredentialKind, reasons.NameReject,
     enums.LaterKind, enums.FixVersion, enums.DayLimit, reasons.LinkFault, enums.DaySetting,
-    enums.Table, enums.LogoutOption, enums.HeartbeatReason, enums.Opening,
+    enums.Table, enums.LogoutOption, enums.HeartbeatReason, enums.Opening, enums.LogoutReason,
 ]  # fmt: skip
 
 
