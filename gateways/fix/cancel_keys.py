@@ -1,12 +1,12 @@
 """Gives a mass cancel or a list cancel the key by which the engine recognizes its resend.
 
 `translate.py` calls this module, which is pure. Clients may reuse the ClOrdID of a mass cancel, and
-a list cancel has none, so the key also covers TransactTime (60) and the orders that are selected.
+a list cancel has none, so the key also covers the orders that are selected. Its low half covers
+TransactTime (60), and is 0 with PossResend (97), because an application may stamp each send anew.
 The log stores the keys, so a change of their calculation requires a new rule version.
 """
 
 import hashlib
-import struct
 from collections.abc import Mapping
 from typing import Final
 
@@ -18,8 +18,7 @@ from oms.messages.enums import NameOption
 from oms.messages.reasons import RejectReason
 from oms.wire.fix import SOH
 
-_IDENTIFYING: Final = (b"35", b"11", b"66", b"60", b"530", b"1", b"54", b"55", b"48")
-_HALVES: Final = struct.Struct("<II")
+_IDENTIFYING: Final = (b"35", b"11", b"66", b"530", b"1", b"54", b"55", b"48")
 _REPEATED: Final = b"this request has already been carried out"
 
 
@@ -28,7 +27,8 @@ def with_cancel_key(command: Named, message: Mapping[bytes, bytes]) -> Named:
     # Only a request for a whole account selects the same orders in every session.
     session = b"" if b"1" in message else b"%d" % command.session_id
     text = SOH.join([session, *(message.get(tag, b"") for tag in _IDENTIFYING)])
-    high, low = _HALVES.unpack(hashlib.blake2b(text, digest_size=_HALVES.size).digest())
+    high = _half_of(text)
+    low = 0 if message.get(b"97") == b"Y" else _half_of(text + SOH + message.get(b"60", b""))
     meant = command.meant or Meant()
     options = meant.options | int(NameOption.HAS_CANCEL_KEY)
     meant = replace(meant, options=options, of_session_id=high, of_user_ref_num=low)
@@ -36,3 +36,7 @@ def with_cancel_key(command: Named, message: Mapping[bytes, bytes]) -> Named:
         return replace(command, meant=meant)
     echo = with_sentence(command.echo, RejectReason.DUPLICATE_ORDER, _REPEATED)
     return replace(command, meant=meant, options=int(NameOption.ANSWERS_REPEAT), echo=echo)
+
+
+def _half_of(text: bytes) -> int:
+    return int.from_bytes(hashlib.blake2b(text, digest_size=4).digest(), "little")

@@ -37,15 +37,19 @@ def why_repeated(venue: Venue, owner: int, key: Key, own: OrderName) -> int:
 
 
 def keep(venue: Venue, owner: int, key: Key, own: OrderName, reason: int) -> None:
-    """Store the outcome after the request's last command, which has the message's number."""
+    """Store the outcome after the request's last command, which has the message's number.
+
+    The key is also stored without its low half, which a resend with PossResend (97) lacks.
+    """
     assert venue.capacities is not None, "no session exists before genesis"
     if not own.msg_seq:
         return
     ids, now = venue.client_order_ids, venue.now()
-    slot = ids.find(owner, key, now)
-    if not slot and ids.make_room(owner, venue.capacities.client_order_ids_max, now):
-        slot = ids.add(owner, key, now, fingerprint=0, enter_before_ns=own.enter_before_ns)
-    if slot:
-        ids.refuse(slot, OrderSummary(reason=reason))
-    else:
-        venue.users[owner - 1].lost_key_date = now.trading_date
+    for one in key, (key[0] >> 32 << 32, 0):
+        slot = ids.find(owner, one, now)
+        if not slot and ids.make_room(owner, venue.capacities.client_order_ids_max, now):
+            slot = ids.add(owner, one, now, fingerprint=0, enter_before_ns=own.enter_before_ns)
+        if slot:
+            ids.refuse(slot, OrderSummary(reason=reason))
+        else:
+            venue.users[owner - 1].lost_key_date = now.trading_date

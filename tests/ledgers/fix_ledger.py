@@ -116,11 +116,11 @@ class FixLedger(Ledger):
             self.venue.done["resets within a day without number 1"] += 1
             self._repeated_ids = set()
             self._log_on(LOGONS_MAX + self._number_before_reset)
-            self._repeated_ids = None
         else:
             self._log_on(LOGONS_MAX)
             is_warned = self._warning_count > warning_count
             assert is_warned or not must_state, f"{self.name} is not warned after its reset"
+        self._repeated_ids = None
         if self.is_told_of_gap:
             self.orders.clear()
             self._request_open_orders()
@@ -142,6 +142,9 @@ class FixLedger(Ledger):
         if not (self._engine.has_logged_out or self.settings.complete_reports):
             self.has_unconfirmed = True
         self.has_unconfirmed |= self._has_rival
+        if self._must_state_reset and self._engine.next_number >= self._number_before_reset:
+            self.venue.done["resets within a day that are never low again"] += 1
+            self._repeated_ids = set()
         self._logon_day = self.venue.day
         self.line = self._engine.send_logon(resets=self.settings.resets)
         self._lines.append(self.line)
@@ -207,6 +210,7 @@ class FixLedger(Ledger):
         self.venue.until(lambda: not self.is_connected, f"the Logout of {self.name}")
         self.has_unconfirmed, warning_count = True, self._warning_count
         self._log_on(LOGONS_MAX)
+        self._repeated_ids = None
         assert self._warning_count > warning_count, f"{self.name} is not warned after its reset"
 
     def request_replay(self, go_on: Callable[[], None]) -> None:

@@ -40,14 +40,21 @@ cdef inline uint8_t why_repeated(State* state, const Request* request) noexcept 
 
 cdef inline void keep_cancel_key(State* state, const Request* request) noexcept nogil:
     """Store the outcome after the request's last command, which has the message's number."""
-    cdef uint32_t owner = owner_of(state, request)
     cdef uint64_t key[2]
-    cdef uint32_t place
     rare()
     if request.own.msg_seq == 0:
         return
     read_cancel_key(key, request.meant)
-    place = find_key(state, owner, key)
+    store_cancel_key(state, request, key)
+    key[0] = key[0] >> 32 << 32
+    store_cancel_key(state, request, key)
+
+
+cdef inline void store_cancel_key(
+    State* state, const Request* request, uint64_t* key
+) noexcept nogil:
+    cdef uint32_t owner = owner_of(state, request)
+    cdef uint32_t place = find_key(state, owner, key)
     if place == 0 and make_room_for(state, owner, 1):
         free_for_reuse(&state.order_names, owner, key)
         place = new_name(state, owner, request.own, key, 0)

@@ -14,6 +14,7 @@ PARTIES = "453=1|448=ANN|447=D|452=12|802=1|523=DESK|803=1"
 PEG = "40=P|18=P"  # It follows the best offer, and these cases enter no offer.
 OLD = "43=Y|122=20260919-12:00:00"
 LATER = "60=20260921-12:00:01"
+POSS_DUP = "43=Y|122=20260921-14:13:20"
 ACCEPTED, REPLACED, CANCELED, LEG = "150=0", "150=5", "150=4", "11=leg# 150=0"
 
 # Each row has the tags, the fields of the original of a replace, the request, and its report.
@@ -165,8 +166,8 @@ async def cancel_list(me, cases):
     await me.ask("K", "128=QUORATE", CANCELED, CANCELED)
     cases.begin("97 60")
     await me.ask("E", f"66=L{me.case - 1}", ACCEPTED, LEG)
-    await me.ask("K", f"97=Y|66=L{me.case - 1}", "35=9 58=DUPLICATE_ORDER")
-    await me.ask("K", f"97=Y|66=L{me.case - 1}|{LATER}", CANCELED, CANCELED)
+    await me.ask("K", f"97=Y|66=L{me.case - 1}|{LATER}", "35=9 58=DUPLICATE_ORDER")
+    await me.ask("K", f"{POSS_DUP}|66=L{me.case - 1}|{LATER}", CANCELED, CANCELED)
 
 
 async def mass_cancel(me, cases):
@@ -186,8 +187,8 @@ async def mass_cancel(me, cases):
     cases.begin("97 60")
     await me.ask("q", "", "35=r 533=0")
     await me.ask("D", "", ACCEPTED)
-    await me.ask("q", "97=Y", "35=r 531=0 58=DUPLICATE_ORDER")
-    await me.ask("q", f"97=Y|{LATER}", *one)
+    await me.ask("q", f"97=Y|{LATER}", "35=r 531=0 58=DUPLICATE_ORDER")
+    await me.ask("q", f"{POSS_DUP}|{LATER}", *one)
 
 
 async def mass_status(me, cases):

@@ -116,7 +116,7 @@ def test_a_replaced_order_keeps_its_order_id_and_its_chain() -> None:
         check(await answer(served, line), "150=F 39=1 11=order-2 14=40 151=110 38=150")
         line.replace(1, 3, qty=200)  # by a name that is not in force
         late = await answer(served, line)
-        check(late, "35=9 434=2 102=0 39=1 11=order-3 41=order-1")
+        check(late, "35=9 434=2 102=2 39=1 11=order-3 41=order-1")
         line.replace(2, 4, qty=40)
         done = await answer(served, line)
         check(done, "150=5 39=2 11=order-4 41=order-2 38=40 14=40 151=0")

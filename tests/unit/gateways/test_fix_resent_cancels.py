@@ -35,9 +35,11 @@ def test_a_mass_cancel_is_only_skipped_if_it_is_marked_and_has_arrived(mark: str
         assert report[b"58"] == REPEATED
         me.send(mass_cancel())
         await me.expect(*ONE_CANCELED)
-        me.send(new_order("X", 10), mass_cancel(mark, second=1))
+        # An engine resends the same TransactTime, but an application may stamp a new one.
+        other = mass_cancel(mark, second=1).replace("11=M", "11=N" if "97" in mark else "11=M")
+        me.send(new_order("X", 10), other)
         await me.expect("150=0", *ONE_CANCELED)
-        me.send(new_order("Y", 10), mass_cancel(mark), mass_cancel(mark, second=1))
+        me.send(new_order("Y", 10), mass_cancel(mark, second=2 * ("97" in mark)), other)
         await me.expect("150=0", "35=r 531=0", "35=r 531=0")
 
         unknown = "530=1|55=NOSUCH"
@@ -72,7 +74,7 @@ def test_a_resent_list_cancel_spares_later_lists_with_its_list_id(mark: str) -> 
         me.send(list_cancel(mark))
         rejections = await me.expect(*["35=9 66=L 39=0"] * 2)
         assert [one[b"58"] for one in rejections] == [REPEATED] * 2
-        me.send(list_cancel(mark, second=1))
+        me.send(list_cancel(POSS_DUP, second=1))
         await me.expect(*["150=4"] * 6)
 
     play(scenario, FIX)
