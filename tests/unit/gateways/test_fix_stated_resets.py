@@ -199,6 +199,20 @@ def test_a_request_for_number_one_is_answered(has_crashed, heartbeats):
     assert (engine.fills, engine.news) == ([2], 0)
 
 
+def test_a_fill_that_follows_the_daily_logout_waits_for_the_next_connection():
+    floor, engine = with_bid()
+    floor.end_day()
+    engine.reset()
+    assert engine.connect()
+    engine.read = lambda: False
+    floor.start_day()
+    floor.trade(2, 2)
+    del engine.read
+    floor.exchange()
+    engine.resets = True
+    assert_trades(floor, [1, 2])
+
+
 def test_the_log_has_the_last_number_of_a_broken_connection():
     floor, engine = with_bid()
     engine.send("0")
