@@ -14,6 +14,7 @@ from typing import Final
 
 from oms.gateways.certificate import Certificate
 from oms.runtime.process_log import Log
+from oms.transport import own_addresses
 
 HANDSHAKE_WITHIN_S: Final = 10.0  # the same as for a login
 _PAUSE_S: Final = 0.1  # after a failed accept, for example for lack of file descriptors
@@ -54,13 +55,18 @@ class Acceptor:
     async def listen(self, host: str, port: int, *, backlog: int) -> int:
         """Start to accept connections, and return the port. Raises: OSError."""
         host = host.removeprefix("[").removesuffix("]")
+        others = own_addresses.besides(host)
         if self._certificate is None:
-            make = self._make_protocol
-            self._plain = await self._loop.create_server(make, host, port, backlog=backlog)
+            make, hosts = self._make_protocol, [host, *others] if others else host
+            self._plain = await self._loop.create_server(make, hosts, port, backlog=backlog)
             return int(self._plain.sockets[0].getsockname()[1])
-        found = await self._loop.getaddrinfo(
-            host or None, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
-        )
+        found = [
+            address
+            for one in (host or None, *others)
+            for address in await self._loop.getaddrinfo(
+                one, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
+            )
+        ]
         try:
             for family, address in dict.fromkeys((one[0], one[4]) for one in found):
                 if _is_supported(family):

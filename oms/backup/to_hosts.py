@@ -18,6 +18,7 @@ from oms.datadir.cluster_file import ClusterFile, HostedGateway
 from oms.datadir.folder import to_toml, write_whole
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import HISTORY
+from oms.datadir.restored_files import RESTORED, node_in
 from oms.errors import InvalidArgument
 from oms.local import api_secrets, site
 from oms.local import restored as restored_files
@@ -53,9 +54,7 @@ def restore_to_hosts(
     names = [node.node_id for node in nodes]
     with site.making(out) as making:
         first, *others = (
-            NodeFolder(
-                restored_files.node_in(making / name), name, int(kept.cluster_id, 16), "core"
-            )
+            NodeFolder(node_in(making / name), name, int(kept.cluster_id, 16), "core")
             for name in names
         )
         restored = restore_node(backup, first, options, on_progress)
@@ -106,11 +105,11 @@ def _write_settings(making: Path, cluster: ClusterFile, backup: Verified) -> Non
     """Give each host the former settings of its processes."""
     for node in cluster.nodes:
         if (former := settings_for(backup, node.node_id)) is not None:
-            target = making / node.node_id / restored_files.RESTORED
+            target = making / node.node_id / RESTORED
             write_whole(target / f"{node.node_id}.toml", to_toml(former))
     settings = backup.kept.content(backup.path) / SETTINGS
     for home, names in site.gateways_by_folder(cluster).items():
-        target = making / home / restored_files.RESTORED
+        target = making / home / RESTORED
         for name in names:
             if (source := settings / f"{name}.toml").exists():
                 make_folder(target)

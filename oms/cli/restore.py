@@ -1,6 +1,7 @@
 """Restores a backup for `oms up --from` and `oms cluster init --from`, and reports the result."""
 
 import contextlib
+import shlex
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -22,7 +23,7 @@ from oms.cli.backup import print_warnings
 from oms.cli.progress import progress
 from oms.config import GatewaySettings, load
 from oms.datadir.cluster_file import ClusterFile
-from oms.datadir.folder import refuse_content
+from oms.datadir.folder import UNFINISHED_FILE, refuse_content
 from oms.errors import StorageError
 from oms.history.safe_text import utc_text
 from oms.lab.past import moment_of
@@ -127,7 +128,9 @@ def _restoring(*, leftover: Path | None) -> Iterator[OnProgress]:
         with progress("restoring", "entries") as on_progress:
             yield on_progress
     except (EventsMissing, OSError) as error:
-        remove = f", remove {leftover}" if leftover is not None and leftover.exists() else ""
+        remove = ""
+        if leftover is not None and (leftover / UNFINISHED_FILE).exists():
+            remove = f", run `rm -r {shlex.quote(str(leftover))}/*`"  # It spares the old venue.
         raise StorageError(
             what="the backup was not restored",
             why=str(error),

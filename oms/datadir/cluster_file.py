@@ -80,7 +80,7 @@ class ClusterFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 def read_cluster(folder: Path) -> ClusterFile:
     path = folder / CLUSTER_FILE
-    deeper = next(folder.glob(f"*/{CLUSTER_FILE}"), None)
+    deeper = next(folder.glob(f"[!.]*/{CLUSTER_FILE}"), None)
     if not path.exists() and deeper is not None:
         raise InvalidArgument(
             what=f"{folder} is not the directory that `oms cluster init` created",

@@ -9,8 +9,6 @@ not have are refused before anything is written; a node's folder is complete or 
 """
 
 import errno
-import socket
-from ipaddress import ip_address
 from pathlib import Path
 from typing import Final
 
@@ -28,6 +26,7 @@ from oms.datadir.cluster_file import (
 )
 from oms.datadir.folder import (
     FORMAT_VERSION,
+    RESIZING_FILE,
     DataFolder,
     GatewayAddress,
     VenueFile,
@@ -41,6 +40,7 @@ from oms.datadir.folder import (
 )
 from oms.datadir.ports import bind_error
 from oms.datadir.processes import HISTORY
+from oms.datadir.restored_files import RESTORED, check_log_is_current
 from oms.errors import InvalidConfiguration
 from oms.local import restored
 from oms.local.process_folders import add_gateway, keep, make_node, new_node_settings
@@ -105,6 +105,10 @@ class Host:
         gets the addresses of `cluster.toml`. Raises: SettingsError.
         """
         listen = listen and self._host_without_port(node, listen)
+        # A resize may add a node with a copied log beside one that stays.
+        is_resized = (self.path / RESIZING_FILE).exists()
+        for home in [self.path / node.node_id] if is_resized else sorted(self.path.iterdir()):
+            check_log_is_current(home)
         if self._has_node(node.node_id):
             if self.folder.is_lost(node.node_id):
                 raise self._refused(
@@ -119,7 +123,6 @@ class Host:
         secrets.pair(keys.node_name(node.node_id))
         secrets.cluster_key()
         check_genesis(self.folder.genesis, self.cluster.cluster_id)
-        self._check_reached(node, listen)
         own = node.listening(listen or node.host)
         for address in (own.raft, own.pull, own.pub, own.feed, own.router):
             self._check_free(node.node_id, address)
@@ -196,17 +199,6 @@ class Host:
                 "run `oms node format` before the node's first start",
             )
 
-    def _check_reached(self, node: HostedNode, listen: str | None) -> None:
-        """Raises: SettingsError if others cannot reach it, as where its name means 127.0.1.1."""
-        if listen is None and is_name(node.host) and _is_own_loopback(node.host):
-            others = [one.host for one in self.cluster.nodes if one != node]
-            if not all(_is_own_loopback(host) for host in others):
-                raise self._refused(
-                    f"{node.node_id} would listen on an address that other hosts cannot reach",
-                    f"this host resolves {node.host} to a loopback address (see /etc/hosts)",
-                    "add --listen 0.0.0.0, or correct /etc/hosts",
-                )
-
     def _has_node(self, node_id: str) -> bool:
         return any(node.node_id == node_id for node in self.folder.venue.nodes)
 
@@ -250,7 +242,7 @@ class Host:
         if former is None:
             keys.load(self.folder.keys, keys.Role.GATEWAY)
             add_gateway(self.folder, address, self.cluster.addresses)
-            if (kept := self.path / restored.RESTORED / f"{gateway.name}.toml").exists():
+            if (kept := self.path / RESTORED / f"{gateway.name}.toml").exists():
                 restored.take_settings(
                     self.folder.gateway_settings(gateway.name),
                     load(kept, GatewaySettings),
@@ -334,11 +326,3 @@ def _is_elsewhere(former: GatewayAddress, gateway: HostedGateway) -> bool:
     """Whether the gateway listens at another address than the one at which clients reach it."""
     host, _ = listening.split(former.listen)
     return host != gateway.host and bind_error(host, 0) is None
-
-
-def _is_own_loopback(host: str) -> bool:
-    try:
-        found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
-    except OSError:
-        return False
-    return all(ip_address(str(one[4][0])).is_loopback for one in found)

@@ -18,8 +18,9 @@ import zmq
 from oms.config.fix import FILE_NAME as FIX_FILE
 from oms.datadir.cluster_file import ClusterFile, read_cluster
 from oms.datadir.folder import is_formatted, refuse_content, sync_folder, write_whole
+from oms.datadir.restored_files import RESTORED, list_in
 from oms.errors import InvalidConfiguration, StorageError
-from oms.local import api_secrets, restored
+from oms.local import api_secrets
 from oms.local.gateway_files import SCHEDULE_FILES
 from oms.local.new_venue import GENESIS
 from oms.runtime.system import is_disk_full
@@ -84,7 +85,7 @@ def _take(issued: Path, data: Path, cluster: ClusterFile) -> str:
         (data / _TAKEN).touch(mode=0o600)
     if not is_formatted(data):
         _copy(issued, data, GENESIS)
-        _copy_tree(issued / restored.RESTORED, data / restored.RESTORED)
+        _copy_tree(issued / RESTORED, data / RESTORED)
     (data / "keys").mkdir(mode=0o700, exist_ok=True)
     _take_secrets(issued / "keys", data / "keys", cluster)
     _take_api_secrets(issued / "keys", data / "keys")
@@ -119,8 +120,8 @@ def _check_same_node(issued: Path, data: Path, *, is_resized: bool) -> None:
         raise _mismatch(issued, data, "the directories belong to different nodes")
     if is_resized:
         raise _mismatch(issued, data, "the node has not taken part in the cluster's resize")
-    listed = _content(restored.list_in(issued))
-    if listed is not None and is_formatted(data) and listed != _content(restored.list_in(data)):
+    listed = _content(list_in(issued))
+    if listed is not None and is_formatted(data) and listed != _content(list_in(data)):
         raise _mismatch(issued, data, "the node has a log from before the venue was restored")
 
 

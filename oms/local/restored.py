@@ -20,16 +20,15 @@ import msgspec
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
 from oms.datadir.cluster_file import ClusterFile, read_cluster
 from oms.datadir.folder import JOURNAL, sync_folder, to_toml, write_whole
+from oms.datadir.restored_files import ORIGIN, RESTORED, list_in, node_in
 from oms.errors import StorageError
 from oms.local.process_folders import is_node_made
 from oms.replication.vote_file import VoteFile
 from oms.transport import keys
 
-RESTORED: Final = "restored"
 # These settings contain addresses and paths, of which a restored venue has its own.
 GATEWAY_PLACES: Final = ("nodes", "keys", "metrics")
 NODE_PLACES: Final = (*GATEWAY_PLACES, "data", "genesis")
-_LIST: Final = "files.toml"
 _READ: Final = "docs/disaster-recovery.md, Restore onto three hosts"
 _Settings = TypeVar("_Settings", NodeSettings, GatewaySettings)
 
@@ -47,14 +46,6 @@ class RestoredLog(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     term: int
     file_count: int
     files: list[_File] = []
-
-
-def node_in(host: Path) -> Path:
-    return host / RESTORED / "node"
-
-
-def list_in(host: Path) -> Path:
-    return host / RESTORED / _LIST
 
 
 def write_list(host: Path, node_key: str, log_index: int, term: int) -> None:
@@ -103,6 +94,7 @@ def install_node(host: Path, settings: NodeSettings) -> None:
     kept = host / RESTORED / f"{settings.node_id}.toml"
     if kept.exists():
         settings = _merged(settings, load(kept, NodeSettings), NODE_PLACES)
+    write_whole(node / ORIGIN, listed.node_key)
     write_whole(node / "node.toml", to_toml(settings))
     for directory in (path for path in node.rglob("*") if path.is_dir()):
         sync_folder(directory)

@@ -48,6 +48,7 @@ from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.names import resolve
+from oms.transport.own_addresses import is_loopback_alias
 from oms.transport.published_keys import READ, PublicKey
 
 OPERATOR: Final = "operator"
@@ -292,8 +293,9 @@ def _check_addresses(
                     f" {name}={place(host, first + 10)}",
                     what,
                 )
-    known = [resolved[node.node_id] for node in nodes if node.node_id in resolved]
-    apart = {ip_address(number).is_loopback for number in known}
+    # This host's own name can have a loopback address here, and another one on the other hosts.
+    known = [one for one in nodes if one.node_id in resolved and not is_loopback_alias(one.host)]
+    apart = {ip_address(resolved[node.node_id]).is_loopback for node in known}
     if len(apart) > 1:
         raise _refused(
             "some nodes have a loopback address, which the nodes on other hosts cannot reach",

@@ -16,7 +16,7 @@ from http import HTTPStatus
 from typing import Final, Protocol
 
 from oms.runtime.process_log import Log, trace_of
-from oms.transport import names
+from oms.transport import names, own_addresses
 
 HEAD_BYTES_MAX: Final = 8_192  # of a request
 PORT_MAX: Final = 65_535
@@ -56,25 +56,28 @@ class MetricsServer:
         self._state = state
         self._log = log
         self._loop = loop
-        self._listening: socket.socket | None = None
+        self._listening: list[socket.socket] = []
         if not address:
             return
         host, _, port = address.rpartition(":")
         try:
-            self._listening = _listen(host.strip("[]"), port)
-            threading.Thread(target=self._serve, args=(self._listening,), daemon=True).start()
+            for one in host.strip("[]"), *own_addresses.besides(host):
+                listening = _listen(one, port)
+                self._listening.append(listening)
+                port = str(listening.getsockname()[1])
+                threading.Thread(target=self._serve, args=(listening,), daemon=True).start()
         except (OSError, RuntimeError) as error:  # the address or a thread is refused
             self.close()
             log.error("metrics_not_served", address=address, reason=str(error))  # noqa: TRY400
             return
-        log.info("metrics", address=f"{host}:{self._listening.getsockname()[1]}")
+        log.info("metrics", address=f"{host}:{port}")
 
     def close(self) -> None:
         """Stop listening."""
-        if self._listening is not None:
+        for listening in self._listening:
             with contextlib.suppress(OSError):
-                self._listening.shutdown(socket.SHUT_RDWR)  # ends `accept`
-            self._listening.close()
+                listening.shutdown(socket.SHUT_RDWR)  # ends `accept`
+            listening.close()
 
     def _serve(self, listening: socket.socket) -> None:
         while listening.fileno() >= 0:

@@ -30,6 +30,7 @@ from oms.datadir.folder import (
     to_toml,
     write_whole,
 )
+from oms.datadir.restored_files import RESTORED, node_in
 from oms.local import restored
 from oms.local.process_folders import new_node_settings
 from oms.local.replacement import SET_ASIDE
@@ -160,7 +161,7 @@ class Directory:
         if staged.exists():
             shutil.rmtree(staged)
         original = self._node(source.node_id)
-        target = staged if self.folder.may_ask else restored.node_in(staged)
+        target = staged if self.folder.may_ask else node_in(staged)
         former = self._settings(source.node_id)
         new = new_node_settings(self.folder, name, decision.nodes)
         settings = msgspec.structs.replace(
@@ -184,7 +185,7 @@ class Directory:
             return
         (copy.journal / "vote").unlink()  # The new host writes its own.
         sync_folder(copy.journal)
-        write_whole(staged / restored.RESTORED / f"{name}.toml", to_toml(settings))
+        write_whole(staged / RESTORED / f"{name}.toml", to_toml(settings))
         restored.write_list(staged, decision.public_keys[name], source.last_index, decision.term)
 
     def _install(self, name: str) -> None:

@@ -21,7 +21,9 @@ from oms.datadir.processes import COMPANIONS, Processes, Program
 from oms.errors import CommandRejected
 from oms.runtime import first_process
 from oms.runtime.children import WITHOUT_BLAS_THREADS
+from oms.runtime.process_log import Log
 from oms.service.exit_codes import exit_code
+from oms.service.listening import find_own_addresses
 
 _NODE_MODULE: Final = "oms.node.main"
 PREDECESSOR_WAIT_S: Final = 5.0  # The process of an earlier start may be about to exit.
@@ -102,6 +104,8 @@ def main() -> None:
     try:
         reserved_cores.move_to_shared_cpus(data)
         command = program(data, arguments.name).command()
+        log, is_required = Log(arguments.name, sys.stderr), arguments.name not in COMPANIONS
+        find_own_addresses(data, arguments.name, is_required=is_required, log=log)
         _claim_or_exit(Processes(data / "run", data / "logs"), arguments.name)
     except SettingsError as error:
         sys.stderr.write(f"{error}\n")

@@ -6,10 +6,10 @@ from pathlib import Path
 
 from oms.cli.cluster.script import FOLDER, oms, oms_on, ssh
 from oms.datadir.cluster_file import ClusterFile, HostedNode
+from oms.datadir.restored_files import RESTORED
 from oms.local.gateway_files import API_PROTOCOLS, SCHEDULE_FILES
 from oms.local.gateway_hosts import NewFolder
 from oms.local.new_venue import GENESIS
-from oms.local.restored import RESTORED
 from oms.local.site import gateways_by_folder
 from oms.resize.files import NEW_NODES, RESIZES_FILE, report_file
 from oms.transport import keys

@@ -9,9 +9,13 @@ import typer
 from oms.admin.limits_and_fees import lowest_limit
 from oms.admin.missing_prices import configured_warnings
 from oms.admin.short_sales import configured_collateral_note
+from oms.cli.cluster import deploy_script, script
 from oms.cli.node_count import warn_if_even
 from oms.config import VenueConfig, load
+from oms.datadir.cluster_file import ClusterFile
+from oms.datadir.folder import write_whole
 from oms.local import administering
+from oms.local.gateway_files import API_PROTOCOLS
 from oms.local.site import (
     OPERATOR,
     allow_administration,
@@ -82,7 +86,8 @@ def init(
     """Create the directories for a venue on several hosts.
 
     The command creates one directory for each host and one for the operator. Every directory
-    contains all addresses and public keys, but only its own secret keys. HOST is a host name or an
+    contains all addresses and public keys, but only its own secret keys. The script
+    SITE/deploy.sh copies them to the hosts, and starts the services. HOST is a host name or an
     IP address, optionally followed by :PORT.
 
     Example: oms cluster init venue.toml --node n1=host1 --node n2=host2 --node n3=host3 --gateway
@@ -116,15 +121,28 @@ def init(
     warn_if_even(len(cluster.nodes))
     for note in filter(None, notes):
         print(note)
-    hosts = {one.node_id: one.host for one in cluster.nodes}
-    hosts |= {one.name: one.host for one in cluster.gateways}
+    directories = deploy_script.directories_by_host(cluster)
+    if directories is not None:
+        text = deploy_script.deploy_script(cluster, directories, script.program())
+        write_whole(out / deploy_script.FILE, text)
+    _print_directories(cluster, out)
+    if directories is None:
+        print("each directory contains secret keys; delete your copy once it is on its host")
+        print(with_full_paths("for the next steps, see docs/machines.md"))
+        return
+    print("each directory contains secret keys; this script moves them to their hosts by ssh, and")
+    print(f"starts the services: sh {shlex.quote(str(out / deploy_script.FILE))}")
+    if names := [one.name for one in cluster.gateways if one.protocol in API_PROTOCOLS]:
+        print(f"TLS certificates are required for {', '.join(names)}")
+    print(with_full_paths("for details, see docs/machines.md"))
+
+
+def _print_directories(cluster: ClusterFile, out: Path) -> None:
     gateways = gateways_by_folder(cluster)
     for name in dict.fromkeys([*(one.node_id for one in cluster.nodes), *gateways]):
         verbs = [] if name in gateways.get(name, []) else ["`oms node format`"]
         if name in gateways:
             verbs.append(f"`oms gateway format {' '.join(gateways[name])}`")
-        print(f"  {name:9} copy to {hosts[name]}, and run there: {', '.join(verbs)}")
+        print(f"  {name:9} copy to {cluster.hosts[name]}, and run there: {', '.join(verbs)}")
     operators = shlex.quote(str(out / OPERATOR))
     print(f"  {OPERATOR:9} for the operator: export OMS_CLUSTER={operators}")
-    print("each directory contains secret keys; delete your copy once it is on its host")
-    print(with_full_paths("for the next steps, see docs/machines.md"))

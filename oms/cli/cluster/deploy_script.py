@@ -1,0 +1,100 @@
+"""Writes the script that deploys the directories of `oms cluster init` to their hosts.
+
+The script can be run again after any failure. A local directory exists until its host has a synced
+copy, and a host is formatted only after that. If the local directory exists, any venue on its host
+is therefore another one, which the script refuses to overwrite.
+"""
+
+import shlex
+from typing import Final
+
+from oms.cli.cluster.copies import format_commands
+from oms.cli.cluster.script import FOLDER
+from oms.datadir.cluster_file import ClusterFile
+from oms.local.gateway_files import API_PROTOCOLS
+from oms.local.site import gateways_by_folder
+
+FILE: Final = "deploy.sh"
+_SCRIPT: Final = """\
+#!/bin/sh
+# This script deploys the Quorate cluster {cluster_id}. It logs in to each host as root by ssh.
+# If it fails, correct the cause, and run it again.
+set -eu
+cd "$(dirname "$0")"
+
+oms={program} # This is the path of the program on every host.
+data={data}
+
+on() {{ # HOST COMMAND
+  ssh -n "root@$1" "$2"
+}}
+
+# A host needs the program and systemd, and must not contain another venue.
+check() {{ # HOST DIRECTORY
+  echo "checking $1"
+  on "$1" "command -v '$oms' systemctl >/dev/null && '$oms' --version >/dev/null" ||
+    fail "cannot run $oms on $1 as root; check ssh and the installation, or edit oms= in $0"
+  [ ! -d "$2" ] || on "$1" "test ! -e $data/venue.toml" ||
+    fail "$data on $1 contains a venue; see docs/disaster-recovery.md for how to set it aside"
+}}
+
+# The directory contains secret keys, and is deleted here once the host has it on disk.
+copy() {{ # HOST DIRECTORY
+  [ -d "$2" ] || return 0
+  echo "copying $2 to $1"
+  on "$1" "install -d -m 700 $data"
+  scp -qr "$2"/* "root@[$1]:$data/"
+  on "$1" "sync -f $data"
+  mv "$2" "$2.delivered"
+  rm -r "$2.delivered"
+}}
+
+run() {{ # HOST ARGUMENTS
+  echo "running on $1: oms $2"
+  on "$1" "'$oms' $2 --data $data"
+}}
+
+fail() {{
+  echo "error: $1" >&2
+  exit 1
+}}
+
+{steps}
+echo "all hosts are deployed"
+"""
+
+
+def directories_by_host(cluster: ClusterFile) -> dict[str, str] | None:
+    """Return the directory of each host, or None if a host has several, as with two nodes."""
+    directories = dict.fromkeys(
+        [*(one.node_id for one in cluster.nodes), *gateways_by_folder(cluster)]
+    )
+    found = {cluster.hosts[name]: name for name in directories}
+    return found if len(found) == len(directories) else None
+
+
+def deploy_script(cluster: ClusterFile, directories: dict[str, str], program: str) -> str:
+    places = [f"{shlex.quote(host)} {directory}" for host, directory in directories.items()]
+    groups = [
+        [f"check {place}" for place in places],
+        [f"copy {place}" for place in places],
+        [
+            _run(host, command)
+            for host in directories
+            for command in format_commands(cluster, cluster.names_on(host))
+        ],
+    ]
+    # A gateway that still lacks its certificate must not keep the other hosts from starting.
+    last = {one.host for one in cluster.gateways if one.protocol in API_PROTOCOLS}
+    hosts = sorted(directories, key=lambda host: host in last)
+    groups.append([_run(host, "install-systemd --now") for host in hosts])
+    return _SCRIPT.format(
+        cluster_id=cluster.cluster_id,
+        program=shlex.quote(program),
+        data=FOLDER,
+        steps="\n".join("".join(f"{line}\n" for line in group) for group in groups),
+    )
+
+
+def _run(host: str, command: str) -> str:
+    return f"run {shlex.quote(host)} {shlex.quote(command)}"

@@ -1,0 +1,64 @@
+"""Tells a process about to start on which further addresses it must listen.
+
+`main.py` calls this module for every process of a venue on several hosts. It must be quick to
+import, so it reads only the hosts from `cluster.toml`. oms/transport/own_addresses.py explains the
+addresses.
+"""
+
+import errno
+import os
+from pathlib import Path
+
+import msgspec
+
+from oms.errors import VenueUnavailable
+from oms.runtime.process_log import Log
+from oms.transport import own_addresses
+from oms.transport.published_keys import CLUSTER_FILE, load_cluster
+
+
+class _Process(msgspec.Struct):
+    host: str
+    node_id: str = ""
+    name: str = ""
+
+
+class _Cluster(msgspec.Struct):
+    nodes: list[_Process] = []
+    gateways: list[_Process] = []
+
+
+def find_own_addresses(data: Path, name: str, *, is_required: bool, log: Log) -> None:
+    """Put this host's addresses into the environment, if its name means a loopback address here.
+
+    A node or gateway `is_required` to be reachable, and looks up only its own host's name. Any
+    other process can only serve metrics, and starts even if it finds no address.
+
+    Raises: SettingsError.
+    """
+    if not (data / CLUSTER_FILE).exists():
+        return
+    cluster = load_cluster(data / CLUSTER_FILE, _Cluster)
+    hosts = {one.node_id or one.name: one.host for one in (*cluster.nodes, *cluster.gateways)}
+    peers = list(dict.fromkeys(hosts.values()))
+    candidates = [hosts[name]] if name in hosts else [] if is_required else peers
+    aliases = [host for host in candidates if own_addresses.is_loopback_alias(host)]
+    if not aliases:
+        return
+    try:
+        found = own_addresses.toward(peers)
+    except OSError as error:
+        if not is_required:
+            log.warning("no_own_address", host=aliases[0], reason=error.strerror)
+            return
+        raise VenueUnavailable(
+            what=f"cannot find the address at which other hosts reach {aliases[0]}",
+            why=f"that name has a loopback address here, and no other host is reachable: {error}",
+            do="check the network and DNS, or give the name its real address in /etc/hosts",
+            read="docs/machines.md, Listen addresses and NAT",
+        ) from OSError(errno.EADDRNOTAVAIL, error.strerror)
+    if found:
+        os.environ[own_addresses.VARIABLE] = own_addresses.to_variable(
+            dict.fromkeys(aliases, found)
+        )
+        log.info("own_address", host=aliases[0], also_listens_on=" ".join(found))
