@@ -19,6 +19,7 @@ from oms.datadir.folder import load_node, open_folder, to_toml
 from oms.datadir.ports import free_ports
 from oms.messages.enums import Phase
 from oms.messages.link import Replaced
+from oms.node import main as node_main
 from oms.node import snapshot_shelf
 from oms.node.engine import make_engine
 from oms.node.log_replay import LogReplay
@@ -159,6 +160,44 @@ def test_the_files_of_another_node_or_restore_are_not_formatted(stopped, out, tm
     shutil.rmtree(host / "restored")
     shutil.copytree(tmp_path / source / "restored", host / "restored")
     assert "another node or to another restore" in run("node", "format", "--data", host, code=1)
+
+
+@pytest.mark.parametrize("new_name", ["m1", "m4"])
+def test_an_old_log_is_neither_formatted_nor_run_beside_restored_files(
+    stopped, out, tmp_path, new_name, monkeypatch, capsys
+):
+    stopped.back_up(out)
+    old, new = tmp_path / "old", tmp_path / "new"
+    init_from(out, old, names=["m1"])
+    host = shutil.copytree(old / "m1", tmp_path / "host")
+    run("node", "format", "--data", host)
+    shutil.copytree(old / "m1", host, dirs_exist_ok=True)  # The same files do no harm.
+    assert "its log was kept" in run("node", "format", "--data", host)
+
+    init_from(out, new, names=[new_name])
+    shutil.copytree(new / new_name, host, dirs_exist_ok=True)
+    refusal = "m1 has a log from before the venue was restored"
+    assert refusal in run("node", "format", new_name, "--data", host, code=1)
+    monkeypatch.setattr("sys.argv", ["node", "--settings", str(host / "m1/node.toml")])
+    assert node_main.main() == os.EX_CONFIG
+    assert refusal in capsys.readouterr().err
+
+    aside = host / ".old-1"
+    aside.mkdir()
+    for path in host.glob("[!.]*"):
+        path.rename(aside / path.name)
+    shutil.copytree(new / new_name, host, dirs_exist_ok=True)
+    assert "is formatted in" in run("node", "format", "--data", host)
+
+
+def test_a_restore_keeps_the_files_that_were_set_aside_in_its_directory(stopped, out, tmp_path):
+    stopped.back_up(out)
+    kept = tmp_path / "volume/.old-1/venue.toml"
+    kept.parent.mkdir(parents=True)
+    kept.write_text("old")
+    restore_here(out, tmp_path / "volume", None, halts=True, node_count=None)
+    assert (tmp_path / "volume/venue.toml").exists()
+    assert kept.read_text() == "old"
 
 
 def test_settings_that_a_restore_could_not_read_do_not_replace_a_good_backup(stopped, out):
