@@ -21,10 +21,11 @@ class _Controller(NamedTuple):
     limit: str
     usage: str
     stat_prefix: str
+    throttling_limit: str = ""  # Above this limit, the kernel stalls the group's processes.
 
 
 _V1: Final = _Controller("memory", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_")
-_V2: Final = _Controller("", "memory.max", "memory.current", "")
+_V2: Final = _Controller("", "memory.max", "memory.current", "", "memory.high")
 
 
 def private_bytes() -> int:
@@ -63,13 +64,14 @@ def _left_in_cgroups() -> Iterator[int]:
             continue
         controller, own = _V1 if names else _V2, Path(path.lstrip("/"))
         for group in (own, *own.parents):
-            with contextlib.suppress(OSError):  # The group has no memory controller.
-                yield _left_in(_CGROUPS / controller.directory / group, controller)
+            for limit_file in filter(None, (controller.limit, controller.throttling_limit)):
+                with contextlib.suppress(OSError):  # The group has no memory controller.
+                    yield _left_in(_CGROUPS / controller.directory / group, controller, limit_file)
 
 
-def _left_in(group: Path, controller: _Controller) -> int:
+def _left_in(group: Path, controller: _Controller, limit_file: str) -> int:
     """The page cache counts as available, because the kernel can reclaim it."""
-    limit = (group / controller.limit).read_text(encoding="ascii").strip()
+    limit = (group / limit_file).read_text(encoding="ascii").strip()
     if not limit.isdigit() or int(limit) >= _UNLIMITED:
         return _UNLIMITED
     used = int((group / controller.usage).read_text(encoding="ascii"))

@@ -112,3 +112,16 @@ def test_the_limit_of_an_enclosing_control_group_counts(
     monkeypatch.setattr(memory, "_CGROUPS", tmp_path)
     monkeypatch.setattr(memory, "_OWN_CGROUPS", tmp_path / "own")
     assert min(memory._left_in_cgroups()) == 300
+
+
+@pytest.mark.parametrize(
+    ("high", "maximum", "left"),
+    [(1_000, "max", 100), (1_000, 2_000, 100), (2_000, 1_000, 100), (800, "max", 0)],
+)
+def test_the_lower_of_memory_high_and_memory_max_counts(tmp_path, monkeypatch, high, maximum, left):
+    (tmp_path / "own").write_text("0::/\n")
+    for name, value in {"high": high, "max": maximum, "current": 900, "stat": ""}.items():
+        (tmp_path / f"memory.{name}").write_text(f"{value}\n")
+    monkeypatch.setattr(memory, "_CGROUPS", tmp_path)
+    monkeypatch.setattr(memory, "_OWN_CGROUPS", tmp_path / "own")
+    assert min(memory._left_in_cgroups()) == left
