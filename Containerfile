@@ -14,16 +14,18 @@ RUN python3 -m venv /opt/build \
   && cp requirements.lock /dist
 
 FROM $BASE
+# The user is numeric, as runAsNonRoot in Kubernetes requires. The ID owns the files in volumes.
+ARG USER_ID=1000
 COPY --from=wheel /dist /tmp/dist
 # The wheel is named by its path, because it is not in the public package index.
 RUN python3 -m venv /opt/quorate \
   && wheel=$(ls /tmp/dist/*.whl) \
   && /opt/quorate/bin/pip install --no-cache-dir -c /tmp/dist/requirements.lock "$wheel[grpc]" \
   && /opt/quorate/bin/pip uninstall --yes pip setuptools \
-  && useradd --create-home --home-dir /venue quorate
+  && useradd --uid $USER_ID --create-home --home-dir /venue quorate
 COPY scripts/container.py /opt/quorate/container.py
 COPY config/dev.toml /venue.toml
 ENV PATH=/opt/quorate/bin:$PATH OMS_DATA=/venue/data
-USER quorate
+USER $USER_ID
 EXPOSE 9000 9001 9002 9003
 ENTRYPOINT ["python3", "/opt/quorate/container.py", "/venue", "/venue.toml", "/tls"]
