@@ -53,7 +53,8 @@ def make_certificate(certificate_file: Path, key_file: Path) -> None:
             ),
             critical=False,
         )
-        .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
+        # rustls rejects a server that presents the certificate of an authority.
+        .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
         .sign(key, hashes.SHA256())
     )
     plain = serialization.NoEncryption()

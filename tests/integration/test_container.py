@@ -137,6 +137,7 @@ def test_the_suite_in_go_passes_with_a_mounted_certificate(tmp_path):
     script = f"""
         ip link set lo up
         openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=tests \\
+          -addext basicConstraints=critical,CA:FALSE \\
           -addext subjectAltName=IP:127.0.0.7 -keyout key.pem.aside -out tls/certificate.pem
         if {program} 2> refusal.log; then exit 1; fi
         mv key.pem.aside tls/key.pem
