@@ -1,31 +1,40 @@
 """Judges how full the engine's tables are, for `oms cluster health`. Pure."""
 
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from oms.messages import link
 from oms.messages.capacities import CAPACITIES
 from oms.messages.enums import Table
-from oms.messages.full_tables import CONTENTS, is_filling_up, percent_used, raising_command
+from oms.messages.full_tables import (
+    CONTENTS,
+    can_reject_orders,
+    is_filling_up,
+    percent_used,
+    raising_command,
+)
 from oms.messages.views import TableUsage
-
-REMEDY: Final = f"raise the capacity with {raising_command(Table.POSITIONS)}"
 
 
 class TableReport(NamedTuple):
-    """`rejecting` makes the cluster degraded, and is empty if no orders are rejected for good."""
+    """`rejecting` maps each finding that makes the cluster degraded to its remedy."""
 
-    rejecting: list[str]
+    rejecting: dict[str, str]
     warnings: list[str]
 
 
 def judge_tables(usage: link.Usage) -> TableReport:
-    """Of the tables that are never freed, orders only need that of the positions."""
-    report = TableReport([], [])
+    """A full table only causes a warning as long as no order has been rejected."""
+    report = TableReport({}, [])
     for one in filter(is_filling_up, usage.tables):
         table = Table(one.table)
-        if table is Table.POSITIONS and one.used >= one.capacity and usage.is_rejecting:
-            report.rejecting.append(f"{_fullness(one)}, and orders are being rejected")
-        elif one.capacity < CAPACITIES[table].ceiling:
+        can_grow = one.capacity < CAPACITIES[table].ceiling
+        if usage.is_rejecting and can_reject_orders(one):
+            report.rejecting[f"{_fullness(one)}, and orders are being rejected"] = (
+                f"raise the capacity with {raising_command(table)}"
+                if can_grow
+                else f"reduce the use of {CONTENTS[table]}, whose table has its highest capacity"
+            )
+        elif can_grow:
             report.warnings.append(
                 f"warning: {_fullness(one)}; raise its capacity with {raising_command(table)}"
             )
@@ -35,7 +44,7 @@ def judge_tables(usage: link.Usage) -> TableReport:
 
 
 def _fullness(usage: TableUsage) -> str:
-    return (
-        f"the table of {CONTENTS[Table(usage.table)]} is {percent_used(usage)}% full"
-        f" ({usage.used:,} of {usage.capacity:,})"
-    )
+    figures = f"{usage.used:,} of {usage.capacity:,}"
+    if usage.table == Table.CLIENT_ORDER_IDS:  # `used` can be twice the busiest user's IDs.
+        figures = f"the daily limit is {usage.capacity // 2:,} per user, {usage.capacity:,} in all"
+    return f"the table of {CONTENTS[Table(usage.table)]} is {percent_used(usage)}% full ({figures})"

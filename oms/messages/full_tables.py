@@ -13,6 +13,19 @@ from oms.messages.reasons import RejectReason
 from oms.messages.views import TableUsage
 
 WARNING_PERCENT: Final = 80  # The alert TableFillsUp has the same threshold.
+# Entries leave most tables again, and the usage of client order IDs is an estimate. A table that
+# has just rejected an order can therefore appear to have a little room.
+NEARLY_FULL_PERCENT: Final = 90
+NEEDED_BY_ORDERS: Final = (
+    Table.ORDERS,
+    Table.POSITIONS,
+    Table.DUPLICATES,
+    Table.STOPS,
+    Table.TRAILING_STOPS,
+    Table.PEGS,
+    Table.SHOWN_PEGS,
+    Table.CLIENT_ORDER_IDS,
+)
 CONTENTS: Final[dict[Table, str]] = {
     Table.ORDERS: "open orders",
     Table.INSTRUMENTS: "instruments",
@@ -67,3 +80,11 @@ def percent_used(usage: TableUsage) -> int:
 def is_filling_up(usage: TableUsage) -> bool:
     """The ring of trades is left out, because it is normally full and rejects nothing."""
     return usage.table != Table.TRADES and percent_used(usage) >= WARNING_PERCENT
+
+
+def can_reject_orders(usage: TableUsage) -> bool:
+    """Whether the table is full enough to be the cause of a recent rejection."""
+    if usage.table not in NEEDED_BY_ORDERS:
+        return False
+    is_freed = CAPACITIES[Table(usage.table)].is_freed
+    return percent_used(usage) >= (NEARLY_FULL_PERCENT if is_freed else 100)

@@ -485,7 +485,7 @@ class Usage(msgspec.Struct, frozen=True, array_like=True):
 
     applied_index: int
     tables: list[TableUsage]
-    is_rejecting: bool = False  # An order was rejected with CAPACITY in the last five minutes.
+    is_rejecting: bool = False  # A full table has rejected an order in the last five minutes.
     event_seq: int = 0  # This is the last event at `applied_index`.
 
 

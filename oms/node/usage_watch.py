@@ -8,7 +8,7 @@ from typing import Final
 
 from oms.messages import link
 from oms.messages.enums import Table
-from oms.messages.full_tables import name_of
+from oms.messages.full_tables import NEEDED_BY_ORDERS, can_reject_orders, name_of
 from oms.messages.views import TableUsage
 from oms.metrics.sheet import Sheet
 from oms.node.engine import Engine
@@ -28,9 +28,16 @@ class UsageWatch:
         self._reject_count = 0
         self._rejecting_until_ns = 0
         self._is_rejecting = False
+        self._rate_limit_count = 0
+        self._rate_limiting_until_ns = 0
+        self._is_rate_limiting = False
 
-    def run(self, now_ns: int, *, reject_count: int) -> None:
-        """`reject_count` is the number of orders that were rejected with CAPACITY so far."""
+    def run(self, now_ns: int, *, reject_count: int, rate_limit_count: int = 0) -> None:
+        """The counts are the orders that were rejected with CAPACITY and RATE_LIMIT so far."""
+        if rate_limit_count != self._rate_limit_count:
+            self._rate_limit_count = rate_limit_count
+            self._rate_limiting_until_ns = now_ns + REJECTING_NS
+        self._is_rate_limiting = now_ns < self._rate_limiting_until_ns
         if reject_count != self._reject_count:
             self._reject_count, self._rejecting_until_ns = reject_count, now_ns + REJECTING_NS
         self._is_rejecting = now_ns < self._rejecting_until_ns
@@ -42,7 +49,8 @@ class UsageWatch:
     def read(self) -> link.Usage:
         """Take a sample now."""
         self._sample, self._sampled_index = self._engine.usage(), self._engine.applied_index
-        return link.Usage(self._sampled_index, self._sample, self._is_rejecting)
+        is_rejecting = self._is_rejecting or any(map(self._rejects_orders, self._sample))
+        return link.Usage(self._sampled_index, self._sample, is_rejecting)
 
     def describe(self, sheet: Sheet) -> None:
         tables = {name_of(Table(one.table)): one for one in self._sample}
@@ -51,3 +59,17 @@ class UsageWatch:
         sizes = {name: one.capacity for name, one in tables.items()}
         means = "Maximum number of entries, by table of the engine."
         sheet.gauges("quorate_table_capacity", means, "table", sizes)
+        rejecting = {
+            name: int(self._rejects_orders(one))
+            for name, one in tables.items()
+            if one.table in NEEDED_BY_ORDERS
+        }
+        means = "1 if the table is full and orders were rejected in the last five minutes."
+        sheet.gauges("quorate_table_rejecting", means, "table", rejecting)
+
+    def _rejects_orders(self, usage: TableUsage) -> bool:
+        """The table for the duplicate check rejects with RATE_LIMIT, and others with CAPACITY."""
+        is_recent = (
+            self._is_rate_limiting if usage.table == Table.DUPLICATES else self._is_rejecting
+        )
+        return is_recent and can_reject_orders(usage)

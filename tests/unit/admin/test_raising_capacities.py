@@ -9,6 +9,7 @@ from oms.admin import AdminRejected, InvalidField, genesis
 from oms.admin.defined import capacities
 from oms.admin.rehearsal import rehearse
 from oms.admin.requests import NoAnswer, RequestRefused
+from oms.bounds import HARD_ORDERS_MAX
 from oms.client.errors import OrderRejected
 from oms.config import SettingsError
 from oms.errors import CommandRejected
@@ -186,13 +187,55 @@ def test_a_node_needs_free_memory_for_two_further_states(monkeypatch, available,
         (Table.POSITIONS, 80, True, (0, 1)),
         (Table.POSITIONS, 100, False, (0, 1)),
         (Table.POSITIONS, 100, True, (1, 0)),
-        (Table.ORDERS, 100, True, (0, 1)),
+        (Table.POSITIONS, 99, True, (0, 1)),
+        (Table.ORDERS, 89, True, (0, 1)),
+        (Table.ORDERS, 90, True, (1, 0)),
+        (Table.ORDERS, 100, False, (0, 1)),
+        (Table.DUPLICATES, 100, True, (1, 0)),
+        (Table.STOPS, 100, True, (1, 0)),
+        (Table.TRAILING_STOPS, 100, True, (1, 0)),
+        (Table.PEGS, 100, True, (1, 0)),
+        (Table.SHOWN_PEGS, 100, True, (1, 0)),
+        (Table.CLIENT_ORDER_IDS, 100, True, (1, 0)),
+        (Table.USERS, 100, True, (0, 1)),
+        (Table.PAYMENT_KEYS, 100, True, (0, 1)),
         (Table.TRADES, 100, True, (0, 0)),
     ],
 )
-def test_health_warns_from_80_percent_and_degrades_for_positions(table, used, is_rejecting, counts):
+def test_health_warns_from_80_percent_and_degrades_if_rejecting(table, used, is_rejecting, counts):
     report = judge_tables(link.Usage(1, [TableUsage(table, used, 100)], is_rejecting))
     assert (len(report.rejecting), len(report.warnings)) == counts
+
+
+def test_health_states_a_users_own_limit_and_the_remedy_of_each_table():
+    full = [
+        TableUsage(Table.CLIENT_ORDER_IDS, 1_000_000, 1_000_000),
+        TableUsage(Table.ORDERS, HARD_ORDERS_MAX, HARD_ORDERS_MAX),
+    ]
+    [(ids, raising), (_, reducing)] = judge_tables(link.Usage(1, full, True)).rejecting.items()
+    assert "100% full (the daily limit is 500,000 per user, 1,000,000 in all)" in ids
+    assert "--client-order-ids" in raising
+    assert "highest capacity" in reducing
+
+
+@pytest.mark.parametrize(
+    ("table", "counts", "is_rejecting"),
+    [
+        (Table.DUPLICATES, (0, 1), True),
+        (Table.DUPLICATES, (0, 0), False),
+        (Table.ORDERS, (1, 0), True),
+        (Table.ORDERS, (0, 1), False),
+    ],
+)
+def test_a_rate_limit_only_counts_for_the_table_of_the_duplicate_check(table, counts, is_rejecting):
+    watch = UsageWatch(SimpleNamespace(applied_index=1, usage=lambda: [TableUsage(table, 9, 9)]))
+    for now_ns, expected in ((0, is_rejecting), (REJECTING_NS, False)):
+        watch.run(now_ns, reject_count=counts[0], rate_limit_count=counts[1])
+        watch.describe(sheet := Sheet())
+        assert watch.read().is_rejecting == expected
+        assert (
+            f'quorate_table_rejecting{{table="{table.name.lower()}"}} {expected:d}' in sheet.text()
+        )
 
 
 def test_a_node_samples_the_usage_rarely_and_remembers_rejections_for_a_while():
