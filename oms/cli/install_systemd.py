@@ -1,6 +1,7 @@
 """`oms install-systemd`: writes systemd's files, and prints the commands that have it read them."""
 
 import contextlib
+import os
 import shlex
 import shutil
 import stat
@@ -12,15 +13,16 @@ from typing import Annotated, Final
 import typer
 
 import oms
-from oms.cli import pin, systemd_steps
+from oms.cli import pin, systemd_steps, up_metrics
 from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
 from oms.cli.up_service import check_unit_path, is_service, wanted_units, write_unit
 from oms.config import plain_path
 from oms.datadir import listening
-from oms.datadir.processes import HISTORY
+from oms.datadir.processes import HISTORY, TIMETABLE
 from oms.errors import InvalidConfiguration, StorageError
 from oms.local.venue import LocalVenue
+from oms.metrics.companion import TARGETS_FILE, address_file
 from oms.service.units import (
     EXPORT,
     EXPORT_PASSWORDS,
@@ -55,6 +57,15 @@ ExportMetrics = Annotated[
         help="The metrics address of the export (default: a free port on 127.0.0.1).",
     ),
 ]
+Metrics = Annotated[
+    str | None,
+    typer.Option(
+        metavar="HOST:PORT",
+        help="With an operator's directory: the metrics address of timetable, at which Prometheus"
+        " reaches this host. history uses the next port. The addresses are saved (default: free"
+        " ports on 127.0.0.1).",
+    ),
+]
 Now = Annotated[
     bool,
     typer.Option(
@@ -76,6 +87,7 @@ def install_systemd(
         bool, typer.Option("--print", help="Print the files instead of writing them.")
     ] = False,
     now: Now = False,
+    metrics: Metrics = None,
     export_to: ExportTo = None,
     export_metrics: ExportMetrics = None,
     pins: pin.Pin = None,
@@ -97,6 +109,12 @@ def install_systemd(
             " --export-to",
             param_hint="--pin" if pins else "--no-pin",
         )
+    if metrics is not None and (is_printed or export_to is not None or not is_operators):
+        raise typer.BadParameter(
+            "it requires an operator's directory, and cannot be used with --print or --export-to",
+            param_hint="--metrics",
+        )
+    addresses = _metrics_addresses(metrics)
     reservation = None if pins is None else pin.choose(venue.folder, pins=pins)
     if not is_printed and root == Path("/"):  # else the files are for another machine
         check_places(data, is_operators=is_operators)
@@ -128,6 +146,7 @@ def install_systemd(
         steps += [f"systemctl restart {EXPORT}"]
     else:
         steps = _venue_steps(data, root, is_operators=is_operators, is_in_the_way=is_in_the_way)
+    steps += _save_metrics(venue, addresses)
     if pins is not None:
         if not is_in_the_way and pin.needs_restart(venue, reservation):
             steps.append(pin.restart_command(data))
@@ -156,6 +175,40 @@ def _venue_steps(data: Path, root: Path, *, is_operators: bool, is_in_the_way: b
     started = map(unit_of, OPERATORS_COMPANIONS) if is_operators else [TARGET]
     steps += ["systemctl daemon-reload", f"systemctl enable --now {' '.join(started)}"]
     return steps
+
+
+def _metrics_addresses(first: str | None) -> dict[str, str]:
+    """Return the metrics address of each process of an operator's directory, if one is given."""
+    if first is None:
+        return {}
+    try:
+        host, port = listening.split(first)
+        addresses = {
+            name: listening.shown(host, port + at) for at, name in enumerate(OPERATORS_COMPANIONS)
+        }
+        for address in addresses.values():
+            listening.split(address)
+    except ValueError as error:
+        raise typer.BadParameter(str(error), param_hint="--metrics") from error
+    if host in listening.EVERYWHERE:
+        raise typer.BadParameter(
+            f"Prometheus cannot connect to {host}; use this host's name or address",
+            param_hint="--metrics",
+        )
+    return addresses
+
+
+def _save_metrics(venue: LocalVenue, addresses: dict[str, str]) -> list[str]:
+    """Save the addresses for the directory's owner, and return the steps that apply them."""
+    if not addresses:
+        return []
+    data = venue.folder.path
+    owner, targets = data.stat(), data / TARGETS_FILE
+    up_metrics.keep(venue, addresses)
+    for file in (data / "lock", targets, venue.settings_of(HISTORY), address_file(data, TIMETABLE)):
+        os.chown(file, owner.st_uid, -1, follow_symlinks=False)
+    print(f"wrote {targets}, which lists the metrics addresses for Prometheus")
+    return [f"systemctl restart {' '.join(map(unit_of, addresses))}"]
 
 
 def _require_service(data: Path) -> None:

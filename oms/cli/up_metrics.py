@@ -31,7 +31,7 @@ from oms.datadir.ports import free_ports
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.datadir.venue_ports import cluster_ports, port_of, venue_ports
 from oms.local.venue import LocalVenue
-from oms.metrics.companion import TARGETS_FILE, place_of
+from oms.metrics.companion import TARGETS_FILE, address_file, place_of
 
 NOWHERE: Final[Mapping[str, str]] = MappingProxyType({})
 _CHANCE: Final = ":0"
@@ -84,7 +84,11 @@ def _places(folder: DataFolder) -> dict[str, str]:
     """The addresses in the processes' settings; a node with a lost folder has none."""
     names = [node.node_id for node in folder.venue.nodes if not folder.is_lost(node.node_id)]
     names += [gateway.name for gateway in folder.venue.gateways]
-    names += [name for name in COMPANIONS if (folder.path / f"{name}.toml").exists()]
+    names += [
+        name
+        for name in COMPANIONS
+        if (folder.path / f"{name}.toml").exists() or address_file(folder.path, name).exists()
+    ]
     if TIMETABLE in names and not folder.may_ask:  # It is a copy for the gateways.
         names.remove(TIMETABLE)
     return {name: _place(folder, name) for name in names}
@@ -112,6 +116,8 @@ def _taken(folder: DataFolder) -> set[int]:
 def _write_address(folder: DataFolder, name: str, place: str) -> None:
     if name == HISTORY:  # The address is its only setting.
         write_if_changed(folder.path / f"{name}.toml", f"metrics = {json.dumps(place)}\n")
+    elif name == TIMETABLE:
+        write_if_changed(address_file(folder.path, name), f"{place}\n")
     elif place == _place(folder, name):  # A restart must not need space on the disk.
         return
     elif name in {gateway.name for gateway in folder.venue.gateways}:

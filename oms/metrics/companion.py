@@ -6,6 +6,7 @@ open. It reports what every process does, whether it still works, and `more`.
 """
 
 import argparse
+import contextlib
 import json
 import signal
 import sys
@@ -32,6 +33,8 @@ _ANYWHERE: Final = "127.0.0.1:0"
 
 def place_of(data: Path, name: str) -> str:
     """A process's metrics address; port 0: any; empty: none. Raises: OSError, ValueError."""
+    with contextlib.suppress(FileNotFoundError):
+        return address_file(data, name).read_text("utf-8").strip()
     try:
         said = tomllib.loads((data / f"{name}.toml").read_text("utf-8-sig"))
     except FileNotFoundError:
@@ -39,6 +42,14 @@ def place_of(data: Path, name: str) -> str:
     place = str(said.get("metrics", _ANYWHERE))
     host, _, port = place.rpartition(":")
     return f"{host}:{_chosen_port(data, name)}" if host and port == "0" else place
+
+
+def address_file(data: Path, name: str) -> Path:
+    """Return the file whose metrics address overrides the process's settings.
+
+    The settings of `timetable` are the trading schedule, which each new schedule replaces.
+    """
+    return data / f"{name}.metrics"
 
 
 def _chosen_port(data: Path, name: str) -> int:

@@ -3,6 +3,7 @@
 tests/integration/test_systemd.py has a real one run it.
 """
 
+import json
 import os
 import re
 import shutil
@@ -17,7 +18,7 @@ import pytest
 from typer.testing import CliRunner
 
 from oms.admin.samples import demo_config
-from oms.cli import host_work
+from oms.cli import host_work, up_metrics
 from oms.cli import install_systemd as work
 from oms.cli.main import app
 from oms.cli.up_service import is_service
@@ -30,6 +31,7 @@ from oms.local.new_venue import format_folder
 from oms.local.replacement import check_new_name
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue
+from oms.metrics.companion import place_of
 from oms.service import main as service
 from oms.service.units import unit_of
 from tests.support.file_trees import contents
@@ -172,6 +174,30 @@ def test_a_timetable_beside_an_operators_folder_has_a_unit_of_its_own(
     typed(site / "g1")
     assert unit.read_text() == text
     assert is_service(site / "g1", root)
+
+
+def test_the_operators_metrics_addresses_outlast_a_new_schedule(tmp_path: Path) -> None:
+    make_site(tmp_path / "site", VenueConfig([], [], [], []), [parse("n1=127.0.0.1")], [])
+    data = tmp_path / "site/operator"
+    if os.geteuid() == 0:
+        for path in (data, *data.rglob("*")):
+            shutil.chown(path, "nobody")
+    venue = LocalVenue.open(data)
+    words = ["install-systemd", "--data", str(data), "--root", str(tmp_path), "--metrics"]
+    before = contents(tmp_path)
+    for wrong in ("7200", "0.0.0.0:7200", "127.0.0.2:65535", "127.0.0.2:7200 --print"):
+        assert CliRunner().invoke(app, [*words, *wrong.split()]).exit_code == 2
+    assert contents(tmp_path) == before
+    output = install(venue.folder, *words[3:], "127.0.0.2:7200")
+    assert output.endswith("systemctl restart quorate-timetable.service quorate-history.service\n")
+    assert {path.owner() for path in data.iterdir()} == {data.owner()}
+    expected = {"timetable": "127.0.0.2:7200", "history": "127.0.0.2:7201"}
+    for _ in range(2):
+        targets = json.loads((data / "metrics.json").read_text())
+        assert {one["labels"]["process"]: one["targets"][0] for one in targets} == expected
+        assert {name: place_of(data, name) for name in expected} == expected
+        venue.timetable.write_text('[day]\n"00:00" = "CONTINUOUS"\n"24:00" = "END"\n')
+        up_metrics.keep(venue)
 
 
 def test_what_is_printed_is_what_is_written(folder: DataFolder, tmp_path: Path) -> None:
