@@ -29,7 +29,7 @@ TOOLS: Final = {
     "node": ['"npm"', 'which("node")', ".mjs"],
     "npm": ['"npm"'],
     "openssl": ['"openssl'],
-    "promtool": ["prometheus import complaints", "prometheus import program"],
+    "promtool": [f"prometheus import {name}" for name in ("Prometheus", "complaints", "program")],
     "quickfix": ["import build_quickfixcpp"],  # This is a library, which only a release test uses.
     "ssh": ['"dropbear"'],
     "systemd-nspawn": ['"systemd-nspawn"', '"systemd-analyze"'],

@@ -19,6 +19,31 @@ groups:
           summary: "{{ $labels.process }} does not respond."
           do: oms cluster health
 
+      # Every process of Quorate exports this counter.
+      - alert: MetricsMissing
+        expr: up{job="quorate"} == 1 unless quorate_log_lines_dropped_total
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} responds without the metrics of {{ $labels.process }}."
+          do: another program has the port; choose a free one (docs/monitoring.md, Liveness and readiness probes)
+
+      - alert: NoTargets
+        expr: absent(up{job="quorate"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus scrapes no process of Quorate.
+          do: docs/monitoring.md, Set up Prometheus
+
+      # A process that systemd restarts is back before ProcessAway fires.
+      - alert: ProcessRestarted
+        expr: changes(process_start_time_seconds{job="quorate"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.process }} has restarted in the last 15 minutes."
+          do: unless the restart was planned, read the cause in the process's log
+
       - alert: NotReady
         expr: quorate_node_ready == 0 or quorate_gateway_ready == 0
         for: 1m
@@ -42,6 +67,18 @@ groups:
         annotations:
           summary: The market of {{ $labels.cluster }} has missed a scheduled change that was due {{ $value | humanizeDuration }} ago.
           do: oms cluster health
+
+      # A timetable process that hangs or is gone cannot report its lateness, so this rule uses the
+      # last time that it announced. `and up` leaves out the targets that have been removed.
+      - alert: ScheduleMissed
+        expr: |
+          time() - (last_over_time(quorate_timetable_next_change_timestamp_seconds[4d]) > 0) > 0
+            and up{job="quorate"}
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: A scheduled change of {{ $labels.cluster }} was due {{ $value | humanizeDuration }} ago, and timetable has not confirmed it.
+          do: start timetable, or change the phase yourself with `oms admin phase`
 
       - alert: StateDiffers
         expr: |
@@ -132,6 +169,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The table {{ $labels.table }} of {{ $labels.cluster }} is {{ $value | humanizePercentage }} full.
+          do: raise it with `oms admin capacity` (docs/configuration.md, Raising a capacity)
+
+      - alert: TableFull
+        expr: max by (cluster, table) (quorate_table_rejecting) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The table {{ $labels.table }} of {{ $labels.cluster }} is full, and orders are being rejected.
           do: raise it with `oms admin capacity` (docs/configuration.md, Raising a capacity)
 
       - alert: NoCapacity

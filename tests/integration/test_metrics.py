@@ -3,11 +3,7 @@
 import contextlib
 import json
 import re
-import subprocess
 import time
-import urllib.parse
-import urllib.request
-from http import HTTPStatus
 from pathlib import Path
 
 import pytest
@@ -20,13 +16,12 @@ from oms.client.errors import LoginRejected, OrderRejected
 from oms.client.feed import FeedReader
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
 from oms.datadir.gateway_kinds import named, new_venues_others
-from oms.datadir.ports import free_ports
 from oms.local.venue import LocalVenue
 from oms.wire.fix_values import write_time
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch
 from tests.support.oms_command import oms_here
-from tests.support.prometheus import complaints, get, program, values
+from tests.support.prometheus import Prometheus, complaints, get, values
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(110)]
 
@@ -176,51 +171,6 @@ def test_real_traffic_takes_the_fast_path_beside_a_feed_reader(venue, addresses,
             if min(counted) >= 70:
                 break
     assert min(counted) >= 70
-
-
-class Prometheus:
-    """Debian's, with our files and a shorter interval."""
-
-    def __init__(self, folder, targets):
-        command = program("prometheus")  # or the test is skipped
-        for file in MONITORING.glob("*.yml"):
-            text = file.read_text().replace("_interval: 5s", "_interval: 1s")
-            (folder / file.name).write_text(text)
-        (folder / "quorate.json").write_bytes(targets.read_bytes())
-        self.address = f"127.0.0.1:{free_ports(1)[0]}"
-        self._log = (folder / "log").open("wb")
-        self.process = subprocess.Popen(
-            [
-                command,
-                f"--config.file={folder / 'prometheus.yml'}",
-                f"--storage.tsdb.path={folder / 'data'}",
-                f"--web.listen-address={self.address}",
-            ],
-            stderr=self._log,
-        )
-
-    def query(self, expression):
-        """The series that it answers with; none while it is starting."""
-        status, text = get(
-            self.address, f"/api/v1/query?{urllib.parse.urlencode({'query': expression})}"
-        )
-        assert status in {HTTPStatus.OK, HTTPStatus.SERVICE_UNAVAILABLE}, (expression, text)
-        return json.loads(text)["data"]["result"] if status == HTTPStatus.OK else []
-
-    def wait_answers(self, silent, count=1):
-        """Until each expression has so many series."""
-        deadline = time.monotonic() + PATIENCE_S
-        while silent:
-            assert time.monotonic() < deadline, silent
-            time.sleep(0.2)
-            with contextlib.suppress(OSError):  # it has just been started
-                silent = [one for one in silent if len(self.query(one)) < count]
-
-    def close(self):
-        """End it."""
-        self.process.kill()
-        self.process.wait()
-        self._log.close()
 
 
 def queries():
