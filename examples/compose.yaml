@@ -12,7 +12,7 @@ x-process: &process
 
 x-node: &node
   <<: *process
-  command: node run --from /issued --listen 0.0.0.0 --metrics 9100
+  command: node run --from /issued --listen 0.0.0.0 --metrics 7100
 
 services:
   # This creates the keys once, and gives each process only its own. Later runs change nothing.
@@ -61,14 +61,14 @@ services:
 
   g1:
     <<: *process
-    command: gateway run g1 --from /issued --listen 0.0.0.0:9000 --metrics 9100
+    command: gateway run g1 --from /issued --listen 0.0.0.0:9000 --metrics 7100
     volumes: ["g1-issued:/issued:ro", "g1:/venue"]
     networks: {default: {ipv4_address: 10.77.4.2}}
     ports: ["127.0.0.1:9000:9000"]
 
   g2:
     <<: *process
-    command: gateway run g2 --from /issued --listen 0.0.0.0:9000 --metrics 9100
+    command: gateway run g2 --from /issued --listen 0.0.0.0:9000 --metrics 7100
     volumes: ["g2-issued:/issued:ro", "g2:/venue"]
     networks: {default: {ipv4_address: 10.77.5.2}}
     ports: ["127.0.0.1:9010:9000"]
