@@ -7,6 +7,7 @@ leaves the words that it lacks unchanged, or zero in a new file.
 
 import contextlib
 import mmap
+import os
 import struct
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -36,7 +37,8 @@ class ApplyNote(ApplyNoteBase):
 
     def __init__(self, path: Path) -> None:
         """Open or make the file, and count the death it tells of. Raises: OSError."""
-        with path.open("a+b") as file:
+        # Where the file system lacks fallocate(2), glibc's substitute rejects O_APPEND.
+        with os.fdopen(os.open(path, os.O_RDWR | os.O_CREAT, 0o666), "r+b") as file:
             # On a full disk a write to a hole in a mapped file kills the process.
             system.allocate(file.fileno(), _FILE_BYTES)
             self._map = mmap.mmap(file.fileno(), _FILE_BYTES)
