@@ -46,6 +46,9 @@ class Certificate:
             self._load()
         except _UnusableKeyError as error:
             raise _error(str(error), error.do) from error
+        except PermissionError as error:
+            do = "let the gateway's user read both files; the user of a service is quorate"
+            raise _error(f"{' or '.join(dict.fromkeys(self._files))}: {error}", do) from error
         except OSError as error:
             why = f"{self._files[0]}: {error}"
             raise _error(

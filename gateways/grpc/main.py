@@ -8,6 +8,7 @@ import sys
 
 from oms.errors import VenueUnavailable
 from oms.gateways import process
+from oms.runtime.process_log import report_failed_start
 from oms.service.exit_codes import exit_code
 
 
@@ -22,7 +23,7 @@ def main() -> int:
             do="install the grpc extra in this environment: pip install 'quorate-venue[grpc]'",
             read="docs/protocols/grpc.md",
         )
-        sys.stderr.write(f"{error}\n")
+        report_failed_start("?", error, role="gateway")
         return exit_code(error)
     return process.run(Gateway, program="oms.gateways.grpc.main", description=__doc__)
 

@@ -12,6 +12,7 @@ import contextlib
 import io
 import os
 import select
+import sys
 import time
 import traceback
 from datetime import UTC, datetime
@@ -95,6 +96,14 @@ class Log:
 
     def error(self, event: str, **values: Value) -> None:
         self._write("error", event, values)
+
+
+def report_failed_start(name: str, error: Exception, *, role: str = "process") -> None:
+    """Write the error to stderr: as one log entry for systemd's journal, and otherwise as text."""
+    if _is_journal(sys.stderr):
+        Log(name, sys.stderr, role=role).error("cannot_start", reason=str(error))
+    else:
+        sys.stderr.write(f"{error}\n")
 
 
 def trace_of(error: Exception) -> str:

@@ -1,17 +1,20 @@
 """What a gateway that cannot start tells an init system, whatever its protocol."""
 
+import errno
 import io
 import os
 import socket
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 import uvloop
 
-from oms.config import GatewaySettings, SettingsError
+from oms.config import GatewaySettings, NodeAddress, SettingsError
 from oms.datadir.gateway_kinds import KINDS
+from oms.gateways import process
 from oms.gateways.binary.main import Gateway
 from oms.link.directory import DirectoryIndex
 from oms.messages.views import Directory
@@ -55,3 +58,36 @@ def test_a_port_that_is_taken_may_become_free(tmp_path: Path) -> None:
         uvloop.run(live(f"127.0.0.1:{taken.getsockname()[1]}"))
     assert exit_code(found.value) == os.EX_TEMPFAIL
     assert "cannot_listen" in said.getvalue()
+
+
+@pytest.fixture
+def absent_node():
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield reserved
+
+
+@pytest.mark.parametrize(
+    "case",
+    [
+        (errno.EACCES, "CAP_NET_BIND_SERVICE", os.EX_CONFIG),
+        (errno.EADDRINUSE, "free the port", os.EX_TEMPFAIL),
+        (errno.EADDRNOTAVAIL, "correct `listen`", os.EX_TEMPFAIL),
+    ],
+)
+def test_a_gateway_without_its_address_is_never_ready(tmp_path, monkeypatch, absent_node, case):
+    number, hint, code = case
+    make_keys(tmp_path, ["n1"])
+    node = NodeAddress("n1", *[f"127.0.0.1:{absent_node.getsockname()[1]}"] * 5)
+    turned = Mock(side_effect=AssertionError("the gateway reported to systemd"))
+    monkeypatch.setattr("oms.service.supervisor.Supervisor.turned", turned)
+
+    async def live() -> None:
+        settings = GatewaySettings("g1", "1", "127.0.0.1:443", [node], str(tmp_path))
+        with monkeypatch.context() as patch:
+            patch.setattr(socket.socket, "bind", Mock(side_effect=OSError(number, "refused")))
+            await process._serve(Gateway, settings, Log("g1", io.StringIO()))
+
+    with pytest.raises(SettingsError, match=hint) as found:
+        uvloop.run(live())
+    assert exit_code(found.value) == code
