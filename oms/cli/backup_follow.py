@@ -23,6 +23,7 @@ from oms.errors import StorageError
 from oms.messages.link import Replaced
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
+from oms.runtime import hangup
 
 _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM)
 
@@ -31,6 +32,7 @@ def follow(out: Path, key: Path, metrics: str | None) -> None:
     """Follow the venue until SIGINT or SIGTERM. Raises: SettingsError."""
     if metrics is not None:
         check_metrics_address(metrics)
+    hangup.ignore_unless_in_terminal()
     try:
         with _stop_signal() as stop, held_for_following(out):
             _follow_until(stop, out, key, metrics or METRICS_ANYWHERE)

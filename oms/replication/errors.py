@@ -5,6 +5,7 @@ process: the others repair a dead replica, nobody repairs a wrong one.
 """
 
 import errno
+import faulthandler
 import json
 import os
 import sys
@@ -51,4 +52,5 @@ def die(event: str, reason: str) -> NoReturn:
     report = {"event": event, "reason": reason, "traceback": traceback.format_exc()}
     sys.stderr.write(json.dumps(report) + "\n")
     sys.stderr.flush()
+    faulthandler.disable()  # The report must remain the last line of the log.
     os.abort()

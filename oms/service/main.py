@@ -19,9 +19,9 @@ from oms.datadir import reserved_cores
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import COMPANIONS, Processes, Program
 from oms.errors import CommandRejected
-from oms.runtime import first_process
+from oms.runtime import first_process, hangup
 from oms.runtime.children import WITHOUT_BLAS_THREADS
-from oms.runtime.process_log import Log
+from oms.runtime.process_log import Log, report_failed_start
 from oms.service.exit_codes import exit_code
 from oms.service.listening import find_own_addresses
 
@@ -87,12 +87,13 @@ def _claim_or_exit(processes: Processes, name: str) -> None:
         do="stop that process before you start it again",
         read="docs/trouble.md, Startup errors",
     )
-    sys.stderr.write(f"{error}\n")
+    report_failed_start(name, error)
     sys.exit(os.EX_TEMPFAIL)
 
 
 def main() -> None:
     """Become the process, or end with an exit code that tells systemd whether to try again."""
+    hangup.ignore_unless_in_terminal()
     first_process.continue_as_child()
     parser = argparse.ArgumentParser(prog="oms.service.main", description=__doc__)
     parser.add_argument("--data", type=Path, required=True, help="The venue's data directory.")
@@ -108,9 +109,10 @@ def main() -> None:
         find_own_addresses(data, arguments.name, is_required=is_required, log=log)
         _claim_or_exit(Processes(data / "run", data / "logs"), arguments.name)
     except SettingsError as error:
-        sys.stderr.write(f"{error}\n")
+        report_failed_start(arguments.name, error)
         sys.exit(exit_code(error))
     os.environ.update(WITHOUT_BLAS_THREADS)
+    os.environ["PYTHONFAULTHANDLER"] = "1"  # The watchdog's SIGABRT then logs every thread's stack.
     os.execv(command[0], command)  # noqa: S606  # our own program
 
 

@@ -14,7 +14,8 @@ FEEDS_A_PERIOD: Final = 4
 _NS_PER_US: Final = 1_000
 _US_PER_S: Final = 1_000_000
 _BUSY_WAIT_S: Final = 1.0  # for messages that are sent once
-_PROGRESS_S: Final = 30  # after so long without progress a start has failed
+_PERIOD_MAX_NS: Final = 2_500_000_000  # Nearly all of a long timeout remains for a stalled disk.
+_PROGRESS_S: Final = 90  # after so long without progress a start has failed
 
 
 class Supervisor:
@@ -25,7 +26,7 @@ class Supervisor:
         is_watched = environment.get("WATCHDOG_PID", "") in {"", str(os.getpid())}
         self._watchdog_us = int(environment.get("WATCHDOG_USEC", "0")) if is_watched else 0
         period_us = self._watchdog_us or _US_PER_S
-        self._period_ns = period_us * _NS_PER_US // FEEDS_A_PERIOD
+        self._period_ns = min(period_us * _NS_PER_US // FEEDS_A_PERIOD, _PERIOD_MAX_NS)
         self._has_turned = False
         self._is_ready = False
         self._due_ns = 0

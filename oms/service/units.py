@@ -10,6 +10,8 @@ USER: Final = "quorate"
 TARGET: Final = "quorate.target"
 UNIT_FOLDER: Final = "etc/systemd/system"
 TARGET_FILE: Final = f"{UNIT_FOLDER}/{TARGET}"
+# A target starts after its services, so it stops before them. A slice stops after its services.
+SLICE: Final = "system-quorate.slice"
 
 
 def unit_of(name: str, kind: str = "") -> str:
@@ -19,6 +21,7 @@ def unit_of(name: str, kind: str = "") -> str:
 
 NODE_UNIT: Final = f"{UNIT_FOLDER}/{unit_of('', 'node')}"  # of all nodes
 TIMETABLE_UNIT: Final = f"{UNIT_FOLDER}/{unit_of(TIMETABLE)}"
+RETRY_UNIT: Final = f"{UNIT_FOLDER}/{unit_of('', 'retry')}"
 EXPORT: Final = unit_of("export")
 EXPORT_PASSWORDS: Final = "/etc/quorate/pgpass"
 OPERATORS_COMPANIONS: Final = (TIMETABLE, HISTORY)  # They can run in an operator's directory.
@@ -47,6 +50,7 @@ def files(place: Place, wanted: Sequence[str]) -> dict[str, str]:
             place, "%i", what="gateway %i", more=_WATCHED + _OUTLIVES_CHILD
         ),
         **{f"{UNIT_FOLDER}/{unit_of(name)}": _companion_unit(place, name) for name in COMPANIONS},
+        RETRY_UNIT: _RETRY,
         "etc/sysusers.d/quorate.conf": f'u {USER} - "Quorate matching venue"\n',
     }
     if unit_of(TIMETABLE) not in wanted:
@@ -60,7 +64,7 @@ def operators_files(place: Place, owner: str) -> dict[str, str]:
     return {
         f"{UNIT_FOLDER}/{unit_of(name)}": _independent(_companion_unit(place, name), owner)
         for name in OPERATORS_COMPANIONS
-    }
+    } | {RETRY_UNIT: _RETRY}
 
 
 def export_files(place: Place, owner: str | None, options: Sequence[str]) -> dict[str, str]:
@@ -74,17 +78,18 @@ def export_files(place: Place, owner: str | None, options: Sequence[str]) -> dic
         more=f"{_UNWATCHED}Nice=10\nEnvironment=PGPASSFILE={EXPORT_PASSWORDS}\n",
         user=USER,
         target=TARGET,
+        slice=SLICE,
         command=f"{program} --data {quoted(place.data)} {' '.join(map(_argument, options))}",
         data=quoted(place.data),
     )
     # The exporter exits only if an operator must act, and resumes once that has happened.
     text = text.replace("RestartSec=1\n", "RestartSec=10\n")
-    return {f"{UNIT_FOLDER}/{EXPORT}": _independent(text, owner)}
+    return {f"{UNIT_FOLDER}/{EXPORT}": _independent(text, owner), RETRY_UNIT: _RETRY}
 
 
 def _independent(unit: str, owner: str | None) -> str:
     """Change a unit so that it starts without the venue's target, and runs as `owner` if given."""
-    unit = unit.replace(f"PartOf={TARGET}\n", "")
+    unit = unit.replace(f"PartOf={TARGET}\n", "").replace(f"Slice={SLICE}\n", "")
     if owner is not None:
         unit = unit.replace(f"User={USER}\nGroup={USER}\n", f"User={owner.replace('%', '%%')}\n")
         unit = unit.replace("ProtectHome=yes\n", "ProtectHome=read-only\n")
@@ -112,6 +117,7 @@ def _service_unit(place: Place, name: str, *, what: str, more: str) -> str:
         more=more,
         user=USER,
         target=TARGET,
+        slice=SLICE,
         command=f"{quoted(place.python)} -P -m oms.service.main --data {quoted(place.data)} {name}",
         data=quoted(place.data),
     )
@@ -150,16 +156,33 @@ Wants={wants}
 WantedBy=multi-user.target
 """
 
-# Nodes and gateways say that they are ready, and then that they live.
+# If the mount of the data directory fails, systemd leaves a service inactive and ignores Restart=.
+# Dropping RequiresMountsFor= instead would run whatever files lie below the mount point.
+_RETRY: Final = f"""\
+[Unit]
+Description=Quorate, starts %i when its volume is available
+PartOf=%i {TARGET}
+StartLimitIntervalSec=0
+
+[Service]
+# A service whose own process has failed is not inactive, and follows its own Restart=.
+ExecCondition=/bin/sh -c 'systemctl is-active %i | grep -qx inactive'
+ExecStart=systemctl start %i
+Restart=on-failure
+RestartSec=5
+"""
+
+# Nodes and gateways say that they are ready, and then that they live. Any file operation can block
+# their loops, so the watchdog's timeout is longer than a disk's stall of a minute.
 _WATCHED: Final = """\
 Type=notify
-WatchdogSec=10
+WatchdogSec=90
 """
 
 # Between two attempts at a venue that does not answer it sleeps for half a minute.
 _WATCHED_RARELY: Final = """\
 Type=notify
-WatchdogSec=90
+WatchdogSec=120
 """
 
 # A long log keeps it busy for minutes, and nobody waits for it.
@@ -185,6 +208,7 @@ After=network-online.target time-sync.target
 Wants=network-online.target
 PartOf={target}
 RequiresMountsFor={data}
+OnFailure=quorate-retry@%n.service
 StartLimitIntervalSec=0
 
 [Service]
@@ -193,7 +217,12 @@ ExecStart={command}
 RestartSec=1
 # Its settings cannot be used: another start would say the same.
 RestartPreventExitStatus=78
-TimeoutStopSec=30
+# SIGHUP can end a process that has only just started, and does not count as a failure.
+RestartForceExitStatus=SIGHUP
+# Output without a priority of its own, such as a traceback, reports a failure.
+SyslogLevel=err
+Slice={slice}
+TimeoutStopSec=90
 # A node that is asked to stop lets its snapshot's writer finish.
 KillMode=mixed
 User={user}

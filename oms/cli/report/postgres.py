@@ -18,6 +18,7 @@ from oms.cli.texts import say
 from oms.errors import InvalidArgument, InvalidConfiguration
 from oms.history.postgres.errors import cannot_export
 from oms.history.store import is_older
+from oms.runtime import hangup
 
 if TYPE_CHECKING:
     from oms.history.postgres.connection import Connection
@@ -77,6 +78,8 @@ def export(
         if not follow:
             raise typer.BadParameter("it requires --follow", param_hint="--metrics")
         check_metrics_address(metrics)
+    if follow:
+        hangup.ignore_unless_in_terminal()
     require_driver()
     from oms.history.postgres.connection import Connection
 

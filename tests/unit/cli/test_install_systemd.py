@@ -104,7 +104,8 @@ def test_the_export_has_its_own_unit_without_a_password(folder: DataFolder, tmp_
     assert not root.exists()
     for _ in range(2):
         install(folder, "--root", str(root), "--export-to", "host=127.0.0.1 dbname=trading")
-    (unit,) = (path for path in root.rglob("*") if path.is_file())
+    unit, retry = sorted(path for path in root.rglob("*") if path.is_file())
+    assert retry.name == "quorate-retry@.service"
     assert unit.name == "quorate-export.service"
     assert str(root) not in judge("verify", "--man=no", str(unit))
     threshold = f"--threshold={EXPOSURE_MAX}"
@@ -207,7 +208,7 @@ def test_what_is_printed_is_what_is_written(folder: DataFolder, tmp_path: Path) 
     for _ in range(2):  # after a change they are replaced
         install(folder, "--root", str(root))
     written = [path for path in root.rglob("*") if path.is_file()]
-    assert len(written) == 8
+    assert len(written) == 9
     for path in written:
         assert f"# ---- /{path.relative_to(root)}\n{path.read_text()}" in printed
         assert path.stat().st_mode & 0o777 == 0o644

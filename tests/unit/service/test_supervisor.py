@@ -54,7 +54,7 @@ def test_a_start_its_end_and_the_watchdog(address: str, ear: Ear) -> None:
     ]
     supervisor.turned(0, "replays", is_ready=False)
     assert ear.heard() == [
-        "STATUS=replays", "WATCHDOG_USEC=8000000", "WATCHDOG=1", "EXTEND_TIMEOUT_USEC=30000000"
+        "STATUS=replays", "WATCHDOG_USEC=8000000", "WATCHDOG=1", "EXTEND_TIMEOUT_USEC=90000000"
     ]  # fmt: skip
     supervisor.turned(SECOND_NS, "replays", is_ready=False)
     assert ear.heard() == []
