@@ -1,5 +1,10 @@
 """A venue as a service, by a real systemd: the steps of docs/operating.md, word for word."""
 
+import contextlib
+import os
+import subprocess
+from pathlib import Path
+
 import pytest
 
 from oms.datadir.gateway_kinds import named, new_venues_others
@@ -18,6 +23,9 @@ UNITS = {
 }  # fmt: skip
 GATEWAYS = {f"quorate-gateway@{one.name}" for one in named(("binary", *new_venues_others()))}
 UNITS |= GATEWAYS
+STOP = "systemctl stop quorate.target system-quorate.slice"
+VOLUME = "/srv/venue"
+NODE, GATEWAY = "quorate-node@n1", "quorate-gateway@g1"
 
 
 def show(machine, unit, what):
@@ -63,8 +71,8 @@ def test_systemd_runs_a_venue(tmp_path):
         grow(machine)
         stop_and_start(machine)
         break_settings(machine)
-        machine.call("systemctl stop quorate.target")
-        machine.until(lambda: active(machine) == set(), "the end of each")
+        machine.call(STOP)
+        assert active(machine) == set()
         results = {show(machine, unit, "Result") for unit in UNITS - {"quorate-node@n3"}}
         assert results == {"success"}, machine.words()
 
@@ -97,6 +105,8 @@ def kill_and_freeze(machine):
     )
     machine.until(lambda: active(machine) == UNITS, "every service")
     machine.until(lambda: is_well(machine), "a venue that is well again")
+    assert "oms/node/loop.py" in machine.call("journalctl -u quorate-node@n2 -p warning -o cat")
+    assert "gateways/process.py" in machine.call(f"journalctl -u {GATEWAY} -p warning -o cat")
 
 
 def restart(machine):
@@ -181,3 +191,113 @@ def break_settings(machine):
     assert "cannot read the settings" in machine.call(
         f"oms cluster health --data '{DATA}' 2>&1 || :"
     )
+
+
+def test_services_survive_what_hosts_do(tmp_path):
+    with booted_machine(tmp_path) as machine, attached_disk(machine, tmp_path / "disk"):
+        machine.call(
+            f"oms up --nodes 1 --data {VOLUME} && oms install-systemd --now --data {VOLUME}"
+        )
+        units = active(machine)
+        assert {NODE, GATEWAY, "quorate-history", "quorate-timetable"} <= units, machine.words()
+        hang_up_and_stall(machine, units)
+        assert machine.call(f"{STOP}; pgrep -u quorate") == ""
+        mount_late(machine, units)
+        use_port_443(machine)
+        hide_the_tls_key(machine)
+        break_the_program(machine)
+
+
+@contextlib.contextmanager
+def attached_disk(machine, image):
+    """Mount a file system at VOLUME, by a unit that fails while the file /detached exists."""
+    subprocess.run(["mkfs.ext4", "-q", image, "2G"], check=True)
+    device = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
+    try:
+        number = Path(device).stat().st_rdev
+        said = machine.call(f"""set -e
+            mknod /dev/venue b {os.major(number)} {os.minor(number)}
+            mkdir /disk; mount /dev/venue /disk; mkdir -m 700 /disk/venue {VOLUME}
+            cd /etc/systemd/system
+            printf '%s\\n' [Service] Type=oneshot 'ExecStart=test ! -e /detached' > attach.service
+            printf '%s\\n' [Unit] DefaultDependencies=no Requires=attach.service \\
+                After=attach.service [Mount] What=/disk/venue Options=bind > srv-venue.mount
+            systemctl daemon-reload; systemctl start srv-venue.mount""")
+        assert said == ""
+        yield
+    finally:
+        subprocess.run(["losetup", "--detach", device], check=True)  # It ends with the machine.
+
+
+def wait_until_healthy(machine):
+    health = f"oms cluster health --data {VOLUME}"
+    machine.until(lambda: machine.call(health).startswith("healthy\n"), "a healthy venue")
+
+
+def hang_up_and_stall(machine, units):
+    """The health check writes an entry, so the node blocks for as long as the disk is frozen."""
+    before = {unit: show(machine, unit, "MainPID") for unit in units}
+    assert machine.call("systemctl kill --signal HUP 'quorate-*'") == ""
+    said = machine.call(
+        f"fsfreeze -f /disk && {{ oms cluster health --data {VOLUME} > /dev/null 2>&1 & sleep 62;"
+        f" ps -L -o stat= {before[NODE]}; fsfreeze -u /disk; wait; }}"
+    )
+    assert "D" in said, said
+    wait_until_healthy(machine)
+    assert {unit: show(machine, unit, "MainPID") for unit in units} == before, machine.words()
+
+
+def mount_late(machine, units):
+    """No process runs without the volume, and a stop cancels the attempts to start."""
+    retries = "systemctl list-units 'quorate-retry@*' --state=active,activating --no-legend"
+    machine.call("systemctl stop srv-venue.mount; touch /detached; systemctl start quorate.target")
+    machine.until(lambda: NODE in machine.call(retries), "another attempt")
+    assert machine.call("pgrep -u quorate") == ""
+    machine.call(STOP)
+    assert machine.call(retries) == ""
+    machine.call("systemctl start quorate.target")
+    machine.until(lambda: NODE in machine.call(retries), "another attempt")
+    machine.call("rm /detached")
+    machine.until(lambda: active(machine) == units, "every service")
+    wait_until_healthy(machine)
+
+
+def expect_failed_start(machine, unit, reason):
+    """The start fails for good, and both documented commands show the reason."""
+    assert "failed" in machine.call(f"systemctl restart {unit}; journalctl --sync")
+    assert reason in machine.call("journalctl -u 'quorate*' -p warning")
+    for _ in range(2):  # The second report must not copy the same lines again.
+        report = machine.call(f"oms report processes --data {VOLUME}")
+        assert sum(reason in line for line in report.splitlines()) == 1, report
+    assert show(machine, unit, "ActiveState") == "failed"
+
+
+def use_port_443(machine):
+    """With the page's drop-in, the gateway starts, even while no node runs."""
+    settings = f"{VOLUME}/g1/gateway.toml"
+    machine.call(f"""sed -i 's/^listen = .*/listen = "127.0.0.1:443"/' {settings}""")
+    expect_failed_start(machine, GATEWAY, "CAP_NET_BIND_SERVICE")
+    lines = PAGE.partition("### Listen on port 443")[2].split("```")[1].removeprefix("ini")
+    folder = f"/etc/systemd/system/{GATEWAY}.service.d"
+    machine.call(f"mkdir {folder}; echo '{lines}' > {folder}/port.conf; systemctl daemon-reload")
+    assert machine.call(f"systemctl stop {NODE}; systemctl start {GATEWAY}") == ""
+    machine.call(f"systemctl start {NODE}")
+    machine.until(lambda: machine.call(": < /dev/tcp/127.0.0.1/443") == "", "a connection")
+
+
+def hide_the_tls_key(machine):
+    machine.call(
+        "install -m 600 /dev/null /etc/venue.key; sed -i"
+        f""" 's#^tls_certificate.*#tls_certificate = "/etc/venue.key"#' {VOLUME}/g1/gateway.toml"""
+    )
+    expect_failed_start(machine, GATEWAY, "let the gateway's user read both files")
+
+
+def break_the_program(machine):
+    """Python's own error has no priority, and still counts as an error."""
+    unit = "/etc/systemd/system/quorate-history.service"
+    machine.call(f"sed -i s/oms.service.main/oms.absent/ {unit}; systemctl daemon-reload")
+    machine.call("systemctl restart quorate-history")
+    reason, warnings = "No module named oms.absent", "journalctl -u 'quorate*' -p warning"
+    machine.until(lambda: reason in machine.call(warnings), "the error")
+    assert reason in machine.call(f"oms report processes --data {VOLUME}")
