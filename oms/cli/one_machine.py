@@ -10,8 +10,8 @@ from oms.local.venue import LocalVenue
 from oms.transport.published_keys import READ
 
 _DO: Final = (
-    "run `systemctl start quorate.target` or `systemctl stop quorate.target` on each host;"
-    " without systemd, use `oms node run`"
+    "run `systemctl start quorate.target` or `systemctl stop quorate.target system-quorate.slice`"
+    " on each host; without systemd, use `oms node run`"
 )
 
 

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import msgspec
 
+from oms.config import load
 from oms.errors import VenueUnavailable
 from oms.runtime.process_log import Log
 from oms.transport import own_addresses
@@ -28,11 +29,15 @@ class _Cluster(msgspec.Struct):
     gateways: list[_Process] = []
 
 
+class _Settings(msgspec.Struct):
+    metrics: str = ""
+
+
 def find_own_addresses(data: Path, name: str, *, is_required: bool, log: Log) -> None:
     """Put this host's addresses into the environment, if its name means a loopback address here.
 
-    A node or gateway `is_required` to be reachable, and looks up only its own host's name. Any
-    other process can only serve metrics, and starts even if it finds no address.
+    A node or gateway `is_required` to be reachable. Any other process can only serve metrics, and
+    starts even if it finds no address.
 
     Raises: SettingsError.
     """
@@ -41,24 +46,25 @@ def find_own_addresses(data: Path, name: str, *, is_required: bool, log: Log) ->
     cluster = load_cluster(data / CLUSTER_FILE, _Cluster)
     hosts = {one.node_id or one.name: one.host for one in (*cluster.nodes, *cluster.gateways)}
     peers = list(dict.fromkeys(hosts.values()))
-    candidates = [hosts[name]] if name in hosts else [] if is_required else peers
-    aliases = [host for host in candidates if own_addresses.is_loopback_alias(host)]
-    if not aliases:
+    own = hosts.get(name, "") if is_required else _metrics_host(data / f"{name}.toml")
+    if not own or not own_addresses.is_loopback_alias(own):
         return
     try:
         found = own_addresses.toward(peers)
     except OSError as error:
         if not is_required:
-            log.warning("no_own_address", host=aliases[0], reason=error.strerror)
+            log.warning("no_own_address", host=own, reason=error.strerror)
             return
         raise VenueUnavailable(
-            what=f"cannot find the address at which other hosts reach {aliases[0]}",
+            what=f"cannot find the address at which other hosts reach {own}",
             why=f"that name has a loopback address here, and no other host is reachable: {error}",
             do="check the network and DNS, or give the name its real address in /etc/hosts",
             read="docs/machines.md, Listen addresses and NAT",
         ) from OSError(errno.EADDRNOTAVAIL, error.strerror)
     if found:
-        os.environ[own_addresses.VARIABLE] = own_addresses.to_variable(
-            dict.fromkeys(aliases, found)
-        )
-        log.info("own_address", host=aliases[0], also_listens_on=" ".join(found))
+        os.environ[own_addresses.VARIABLE] = own_addresses.to_variable(own, found)
+        log.info("own_address", host=own, also_listens_on=" ".join(found))
+
+
+def _metrics_host(settings: Path) -> str:
+    return load(settings, _Settings).metrics.rpartition(":")[0] if settings.exists() else ""

@@ -8,7 +8,7 @@ its own host connect.
 
 import os
 import socket
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from ipaddress import ip_address
 from typing import Final
 
@@ -56,8 +56,8 @@ def _source_for(address: str) -> str:
         return str(probe.getsockname()[0])
 
 
-def to_variable(addresses: Mapping[str, Iterable[str]]) -> str:
-    return " ".join(f"{host}={one}" for host, own in addresses.items() for one in own)
+def to_variable(host: str, addresses: Iterable[str]) -> str:
+    return " ".join(f"{host}={one}" for one in addresses)
 
 
 def besides(host: str) -> list[str]:

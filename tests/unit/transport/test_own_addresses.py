@@ -33,6 +33,7 @@ def start(folder, hosts, name="n1"):
     """Return the log of a process's start. The first host is that of n1."""
     nodes = (f'[[nodes]]\nnode_id = "n{at}"\nhost = "{one}"\n' for at, one in enumerate(hosts, 1))
     (folder / "cluster.toml").write_text("".join(nodes))
+    (folder / "history.toml").write_text(f'metrics = "{hosts[0]}:7100"')
     log = io.StringIO()
     find_own_addresses(folder, name, is_required=name == "n1", log=Log(name, log))
     return log.getvalue()
