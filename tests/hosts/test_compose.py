@@ -67,7 +67,7 @@ def orders_after_one_more(gateway):
 
 
 def responds(name, path):
-    command = ["curl", "-sf", "--noproxy", "*", f"http://{ADDRESSES[name]}:9100{path}"]
+    command = ["curl", "-sf", "--noproxy", "*", f"http://{ADDRESSES[name]}:7100{path}"]
     return subprocess.run(command, capture_output=True, check=False).returncode == 0
 
 

@@ -44,7 +44,7 @@ def lose_disk(host):
 
 
 def followed_index(venue):
-    metrics = venue.operator.call("curl -sf http://127.0.0.1:9200/metrics")
+    metrics = venue.operator.call("curl -sf http://127.0.0.1:7210/metrics")
     found = re.search(r"(?m)^quorate_backup_log_index (\d+)", metrics)
     return int(found[1]) if found else 0
 

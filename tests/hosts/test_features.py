@@ -186,9 +186,9 @@ def test_the_choice_of_no_history_is_saved(tmp_path):
     site = Site(tmp_path, ["g1", "h1"])
     site.create(write_config(tmp_path / "venue.toml"))
     for options, is_on in ((["--no-history"], False), ([], False), (["--history"], True)):
-        output = site.on_host("h1", "gateway", "format", "h1", "--metrics", 9101, *options)
+        output = site.on_host("h1", "gateway", "format", "h1", "--metrics", 7101, *options)
         assert (f"history is {'on' if is_on else 'off'} from" in output) == bool(options)
-        assert (":9102" in (site.directory("h1") / "metrics.json").read_text()) == is_on
+        assert (":7102" in (site.directory("h1") / "metrics.json").read_text()) == is_on
         assert ("history" in LocalVenue.open(site.directory("h1")).names) == is_on
     with pytest.raises(AssertionError, match="require an HTTP or gRPC"):
         site.on_host("g1", "gateway", "format", "g1", "--history")

@@ -38,10 +38,10 @@ def test_another_address_and_a_boot_stop_nobody(
         cluster.write_text(moved)
         machine.type("export OMS_DATA=/var/lib/quorate")
         if number < 4:
-            machine.type("oms node format --metrics 9100")
+            machine.type("oms node format --metrics 7100")
         if number in {1, 4}:
             doors = "g2 f2" if number == 1 else "g1 f1"
-            machine.type(f"oms gateway format {doors} --metrics 9101")
+            machine.type(f"oms gateway format {doors} --metrics 7101")
         machine.type("systemctl restart quorate.target")
         healthy(venue)
     strangers = "find /var/lib/quorate ! -user quorate | grep -v ^/var/lib/quorate/lock$ || true"
@@ -52,7 +52,7 @@ def test_another_address_and_a_boot_stop_nobody(
         for one in json.loads((machine.root / "var/lib/quorate/metrics.json").read_text())
         for target in one["targets"]
     ]
-    assert sorted(seen)[:3] == [f"10.77.1.2:{port}" for port in (9100, 9101, 9102)]
+    assert sorted(seen)[:3] == [f"10.77.1.2:{port}" for port in (7100, 7101, 7102)]
     assert len(seen) == 7
     for target in seen:
         assert "_ready 1" in venue.operator.type(f"curl -sf http://{target}/metrics")

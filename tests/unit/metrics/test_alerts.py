@@ -42,3 +42,12 @@ def test_the_manuals_query_gives_the_share_of_the_general_path(tmp_path):
         [program("promtool"), "test", "rules", file], capture_output=True, check=False, text=True
     )
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_no_example_uses_the_port_of_a_prometheus_exporter():
+    """Exporters have registered the ports from 9100 to 9999."""
+    root = HERE.parents[2]
+    patterns = ("README.md", "docs/**/*.md", "config/**/*.*ml", "examples/compose.*")
+    example = re.compile(r"""metrics(?: =)? "?(?:\S+:)?9[1-9]\d\d\b""")
+    files = [file for pattern in patterns for file in root.glob(pattern)]
+    assert [file for file in files if example.search(file.read_text("utf-8"))] == []
