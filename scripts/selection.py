@@ -32,6 +32,7 @@ TOOLS: Final = {
     "promtool": [f"prometheus import {name}" for name in ("Prometheus", "complaints", "program")],
     "quickfix": ["import build_quickfixcpp"],  # This is a library, which only a release test uses.
     "ssh": ['"dropbear"'],
+    "sudo": ['"dropbear"'],
     "systemd-nspawn": ['"systemd-nspawn"', '"systemd-analyze"'],
     "tshark": ['"tshark"'],
 }

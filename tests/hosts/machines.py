@@ -3,10 +3,15 @@
 Used by test_machines.py. Each has its own files, a real systemd as its first process and an address
 that the others know by its name alone. The router can part a machine from all others; the name
 server can fall silent. Nothing of this machine's own network is touched (oms/chaos/networks.py).
+
+As on a real Debian host, a machine resolves its own name to 127.0.1.1, and has an ordinary user who
+may use sudo. The data directory is a mount point, except on the operator's machine.
 """
 
 import contextlib
 import os
+import shlex
+import shutil
 import signal
 import socket
 import subprocess
@@ -16,30 +21,47 @@ from pathlib import Path
 from typing import Final
 
 from oms.chaos.networks import Router
-from tests.support.booted_machine import Machine
+from tests.support.booted_machine import PATH, Machine
 
 PATIENCE_S: Final = 120.0
+USER: Final = "olga"
+USER_ID: Final = 1000
+DATA: Final = "/var/lib/quorate"
 _PARTED: Final = "200"  # the preference of the router's rules that lose packets
 _MASKED: Final = (  # what a machine that nobody sits at has no use for
-    "dbus.service", "getty.target", "systemd-ask-password-wall.path", "systemd-logind.service",
+    "getty.target", "systemd-ask-password-wall.path", "systemd-logind.service",
     "systemd-update-utmp-runlevel.service", "systemd-user-sessions.service",
 )  # fmt: skip
 _ANSWER: Final = bytes.fromhex("c00c 0001 0001 00000001 0004")  # of the name asked for: A, IN, 1 s
 _ANY: Final = 3  # ETH_P_ALL: packets of every protocol
 _ADDRESS: Final = b"\0\1\0\1"  # of a question: A, IN
+_HOSTS: Final = """\
+127.0.0.1 localhost
+127.0.1.1 {name}
+::1 localhost ip6-localhost ip6-loopback
+ff02::1 ip6-allnodes
+ff02::2 ip6-allrouters
+"""
+_SUDOERS: Final = f"""\
+Defaults env_reset
+Defaults secure_path="/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+root ALL=(ALL:ALL) ALL
+{USER} ALL=(ALL:ALL) NOPASSWD: ALL
+"""
 
 
 class HostMachine(Machine):
     """One of several."""
 
-    def __init__(self, folder: Path, router: Router, number: int) -> None:
+    def __init__(self, folder: Path, router: Router, number: int, *, is_operator: bool) -> None:
         """`number`: from 1; its address has it, and its name."""
+        self.is_operator = is_operator
         self.name = f"host{number}"
         self.root = folder / self.name
         self.address = f"10.77.{number}.2"
         self._side = f"router{number}"
         self._network = router.make(number)[1].partition("=")[2]
-        self._exports = ""
+        self._exports = {"$": "", "#": ""}
         self.typed_after: dict[str, str] = {}  # A test's additions to the commands of the manual.
         self._is_on = False
         super().__init__(self.root)
@@ -52,6 +74,40 @@ class HostMachine(Machine):
         (self.root / "etc/machine-id").write_text(f"{os.getpid() * 10 + number:032x}\n")
         asks = f"nameserver 10.77.{number}.1\noptions timeout:1 attempts:2\n"
         (self.root / "etc/resolv.conf").write_text(asks)
+        (self.root / "etc/hosts").write_text(_HOSTS.format(name=self.name))
+        (self.root / "etc/nsswitch.conf").write_text("hosts: files dns\n")
+        self.home = self.root / "home" / USER
+        self._add_user()
+        self.volume = self.root / DATA.lstrip("/")
+        if not is_operator:
+            self.replace_disk()
+
+    def _add_user(self) -> None:
+        etc = self.root / "etc"
+        with (etc / "passwd").open("a") as users, (etc / "group").open("a") as groups:
+            users.write(f"{USER}:x:{USER_ID}:{USER_ID}::/home/{USER}:/bin/bash\n")
+            groups.write(f"{USER}:x:{USER_ID}:\n")
+        (etc / "sudoers").write_text(_SUDOERS)
+        (etc / "sudoers").chmod(0o440)
+        (etc / "pam.d").mkdir()
+        (etc / "pam.d/sudo").write_text(
+            "".join(f"{kind} required pam_permit.so\n" for kind in ("auth", "account", "session"))
+        )
+        self.home.mkdir(parents=True)
+        give_to_user(self.home)
+        give_to_user(self.root / "srv")
+
+    def replace_disk(self) -> None:
+        """Leave the data volume as mkfs does. The machine may be on or off."""
+        self.volume.mkdir(exist_ok=True)
+        for path in self.volume.iterdir():
+            if path.is_dir():
+                shutil.rmtree(path)
+            else:
+                path.unlink()
+        (self.volume / "lost+found").mkdir(mode=0o700)
+        os.chown(self.volume, 0, 0)
+        self.volume.chmod(0o755)
 
     def _nspawn(self, *arguments: str) -> list[str]:
         said = {
@@ -59,14 +115,32 @@ class HostMachine(Machine):
             f"--machine=quorate-{os.getpid()}": f"--machine={self.name}-{os.getpid()}",
         }
         words = [said.get(word, word) for word in super()._nspawn()]
-        return [*words, "--resolv-conf=off", *arguments]
+        if not self.is_operator:
+            words.append(f"--bind={self.volume}:{DATA}")
+        return [*words, f"--hostname={self.name}", "--resolv-conf=off", *arguments]
 
-    def type(self, command: str) -> str:
-        """What one line of its terminal prints; variables stay. Raises: AssertionError."""
+    def call_as_user(self, command: str, patience_s: float = PATIENCE_S) -> str:
+        """Return what a command of the ordinary user prints in /srv, even if the command fails."""
+        return self.call(
+            f"cd /srv; setpriv --reuid={USER_ID} --regid={USER_ID} --clear-groups"
+            f" env -i HOME=/home/{USER} USER={USER} LANG=C.UTF-8 PATH={PATH}"
+            f" bash -c {shlex.quote(command)}",
+            patience_s,
+        )
+
+    def type(self, command: str, prompt: str = "") -> str:
+        """What one line of its terminal prints; variables stay. Raises: AssertionError.
+
+        The prompt `$` is the ordinary user's, and `#` is root's. The default is `$` on the
+        operator's machine, and `#` on the others.
+        """
+        prompt = prompt or ("$" if self.is_operator else "#")
         if command.startswith("export "):
-            self._exports += f"{command}; "
+            self._exports[prompt] += f"{command}; "
             return ""
-        said = self.call(f"cd /srv; {self._exports}{command}; echo exit code $?", 5 * PATIENCE_S)
+        call = self.call if prompt == "#" else self.call_as_user
+        line = f"cd /srv; {self._exports[prompt]}{command}\necho exit code $?"
+        said = call(line, 5 * PATIENCE_S)
         said, _, code = said.rpartition("exit code ")
         assert code == "0\n", f"{self.name}: {command}\n{said}exit code {code}{self.words()}"
         return said
@@ -187,6 +261,12 @@ class Wiretap:
         self._is_over = True
         self._thread.join()
         self._packets.close()
+
+
+def give_to_user(path: Path) -> None:
+    """Make the ordinary user the owner of a file, or of a directory with its contents."""
+    for one in (path, *path.rglob("*")):
+        os.chown(one, USER_ID, USER_ID)
 
 
 def _ip(*words: str) -> None:

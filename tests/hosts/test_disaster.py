@@ -11,6 +11,7 @@ from oms.backup.followed import read_entries
 from oms.chaos.clients import chaos_config
 from oms.check.log_source import entries
 from oms.replication.journal_reader import no_progress
+from tests.hosts.machines import DATA, give_to_user
 from tests.hosts.test_machines import (
     OPERATOR,
     machines,  # noqa: F401  # the fixture
@@ -40,7 +41,7 @@ def stop_traders(venue, how):
 
 def lose_disk(host):
     host.lose_power()
-    shutil.rmtree(host.root / "var/lib/quorate")
+    host.replace_disk()
 
 
 def followed_index(venue):
@@ -65,15 +66,17 @@ def test_two_lost_disks_cost_no_acknowledged_order(machines):  # noqa: F811
     venue.until(lambda: followed_index(venue) >= committed, "the backup after a failover")
     lose_disk(second)
     seen = stop_traders(venue, "abandon")
-    venue.operator.type("systemctl stop quorate-backup")
+    venue.operator.type("sudo systemctl stop quorate-backup")
 
     first.has_power()
     second.has_power()
     venue.follow("Recover from the surviving disk", PAGE)
     venue.follow("Restore onto three hosts", PAGE)
 
-    first.type("oms log export --raw --out /srv/log.raw")
+    first.type(f"oms log export --data {DATA} --raw --out /srv/log.raw")
     shutil.copy(first.root / "srv/log.raw", venue.operator.root / "srv/log.raw")
+    give_to_user(venue.operator.root / "srv/log.raw")
+    give_to_user(venue.traded)
     verdict = json.loads(venue.operator.type("oms check traded log.raw --json"))
     assert verdict["acknowledged"] >= seen["acknowledged"] > 0
     followed = verify(venue.operator.root / "srv/backup.earlier", no_progress)
@@ -84,7 +87,7 @@ def test_two_lost_disks_cost_no_acknowledged_order(machines):  # noqa: F811
 
     venue.traded.rename(venue.traded.with_name("traded-before"))
     start_traders(venue)
-    venue.operator.call(f"cd /srv; oms cluster transfer n1 {OPERATOR}")
+    venue.operator.call_as_user(f"oms cluster transfer n1 {OPERATOR}")
     first.lose_power()
     venue.until_traded("the restored venue without its leader")
     seen = stop_traders(venue, "stop")

@@ -66,7 +66,7 @@ class Machines:
 
     def status(self) -> dict[str, object]:
         """As the operator's folder has it."""
-        found = json.loads(self.operator.call(f"cd /srv; oms status --json {OPERATOR}"))
+        found = json.loads(self.operator.call_as_user(f"oms status --json {OPERATOR}"))
         assert isinstance(found, dict)
         return found
 
@@ -83,7 +83,7 @@ class Machines:
         return "\n".join([
             *(machine.words() for machine in self.by_name.values()),
             *(file.read_text() for file in clients if file.exists()),
-            self.operator.call(f"cd /srv; oms status {OPERATOR}; oms cluster health {OPERATOR}"),
+            self.operator.call_as_user(f"oms status {OPERATOR}; oms cluster health {OPERATOR}"),
         ])  # fmt: skip
 
     def leader(self) -> HostMachine:
@@ -122,8 +122,10 @@ class Machines:
         """Something is broken in the block, and whole again after it."""
         (self.traded / "begin").touch()
         yield
-        healthy = f"cd /srv; oms cluster health --exit-when-healthy --timeout 20 {OPERATOR}"
-        self.until(lambda: self.operator.call(healthy) == "healthy\n", f"health after {what}")
+        healthy = f"oms cluster health --exit-when-healthy --timeout 20 {OPERATOR}"
+        self.until(
+            lambda: self.operator.call_as_user(healthy) == "healthy\n", f"health after {what}"
+        )
 
 
 OPERATOR: Final = "--cluster site/operator"
@@ -131,8 +133,8 @@ OPERATOR: Final = "--cluster site/operator"
 
 def type_lines(machine: HostMachine, lines: list[tuple[str, str, str]]) -> None:
     """One after the other; what is printed is compared where the page shows it."""
-    for _, command, printed in lines:
-        said = machine.type(command)
+    for prompt, command, printed in lines:
+        said = machine.type(command, prompt[-1])
         if command in machine.typed_after:
             machine.type(machine.typed_after[command])
         if printed.strip():
@@ -172,7 +174,7 @@ def machines(tmp_path: Path) -> Iterator[tuple[Machines, NameServer]]:
         compileall.compile_dir(SOURCE / room, quiet=2)
     with contextlib.ExitStack() as ends:
         router = ends.enter_context(contextlib.closing(networks.Router()))
-        made = [HostMachine(tmp_path, router, number) for number in (1, 2, 3, 4, 5)]
+        made = [HostMachine(tmp_path, router, n, is_operator=n == 5) for n in (1, 2, 3, 4, 5)]
         ssh.install_ssh(made[-1], made[:-1])
         names = NameServer(made)
         ends.callback(names.close)
@@ -219,7 +221,7 @@ def test_three_machines_trade_whatever_breaks(
         venue.until_traded("the processes of two gateways killed")
     with venue.broken("a machine off"):
         first = venue.nodes[0]  # everybody's gateways are there now
-        venue.operator.call(f"cd /srv; oms cluster transfer n1 {OPERATOR}")
+        venue.operator.call_as_user(f"oms cluster transfer n1 {OPERATOR}")
         first.lose_power()
         venue.until_traded("the machine of the leader and two gateways without power")
         first.has_power()
@@ -232,10 +234,11 @@ def test_three_machines_trade_whatever_breaks(
 
     with venue.broken("a disk lost"):
         lost = venue.nodes[2]
-        lost.call("systemctl stop quorate.target; rm -r /var/lib/quorate")
+        lost.type("systemctl stop quorate.target 'quorate-*'")
+        lost.replace_disk()
         venue.follow("Replace a lost host", "changing-nodes.md")
         venue.until_traded("another node in the place of a lost one")
-        venue.operator.call(f"cd /srv; oms cluster transfer n4 {OPERATOR}")
+        venue.operator.call_as_user(f"oms cluster transfer n4 {OPERATOR}")
         assert venue.leader() is lost
         venue.until_traded("the new node as the leader")
 

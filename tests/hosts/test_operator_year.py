@@ -1,7 +1,7 @@
 """What an operator of three machines does in a year: another address, metrics for a machine that
 looks at all, and a machine that boots.
 
-Each is typed as the pages have it, as root, where a real systemd runs the processes. The market
+Each is typed as the pages have it, where a real systemd runs the processes. The market
 follows a timetable, whose process is killed, too.
 """
 
@@ -69,7 +69,7 @@ def test_another_address_and_a_boot_stop_nobody(
     assert venue.operator.type(timetables) == "1\n", "the unit replaces the command's process"
     places = json.loads((venue.operator.root / SITE / "metrics.json").read_text())
     assert {one["labels"]["process"] for one in places} >= {"timetable"}
-    venue.operator.type("systemctl kill --signal=KILL quorate-timetable quorate-history")
+    venue.operator.type("sudo systemctl kill --signal=KILL quorate-timetable quorate-history")
     healthy(venue)
     tables = venue.operator.root / SITE / "history/history.sqlite"
     venue.until(tables.exists, "tables beside the operator's folder")
@@ -77,12 +77,12 @@ def test_another_address_and_a_boot_stop_nobody(
     venue.operator.lose_power()
     venue.operator.has_power()
     healthy(venue)
-    line = f"cd /srv; oms cluster status {OPERATOR}"
-    venue.until(lambda: " HALTED" in venue.operator.call(line), "the phase that was due")
+    line = f"oms cluster status {OPERATOR}"
+    venue.until(lambda: " HALTED" in venue.operator.call_as_user(line), "the phase that was due")
     healthy(venue)
 
 
 def healthy(venue: Machines) -> None:
     """Wait until `oms cluster health` prints that the venue is healthy."""
-    words = f"cd /srv; oms cluster health --exit-when-healthy --timeout 20 {OPERATOR}"
-    venue.until(lambda: venue.operator.call(words) == "healthy\n", "health")
+    words = f"oms cluster health --exit-when-healthy --timeout 20 {OPERATOR}"
+    venue.until(lambda: venue.operator.call_as_user(words) == "healthy\n", "health")

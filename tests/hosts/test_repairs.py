@@ -41,7 +41,7 @@ def orders_after_one_more(host):
 def lose_disk(host):
     """The new disk is mounted at the data directory."""
     host.type("systemctl disable --now quorate.target && systemctl stop 'quorate-*'")
-    host.type("rm -r /var/lib/quorate && mkdir -p /var/lib/quorate/lost+found")
+    host.replace_disk()
 
 
 def pipe(venue, command):

@@ -109,10 +109,12 @@ def destroy(host, trader):
     """The host loses its power and its disk, and returns after an order has been accepted."""
     host.lose_power()
     trader.trade(f"{host.name} lost")
-    for pattern in ("var/lib/quorate", "srv/site", "etc/systemd/system/**/quorate*"):
+    for pattern in ("srv/site", "etc/systemd/system/**/quorate*"):
         for path in sorted(host.root.glob(pattern), reverse=True):
             if path.is_dir():
                 shutil.rmtree(path)
             else:
                 path.unlink()
+    if not host.is_operator:
+        host.replace_disk()
     host.has_power()

@@ -20,6 +20,7 @@ import pytest
 SOURCE = Path(__file__).resolve().parents[2]
 PATIENCE_S = 180.0
 PYTHON = "/opt/quorate/bin/python"
+PATH = "/opt/quorate/bin:/usr/sbin:/usr/bin"
 _OWN_FOLDERS = (
     "etc",
     "usr",
@@ -92,7 +93,7 @@ class Machine:
         done = subprocess.run(
             ["nsenter", "-t", self._init, "-m", "-u", "-i", "-n", "-p", "-r", "-w", "--",
              "/usr/bin/env", *(f"{name}={value}" for name, value in _ENVIRONMENT.items()),
-             "/bin/bash", "-c", f'oms() {{ {PYTHON} -m oms.cli.main "$@"; }}; {command}'],
+             f"PATH={PATH}", "/bin/bash", "-c", command],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
