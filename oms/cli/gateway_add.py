@@ -93,6 +93,7 @@ def add(
 
 
 def _add_here(folder: DataFolder, protocol: str) -> str:
+    up_service.require_root(folder.path, "no gateway was added")
     gateway = next_gateway(folder, protocol)
     _open_sessions(folder, Gateway(protocol, gateway.name))
     with contextlib.closing(LocalVenue(folder)) as venue:

@@ -104,6 +104,7 @@ def _check_removable_here(folder: DataFolder, names: list[str]) -> None:
 
 
 def _remove_here(folder: DataFolder, names: list[str]) -> None:
+    up_service.require_root(folder.path, "no gateway was removed")
     with contextlib.closing(LocalVenue(folder)) as venue:
         if names:  # An empty list would stop every process.
             up_service.stop(venue, names)

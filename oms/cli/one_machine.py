@@ -11,7 +11,7 @@ from oms.transport.published_keys import READ
 
 _DO: Final = (
     "run `systemctl start quorate.target` or `systemctl stop quorate.target system-quorate.slice`"
-    " on each host; without systemd, use `oms node run`"
+    " on each host, as root; without systemd, use `oms node run`"
 )
 
 

@@ -247,6 +247,8 @@ def _up(
     if is_formatted(data):
         venue = LocalVenue.open(data)
         up_symbols.check_existing(data, symbols)
+        if listen or keeps_history is False:  # These options can stop a process.
+            up_service.require_root(venue.folder.path, "nothing was changed")
         pin.before_start(venue, pins=pins)
         if config_file is not None:
             print(

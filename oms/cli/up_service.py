@@ -2,9 +2,9 @@
 
 Called by the verbs that start or stop something. Where systemd runs a venue, none of its processes
 is started in another way: it would be gone after a boot, run as another user, and leave files that
-the service cannot open. A stopped process stays so until it is started, or the machine is. A user
-without the right to control systemd gets the command for one who has it. Files that root's verbs
-write into a service's folder are given to the service's user.
+the service cannot open. A stopped process stays so until it is started, or the machine is. Only
+root may control the services, so a command checks its user before it changes anything.
+Files that root's verbs write into a service's folder are given to the service's user.
 """
 
 import contextlib
@@ -16,12 +16,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from oms.cli.cluster import script
 from oms.config import SettingsError
 from oms.config.timeouts import start_timeout_s
-from oms.datadir.folder import is_operators, sync_folder
+from oms.datadir.folder import is_of_several, is_operators, sync_folder
 from oms.datadir.last_words import Ending, ending
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
-from oms.errors import VenueUnavailable
+from oms.errors import CommandRejected, VenueUnavailable
 from oms.local.venue import LocalVenue
 from oms.local.venue_state import POLL_S
 from oms.runtime.output_files import check_replaceable, replaced_file
@@ -54,6 +55,36 @@ def is_service(data: Path, root: Path = ROOT) -> bool:
     return served is not None and Path(served).resolve() == data.resolve()
 
 
+def require_root(data: Path, what: str, command: str = "") -> None:
+    """Reject a user who can signal a service's processes, but cannot control their units.
+
+    `command` is what root should run instead. The default is the present command.
+
+    Raises: SettingsError, with `what` as its first line.
+    """
+    if os.geteuid() == 0 or not is_service(data):
+        return
+    # sudo has its own search path, and removes OMS_DATA from the environment.
+    again = f"repeat the command as `sudo {script.oms('...')} --data {shlex.quote(str(data))}`"
+    raise CommandRejected(
+        what=what,
+        why=f"systemd runs the processes of {data}, and only root may start or stop them",
+        do=f"run `sudo {command}`" if command else again,
+        read=_READ,
+    )
+
+
+def require_started(venue: LocalVenue, name: str, what: str) -> None:
+    """Raises: SettingsError if the process's unit is stopped, and this user cannot start it."""
+    if is_service(venue.folder.path) and _has_ended(unit := _unit_name(venue, name)):
+        require_root(venue.folder.path, what, f"systemctl start {unit}")
+
+
+def systemctl_restart(venue: LocalVenue, names: Sequence[str]) -> str:
+    """Return the command that restarts the units of these processes."""
+    return f"systemctl restart {' '.join(_unit_name(venue, name) for name in names)}"
+
+
 def start(venue: LocalVenue, names: Sequence[str] = ()) -> None:
     """Start these processes, or all; return when orders are accepted. Raises: SettingsError."""
     if is_service(venue.folder.path):
@@ -68,15 +99,37 @@ def start(venue: LocalVenue, names: Sequence[str] = ()) -> None:
 
 def stop(venue: LocalVenue, names: Sequence[str] = (), *, is_killed: bool = False) -> list[str]:
     """End the named processes, or all; returns those that ran. Raises: SettingsError."""
-    ended = venue.stop(names=names, is_killed=is_killed)
-    if is_service(venue.folder.path):
-        everybody = wanted_units(venue)
-        everybody += [] if venue.folder.is_operators else [TARGET, _unit_name(venue, HISTORY)]
-        units = [_unit_name(venue, name) for name in names] or everybody
-        if not venue.folder.may_ask:  # A unit of that name belongs to the operator's directory.
-            units = [unit for unit in units if unit != unit_of(HISTORY)]
-        _keep_down(units)
+    data = venue.folder.path
+    if not is_service(data):
+        return venue.stop(names=names, is_killed=is_killed)
+    everybody = wanted_units(venue)
+    everybody += [] if venue.folder.is_operators else [TARGET, _unit_name(venue, HISTORY)]
+    units = [_unit_name(venue, name) for name in names] or everybody
+    if not venue.folder.may_ask:  # A unit of that name belongs to the operator's directory.
+        units = [unit for unit in units if unit != unit_of(HISTORY)]
+    if running := [unit for unit, state in _states(units).items() if state not in _ENDED]:
+        require_root(data, "nothing was stopped", f"systemctl stop {' '.join(running)}")
+    with services_files(data):
+        ended = venue.stop(names=names, is_killed=is_killed)
+    _keep_down(units)
     return ended
+
+
+def restart(venue: LocalVenue, name: str) -> None:
+    """Restart a process. The caller has passed `require_root`. Raises: SettingsError."""
+    data, unit = venue.folder.path, _unit_name(venue, name)
+    if not is_service(data) or _has_ended(unit):
+        stop(venue, [name])
+        start(venue, [name])
+        return
+    pid = venue.pids()[name]
+    own(data)
+    _systemctl("daemon-reload")
+    # systemd completes this one job even if the present command is interrupted.
+    refusal = _systemctl("restart", unit)
+    if refusal and pid is not None and venue.pids()[name] == pid:
+        raise _refused(f"could not restart {unit}", refusal, _LOOK)
+    _wait_until_ready(venue, [unit])
 
 
 def has_idle_timetable(venue: LocalVenue) -> bool:
@@ -93,8 +146,7 @@ def restart_idle_timetable() -> None:
     """Return when the new process has reported to systemd. Raises: SettingsError."""
     unit = unit_of(TIMETABLE)
     if refusal := _systemctl("restart", unit):
-        do = _LOOK if os.geteuid() == 0 else "repeat the command as root"
-        raise _refused(f"could not restart {unit}", refusal, do)
+        raise _refused(f"could not restart {unit}", refusal, _LOOK)
 
 
 def update_units(venue: LocalVenue) -> None:
@@ -201,15 +253,15 @@ def _start_units(venue: LocalVenue, names: Sequence[str]) -> None:
         raise _refused(
             f"could not start {', '.join(units)}",
             f"systemd runs the venue in {data}; {refusal}",
-            _LOOK if os.geteuid() == 0 else f"run as root: `{_command_for_root(venue)}`",
+            _LOOK if os.geteuid() == 0 else f"run `sudo {_command_for_root(venue, units)}`",
         )
     _wait_until_ready(venue, units)
 
 
-def _command_for_root(venue: LocalVenue) -> str:
-    if venue.folder.is_operators:
-        return f"systemctl start {unit_of(TIMETABLE)}"
-    return f"oms up --data {shlex.quote(str(venue.folder.path))}"
+def _command_for_root(venue: LocalVenue, units: Sequence[str]) -> str:
+    if is_of_several(venue.folder.path):
+        return f"systemctl start {' '.join(units)}"
+    return script.oms(f"up --data {shlex.quote(str(venue.folder.path))}")
 
 
 def _write_target(venue: LocalVenue) -> None:
@@ -256,6 +308,10 @@ def _keep_down(units: Sequence[str]) -> None:
             do = f"run as root: `systemctl stop {' '.join(running)}`"
             raise _refused(what, refusal, do)
         time.sleep(POLL_S)
+
+
+def _has_ended(unit: str) -> bool:
+    return _states([unit])[unit] in _ENDED
 
 
 def _states(units: Sequence[str]) -> dict[str, str]:

@@ -167,7 +167,7 @@ def stop_and_start(machine):
         "setpriv --reuid=quorate --regid=quorate --clear-groups --"
         f" {PYTHON} -m oms.cli.main down --now f1 --data '{DATA}'"
     )
-    assert "as root: `systemctl stop quorate-gateway@f1.service`" in refusal, refusal
+    assert "run `sudo systemctl stop quorate-gateway@f1.service`" in refusal, refusal
     machine.until(lambda: active(machine) == UNITS, "the return of f1")
     back = "systemd starts the venue again at the next boot; `oms up` starts it now\n"
     assert machine.call(f"oms down --now f1 --data '{DATA}'") == f"stopped f1\n{back}"

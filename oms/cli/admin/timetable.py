@@ -53,6 +53,7 @@ def set_timetable(
     """
     with contextlib.closing(LocalVenue.open(data)) as venue, services_files(data):
         read_timetable(file, venue.folder.venue.time_zone)
+        _require_process(venue, "the trading schedule was not changed")
         given = venue.timetable.with_suffix(STAGED_SUFFIX)  # renamed when its process may read it
         write_whole(given, file.read_bytes())
         up_service.own(venue.folder.path)
@@ -138,6 +139,7 @@ def resume(data: Data) -> None:
     Overdue changes of day and phase are applied immediately.
     """
     with contextlib.closing(_open_with_timetable(data)) as venue:
+        _require_process(venue, "the trading schedule was not resumed")
         suspension(venue.timetable).unlink(missing_ok=True)
         _start_process(venue)
     show(data)
@@ -153,16 +155,20 @@ def _print_copies(venue: LocalVenue) -> None:
         script.print_commands(lines)
 
 
+def _require_process(venue: LocalVenue, what: str) -> None:
+    """Raises: SettingsError if `_start_process` would lack the permission to start the unit."""
+    if venue.folder.is_operators or venue.is_running:
+        up_service.require_started(venue, TIMETABLE, what)
+
+
 def _start_process(venue: LocalVenue) -> None:
     """Start the timetable's process: beside an operator's folder, or if the venue runs."""
     if venue.folder.is_operators or venue.leader(0) is not None:
         up_service.start(venue, [TIMETABLE])
     if venue.folder.is_operators and not up_service.is_service(venue.folder.path):
-        print(
-            "the timetable process runs until this host shuts down; to start it at boot, run"
-            " as root:"
-        )
-        print(f"  oms install-systemd --data {shlex.quote(str(venue.folder.path))}")
+        install = script.oms(f"install-systemd --data {shlex.quote(str(venue.folder.path))} --now")
+        print("the timetable process runs until this host shuts down; to start it at boot, run:")
+        print(f"  {script.as_root(install)}")
 
 
 def _print_changes(changes: Sequence[Change], timetable: Timetable) -> None:

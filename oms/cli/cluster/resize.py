@@ -93,6 +93,7 @@ def _resize_directory(venue: LocalVenue, request: Request) -> None:
             f"{path} belongs to one of several hosts, but the change affects all of them",
             "specify the operator's directory with --cluster DIR",
         )
+    up_service.require_root(path, "the cluster was not resized")
     was_pinned = (path / reserved_cores.FILE_NAME).exists()
     with venue.locked():
         directory = Directory(open_unchecked(path))

@@ -143,8 +143,7 @@ class _Step:
         applied = [one.applied_index for one in statuses.values() if one is not None]
         if len(statuses) == 1 and (status := statuses.get(name)) and status.refused_step_ns:
             self._keep_time(status)
-        up_service.stop(venue, [name])
-        up_service.start(venue, [name])
+        up_service.restart(venue, name)
         started_s = time.monotonic()
         self.wait(lambda: self._why_not_started(max(applied, default=0), started_s))
         self.wait(self._why_not_healthy)

@@ -4,6 +4,7 @@ Every other line of the standard output must be a comment, so that the output ca
 Quorate never runs these commands itself.
 """
 
+import os
 import shlex
 import sys
 from collections.abc import Iterable
@@ -23,6 +24,11 @@ def program() -> str:
 
 def oms(words: str) -> str:
     return f"{shlex.quote(program())} {words}"
+
+
+def as_root(command: str) -> str:
+    """Return the line with which the present user runs a command as root."""
+    return command if os.geteuid() == 0 else f"sudo {command}"
 
 
 def ssh(host: str, command: str) -> str:

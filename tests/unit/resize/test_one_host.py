@@ -184,6 +184,7 @@ def test_systemd_and_prometheus_get_the_new_nodes(tmp_path, monkeypatch):
     target.parent.mkdir(parents=True)
     monkeypatch.setattr(up_service, "ROOT", tmp_path)
     monkeypatch.setattr(up_service, "is_service", lambda _: True)
+    monkeypatch.setattr(up_service.os, "geteuid", lambda: 0)
     monkeypatch.setattr(up_service, "own", lambda _: None)
     monkeypatch.setattr(up_service, "_systemctl", commands.append)
     done = oms_here("cluster", "resize", "3", "--data", str(data), environment={})
