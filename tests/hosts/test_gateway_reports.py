@@ -45,10 +45,12 @@ def test_reports_survive_a_killed_writer_a_rebuild_and_a_power_cut(machines):  #
     write_config(venue.operator.root / "srv/venue.toml")
     make_certificate(certificate)
     (host.root / "etc/venue.pem").write_bytes(certificate.read_bytes())
-    host.typed_after["oms gateway format g1 f1"] = (
-        "oms gateway format h1 && sed -i"
-        f""" 's|^tls_certificate = ""|tls_certificate = "/etc/venue.pem"|' {DATA}/h1/gateway.toml"""
+    # As the manual describes, the script's first run stops at the gateway without a certificate.
+    change = f"""sed -i '/^tls_certificate/s|""|"/etc/venue.pem"|' {DATA}/h1/gateway.toml"""
+    venue.operator.typed_after["oms cluster init"] = (
+        f"! sh site/deploy.sh && ssh -n root@host4 {shlex.quote(change)}"
     )
+    host.type(f"export OMS_DATA={DATA}")
     venue.follow("Set up three hosts", options="--gateway h1=host4:9443")
     assert trade_and_report(venue, 1) == [1]
 

@@ -135,8 +135,9 @@ def type_lines(machine: HostMachine, lines: list[tuple[str, str, str]]) -> None:
     """One after the other; what is printed is compared where the page shows it."""
     for prompt, command, printed in lines:
         said = machine.type(command, prompt[-1])
-        if command in machine.typed_after:
-            machine.type(machine.typed_after[command])
+        for beginning, addition in machine.typed_after.items():
+            if command.startswith(beginning):
+                machine.type(addition)
         if printed.strip():
             assert is_as_shown(printed, said), (machine.name, command, said)
 

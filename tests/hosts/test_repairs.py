@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 from oms.client import Client
+from tests.hosts.machines import DATA
 from tests.hosts.test_machines import machines  # noqa: F401  # the fixture
 from tests.hosts.test_operator_year import healthy
 from tests.support.procedures import ROOT
@@ -24,10 +25,12 @@ def venue(machines):  # noqa: F811
 
 def deploy(venue):
     shutil.copy(ROOT / "config/dev.toml", venue.operator.root / "srv/venue.toml")
-    for node in venue.nodes:  # Five machines share the cores of one.
-        node.typed_after["oms node format"] = (
-            "sed -i '1i election_timeout_ms = 2000' /var/lib/quorate/n?/node.toml"
-        )
+    # The election timeout is long, because five machines share the cores of one.
+    change = f"sed -i '1i election_timeout_ms = 2000' {DATA}/n?/node.toml"
+    change += " && systemctl restart 'quorate-node@*'"
+    venue.operator.typed_after["sh site/deploy.sh"] = " && ".join(
+        f'ssh -n root@{node.name} "{change}"' for node in venue.nodes
+    )
     venue.follow("Set up three hosts")
 
 
@@ -98,6 +101,6 @@ def test_a_resize_survives_the_reboot_of_a_sealed_host(venue):
     pipe(venue, "cluster resize 3 --node n4=host2 --node n5=host3")
     pipe(venue, "cluster resize")
     for host in (*venue.nodes, venue.gateways):
-        host.type("oms install-systemd --now")
+        host.type(f"oms install-systemd --now --data {DATA}")
     healthy(venue)
     assert orders_after_one_more(venue.gateways) == 3
