@@ -5,6 +5,7 @@ to the node's own directory (oms/local/restored.py). Formatting and the node's o
 check, so that it covers every way to start a node.
 """
 
+import os
 from pathlib import Path
 from typing import Final
 
@@ -33,8 +34,8 @@ def list_in(host: Path) -> Path:
 def check_log_is_current(home: Path) -> None:
     """Raise SettingsError if a restored log waits beside the existing node directory `home`."""
     host = home.parent
-    if not node_in(host).exists() or not (home / "node.toml").exists():
-        return
+    if not node_in(host).exists() or not os.access(home / "node.toml", os.F_OK):
+        return  # A directory that only root can read, such as lost+found, is not a node's.
     if list_in(host).exists():
         key = load(list_in(host), _List).node_key
         if (home / ORIGIN).exists() and (home / ORIGIN).read_text("ascii") == key:
@@ -43,6 +44,7 @@ def check_log_is_current(home: Path) -> None:
         what=f"{home.name} has a log from before the venue was restored",
         why=f"the restored files were copied into {host}, which still contains {home}",
         do=f"stop the processes, move the content of {host} away, and copy this host's restored"
-        " directory again",
+        f" directory again; if {home.name} has already run since that restore, only delete"
+        f" {node_in(host)}",
         read="docs/disaster-recovery.md, Restore onto three hosts",
     )

@@ -7,10 +7,10 @@ from oms.messages.capacities import CAPACITIES
 from oms.messages.enums import Table
 from oms.messages.full_tables import (
     CONTENTS,
-    can_reject_orders,
     is_filling_up,
     percent_used,
     raising_command,
+    rejects_orders,
 )
 from oms.messages.views import TableUsage
 
@@ -28,7 +28,7 @@ def judge_tables(usage: link.Usage) -> TableReport:
     for one in filter(is_filling_up, usage.tables):
         table = Table(one.table)
         can_grow = one.capacity < CAPACITIES[table].ceiling
-        if usage.is_rejecting and can_reject_orders(one):
+        if rejects_orders(one, usage):
             report.rejecting[f"{_fullness(one)}, and orders are being rejected"] = (
                 f"raise the capacity with {raising_command(table)}"
                 if can_grow

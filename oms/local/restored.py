@@ -86,8 +86,10 @@ def install_node(host: Path, settings: NodeSettings) -> None:
             raise _incomplete(host, f"{path} does not match its checksum")
         with path.open("rb") as copied:
             os.fsync(copied.fileno())
+    for path in set(node.rglob("*")) - {node / file.path for file in listed.files}:
+        if path.is_file():  # It is left from the copy of an earlier restore.
+            path.unlink()
     vote_path, cluster_id = node / JOURNAL / "vote", int(settings.cluster_id, 16)
-    vote_path.unlink(missing_ok=True)
     VoteFile.create(vote_path, cluster_id, needs_admission=True)
     with closing(VoteFile(vote_path, cluster_id)) as vote:
         vote.store(listed.term, None)

@@ -9,6 +9,7 @@ from typing import Final
 from oms.messages.capacities import CAPACITIES
 from oms.messages.enums import Table
 from oms.messages.event_records import Figures
+from oms.messages.link import Usage
 from oms.messages.reasons import RejectReason
 from oms.messages.views import TableUsage
 
@@ -82,9 +83,13 @@ def is_filling_up(usage: TableUsage) -> bool:
     return usage.table != Table.TRADES and percent_used(usage) >= WARNING_PERCENT
 
 
-def can_reject_orders(usage: TableUsage) -> bool:
-    """Whether the table is full enough to be the cause of a recent rejection."""
-    if usage.table not in NEEDED_BY_ORDERS:
+def rejects_orders(usage: TableUsage, recent: Usage) -> bool:
+    """Whether the table is full enough to be the cause of a recent rejection.
+
+    The table for the duplicate check rejects with RATE_LIMIT, and the others with CAPACITY.
+    """
+    is_recent = recent.is_rate_limiting if usage.table == Table.DUPLICATES else recent.is_rejecting
+    if not is_recent or usage.table not in NEEDED_BY_ORDERS:
         return False
     is_freed = CAPACITIES[Table(usage.table)].is_freed
     return percent_used(usage) >= (NEARLY_FULL_PERCENT if is_freed else 100)

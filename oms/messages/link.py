@@ -487,6 +487,7 @@ class Usage(msgspec.Struct, frozen=True, array_like=True):
     tables: list[TableUsage]
     is_rejecting: bool = False  # A full table has rejected an order in the last five minutes.
     event_seq: int = 0  # This is the last event at `applied_index`.
+    is_rate_limiting: bool = False  # An order was rejected with RATE_LIMIT in that time.
 
 
 class Rehearsal(msgspec.Struct, frozen=True, array_like=True):

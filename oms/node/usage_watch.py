@@ -8,7 +8,7 @@ from typing import Final
 
 from oms.messages import link
 from oms.messages.enums import Table
-from oms.messages.full_tables import NEEDED_BY_ORDERS, can_reject_orders, name_of
+from oms.messages.full_tables import NEEDED_BY_ORDERS, name_of, rejects_orders
 from oms.messages.views import TableUsage
 from oms.metrics.sheet import Sheet
 from oms.node.engine import Engine
@@ -49,8 +49,12 @@ class UsageWatch:
     def read(self) -> link.Usage:
         """Take a sample now."""
         self._sample, self._sampled_index = self._engine.usage(), self._engine.applied_index
-        is_rejecting = self._is_rejecting or any(map(self._rejects_orders, self._sample))
-        return link.Usage(self._sampled_index, self._sample, is_rejecting)
+        return link.Usage(
+            self._sampled_index,
+            self._sample,
+            self._is_rejecting,
+            is_rate_limiting=self._is_rate_limiting,
+        )
 
     def describe(self, sheet: Sheet) -> None:
         tables = {name_of(Table(one.table)): one for one in self._sample}
@@ -60,16 +64,9 @@ class UsageWatch:
         means = "Maximum number of entries, by table of the engine."
         sheet.gauges("quorate_table_capacity", means, "table", sizes)
         rejecting = {
-            name: int(self._rejects_orders(one))
+            name: int(rejects_orders(one, self.read()))
             for name, one in tables.items()
             if one.table in NEEDED_BY_ORDERS
         }
         means = "1 if the table is full and orders were rejected in the last five minutes."
         sheet.gauges("quorate_table_rejecting", means, "table", rejecting)
-
-    def _rejects_orders(self, usage: TableUsage) -> bool:
-        """The table for the duplicate check rejects with RATE_LIMIT, and others with CAPACITY."""
-        is_recent = (
-            self._is_rate_limiting if usage.table == Table.DUPLICATES else self._is_rejecting
-        )
-        return is_recent and can_reject_orders(usage)

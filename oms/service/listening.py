@@ -12,6 +12,7 @@ from pathlib import Path
 import msgspec
 
 from oms.config import load
+from oms.datadir.processes import COMPANIONS, Program
 from oms.errors import VenueUnavailable
 from oms.runtime.process_log import Log
 from oms.transport import own_addresses
@@ -29,14 +30,21 @@ class _Cluster(msgspec.Struct):
     gateways: list[_Process] = []
 
 
+class _Node(msgspec.Struct):
+    node_id: str
+    raft: str
+
+
 class _Settings(msgspec.Struct):
+    listen: str = ""
+    nodes: list[_Node] = []
     metrics: str = ""
 
 
-def find_own_addresses(data: Path, name: str, *, is_required: bool, log: Log) -> None:
+def find_own_addresses(data: Path, program: Program, log: Log) -> None:
     """Put this host's addresses into the environment, if its name means a loopback address here.
 
-    A node or gateway `is_required` to be reachable. Any other process can only serve metrics, and
+    A node or gateway must be reachable. Any other process can only serve metrics, and
     starts even if it finds no address.
 
     Raises: SettingsError.
@@ -46,8 +54,10 @@ def find_own_addresses(data: Path, name: str, *, is_required: bool, log: Log) ->
     cluster = load_cluster(data / CLUSTER_FILE, _Cluster)
     hosts = {one.node_id or one.name: one.host for one in (*cluster.nodes, *cluster.gateways)}
     peers = list(dict.fromkeys(hosts.values()))
-    own = hosts.get(name, "") if is_required else _metrics_host(data / f"{name}.toml")
-    if not own or not own_addresses.is_loopback_alias(own):
+    is_required = program.name not in COMPANIONS
+    own = _listening_host(data, program, is_required=is_required)
+    is_chosen = is_required and own != hosts.get(program.name)  # The operator has used --listen.
+    if not own or is_chosen or not own_addresses.is_loopback_alias(own):
         return
     try:
         found = own_addresses.toward(peers)
@@ -64,7 +74,17 @@ def find_own_addresses(data: Path, name: str, *, is_required: bool, log: Log) ->
     if found:
         os.environ[own_addresses.VARIABLE] = own_addresses.to_variable(own, found)
         log.info("own_address", host=own, also_listens_on=" ".join(found))
+    else:
+        log.warning("loopback_only", host=own, reason="every host of the cluster is this host")
 
 
-def _metrics_host(settings: Path) -> str:
-    return load(settings, _Settings).metrics.rpartition(":")[0] if settings.exists() else ""
+def _listening_host(data: Path, program: Program, *, is_required: bool) -> str:
+    """Return the host on which a node or gateway listens, or another process serves its metrics."""
+    settings = load(program.settings, _Settings) if program.settings.exists() else _Settings()
+    if is_required:
+        own = (node.raft for node in settings.nodes if node.node_id == program.name)
+        address = settings.listen or next(own, "")
+    else:
+        override = data / f"{program.name}.metrics"  # See oms/metrics/companion.py.
+        address = override.read_text("utf-8").strip() if override.exists() else settings.metrics
+    return address.rpartition(":")[0]

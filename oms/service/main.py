@@ -104,9 +104,9 @@ def main() -> None:
     exit_if_sealed(data)
     try:
         reserved_cores.move_to_shared_cpus(data)
-        command = program(data, arguments.name).command()
-        log, is_required = Log(arguments.name, sys.stderr), arguments.name not in COMPANIONS
-        find_own_addresses(data, arguments.name, is_required=is_required, log=log)
+        wanted = program(data, arguments.name)
+        command = wanted.command()
+        find_own_addresses(data, wanted, Log(arguments.name, sys.stderr))
         _claim_or_exit(Processes(data / "run", data / "logs"), arguments.name)
     except SettingsError as error:
         report_failed_start(arguments.name, error)

@@ -11,14 +11,13 @@ from typing import Final
 from oms.cli.cluster.copies import format_commands
 from oms.cli.cluster.script import FOLDER
 from oms.datadir.cluster_file import ClusterFile
-from oms.local.gateway_files import API_PROTOCOLS
 from oms.local.site import gateways_by_folder
 
 FILE: Final = "deploy.sh"
 _SCRIPT: Final = """\
 #!/bin/sh
 # This script deploys the Quorate cluster {cluster_id}. It logs in to each host as root by ssh.
-# If it fails, correct the cause, and run it again.
+# If it fails, correct the cause, and run it again. It must stay beside the hosts' directories.
 set -eu
 cd "$(dirname "$0")"
 
@@ -34,24 +33,36 @@ check() {{ # HOST DIRECTORY
   echo "checking $1"
   on "$1" "command -v '$oms' systemctl >/dev/null && '$oms' --version >/dev/null" ||
     fail "cannot run $oms on $1 as root; check ssh and the installation, or edit oms= in $0"
-  [ ! -d "$2" ] || on "$1" "test ! -e $data/venue.toml" ||
-    fail "$data on $1 contains a venue; see docs/disaster-recovery.md for how to set it aside"
+  if [ -d "$2" ]; then
+    on "$1" "test ! -e $data/venue.toml" ||
+      fail "$data on $1 contains a venue; see docs/disaster-recovery.md for how to set it aside"
+  else # An earlier run must have delivered the directory.
+    ssh "root@$1" "cmp -s - $data/cluster.toml" <operator/cluster.toml ||
+      fail "$PWD/$2 is missing, and $1 does not have this cluster's files"
+  fi
 }}
 
 # The directory contains secret keys, and is deleted here once the host has it on disk.
 copy() {{ # HOST DIRECTORY
-  [ -d "$2" ] || return 0
-  echo "copying $2 to $1"
-  on "$1" "install -d -m 700 $data"
-  scp -qr "$2"/* "root@[$1]:$data/"
-  on "$1" "sync -f $data"
-  mv "$2" "$2.delivered"
-  rm -r "$2.delivered"
+  if [ -d "$2" ]; then
+    echo "copying $2 to $1"
+    on "$1" "install -d -m 700 $data"
+    scp -qr "$2"/* "root@[$1]:$data/"
+    on "$1" "sync -f $data"
+    mv "$2" "$2.delivered"
+  fi
+  rm -rf "$2.delivered"
 }}
 
 run() {{ # HOST ARGUMENTS
   echo "running on $1: oms $2"
   on "$1" "'$oms' $2 --data $data"
+}}
+
+# A gateway that still lacks its certificate must not keep the other hosts from starting.
+failed=
+start() {{ # HOST
+  run "$1" 'install-systemd --now' || failed="$failed $1"
 }}
 
 fail() {{
@@ -60,6 +71,7 @@ fail() {{
 }}
 
 {steps}
+[ -z "$failed" ] || fail "not every service has started on$failed"
 echo "all hosts are deployed"
 """
 
@@ -83,11 +95,8 @@ def deploy_script(cluster: ClusterFile, directories: dict[str, str], program: st
             for host in directories
             for command in format_commands(cluster, cluster.names_on(host))
         ],
+        [f"start {shlex.quote(host)}" for host in directories],
     ]
-    # A gateway that still lacks its certificate must not keep the other hosts from starting.
-    last = {one.host for one in cluster.gateways if one.protocol in API_PROTOCOLS}
-    hosts = sorted(directories, key=lambda host: host in last)
-    groups.append([_run(host, "install-systemd --now") for host in hosts])
     return _SCRIPT.format(
         cluster_id=cluster.cluster_id,
         program=shlex.quote(program),

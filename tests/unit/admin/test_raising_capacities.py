@@ -203,7 +203,8 @@ def test_a_node_needs_free_memory_for_two_further_states(monkeypatch, available,
     ],
 )
 def test_health_warns_from_80_percent_and_degrades_if_rejecting(table, used, is_rejecting, counts):
-    report = judge_tables(link.Usage(1, [TableUsage(table, used, 100)], is_rejecting))
+    tables = [TableUsage(table, used, 100)]
+    report = judge_tables(link.Usage(1, tables, is_rejecting, is_rate_limiting=is_rejecting))
     assert (len(report.rejecting), len(report.warnings)) == counts
 
 
@@ -232,7 +233,7 @@ def test_a_rate_limit_only_counts_for_the_table_of_the_duplicate_check(table, co
     for now_ns, expected in ((0, is_rejecting), (REJECTING_NS, False)):
         watch.run(now_ns, reject_count=counts[0], rate_limit_count=counts[1])
         watch.describe(sheet := Sheet())
-        assert watch.read().is_rejecting == expected
+        assert bool(judge_tables(watch.read()).rejecting) == expected
         assert (
             f'quorate_table_rejecting{{table="{table.name.lower()}"}} {expected:d}' in sheet.text()
         )

@@ -187,7 +187,9 @@ def test_an_old_log_is_neither_formatted_nor_run_beside_restored_files(
     for path in host.glob("[!.]*"):
         path.rename(aside / path.name)
     shutil.copytree(new / new_name, host, dirs_exist_ok=True)
+    (host / "restored/node/snapshots/of-an-earlier-copy").touch()
     assert "is formatted in" in run("node", "format", "--data", host)
+    assert not list(host.glob("m*/snapshots/of-an-earlier-copy"))
 
 
 def test_a_restore_keeps_the_files_that_were_set_aside_in_its_directory(stopped, out, tmp_path):

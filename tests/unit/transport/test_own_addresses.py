@@ -7,6 +7,7 @@ import socket
 import pytest
 
 from oms.config import SettingsError
+from oms.datadir.processes import Program
 from oms.replication.raft_sockets import listen
 from oms.runtime.process_log import Log
 from oms.service.exit_codes import exit_code
@@ -29,17 +30,20 @@ def network(monkeypatch):
     monkeypatch.setenv(own_addresses.VARIABLE, "")
 
 
-def start(folder, hosts, name="n1"):
+def start(folder, hosts, name="n1", listen=None):
     """Return the log of a process's start. The first host is that of n1."""
     nodes = (f'[[nodes]]\nnode_id = "n{at}"\nhost = "{one}"\n' for at, one in enumerate(hosts, 1))
     (folder / "cluster.toml").write_text("".join(nodes))
     (folder / "history.toml").write_text(f'metrics = "{hosts[0]}:7100"')
+    (folder / "timetable.metrics").write_text(f"{hosts[0]}:7101\n")
+    own = f'[[nodes]]\nnode_id = "n1"\nraft = "{listen or hosts[0]}:7001"'
+    (folder / "n1.toml").write_text(own)
     log = io.StringIO()
-    find_own_addresses(folder, name, is_required=name == "n1", log=Log(name, log))
+    find_own_addresses(folder, Program(name, "", folder / f"{name}.toml"), Log(name, log))
     return log.getvalue()
 
 
-@pytest.mark.parametrize("name", ["n1", "history"])
+@pytest.mark.parametrize("name", ["n1", "history", "timetable"])
 @pytest.mark.parametrize(
     ("hosts", "further"),
     [
@@ -54,7 +58,7 @@ def test_further_addresses_are_those_of_the_routes_to_the_peers(tmp_path, hosts,
     log = start(tmp_path, hosts.split(), name)
     assert own_addresses.besides(hosts.split()[0]) == further
     assert all(one in log for one in further)
-    assert bool(log) == bool(further)
+    assert ("loopback_only" in log) == (hosts == "here localhost")
 
 
 def test_a_node_that_finds_no_peer_is_started_again(tmp_path):
@@ -62,6 +66,7 @@ def test_a_node_that_finds_no_peer_is_started_again(tmp_path):
         start(tmp_path, ["here", "lost"])
     assert exit_code(raised.value) == os.EX_TEMPFAIL
     assert "no_own_address" in start(tmp_path, ["here", "lost"], "history")
+    assert not start(tmp_path, ["here", "lost"], listen="10.0.0.1")
 
 
 @pytest.mark.skipif(os.uname().sysname != "Linux", reason="only Linux has all of 127.0.0.0/8")

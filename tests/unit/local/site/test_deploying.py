@@ -21,7 +21,8 @@ read -r left < "$ROOT/left"; echo $((left - 1)) > "$ROOT/left"
 [ "$left" -ne 0 ] || exit 255
 """
 PROGRAMS = {
-    "ssh": _COUNTED + 'cd "$ROOT/${2#root@}" && exec bash -c "${3//\\/var\\/lib\\/quorate/data}"\n',
+    "ssh": _COUNTED + '[ "$1" = -n ] && shift\n'
+    'cd "$ROOT/${1#root@}" && exec bash -c "${2//\\/var\\/lib\\/quorate/data}"\n',
     "scp": _COUNTED + 'to=${*: -1}; to=${to#root@[}; cp -r "${@:2:$#-2}" "$ROOT/${to%%]*}/data"\n',
     "oms": '#!/bin/sh\n[ "$1" = --version ] || { echo "$*" >> ran; touch data/venue.toml; }\n',
     "systemctl": "",
@@ -91,6 +92,16 @@ def test_no_host_is_changed_while_one_has_another_venue(deployment):
     done = deployment.run()
     assert (done.returncode, "on fd00::14 contains a venue" in done.stderr) == (1, True)
     assert not list((deployment.root / "10.0.1.11").iterdir())
+
+
+def test_a_script_without_the_directories_starts_no_other_venue(deployment):
+    for host, name in HOSTS.items():
+        shutil.move(deployment.site / name, deployment.root / host / "data")
+    with (deployment.root / "fd00::14/data/cluster.toml").open("a") as file:
+        file.write("# A restore has other keys.")
+    done = deployment.run()
+    assert (done.returncode, "fd00::14 does not have this cluster's" in done.stderr) == (1, True)
+    assert not list(deployment.root.glob("*/ran"))
 
 
 def test_two_nodes_on_one_host_get_no_script(tmp_path):
