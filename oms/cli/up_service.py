@@ -55,10 +55,11 @@ def is_service(data: Path, root: Path = ROOT) -> bool:
     return served is not None and Path(served).resolve() == data.resolve()
 
 
-def require_root(data: Path, what: str, command: str = "") -> None:
+def require_root(data: Path, what: str, command: str = "", then: str = "") -> None:
     """Reject a user who can signal a service's processes, but cannot control their units.
 
-    `command` is what root should run instead. The default is the present command.
+    `command` is what root should run instead. The default is the present command, and `then`
+    continues the hint.
 
     Raises: SettingsError, with `what` as its first line.
     """
@@ -69,7 +70,7 @@ def require_root(data: Path, what: str, command: str = "") -> None:
     raise CommandRejected(
         what=what,
         why=f"systemd runs the processes of {data}, and only root may start or stop them",
-        do=f"run `sudo {command}`" if command else again,
+        do=f"run `sudo {command}`{then}" if command else again,
         read=_READ,
     )
 
@@ -77,7 +78,9 @@ def require_root(data: Path, what: str, command: str = "") -> None:
 def require_started(venue: LocalVenue, name: str, what: str) -> None:
     """Raises: SettingsError if the process's unit is stopped, and this user cannot start it."""
     if is_service(venue.folder.path) and _has_ended(unit := _unit_name(venue, name)):
-        require_root(venue.folder.path, what, f"systemctl start {unit}")
+        require_root(
+            venue.folder.path, what, f"systemctl start {unit}", ", and repeat this command"
+        )
 
 
 def systemctl_restart(venue: LocalVenue, names: Sequence[str]) -> str:

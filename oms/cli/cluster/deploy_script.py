@@ -34,8 +34,8 @@ check() {{ # HOST DIRECTORY
   on "$1" "command -v '$oms' systemctl >/dev/null && '$oms' --version >/dev/null" ||
     fail "cannot run $oms on $1 as root; check ssh and the installation, or edit oms= in $0"
   if [ -d "$2" ]; then
-    on "$1" "test ! -e $data/venue.toml" ||
-      fail "$data on $1 contains a venue; see docs/disaster-recovery.md for how to set it aside"
+    on "$1" "test ! -e $data/venue.toml && ! systemctl is-active -q 'quorate-*@*'" ||
+      fail "$1 contains or runs a venue; see docs/disaster-recovery.md for how to set it aside"
   else # An earlier run must have delivered the directory.
     ssh "root@$1" "cmp -s - $data/cluster.toml" <operator/cluster.toml ||
       fail "$PWD/$2 is missing, and $1 does not have this cluster's files"

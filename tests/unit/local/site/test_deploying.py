@@ -25,7 +25,7 @@ PROGRAMS = {
     'cd "$ROOT/${1#root@}" && exec bash -c "${2//\\/var\\/lib\\/quorate/data}"\n',
     "scp": _COUNTED + 'to=${*: -1}; to=${to#root@[}; cp -r "${@:2:$#-2}" "$ROOT/${to%%]*}/data"\n',
     "oms": '#!/bin/sh\n[ "$1" = --version ] || { echo "$*" >> ran; touch data/venue.toml; }\n',
-    "systemctl": "",
+    "systemctl": "exit 3",
     "sync": "",
 }
 
@@ -90,7 +90,7 @@ def test_no_host_is_changed_while_one_has_another_venue(deployment):
     (deployment.root / "fd00::14/data").mkdir()
     (deployment.root / "fd00::14/data/venue.toml").touch()
     done = deployment.run()
-    assert (done.returncode, "on fd00::14 contains a venue" in done.stderr) == (1, True)
+    assert (done.returncode, "fd00::14 contains or runs a venue" in done.stderr) == (1, True)
     assert not list((deployment.root / "10.0.1.11").iterdir())
 
 
