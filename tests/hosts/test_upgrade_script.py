@@ -37,6 +37,11 @@ def test_the_script_restarts_every_process_and_a_rejected_command_stops_none(mac
     for command, verb in (("cluster restart", "restart"), ("down", "stop"), ("down --now", "stop")):
         error = operator.type(f"! oms {command} history --data site/operator")
         assert f"`sudo systemctl {verb} quorate-history.service`" in error
+    settings = "/var/lib/quorate/f1/gateway.toml"
+    venue.gateways.type(f"sed -i '1i lisen = 5' {settings}")
+    operator.type("oms cluster restart --steps --cluster site/operator > restart.sh")
+    assert "lisen" in operator.type("! sh restart.sh")
+    venue.gateways.type(f"sed -i 1d {settings}")
     assert process_ids(venue) == before
 
     venue.follow("Upgrade on several hosts", "upgrades.md")

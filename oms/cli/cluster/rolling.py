@@ -16,7 +16,7 @@ from oms.cli.cluster.transfer import transfer_leadership
 from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.datadir import listening
-from oms.datadir.folder import write_whole
+from oms.datadir.folder import DataFolder, write_whole
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.errors import CommandRejected, InvalidConfiguration, VenueUnavailable
 from oms.local.health import LAG_MAX, Health, Verdict
@@ -48,11 +48,7 @@ def require_healthy(
 
     Raises: SettingsError, with `what` as its first line.
     """
-    for name, error in venue.folder.unusable.items():
-        why = f"{name} could not start again with its current settings:\n{error}"
-        raise InvalidConfiguration(what=what, why=why, do="correct the settings first", read=READ)
-    if checks_cores:
-        pin.check_saved(venue.folder.path)
+    require_usable(venue.folder, what, checks_cores=checks_cores)
     deadline = time.monotonic() + SETTLE_S
     while (found := _health(venue)).verdict is not Verdict.HEALTHY:
         if HISTORY in to_restart and found.ended == [HISTORY] and len(found.reasons) == 1:
@@ -62,6 +58,15 @@ def require_healthy(
             raise CommandRejected(what=what, why=why, do=_ADVICE, read=READ)
         time.sleep(POLL_S)
     return found
+
+
+def require_usable(folder: DataFolder, what: str, *, checks_cores: bool = True) -> None:
+    """Raises: SettingsError if a process of this host could not start with its settings."""
+    for name, error in folder.unusable.items():
+        why = f"{name} could not start again with its current settings:\n{error}"
+        raise InvalidConfiguration(what=what, why=why, do="correct the settings first", read=READ)
+    if checks_cores:
+        pin.check_saved(folder.path)
 
 
 def all_names(venue: LocalVenue) -> list[str]:
