@@ -83,7 +83,7 @@ def test_every_kind_of_host_is_replaced(venue):
 def test_a_resize_survives_the_reboot_of_a_sealed_host(venue):
     first, second, third = venue.nodes
     for host in (venue.gateways, third, second, first):
-        host.type("systemctl stop quorate.target 'quorate-*'")
+        host.type("systemctl stop quorate.target system-quorate.slice")
     pipe(venue, "cluster resize 1 --remove n2 --remove n3")
     first.lose_power()
     first.has_power()
@@ -95,7 +95,7 @@ def test_a_resize_survives_the_reboot_of_a_sealed_host(venue):
     assert orders_after_one_more(first) == 2
 
     for host in (venue.gateways, first):
-        host.type("systemctl stop quorate.target 'quorate-*'")
+        host.type("systemctl stop quorate.target system-quorate.slice")
     for host in (second, third):
         lose_disk(host)
     pipe(venue, "cluster resize 3 --node n4=host2 --node n5=host3")
