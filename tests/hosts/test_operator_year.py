@@ -6,6 +6,7 @@ follows a timetable, whose process is killed, too.
 """
 
 import json
+import re
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -57,7 +58,7 @@ def test_another_address_and_a_boot_stop_nobody(
     for target in seen:
         assert "_ready 1" in venue.operator.type(f"curl -sf http://{target}/metrics")
 
-    begin = datetime.now(UTC) + timedelta(minutes=3)
+    begin = datetime.now(UTC) + timedelta(minutes=2)
     days = '["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"]'
     plan = f'"00:00" = "CONTINUOUS"\n"{begin:%H:%M}" = "HALTED"\n"24:00" = "END"\n'
     (venue.operator.root / "srv/day.toml").write_text(f"weekdays = {days}\n[day]\n{plan}")
@@ -77,9 +78,14 @@ def test_another_address_and_a_boot_stop_nobody(
     venue.operator.lose_power()
     venue.operator.has_power()
     healthy(venue)
-    line = f"oms cluster status {OPERATOR}"
-    venue.until(lambda: " HALTED" in venue.operator.call_as_user(line), "the phase that was due")
+    venue.until(lambda: is_halted(venue), "the phase that was due")
     healthy(venue)
+
+
+def is_halted(venue: Machines) -> bool:
+    """The status also names the next scheduled phase, which must not count."""
+    status = venue.operator.call_as_user(f"oms cluster status {OPERATOR}")
+    return re.search(r"instruments: \d+ HALTED", status) is not None
 
 
 def healthy(venue: Machines) -> None:

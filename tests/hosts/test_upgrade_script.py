@@ -6,7 +6,7 @@ import pytest
 
 from tests.hosts.machines import USER
 from tests.hosts.test_machines import machines  # noqa: F401  # the fixture
-from tests.hosts.test_operator_year import healthy
+from tests.hosts.test_operator_year import healthy, is_halted
 from tests.hosts.test_repairs import deploy, orders_after_one_more, pipe
 from tests.integration.test_timetable import ALWAYS_HALTED
 
@@ -24,7 +24,7 @@ def process_ids(venue):
     }
 
 
-def test_the_script_restarts_every_process_and_a_rejected_command_stops_none(machines):  # noqa: F811
+def test_the_script_restarts_every_process_and_a_rejection_stops_none(machines):  # noqa: F811
     venue, _ = machines
     operator = venue.operator
     deploy(venue)
@@ -59,6 +59,6 @@ def test_the_script_restarts_every_process_and_a_rejected_command_stops_none(mac
     error = operator.type("! oms admin timetable set halted.toml")
     operator.type(re.search(r"`(sudo .+?)`", error)[1])
     operator.type("oms admin timetable set halted.toml")
-    venue.until(lambda: " HALTED" in operator.type("oms cluster status"), "the schedule's phase")
+    venue.until(lambda: is_halted(venue), "the schedule's phase")
     healthy(venue)
     assert operator.type(f"find site ! -user {USER}") == ""
