@@ -45,6 +45,7 @@ from oms.errors import InvalidConfiguration
 from oms.local import restored
 from oms.local.process_folders import add_gateway, keep, make_node, new_node_settings
 from oms.transport import keys
+from oms.transport.own_addresses import is_loopback_alias
 from oms.transport.published_keys import READ
 
 _SUFFIX: Final = keys.secret_file("")
@@ -295,7 +296,10 @@ class Host:
             ) from error
         kept = f"{host}:{port}"  # a gateway takes what follows the last colon for the port
         if former is None or former.listen != kept:
-            self._check_free(gateway.name, place(host, port))
+            # A running gateway whose name means 127.0.1.1 also listens on the real address.
+            old_host, old_port = listening.split(former.listen) if former else ("", 0)
+            may_run = old_port == port and is_loopback_alias(old_host)
+            self._check_free(gateway.name, place(host, port), may_run=may_run)
         return kept
 
     def _check_free(self, name: str, address: str, *, may_run: bool = False) -> None:
@@ -325,4 +329,5 @@ class Host:
 def _is_elsewhere(former: GatewayAddress, gateway: HostedGateway) -> bool:
     """Whether the gateway listens at another address than the one at which clients reach it."""
     host, _ = listening.split(former.listen)
-    return host != gateway.host and bind_error(host, 0) is None
+    # The host's former name can still be bound if it means 127.0.1.1, but no client reaches it.
+    return host != gateway.host and not is_loopback_alias(host) and bind_error(host, 0) is None
