@@ -28,6 +28,7 @@ from oms.local.venue_state import POLL_S
 from oms.runtime.output_files import check_replaceable, replaced_file
 from oms.service.units import (
     NODE_UNIT,
+    OPERATORS_COMPANIONS,
     TARGET,
     TARGET_FILE,
     TIMETABLE_UNIT,
@@ -63,7 +64,7 @@ def require_root(data: Path, what: str, command: str = "", then: str = "") -> No
 
     Raises: SettingsError, with `what` as its first line.
     """
-    if os.geteuid() == 0 or not is_service(data):
+    if os.geteuid() == 0 or not is_service(data) or _may_control_units(data):
         return
     # sudo has its own search path, and removes OMS_DATA from the environment.
     again = f"repeat the command as `sudo {script.oms('...')} --data {shlex.quote(str(data))}`"
@@ -73,6 +74,14 @@ def require_root(data: Path, what: str, command: str = "", then: str = "") -> No
         do=f"run `sudo {command}`{then}" if command else again,
         read=_READ,
     )
+
+
+def _may_control_units(data: Path) -> bool:
+    """Whether a rule of polkit permits this user's jobs. Starting an active unit does nothing."""
+    units = map(unit_of, OPERATORS_COMPANIONS) if is_operators(data) else [TARGET]
+    active = [unit for unit, state in _states(list(units)).items() if state == "active"]
+    # The mode keeps a target from starting those of its services that have been stopped.
+    return bool(active) and not _systemctl("start", "--job-mode=ignore-dependencies", active[0])
 
 
 def require_started(venue: LocalVenue, name: str, what: str) -> None:
@@ -110,7 +119,8 @@ def stop(venue: LocalVenue, names: Sequence[str] = (), *, is_killed: bool = Fals
     units = [_unit_name(venue, name) for name in names] or everybody
     if not venue.folder.may_ask:  # A unit of that name belongs to the operator's directory.
         units = [unit for unit in units if unit != unit_of(HISTORY)]
-    if running := [unit for unit, state in _states(units).items() if state not in _ENDED]:
+    running = [unit for unit, state in _states(units).items() if state not in _ENDED]
+    if running and is_killed:  # systemd restarts a killed process, but not one that exits cleanly.
         require_root(data, "nothing was stopped", f"systemctl stop {' '.join(running)}")
     with services_files(data):
         ended = venue.stop(names=names, is_killed=is_killed)

@@ -34,7 +34,7 @@ def test_the_script_restarts_every_process_and_a_rejection_stops_none(machines):
     before = process_ids(venue)
     assert len(before) == 9, before
 
-    for command, verb in (("cluster restart", "restart"), ("down", "stop"), ("down --now", "stop")):
+    for command, verb in (("cluster restart", "restart"), ("down --now", "stop")):
         error = operator.type(f"! oms {command} history --data site/operator")
         assert f"`sudo systemctl {verb} quorate-history.service`" in error
     settings = "/var/lib/quorate/f1/gateway.toml"

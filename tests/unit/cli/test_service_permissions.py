@@ -39,11 +39,13 @@ def operators(tmp_path_factory):
 @pytest.fixture
 def systemd(monkeypatch):
     """Every process runs as a service, the user is not root, and a signal fails the test."""
-    fake = SimpleNamespace(state="active", jobs=[], error="")
+    fake = SimpleNamespace(state="active", jobs=[], error="", has_polkit_rule=False)
 
     def run(*command):
         if command[1] == "is-active":
             return CompletedProcess(command, 0, f"{fake.state}\n" * len(command[2:]), "")
+        if "--job-mode=ignore-dependencies" in command:
+            return CompletedProcess(command, not fake.has_polkit_rule, "", "Access denied")
         fake.jobs.append(" ".join(command[2:]))
         return CompletedProcess(command, bool(fake.error), "", fake.error)
 
@@ -100,7 +102,7 @@ def test_a_service_on_one_host_requires_root(one_host, systemd, name):
     ("command", "state", "hint"),
     [
         (lambda data: restart.restart(data, ["history"]), "active", f"restart {HISTORY_UNIT}"),
-        (lambda data: up.down(data, ["history"]), "active", f"stop {HISTORY_UNIT}"),
+        (lambda data: up.down(data, ["history"], now=True), "active", f"stop {HISTORY_UNIT}"),
         (timetable.resume, "inactive", "start quorate-timetable.service"),
     ],
     ids=["restart", "down", "timetable resume"],
@@ -108,6 +110,13 @@ def test_a_service_on_one_host_requires_root(one_host, systemd, name):
 def test_the_operators_hint_names_the_right_unit(operators, systemd, command, state, hint):
     systemd.state = state
     assert f"`sudo systemctl {hint}`" in rejection(command, operators, systemd)
+
+
+def test_a_rule_of_polkit_suffices_and_a_clean_stop_needs_none(operators, systemd, monkeypatch):
+    monkeypatch.setattr(LocalVenue, "stop", lambda *_, names, is_killed: names)
+    assert up_service.stop(LocalVenue.open(operators), ["history"]) == ["history"]
+    systemd.has_polkit_rule = True
+    assert up_service.stop(LocalVenue.open(operators), ["history"], is_killed=True) == ["history"]
 
 
 def test_a_failed_start_names_its_own_unit(operators, systemd, monkeypatch):
