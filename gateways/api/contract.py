@@ -192,6 +192,14 @@ class Executions(msgspec.Struct, frozen=True, omit_defaults=True):
     may_be_incomplete: bool = False
 
 
+class Rejections(msgspec.Struct, frozen=True, omit_defaults=True):
+    """One page of rejected orders."""
+
+    rejections: list[Order]
+    next: str | None
+    may_be_incomplete: bool = False
+
+
 class OrderEvent(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", tag="event"):
     """An order event, with the state of the order after the event."""
 
@@ -447,6 +455,8 @@ class Member(msgspec.Struct, frozen=True, kw_only=True):
     digest: str  # over all events up to `seq`; nodes with the same `seq` must have the same
     room: str  # free space on its disk: ample, low or reserve
     silent_ms: int  # since its last message
+    is_up: bool
+    is_in_quorum: bool
 
 
 class LeaderChange(msgspec.Struct, frozen=True):
@@ -480,6 +490,7 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
     gateways: list[Gateway] = []  # empty for clients that are not logged in
     history: int = 0  # It changes with each restore from a backup, and is 0 before the first.
     restored_at: str | None = None
+    unheard: list[str] = []
 
 
 class Fault(msgspec.Struct, frozen=True):

@@ -179,6 +179,12 @@ def execution(fill: Fill, account_id: int, names: Names) -> c.Execution:
     )  # fmt: skip
 
 
+def order_as_sent(state: OrderState, sent_qty: str, names: Names) -> c.Order:
+    """`sent_qty` is the quantity of a rejected request, if the event could not represent it."""
+    described = order(state, names)
+    return replace(described, order_qty=sent_qty) if sent_qty and sent_qty[0] != "-" else described
+
+
 def order_event(
     happened: Happened, channel: str, names: Names, data: bytes, offset: int
 ) -> c.OrderEvent:
@@ -190,9 +196,7 @@ def order_event(
         number = exec_id(event.match_id, event.side)
     else:
         number = str(report_number(event.event_seq, event.timestamp_ns, names.directory))
-    described = order(state, names)
-    if not state.order_qty and (sent := sent_quantity(data, offset)) and sent[0] != "-":
-        described = replace(described, order_qty=sent)
+    described = order_as_sent(state, "" if state.order_qty else sent_quantity(data, offset), names)
     return c.OrderEvent(
         channel=channel, seq=str(event.topic_seq), time=write_time(event.timestamp_ns),
         event=words.ORDER_EVENTS[event.kind], exec_id=number, order=described,

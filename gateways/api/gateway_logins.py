@@ -1,6 +1,6 @@
 """Lists the gateways through which sessions are logged in, from the log's events.
 
-Called by `venue.py` and `state_channels.py`. Pure. A gateway without logins is not listed.
+Called by `venue.py` and `cluster_status.py`. Pure. A gateway without logins is not listed.
 """
 
 from collections.abc import Iterable

@@ -21,6 +21,7 @@ from oms.gateways.api.order_lists import (
     list_orders,
 )
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.rejections import RejectionsWanted, list_rejections
 from oms.messages.enums import Entitlement
 
 _R = TypeVar("_R", c.OrderEntry, c.OrderChange, c.LinkEntry)
@@ -199,5 +200,9 @@ ORDER_ROUTES: Final = (
     Route(
         "GET", "/v1/executions", list_executions, c.Executions,
         parameters=ExecutionsWanted, needs=Entitlement.READ, problems=_OF_DAY,
+    ),
+    Route(
+        "GET", "/v1/rejections", list_rejections, c.Rejections,
+        parameters=RejectionsWanted, needs=Entitlement.READ,
     ),
 )  # fmt: skip

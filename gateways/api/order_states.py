@@ -1,8 +1,8 @@
 """Keeps the orders and executions of an account, from its events.
 
 Called by `channels.py` for each event of a followed account, in order. It keeps the newest
-CLOSED_MAX closed orders, FILLS_MAX executions and REQUESTS_MAX requests with IDs. These are in a
-file (`storage/`), and only the open orders are objects in memory.
+CLOSED_MAX closed orders, FILLS_MAX executions, REJECTIONS_MAX rejected orders and REQUESTS_MAX
+requests with IDs. These are in a file (`storage/`), and only the open orders are objects in memory.
 """
 
 from bisect import bisect_left
@@ -20,7 +20,7 @@ from oms.gateways.api.order_table import FormerIds, OrdersById, OrdersByRef
 from oms.gateways.api.renumbering import Renumbering
 from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.gateways.api.storage.record_log import RecordLog
-from oms.messages.enums import EventFlag, OrdStatus
+from oms.messages.enums import EventFlag, EventKind, OrdStatus
 from oms.messages.event_records import Event, OrderTerms, pick, unpack_event
 from oms.messages.order import (
     BUSTED,
@@ -34,6 +34,7 @@ from oms.messages.order import (
     previous_name,
     recall,
 )
+from oms.messages.sent_quantity import sent_quantity
 from oms.messages.terms import NO_TERMS, TERMS
 from oms.messages.views import OrderView
 from oms.wire.order_events import apply_event, follow_open
@@ -41,7 +42,9 @@ from oms.wire.sorted_tables import SortedPairs
 
 CLOSED_MAX: Final = 10_000
 FILLS_MAX: Final = 10_000
+REJECTIONS_MAX: Final = 10_000
 REQUESTS_MAX: Final = 10_000
+_REJECTED: Final = int(EventKind.ORDER_REJECTED)
 _SHARED_TERMS_MAX: Final = 4_096
 _ORDER_ID: Final = pick("order_id")
 SUFFIX_MARK: Final = "~"  # A dialect can append data to a client order ID behind this character.
@@ -60,6 +63,13 @@ class Fill(msgspec.Struct, gc=False, array_like=True):
     is_busted: bool = False
 
 
+class Rejection(msgspec.Struct, gc=False, array_like=True):
+    """A rejected order, and its quantity as text if the event could not represent that."""
+
+    order: OrderState
+    sent_qty: str
+
+
 class OrderStates(Orders):
     """The orders of one account."""
 
@@ -69,6 +79,7 @@ class OrderStates(Orders):
         super().__init__(self.table, apply_event)
         self.by_ref: OrdersByRef = OrdersByRef()
         self.fills = RecordLog(Fill, FILLS_MAX)
+        self.rejections = RecordLog(Rejection, REJECTIONS_MAX)
         self.renumbering = Renumbering()
         self.unseen = NO_CUTOFF  # The nodes no longer had the events up to this point.
         self._former_ids: FormerIds | None = None
@@ -103,6 +114,8 @@ class OrderStates(Orders):
             self._add_fill(event, order)
         elif event.kind == BUSTED:
             self._mark_busted(event)
+        elif event.kind == _REJECTED:
+            self.rejections.append(Rejection(order, sent_quantity(data, offset)))
         if has_ended:
             self._note_closed(order)
         elif (not of_open or order.terms is not NO_TERMS) and event.kind not in REFUSALS:
@@ -185,6 +198,7 @@ class OrderStates(Orders):
         for order_id in [one for one in self.incomplete if one not in self.table]:
             del self.incomplete[order_id]
         self.fills.expire(self.count_fills_before(before_seq))
+        self.rejections.expire(self.count_rejections_before(before_seq))
 
     def orders_cutoff(self) -> Cutoff:
         """Return the point by which every missing order had ended."""
@@ -198,6 +212,15 @@ class OrderStates(Orders):
         if fill is None:
             return self.unseen
         return self.unseen.including(fill.event.event_seq, fill.event.timestamp_ns)
+
+    def rejections_cutoff(self) -> Cutoff:
+        last = self.rejections.boundary()
+        if last is None:
+            return self.unseen
+        return self.unseen.including(last.order.event_seq, last.order.updated_ns)
+
+    def count_rejections_before(self, event_seq: int) -> int:
+        return bisect_left(self.rejections, event_seq, key=lambda one: one.order.event_seq)
 
     def count_fills_before(self, event_seq: int, time_ns: int = 0) -> int:
         """The number of fills that precede that event or that time."""

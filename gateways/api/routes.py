@@ -16,7 +16,7 @@ from oms.gateways.api.hours import CalendarWanted, calendar, clock
 from oms.gateways.api.link_routes import LINK_ROUTES
 from oms.gateways.api.order_routes import ORDER_ROUTES
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.state_channels import cluster
+from oms.gateways.api.cluster_status import cluster
 from oms.messages.enums import Entitlement
 
 

@@ -100,6 +100,7 @@ METHODS: Final = {
     "GetLink": _plain(pb.LinkWanted, "GET /v1/links/{link_id}"),
     "CancelLink": _plain(pb.LinkWanted, "DELETE /v1/links/{link_id}"),
     "ListExecutions": _plain(pb.ExecutionsWanted, "GET /v1/executions"),
+    "ListRejections": _plain(pb.RejectionsWanted, "GET /v1/rejections"),
     "ListAccounts": _plain(pb.AccountsWanted, "GET /v1/accounts"),
     "GetAccount": _plain(pb.AccountWanted, "GET /v1/accounts/{account}"),
     "ListInstruments": _plain(pb.InstrumentsWanted, "GET /v1/instruments"),

@@ -3,7 +3,7 @@
 const RESPONSE_MS = 8000;
 const LOGIN_RESPONSE_MS = 60000; // Passwords are checked in turn, and a crowd can log in at once.
 const RETRY_MS = 1000;
-const CONSISTENT_QUERY = /^\/v1\/(orders|executions|admin)\b/;
+const CONSISTENT_QUERY = /^\/v1\/(orders|executions|rejections|admin)\b/;
 
 // The newest event that the page knows of. Behind a proxy, another gateway may not have it yet.
 let knownSeq = 0;

@@ -2,6 +2,7 @@
 import * as account from "./account.js";
 import * as admin from "./admin.js";
 import * as cluster from "./cluster.js";
+import {watchCluster} from "./cluster_poll.js";
 import {forgetInks} from "./draw.js";
 import {ignoreRepeats} from "./gestures.js";
 import {centerLadder} from "./ladder.js";
@@ -36,11 +37,17 @@ function paintHeader() {
   $("logOut").hidden = false;
 }
 
+/** Before the login, only the status bar and the Cluster page have anything to show. */
+function currentParts() {
+  const pageParts = state.me || pageName() === "cluster" ? PAGES[pageName()].parts : [];
+  return [...(state.me ? [[paintHeader, 500]] : []), [paintStatusBar, 250], ...pageParts];
+}
+
 /** Update each part of the current page that is due. */
 function paint() {
-  if (document.hidden || !state.me) return;
+  if (document.hidden) return;
   if (!$(pageName()).classList.contains("is-here")) return showPage(); // The user's role has changed.
-  for (const [part, interval] of [[paintHeader, 500], [paintStatusBar, 250], ...PAGES[pageName()].parts]) {
+  for (const [part, interval] of currentParts()) {
     if (performance.now() - (paintedAt.get(part) ?? -Infinity) < interval - PAINT_MS / 5) continue;
     paintedAt.set(part, performance.now());
     part();
@@ -96,6 +103,7 @@ setInterval(() => {
   followQuotes();
 }, PAINT_MS);
 showPage();
+watchCluster();
 startSession(() => {
   showPage();
   watchDemo();

@@ -12,6 +12,8 @@ const REFRESH_MS = 1000;
 
 const dialog = $("login");
 let isLoggedIn = false;
+let needsPassword = false; // It is false while a stored token is being checked.
+let isLoginWanted = false; // The user has asked for the dialog on the Cluster page.
 let isRefreshing = false;
 let onLogin = null;
 let expiresAt = NaN; // The token's expiry, in the venue's time.
@@ -42,6 +44,14 @@ export async function replaceToken(request) {
 
 function askForLogin() {
   isLoggedIn = false;
+  needsPassword = true;
+  showOrHideLogin();
+}
+
+/** The Cluster page needs no login, so the dialog covers it only on request. */
+function showOrHideLogin() {
+  $("logIn").hidden = !needsPassword;
+  if (!needsPassword || (location.hash === "#cluster" && !isLoginWanted)) return dialog.close();
   if (dialog.open) return;
   $("confirm").close();
   if (!$("passwordOutcome").matches(".warn")) $("passwordDialog").close(); // An unknown outcome must be read.
@@ -66,7 +76,8 @@ async function enter() {
   await loadReferenceData();
   if (previousUser && previousUser !== state.me.user) return location.reload();
   isLoggedIn = true;
-  dialog.close();
+  needsPassword = isLoginWanted = false;
+  showOrHideLogin();
   restoreSelection();
   connect();
   onLogin();
@@ -83,7 +94,7 @@ export function startSession(listener) {
   setInterval(refresh, REFRESH_MS);
   if (!login.token) return askForLogin();
   const resume = async () => {
-    if (dialog.open || isLoggedIn) return; // The token was rejected, and the user has taken over.
+    if (needsPassword || isLoggedIn) return; // The token was rejected, and the user has taken over.
     await renewToken();
     await enter();
   };
@@ -102,7 +113,18 @@ dialog.firstElementChild.onsubmit = async (event) => {
   }
 };
 dialog.oncancel = (event) => event.preventDefault();
-dialog.onclose = () => isLoggedIn || dialog.showModal(); // A browser obeys a second Escape anyway.
+dialog.onclose = showOrHideLogin; // A browser obeys a second Escape anyway.
+addEventListener("hashchange", showOrHideLogin);
+
+$("logIn").onclick = () => {
+  isLoginWanted = true;
+  showOrHideLogin();
+};
+$("toCluster").onclick = () => {
+  isLoginWanted = false;
+  location.hash = "cluster";
+  showOrHideLogin();
+};
 
 $("logOut").onclick = () => {
   isLoggedIn = false;

@@ -6,6 +6,7 @@ export const state = {
   accounts: {}, // The user's permissions, by account.
   instruments: new Map(), // By symbol. Read the phase and prices of any but the selected one with `quote`.
   cluster: null,
+  clusterAt: Date.now(), // The time at which `cluster` arrived, or at which the page was opened.
   directory: null, // The venue's users, accounts and settings. Only the Admin page loads it.
   changes: null, // Values that change with the data of the Admin page, or null without the feed.
   spreadMs: 0, // The time over which the gateway's consoles should spread a load that all of them need.
@@ -55,8 +56,6 @@ const UNKNOWN_INSTRUMENT = {
 const NO_POSITION = {qty: "0", cost: "0", realised: "0", unrealised: "0", open_sell_qty: "0"};
 const SILENT_MS = 3000;
 
-/** A node that has sent nothing for this long is shown as down. */
-export const NODE_DOWN_MS = 2000;
 /** The number of closed orders, and of fills, that the gateway keeps for an account. */
 export const HISTORY_MAX = 10000;
 
@@ -91,6 +90,9 @@ export const openOrders = () => [...state.orders.values()].filter(isOpen);
 
 /** Whether the instrument collects orders without matching them, so that its book can be crossed. */
 export const isCollecting = (phase = instrument().phase) => /PRE_OPEN|AUCTION/.test(phase);
+
+/** Whether the gateway has stopped reporting on the nodes, so that their state is unknown. */
+export const isClusterUnknown = () => Date.now() - state.clusterAt > SILENT_MS;
 
 /** The time since which the data may be out of date, or 0 if it is current. */
 export function staleSince() {

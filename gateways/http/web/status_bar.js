@@ -1,28 +1,30 @@
 // The status bar, which shows the nodes on every page. In a demo, it also shows the latency of the
 // simulated traders, and has the button that kills the leader.
 import {call} from "./api.js";
+import {listNodes} from "./cluster_summary.js";
 import {drawPulse, drawSail} from "./draw.js";
 import {grouped} from "./numbers.js";
 import {$, clock, make, put} from "./rows.js";
-import {NODE_DOWN_MS, staleSince, state} from "./state.js";
+import {isClusterUnknown, staleSince, state} from "./state.js";
 
 const POLL_MS = 250;
 const SAMPLES_MAX = 240;
 const demo = {samples: [], summary: "", failover: null, isWatched: false};
 
 export function paintStatusBar() {
-  const {members = [], leader} = state.cluster ?? {};
+  const members = listNodes(state.cluster), leader = state.cluster?.leader, isUnknown = isClusterUnknown();
   const nodes = $("nodes");
   while (nodes.children.length < members.length) nodes.append(make("span"));
   while (nodes.children.length > members.length) nodes.lastChild.remove();
-  members.forEach(({name, silent_ms: silence}, index) => {
-    const isLeader = name === leader;
-    const kind = isLeader ? "leads" : silence > NODE_DOWN_MS ? "down" : "";
-    put(nodes.children[index], isLeader && innerWidth > 760 ? `${name} leader` : name, kind);
+  members.forEach(({name, isUp}, index) => {
+    const kind = isUnknown ? "" : name === leader ? "leads" : isUp ? "" : "down";
+    put(nodes.children[index], kind === "leads" && innerWidth > 760 ? `${name} leader` : name, kind);
   });
-  const since = staleSince();
-  const pause = members.length && !leader ? "no leader: trading is paused" : "";
-  put($("age"), since ? `no data since ${clock(since)}` : pause);
+  const since = state.me ? staleSince() : isUnknown ? state.clusterAt : 0;
+  const isPaused = !isUnknown && !leader && members.some((node) => node.isUp);
+  const silence = since ? `no data since ${clock(since)}` : "";
+  const noNode = !isUnknown && members.length && members.every((node) => !node.isUp) ? "no leader: no node responds" : "";
+  put($("age"), isPaused ? "no leader: trading is paused" : silence || noNode);
   document.body.classList.toggle("is-old", since > 0);
   drawPulse($("pulse"), demo.samples, demo.failover);
   for (const canvas of document.querySelectorAll(".sail")) {

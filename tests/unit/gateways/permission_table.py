@@ -125,7 +125,9 @@ GRPC = {
     "CancelLink": (cancels_other, {"link_id": "$link"}),
     "CreateToken": (anybody, {}),
     **dict.fromkeys(("GetOrder", "ListOrderEvents"), (reads, _ORDER)),
-    **dict.fromkeys(("ListOrders", "ListExecutions", "GetAccount"), (reads, ACCOUNT)),
+    **dict.fromkeys(
+        ("ListOrders", "ListExecutions", "ListRejections", "GetAccount"), (reads, ACCOUNT)
+    ),
     **dict.fromkeys(
         ("GetInstrument", "GetBook", "ListTrades", "ListBars", "GetStatistics"), (anybody, OAK)
     ),
