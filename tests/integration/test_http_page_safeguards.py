@@ -264,6 +264,25 @@ def orders_are_counted_and_stay_until_the_confirmation(console):
 
 
 @case
+def the_focus_that_a_question_returns_applies_nothing(console):
+    page, is_asking = console.page, "return document.querySelector('#confirm').open"
+    console.expect(lambda: page.run("return apply.ariaDisabled"), None)
+    console.set("#operation", "deposit")
+    console.set("#fields [name=account]", "A1")
+    console.set("#fields [name=amount]", "5")
+    page.key(ESCAPE)
+    page.run("fields.querySelector('[name=amount]').focus()")
+    for ask in (lambda: page.key(ENTER), lambda: console.press("#apply")):
+        ask()
+        assert page.run(is_asking)
+        page.key(ENTER)
+        console.expect(lambda: page.run("return apply.ariaDisabled"), None)
+        assert page.run("return perform.contains(document.activeElement)")
+        page.key(ENTER)
+        assert not page.run(is_asking)
+
+
+@case
 def a_user_is_disabled_and_enabled(console):
     show(console, "Users")
     console.set("#adminSearch", "south sam")

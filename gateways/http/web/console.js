@@ -4,6 +4,7 @@ import * as admin from "./admin.js";
 import * as cluster from "./cluster.js";
 import {watchCluster} from "./cluster_poll.js";
 import {forgetInks} from "./draw.js";
+import {ignoreLeftoverFocus} from "./focus.js";
 import {ignoreRepeats} from "./gestures.js";
 import {centerLadder} from "./ladder.js";
 import * as market from "./market.js";
@@ -16,6 +17,7 @@ import {startSession} from "./session.js";
 import {state} from "./state.js";
 import {paintStatusBar, watchDemo} from "./status_bar.js";
 import {beginOrder, discardChange} from "./ticket.js";
+import {keepPastedLinesApart} from "./typed_numbers.js";
 import {closeWatchlist, openWatchlist} from "./watchlist.js";
 
 const PAGES = {market, orders, account, cluster, admin};
@@ -80,9 +82,10 @@ const SHORTCUTS = {
 
 addEventListener("keydown", (event) => {
   if (document.querySelector("dialog[open]") || event.ctrlKey || event.metaKey || event.altKey) return;
-  const isInField = event.target.matches("input, select");
+  const focused = document.activeElement; // The key may have removed a leftover focus.
+  const isInField = focused.matches("input, form select"); // In any other list, a shortcut comes first.
   if (event.key === "Escape") {
-    if (isInField) event.target.blur();
+    if (focused.matches("input, select")) focused.blur();
     discardChange();
     closeWatchlist();
     $("lens").hidePopover();
@@ -93,6 +96,8 @@ addEventListener("keydown", (event) => {
 });
 
 ignoreRepeats();
+ignoreLeftoverFocus();
+for (const id of ["ticket", "fields"]) $(id).addEventListener("paste", keepPastedLinesApart);
 matchMedia("(prefers-color-scheme: dark)").onchange = forgetInks;
 $("changePassword").onclick = openPasswordDialog;
 $("help").onclick = () => $("keys").showModal();

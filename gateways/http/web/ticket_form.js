@@ -1,4 +1,5 @@
 // The fields of the order ticket: which of them apply, and what the user has entered.
+import {units} from "./numbers.js";
 import {price} from "./prices.js";
 import {$} from "./rows.js";
 import {instrument} from "./state.js";
@@ -30,7 +31,8 @@ export const currentSide = () => (side === "SELL" && fields.is_short.checked ? "
 
 export function defaultQuantity() {
   const lot = instrument().lot_size;
-  return /^\d+$/.test(lot) && 100 % lot === 0 ? "100" : lot;
+  const usual = lot.includes(".") ? "1" : "100"; // One unit of a divisible instrument can be expensive.
+  return units(usual) % units(lot) ? lot : usual;
 }
 
 /** The contents of the ticket, in the form that `write` accepts. */

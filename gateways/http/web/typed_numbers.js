@@ -24,7 +24,7 @@ export function readNumber(typed, {decimals, isPrice = false, isCash = false, is
   const isInThousands = !isPrice && /k$/i.test(text);
   if (isInThousands) text = text.slice(0, -1).trimEnd();
 
-  const parts = splitDigits(text.replace(/[\s'’]/gu, " "), isInThousands ? Infinity : decimals);
+  const parts = splitDigits(text.replace(/[\p{Zs}'’]/gu, " "), isInThousands ? Infinity : decimals);
   if (!parts) return invalid;
   if (parts.meanings) {
     const meanings = parts.meanings.map((meaning) => (isInThousands ? product(meaning, "1000") : meaning));
@@ -49,6 +49,14 @@ function splitDigits(text, decimals) {
   if (plain) return /\d/.test(text) ? {whole: plain[1], fraction: plain[2] ?? ""} : null;
   const withGroups = /^([1-9]\d{0,2}([., ])\d{3}(?:\2\d{3})*)(?:(?!\2)[.,](\d*))?$/.exec(text);
   return withGroups && {whole: withGroups[1].replace(/\D/g, ""), fraction: withGroups[3] ?? ""};
+}
+
+/** A browser pastes a line break as a space, which would join two cells of a column into one number. */
+export function keepPastedLinesApart(event) {
+  const lines = event.clipboardData.getData("text").trim().split(/[\r\n]+/);
+  if (lines.length < 2 || event.target.type !== "text") return;
+  event.preventDefault();
+  document.execCommand("insertText", false, lines.join("\t"));
 }
 
 /** A sentence about a number that could not be read. `label` is the field's name in lower case. */
