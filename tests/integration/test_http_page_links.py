@@ -40,7 +40,7 @@ def test_a_bracket_and_a_trip(tmp_path):
             page.open(url)
             page.wait(lambda: page.run(ROWS) == [OLDER])
             send(page, order_qty="15", price="99.00", stop_loss="99.50")
-            page.wait(lambda: "stop_loss: the stop price would already be" in page.text("#said"))
+            assert page.text("#send") == "Enter a stop-loss price below the entry price of 99.00."
             send(page, take_profit="100.02", stop_loss="97")
             entry = [False, "Buy 15 OAK", "99.00", "open"]
             legs = [[True, "Sell 15 OAK", price, "dormant"] for price in ("100.02", "stop 97.00")]

@@ -1,13 +1,23 @@
 // Predicts what the venue would do with an order. It knows the displayed book and the account, but
-// not the hidden orders, the fees or the price collar, so the venue can still decide otherwise.
+// not the hidden orders, the fees or the price collar, so each prediction names what can overturn it.
+// Where a prediction would need more of the engine's rules, the result is "unknown".
 import {absolute, decimal, grouped, money, negated, product, sum, units} from "./numbers.js";
 import {isOnTick, price} from "./prices.js";
-import {balance, instrument, isCollecting, may, position, staleSince, state} from "./state.js";
+import {
+  balance, instrument, isCollecting, isUntriggered, may, openOrders, position, staleSince, state,
+} from "./state.js";
+import {isStopReached, withInitialPrices} from "./stop_prices.js";
 import {inWords} from "./words.js";
 
 const BOOK_LEVELS = 20; // The stream has this many levels of each side.
 const AUCTIONS = {AT_THE_OPEN: "opening", AT_THE_CLOSE: "closing"};
 const PRICES = ["price", "stop_price", "take_profit", "stop_loss"];
+const ATTRIBUTES = ["display_qty", "min_qty", "post_only", "is_hidden"];
+const RESTING = ["DAY", "GTC", "GTD", "GTT"];
+const CAVEATS = {
+  matching: "Hidden orders, collars, price bands, fees and risk limits can change this.",
+  waiting: "Collars, fees and risk limits can change this.",
+};
 
 const isBuy = (order) => order.side === "BUY";
 
@@ -23,17 +33,60 @@ export function availableShares() {
 
 /** The value of an order at its limit or its stop price, or else at the book's prices, or null. */
 export function orderValue(order) {
-  const named = order.price ?? order.stop_price;
+  const initial = withInitialPrices(order);
+  const named = initial.price ?? initial.stop_price;
   if (named) return product(named, order.order_qty);
   const {unfilled, worst, value} = sweep(order, isBuy(order) ? state.asks : state.bids, units(order.order_qty));
   return worst && sum(value, product(worst, decimal(unfilled)));
 }
 
-/** `replaced` is the open order that `order` would change, if any. */
+/** The prices between which an entry is expected to trade. There are none without a market price. */
+export function entryPrices(order) {
+  const {stop_price: stop, price: limit} = withInitialPrices(order);
+  if (isUntriggered(order)) return [stop].filter(Boolean);
+  const last = instrument().last_price ?? instrument().reference_price;
+  if (isCollecting() || order.time_in_force in AUCTIONS) return [limit, last && isWithinLimit(order, last) && last].filter(Boolean);
+  const opposite = isBuy(order) ? state.asks : state.bids;
+  const {unfilled, worst} = sweep(order, opposite, units(order.order_qty) - units(order.cum_qty));
+  return (worst ? [opposite[0][0], worst, unfilled && limit] : [limit ?? last]).filter(Boolean);
+}
+
+/**
+ * Returns the expected result, and a sentence about what can change it, if anything can.
+ * `replaced` is the open order that `order` would change, if any.
+ */
 export function preview(order, replaced) {
-  if (staleSince() || !state.hasBook || !state.holdings) return "unknown: no current data";
-  const reason = invalidTerms(order, replaced) ?? restriction(order) ?? shortfall(order, replaced);
-  return reason ? `rejected: ${reason}` : (waiting(order) ?? matching(order, replaced));
+  if (staleSince() || !state.hasBook || !state.holdings) return ["unknown: no current data"];
+  const reason = invalidTerms(order, replaced) ?? restriction(order) ?? invalidStop(order, replaced) ??
+    shortfall(order, replaced);
+  if (reason) return [`rejected: ${reason}`];
+  if (!isUsual(order)) return ["unknown: the venue may reject this combination"];
+  const wait = waiting(order);
+  if (wait) return [wait, CAVEATS.waiting];
+  const result = matching(order, replaced);
+  return result.startsWith("unknown") ? [result] : [result, CAVEATS.matching];
+}
+
+/** Whether the venue is known to accept this type with this time in force and these attributes. */
+function isUsual(order) {
+  const {ord_type: type, time_in_force: duration} = order;
+  const rests = RESTING.includes(duration);
+  const [attribute, another] = ATTRIBUTES.filter((name) => order[name]);
+  if (another) return false;
+  if (type.startsWith("PEG")) return rests && [undefined, "is_hidden"].includes(attribute) && !order.take_profit && !order.stop_loss;
+  if (type === "LIMIT") return !attribute || rests || (attribute === "min_qty" && duration === "IOC");
+  if (attribute || (type.startsWith("TRAILING") && order.trigger === "IF_TOUCHED")) return false;
+  return type === "MARKET" ? duration === "DAY" || !rests : rests;
+}
+
+function invalidStop(order, replaced) {
+  if (!isUntriggered(order) || order.is_dormant || (replaced && order.ord_type.startsWith("TRAILING"))) return null;
+  const isBeyondLimit = order.ord_type.endsWith("LIMIT") && !isWithinLimit(order, order.stop_price);
+  if (isBeyondLimit && order.trigger !== "IF_TOUCHED") return "the limit is on the wrong side of the stop price";
+  const initial = withInitialPrices(order);
+  if ([initial.stop_price, initial.price].some((at) => at && units(at) <= 0n)) return "the trail is too wide";
+  const isKept = replaced && units(replaced.stop_price) === units(order.stop_price);
+  return !isKept && isStopReached(initial) ? "the stop price is already reached" : null;
 }
 
 function reducesPosition(order) {
@@ -48,6 +101,12 @@ function invalidTerms(order, replaced) {
   const mayBeOdd = mayCloseOddLot || (replaced && quantity === units(replaced.order_qty));
   if (!quantity) return "the quantity is 0";
   if (quantity % lot && !mayBeOdd) return `the lot size is ${instrument().lot_size}`;
+  for (const [name, noun] of [["min_qty", "minimum"], ["display_qty", "display"]]) {
+    if (replaced && order[name] === replaced[name]) continue;
+    if (units(order[name]) > quantity) return `the ${noun} quantity exceeds the quantity`;
+    if (units(order[name]) % lot) return `the lot size is ${instrument().lot_size}`;
+  }
+  if (Date.parse(order.expire_at) <= Date.parse(state.cluster?.time)) return "the expiry time has passed";
   const prices = PRICES.map((name) => order[name]).filter(Boolean);
   if (prices.includes("0")) return "a price is 0";
   return prices.every(isOnTick) ? null : "a price is not a multiple of the tick size";
@@ -59,6 +118,8 @@ function restriction(order) {
   if (state.holdings.is_killed) return "the account's kill switch is on";
   if (/HALTED|CANCEL_ONLY|CLOSED/.test(phase)) return `the instrument is ${inWords(phase)}`;
   if (state.holdings.trip && !reducesPosition(order)) return "the account is close-only";
+  const needsReference = ["MARKET", "TRAILING_STOP"].includes(order.ord_type) && order.trigger !== "BEST_PRICE";
+  if (needsReference && !instrument().last_price && !instrument().reference_price) return "there is no reference price";
   const needsMatching = ["IOC", "FOK"].includes(order.time_in_force) ||
     order.ord_type === "MARKET_TO_LIMIT" || order.post_only || order.min_qty;
   return needsMatching && isCollecting() && !order.ord_type.includes("STOP")
@@ -93,9 +154,29 @@ function waiting(order) {
   const auction = AUCTIONS[order.time_in_force];
   if (order.is_dormant && order.link_role === "LEG") return "waits for its entry";
   if (auction) return `waits for the ${auction} auction`;
-  if (order.ord_type.includes("STOP")) return "waits for the stop price";
-  if (order.ord_type.startsWith("PEG")) return "follows the best price";
+  if (isUntriggered(order)) return order.ord_type.startsWith("TRAILING") ? trailing(order) : "waits for the stop price";
+  if (order.ord_type.startsWith("PEG")) {
+    return isCollecting() ? "waits for continuous trading" : "follows the best price, if there is one";
+  }
+  if (order.ord_type === "MARKET" && instrument().phase === "VOLATILITY_AUCTION") return "waits, but does not join this auction";
   return isCollecting() ? "waits for the auction" : null;
+}
+
+/** Outside continuous trading, the start also depends on trades that the stop orders have not seen. */
+function trailing(order) {
+  const {stop_price: stop, price: limit} = withInitialPrices(order);
+  if (order.order_id || isCollecting() || !stop) return "waits for a stop price that the venue sets";
+  return `trails from stop ${grouped(price(stop))}${limit ? `, limit ${grouped(price(limit))}` : ""}`;
+}
+
+const isWithinLimit = (order, at) =>
+  !order.price || (isBuy(order) ? units(at) <= units(order.price) : units(at) >= units(order.price));
+
+/** Whether an order could meet one of the account's own. `reach` is the worst price that it takes. */
+function meetsOwnOrder(order, reach) {
+  const isInBook = (one) => one.price && !one.is_dormant && !isUntriggered(one);
+  return openOrders().some((one) => one.symbol === order.symbol && isBuy(one) !== isBuy(order) &&
+    isInBook(one) && isWithinLimit({side: order.side, price: reach}, one.price));
 }
 
 /** The quantity that would stay unfilled, and the worst price and value of what would trade at once. */
@@ -119,17 +200,22 @@ function matching(order, replaced) {
   const [own, opposite] = isBuy(order) ? [state.bids, state.asks] : [state.asks, state.bids];
   const quantity = units(order.order_qty) - units(replaced?.cum_qty ?? "0");
   const {unfilled, worst} = sweep(order, opposite, quantity);
-  if (order.time_in_force === "FOK" && unfilled) return "canceled: cannot fill in full";
-  if (order.min_qty && quantity - unfilled < units(order.min_qty)) return "the minimum cannot fill now";
   if (worst && order.post_only === "CANCEL") return "canceled: would cross";
   if (worst && order.post_only) return "repriced to avoid crossing";
   const reach = worst && `${isBuy(order) ? "up" : "down"} to ${grouped(price(worst))}`;
+  const goesOn = unfilled && order.ord_type !== "MARKET_TO_LIMIT";
+  if (meetsOwnOrder(order, goesOn ? order.price : worst)) return "unknown: it can meet your own order";
   if (!unfilled) return `fills at once, ${reach}`;
-  const cannotRest = order.ord_type === "MARKET" || order.time_in_force === "IOC";
-  if (worst) {
-    const filled = grouped(decimal(quantity - unfilled));
-    return `${filled} fill ${reach}, the rest ${cannotRest ? "is canceled" : "stays open"}`;
+  const filled = grouped(decimal(quantity - unfilled));
+  const needsMore = order.time_in_force === "FOK" || quantity - unfilled < units(order.min_qty);
+  if (goesOn && worst === opposite[BOOK_LEVELS - 1]?.[0] && units(worst) !== units(order.price)) {
+    const unseen = `unknown beyond the ${BOOK_LEVELS} displayed levels`;
+    return needsMore ? unseen : `${filled} fill ${reach}, the rest is ${unseen}`;
   }
+  if (order.time_in_force === "FOK") return "canceled: cannot fill in full";
+  if (worst && needsMore) return "canceled: cannot fill the minimum";
+  const cannotRest = order.ord_type === "MARKET" || order.time_in_force === "IOC";
+  if (worst) return `${filled} fill ${reach}, the rest ${cannotRest ? "is canceled" : "stays open"}`;
   if (cannotRest || !order.price) return "canceled: no liquidity";
   if (replaced && units(replaced.price) === units(order.price)) return "rests at the same price";
   const ahead = own.find(([levelPrice]) => units(levelPrice) === units(order.price));

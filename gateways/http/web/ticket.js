@@ -1,11 +1,13 @@
 // The order ticket. Its button names the request that it would send, and sends exactly that one.
 // Incoming data never changes what the ticket contains, and a new selection clears it.
 import {newClientOrderId} from "./api.js";
+import {leaveFocusBehind} from "./focus.js";
+import {misplacedByChange, misplacedLeg} from "./legs.js";
 import {absolute, decimal, grouped, money, units} from "./numbers.js";
 import {available, orderValue, preview} from "./preview.js";
 import {asText, inUnits, nextTick, onTick, price} from "./prices.js";
 import {notify, paintOutcomes, sendOrder} from "./requests.js";
-import {$, put} from "./rows.js";
+import {$, make, put} from "./rows.js";
 import {onSelectionChange, select} from "./selection.js";
 import {instrument, isOpen, position, state} from "./state.js";
 import {
@@ -16,6 +18,8 @@ import {describeOrder, sideClass} from "./words.js";
 
 const REPEAT_MS = 500; // An unedited ticket that is sent again within this time is a double press.
 const button = $("send");
+const caveat = make("small", "", {id: "caveat", className: "soft"});
+$("forecast").closest("dl").after(caveat);
 
 let change = null; // The order that is being changed, and the ticket's earlier contents.
 let closing = null; // The position that the ticket would close, until its side or quantity is edited.
@@ -38,6 +42,8 @@ function draft() {
   if (problem) return {problem};
   const {account, symbol} = state;
   const order = {...withoutEmpty(values), account, symbol, side: currentSide()};
+  const misplaced = misplacedLeg(order);
+  if (misplaced) return {problem: misplaced};
   return {order, body: order, label: describeOrder(order)};
 }
 
@@ -69,6 +75,8 @@ function draftChange(values, problem) {
   const order = {...current, min_qty: null, ...edited};
   for (const field of TRAILS) order[field] = values[field];
   if (fields.price.disabled) order.price = null;
+  const misplaced = (body.price || body.stop_price) && misplacedByChange(order);
+  if (misplaced) return {problem: misplaced};
   const subject = `Change order ${order.order_id} to ${order.side === "BUY" ? "buy" : "sell"}`;
   const label = describeOrder(order, `${subject} ${grouped(order.order_qty)} ${order.symbol}`);
   return {order, body, label, replaced: current};
@@ -92,8 +100,9 @@ export function paintTicket() {
   button.dataset.account = !problem && Object.keys(state.accounts).length > 1 ? state.account : "";
   const value = order && orderValue(order);
   put($("cost"), value ? `${order.price ? "" : "about "}${money(value)}` : "");
-  const expected = order ? preview(order, replaced) : "";
+  const [expected, unknowns = ""] = order ? preview(order, replaced) : [""];
   put($("forecast"), expected, expected.startsWith("rejected") ? "warn" : "");
+  put(caveat, unknowns);
   put($("available"), available(side));
   $("discard").hidden = !change;
   paintOutcomes();
@@ -111,6 +120,7 @@ form.onsubmit = async (event) => {
     return notify("Not sent, because the order changed while you pressed the button");
   }
   const sentChange = change;
+  const isClose = closing !== null;
   // Another program finds its order by the client order ID, so only the console's own are renamed.
   const mayRename = !change || change.order.client_order_id?.startsWith("page-");
   const identified = mayRename ? {...body, client_order_id: newClientOrderId()} : body;
@@ -119,12 +129,14 @@ form.onsubmit = async (event) => {
   paintTicket();
   const tookEffect = await sendOrder(label, identified, change?.order.order_id);
   isSending = false;
+  const hasClosed = tookEffect && isClose && closing !== null && state.symbol === body.symbol;
   if (tookEffect && sentChange && change === sentChange) endChange();
+  else if (hasClosed) startAgain({side: "BUY"});
   else if (tookEffect && !sentChange && JSON.stringify(contents()) === sentContents) {
     fields.take_profit.value = fields.stop_loss.value = ""; // The legs belong to that one order.
   }
   // After a change the ticket holds a new order, so the pause starts when the user can see that.
-  const at = tookEffect && sentChange ? performance.now() : event.timeStamp;
+  const at = (tookEffect && sentChange) || hasClosed ? performance.now() : event.timeStamp;
   lastSent = {at, contents: JSON.stringify(contents())};
   paintTicket();
 };
@@ -146,6 +158,14 @@ function endChange() {
   change = null;
   needsPrice = !earlier.price;
   load(earlier);
+  leaveFocusBehind(form);
+}
+
+function startAgain(values) {
+  change = null;
+  needsPrice = true;
+  load(values);
+  leaveFocusBehind(form);
 }
 
 export function discardChange() {
@@ -209,7 +229,7 @@ export function setPrice(text) {
 export const ticketPrice = () => inUnits(read().values.price);
 
 function stepPrice(event) {
-  if (!/^Arrow(Up|Down)$/.test(event.key)) return;
+  if (event.defaultPrevented || !/^Arrow(Up|Down)$/.test(event.key)) return;
   event.preventDefault();
   const from = ticketPrice() || inUnits(instrument().last_price ?? instrument().reference_price);
   const next = nextTick(onTick(from), event.key === "ArrowUp");
@@ -235,8 +255,4 @@ form.addEventListener("input", ({target}) => {
   if (target === fields.order_qty) closing = null;
   paintTicket();
 });
-onSelectionChange(() => {
-  change = null;
-  needsPrice = true;
-  load({});
-});
+onSelectionChange(() => startAgain({}));

@@ -1,0 +1,321 @@
+"""The console sends only the order that the user meant, and its preview agrees with the venue.
+
+The tests share one browser. Set QUORATE_SEED to repeat the comparison of the previews.
+"""
+
+import json
+import os
+import random
+import re
+from decimal import Decimal
+
+import pytest
+
+from tests.support.browser import DRIVER, browser
+from tests.support.console import ENTER, ESCAPE, with_console
+
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.timeout(300),
+    pytest.mark.skipif(DRIVER is None, reason="chromedriver is not installed (chromium-driver)"),
+]
+
+TAB, DOWN = "\ue004", "\ue015"  # These are WebDriver's names for the keys.
+TYPES = (
+    "LIMIT", "MARKET", "MARKET_TO_LIMIT", "STOP", "STOP_LIMIT", "TRAILING_STOP",
+    "TRAILING_STOP_LIMIT", "PEG_PRIMARY", "PEG_MARKET", "PEG_MIDPOINT",
+)  # fmt: skip
+# A press is counted when it happens, so a test need not wait for a request that must not come.
+COUNT_PRESSES = """
+    window.presses = 0;
+    addEventListener("click", ({target}) => (presses += target.matches("button")));
+"""
+# The script replaces the ticket's contents, and returns what the ticket then shows.
+WRITE = """
+    return import("/web/ticket_form.js").then(({write, read}) => {
+        write(%s);
+        ticket.dispatchEvent(new Event("input"));
+        const [label, preview, caveat] = ["send", "forecast", "caveat"]
+            .map((id) => document.getElementById(id).textContent);
+        return {label, preview, caveat, values: read().values};
+    });
+"""
+KNOWN = """
+    return import("/web/state.js").then(({state, instrument, openOrders}) =>
+        [state.bids, state.asks, instrument().last_price, instrument().phase, openOrders().length]);
+"""
+PASTE = """
+    const clipboardData = new DataTransfer();
+    clipboardData.setData("text", "100\\r\\n200\\r\\n");
+    ticket.order_qty.select();
+    ticket.order_qty.focus();
+    ticket.order_qty.dispatchEvent(new ClipboardEvent("paste", {clipboardData, bubbles: true}));
+"""
+
+
+@pytest.fixture(scope="module")
+def page(tmp_path_factory):
+    with browser(tmp_path_factory.mktemp("browser")) as window:
+        window.screen(1440, 900)
+        yield window
+
+
+def write(console, **values):
+    return console.page.run(WRITE % json.dumps(values))
+
+
+def assert_keys_press_nothing(page):
+    """The focus is restored for the second key, as when the user returns to the window."""
+    before = page.run("window.held = document.activeElement; return presses")
+    for key in (" ", ENTER):
+        page.key(key)
+        assert page.run("held.focus(); return presses") == before
+
+
+def tab_to(page, selector):
+    for _ in range(60):
+        page.key(TAB)
+        if page.run(f"return document.activeElement.matches({selector!r})"):
+            return
+    raise AssertionError(f"the Tab key does not reach {selector}")
+
+
+def leftover_focus_does_nothing(console):
+    page = console.page
+    page.run(COUNT_PRESSES)
+    console.fill(price="99.00")
+    console.press("#send")
+    console.expect("#cancelAll", "Cancel 1 order in A1")
+    assert_keys_press_nothing(page)
+    console.press("#cancelAll")
+    console.expect("#said b", "1 order canceled")
+    assert_keys_press_nothing(page)
+
+    console.fill(price="99.01")
+    page.run("ticket.querySelector('summary').focus()")
+    tab_to(page, "#send")
+    page.key("?")
+    page.key(ENTER)
+    console.expect(lambda: page.run("return document.activeElement.id"), "send")
+    assert_keys_press_nothing(page)
+    page.run("ticket.querySelector('summary').focus()")
+    tab_to(page, "#send")
+    page.key(" ")
+    console.expect(lambda: [one["price"] for one in console.open_orders()], ["99.01"])
+    assert_keys_press_nothing(page)
+
+    console.press("#ticket label:has([name=ord_type]) select")
+    page.key(ESCAPE)
+    page.run("ticket.ord_type.focus()")
+    page.key(DOWN)
+    assert console.text("#send") == "Buy 100 OAK at 99.01"
+
+    page.run("symbol.focus()")
+    page.key("e")
+    console.page.wait(lambda: "ELM" in console.text("#send"))
+    page.run("symbol.add(new Option('SPRUCE'))")
+    page.key("s")
+    console.expect("#send", "Sell 100 ELM at 50.00")
+    console.set("#symbol", "OAK")
+    console.wait_until_loaded()
+
+
+def misplaced_legs_are_not_sent(console):
+    for side, sign, touch in (("BUY", 1, "100.05"), ("SELL", -1, "99.95")):
+        passive, beyond, far = (f"{100 + sign * distance}.00" for distance in (-1, 2, 3))
+        for terms, entry in (
+            ({"price": passive}, passive),
+            ({"price": beyond}, touch),
+            ({"price": passive, "time_in_force": "AT_THE_CLOSE"}, passive),
+            ({"ord_type": "MARKET"}, touch),
+            ({"ord_type": "MARKET_TO_LIMIT"}, touch),
+            ({"ord_type": "STOP", "stop_price": beyond}, beyond),
+            ({"ord_type": "STOP_LIMIT", "stop_price": beyond, "price": far}, beyond),
+            ({"ord_type": "TRAILING_STOP", "trail": "2"}, beyond),
+        ):
+            for leg, direction in (("take_profit", sign), ("stop_loss", -sign)):
+                where = "above" if direction > 0 else "below"
+                noun = leg.replace("_", "-")
+                shown = write(console, side=side, **terms, **{leg: entry})
+                assert shown["label"] == f"Enter a {noun} price {where} the entry price of {entry}."
+                valid = str(Decimal(entry) + direction * Decimal("0.01"))
+                shown = write(console, side=side, **terms, **{leg: valid})
+                assert shown["label"].startswith(side.capitalize())
+
+    console.call("POST", "/v1/orders/cancel", {"account": "A1"})
+    console.order("BUY", 10, "99.00", take_profit="99.50")
+    console.expect(lambda: [row[2] for row in console.rows("#mine")], ["99.00", "99.50"])
+    for row, price, entry in ((1, "99.60", "99.60"), (2, "98.00", "99.00")):
+        console.press(f"#mine tbody tr:nth-child({row}) button")
+        console.fill(price=price)
+        problem = f"Enter a take-profit price above the entry price of {entry}."
+        assert console.text("#send") == problem
+        console.page.key(ESCAPE)
+    console.call("POST", "/v1/orders/cancel", {"account": "A1"})
+
+
+def pasted_cells_are_invalid(console):
+    problem = "Enter a quantity such as 100."
+    assert write(console, price="99", order_qty="100\t200")["label"] == problem
+    write(console, price="99")
+    console.page.run(PASTE)
+    assert console.text("#send") == problem
+
+
+def a_close_leaves_a_new_ticket(console):
+    console.administer("deposit-shares", account="A1", symbol="OAK", quantity="-999990")
+    console.press("#lists [value=positions]")
+    console.page.wait(lambda: ["OAK", "10"] in [row[:2] for row in console.rows("#mine")])
+    console.press("#mine [data-key=OAK] button")
+    console.page.key(ENTER)
+    console.expect_outcome("Sold 10 OAK")
+    console.expect("#send", "Buy 100 OAK at 99.95")
+    assert_keys_press_nothing(console.page)
+
+
+def a_divisible_instrument_starts_with_one_unit(console):
+    console.administer("add-instrument", symbol="YEW", decimals=2, lot_size="0.01")
+    console.page.wait(lambda: "YEW" in console.text("#symbol"))
+    console.set("#symbol", "YEW")
+    assert console.page.run("return ticket.order_qty.value") == "1"
+
+
+def test_the_ticket_sends_only_what_was_meant(page):
+    def check(console):
+        console.order("BUY", 500, "99.95", account="B1")
+        console.order("SELL", 500, "100.05", account="B1")
+        console.open()
+        leftover_focus_does_nothing(console)
+        misplaced_legs_are_not_sent(console)
+        pasted_cells_are_invalid(console)
+        a_close_leaves_a_new_ticket(console)
+        a_divisible_instrument_starts_with_one_unit(console)
+        assert [line for line in page.messages() if "Uncaught" in line] == []
+
+    with_console(page, check)
+
+
+def random_terms(draw, ord_type):
+    def near():
+        return f"{100 + draw.choice((-40, -8, -2, -1, 0, 1, 2, 8, 40)) / 100:.2f}"
+
+    terms = {"ord_type": ord_type, "side": draw.choice(("BUY", "SELL")), "price": near()}
+    terms |= {"stop_price": near(), "order_qty": draw.choice(("5", "25", "215", "400"))}
+    terms |= draw.choice(({"trail": "0.05"}, {"trail": "2"}, {"trail_percent": "0.137"}))
+    terms["trigger"] = draw.choice(("", "", "BEST_PRICE", "IF_TOUCHED"))
+    others = ("IOC", "FOK", "GTC", "AT_THE_OPEN", "AT_THE_CLOSE")
+    terms["time_in_force"] = draw.choice(("DAY",) * 8 + others)
+    attributes = (
+        ("post_only", "CANCEL"), ("post_only", "SLIDE"), ("min_qty", "20"), ("min_qty", "210"),
+        ("display_qty", "10"), ("is_hidden", True), ("self_trade", "CANCEL_NEWEST"),
+    )  # fmt: skip
+    count = draw.choice((0, 1, 1, 2) if ord_type == "LIMIT" else (0, 0, 0, 0, 1))
+    return terms | dict(draw.sample(attributes, count))
+
+
+def agrees(console, preview, sent, order):
+    """Whether the venue's response `order` is what the preview has stated."""
+    if preview.startswith("unknown"):
+        return True
+    if preview.startswith("rejected") or "order_id" not in order:
+        return preview.startswith("rejected") and "reason" in order and "ord_status" not in order
+    filled, is_open = int(order["cum_qty"]), order["leaves_qty"] != "0"
+    if found := re.fullmatch(r"(?:fills at once,|(\d+) fill) \w+ to ([\d.]+)(.*)", preview):
+        stated, rest = int(found[1] or sent["order_qty"]), found[3]
+        if "unknown" in rest:
+            return filled >= stated
+        last = console.get("/v1/instruments/OAK")["last_price"]
+        return (filled, Decimal(last), is_open) == (stated, Decimal(found[2]), "open" in rest)
+    if filled or is_open == preview.startswith("canceled"):
+        return False
+    if preview.startswith("trails"):
+        prices = [Decimal(order[name]) for name in ("stop_price", "price") if order[name]]
+        stated = [Decimal(one) for one in re.findall(r"\d+\.\d+", preview)]
+        return stated == prices[: 1 + sent["ord_type"].endswith("LIMIT")]
+    if preview.startswith(("rests", "repriced")):
+        is_moved = Decimal(order["price"]) != Decimal(sent["price"])
+        return is_moved == preview.startswith("repriced")
+    return True
+
+
+class Market:
+    """B1 quotes 10 shares at each of 22 prices on both sides, or fewer where the book is thin."""
+
+    def __init__(self, console):
+        self.console, self.levels = console, 22
+
+    def restore(self):
+        console = self.console
+        console.call("POST", "/v1/orders/cancel", {"account": "A1"})
+        book = console.get("/v1/instruments/OAK/book?depth=50")
+        for side, name, sign in (("BUY", "bids", -1), ("SELL", "asks", 1)):
+            present = {Decimal(level["price"]) for level in book[name]}
+            for ticks in range(1, self.levels + 1):
+                if (price := 100 + sign * Decimal(ticks) / 100) not in present:
+                    console.order(side, 10, str(price), account="B1")
+
+    def wait_for_page(self):
+        console = self.console
+        book = console.get("/v1/instruments/OAK/book?depth=20")
+        sides = [[[one["price"], one["qty"]] for one in book[name]] for name in ("bids", "asks")]
+        instrument = console.get("/v1/instruments/OAK")
+        known = [*sides, instrument["last_price"], instrument["phase"], len(console.open_orders())]
+        console.expect(lambda: console.page.run(KNOWN), known)
+
+    def compare(self, **terms):
+        """Send the ticket's order, and return the preview, which must agree with the response."""
+        self.wait_for_page()
+        shown = write(self.console, **terms)
+        sent = {name: value for name, value in shown["values"].items() if value}
+        sent |= {"account": "A1", "symbol": "OAK", "side": terms["side"]}
+        order = self.console.call("POST", "/v1/orders", sent)
+        assert shown["preview"], shown
+        assert agrees(self.console, shown["preview"], sent, order), (shown["preview"], sent, order)
+        is_certain = shown["preview"].startswith(("rejected", "unknown"))
+        assert ("ollars" in shown["caveat"]) != is_certain
+        self.restore()
+        return shown["preview"]
+
+
+def compare_known_cases(market):
+    deep = market.compare(side="BUY", ord_type="MARKET", order_qty="215")
+    assert deep == "200 fill up to 100.20, the rest is unknown beyond the 20 displayed levels"
+    trailing = {"ord_type": "TRAILING_STOP_LIMIT", "trail": "2", "stop_price": "50", "price": "49"}
+    assert market.compare(side="SELL", **trailing) == "trails from stop 98.22, limit 97.22"
+    reached = market.compare(side="SELL", ord_type="STOP", stop_price="105")
+    assert reached == "rejected: the stop price is already reached"
+    market.console.order("SELL", 10, "100.00", is_hidden=True)
+    own = market.compare(side="BUY", price="100.00", self_trade="CANCEL_NEWEST")
+    assert own == "unknown: it can meet your own order"
+
+
+@pytest.mark.parametrize("rounds", [1, pytest.param(25, marks=pytest.mark.slow)])
+def test_the_preview_agrees_with_the_venue(page, rounds):
+    seed = os.environ["QUORATE_SEED"]
+    print(f"seed: {seed}")
+    draw = random.Random(seed)
+
+    def check(console):
+        console.administer("deposit", account="B1", amount="100000000")
+        console.administer("deposit-shares", account="B1", symbol="OAK", quantity="1000000")
+        market = Market(console)
+        market.restore()
+        console.open()
+        compare_known_cases(market)
+        previews = []
+        for phase, market.levels, types in (
+            ("CONTINUOUS", 22, TYPES + ("LIMIT",) * 3),
+            ("CONTINUOUS", 3, TYPES + ("LIMIT",) * 3),
+            ("CONTINUOUS", 0, TYPES[:3]),
+            (draw.choice(("PRE_OPEN", "OPENING_AUCTION", "CLOSING_AUCTION")), 3, TYPES),
+            ("HALTED", 0, TYPES[:1]),
+        ):
+            console.call("POST", "/v1/orders/cancel", {"account": "B1"}, "SAM")
+            if phase != "CONTINUOUS":
+                console.administer("set-phase", symbol="OAK", phase=phase)
+            market.restore()
+            previews += [market.compare(**random_terms(draw, one)) for one in types * rounds]
+        assert sum(one.startswith("unknown") for one in previews) < len(previews) * 0.7
+        assert [line for line in page.messages() if "Uncaught" in line] == []
+
+    with_console(page, check)
