@@ -19,8 +19,7 @@ _VERSION: Final = installed_version()
 
 
 def cluster(venue: Venue) -> c.Cluster:
-    venue.watch_nodes()
-    view, silences_ns = venue.leader, venue.node_silences_ns()
+    view, silences_ns = venue.leader, venue.watch_nodes()
     directory = venue.names.directory
     names = _current_nodes(silences_ns, view.statuses.values())
     silences_ms = {

@@ -12,11 +12,11 @@ from oms.gateways.api import contract as c
 from oms.gateways.api import markets
 from oms.gateways.api.bars import BarsWanted, bars, statistics
 from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, Route
+from oms.gateways.api.cluster_status import cluster
 from oms.gateways.api.hours import CalendarWanted, calendar, clock
 from oms.gateways.api.link_routes import LINK_ROUTES
 from oms.gateways.api.order_routes import ORDER_ROUTES
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.cluster_status import cluster
 from oms.messages.enums import Entitlement
 
 

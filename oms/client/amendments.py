@@ -47,7 +47,7 @@ def unchanged_fields(
         Policy.SAME_POST_ONLY: "is_post_only" in changes,
         Policy.SAME_SELF_TRADE: "self_trade" in changes,
         Policy.SAME_PEAK_AND_OFFSET: (
-            "display_qty" in changes or "peg_offset" in changes or order.has_lost_display
+            "display_qty" in changes or "peg_offset" in changes or order._has_lost_display
         ),
     }
     return sum(bit for bit, is_given in is_sent.items() if not is_given)
@@ -63,7 +63,7 @@ def unnamed_stop_tags(changes: Mapping[str, object]) -> list[Tag]:
 
 def check_trailing_limit(order: Order, price: Price | None, changes: Mapping[str, object]) -> None:
     """Both prices of a trailing stop-limit order move without a message to the client."""
-    may_have_limit = order.has_stop_limit is not False
+    may_have_limit = order._has_stop_limit is not False
     is_trailing = order.terms.is_trailing and not order.is_triggered
     if is_trailing and may_have_limit and (price is not None) != ("stop_price" in changes):
         raise ValueError(
@@ -73,7 +73,7 @@ def check_trailing_limit(order: Order, price: Price | None, changes: Mapping[str
 
 
 def amended_qty(order: Order, qty: int | None) -> int:
-    if qty is None and order.cancel_numbers and not order.is_leaving:
+    if qty is None and order._cancel_numbers and not order._is_leaving:
         raise ValueError(
             f"a reduction of order {order.urn} is pending; pass qty, or call settle() first"
         )
@@ -86,8 +86,8 @@ def amended_terms(order: Order, changes: Mapping[str, object], now_ns: int) -> T
         _check_known(order, changes)
     adjusted = without_stop if order.is_triggered else with_present_stop
     terms = replace(adjusted(order.terms, order.terms), min_qty=0)
-    if order.expiry is not None:
-        terms = replace(terms, lives_s=order.expiry.remaining_s(now_ns))
+    if order._expiry is not None:
+        terms = replace(terms, lives_s=order._expiry.remaining_s(now_ns))
     if "trail" in changes or "trail_percent" in changes:
         terms = replace(terms, trail=0, trail_percent="")
     if terms.peg and "is_hidden" in changes:
@@ -116,7 +116,7 @@ def _check_known(order: Order, changes: Mapping[str, object]) -> None:
     if not order.is_listed or order.time_in_force in CROSS_OF_TIME:
         return
     is_unknown = {
-        "lives_s": order.outlives_day and not terms.lives_s,
+        "lives_s": order._outlives_day and not terms.lives_s,
         "is_post_only": not (terms.stop_price or terms.is_trailing or terms.peg),
     }
     for term, is_needed in is_unknown.items():

@@ -21,7 +21,7 @@ def is_answer(message: m.Accepted | m.Replaced | m.Rejected, order: Order) -> bo
     ):
         return False
     if isinstance(message, m.Replaced):
-        return any(_answers_replace(message, one) for one in (order, *order.fallbacks))
+        return any(_answers_replace(message, one) for one in (order, *order._fallbacks))
     return (
         order.original is None
         and _as_text(message.symbol) == order.symbol.rstrip()
@@ -44,8 +44,8 @@ def _answers_replace(message: m.Replaced, order: Order) -> bool:
         or _moves_price(original.terms, original.price)
         or bool(original.terms.stop_price)  # It may have no limit, and a new protection price.
     )
-    is_same_price = is_same_price or bool(order.unchanged & Policy.SAME_PRICE)
-    fits = message.qty <= order.order_qty or bool(order.unchanged & Policy.SAME_QUANTITY)
+    is_same_price = is_same_price or bool(order._unchanged & Policy.SAME_PRICE)
+    fits = message.qty <= order.order_qty or bool(order._unchanged & Policy.SAME_QUANTITY)
     return is_same_price and fits
 
 

@@ -82,9 +82,9 @@ class OrderTable:
             if not accepted.user_ref_num:  # Another order has taken its number.
                 continue
             order = first = self._find_or_make(accepted.user_ref_num)
-            if order.request_number:  # The client's new order is about to take this number.
+            if order._request_number:  # The client's new order is about to take this number.
                 continue
-            if order.is_stale:
+            if order._is_stale:
                 refresh(order, ListedOrder(used_qty, public_id, accepted))
                 continue
             while first.original is not None:
@@ -93,7 +93,7 @@ class OrderTable:
                 self._set_terms(order, accepted)
                 order.public_id, order.is_listed = public_id, True
                 order.is_from_earlier_day = has_whole_day
-                order.outlives_day = has_whole_day or accepted.time_in_force == m.TIF_GTT
+                order._outlives_day = has_whole_day or accepted.time_in_force == m.TIF_GTT
                 _set_expiry(order, None, now_ns)
             elif first.order_id:
                 continue
@@ -102,7 +102,7 @@ class OrderTable:
             earlier_qty = used_qty - order.cum_qty
             order.cum_qty += earlier_qty
             order.kept_qty += earlier_qty
-            order.unpriced_qty += earlier_qty
+            order._unpriced_qty += earlier_qty
             order.order_qty = used_qty + accepted.qty
         for order in self.open_orders():
             if not order.symbol and order.original is None:  # It is not listed, so it has ended.
@@ -231,14 +231,14 @@ class OrderTable:
         order.time_in_force = TIME_OF_CROSS.get(said.get(Tag.CROSS_TYPE, 0), "DAY")
         order.terms = terms_of_message(message.display, message.appendage)
         if not (order.terms.stop_price or order.terms.is_trailing):  # It was triggered meanwhile.
-            order.has_stop_limit = None
+            order._has_stop_limit = None
         shows_all = order.terms.display_qty in (0, order.order_qty)
         if shows_all and display_qty > order.order_qty:  # It applies if the order grows again.
             order.terms = replace(order.terms, display_qty=display_qty)
-        order.original, order.fallbacks = original, ()
+        order.original, order._fallbacks = original, ()
         order.cum_qty, order.cum_value = original.cum_qty, original.cum_value
-        order.kept_qty, order.kept_value = original.kept_qty, original.kept_value
-        order.unpriced_qty, order.is_stale = original.unpriced_qty, original.is_stale
+        order.kept_qty, order._kept_value = original.kept_qty, original._kept_value
+        order._unpriced_qty, order._is_stale = original._unpriced_qty, original._is_stale
         order.leaves_qty = message.qty
         if message.state == m.STATE_LIVE:
             # The total also includes what self-trade prevention has subtracted.
@@ -304,8 +304,8 @@ class OrderTable:
         order.fills[message.match_id] = message.qty
         self._traded[order.urn] = order
         order.cum_value += message.qty * message.price
-        order.kept_value += message.qty * message.price
-        order.fill_prices[message.match_id] = message.price
+        order._kept_value += message.qty * message.price
+        order._fill_prices[message.match_id] = message.price
         self._reduce_leaves(order, message.qty, OrderState.FILLED)
         return o.Executed(
             **place,
@@ -319,10 +319,10 @@ class OrderTable:
     def _trade_broken(self, message: m.BrokenTrade, place: _Place) -> o.TradeBroken:
         order = traded = self._traded.get(message.user_ref_num)
         qty = order.fills.pop(message.match_id, 0) if order else 0
-        price = order.fill_prices.pop(message.match_id, 0) if order else 0
+        price = order._fill_prices.pop(message.match_id, 0) if order else 0
         while order is not None:
             order.kept_qty -= qty
-            order.kept_value -= qty * price
+            order._kept_value -= qty * price
             order = order.replaced_by
         return o.TradeBroken(
             **place,
@@ -335,7 +335,7 @@ class OrderTable:
     def _modified(self, message: m.Modified, place: _Place) -> o.Canceled:
         """Another program of the same user has reduced the order with Modify Order."""
         order = self._find_or_make(message.user_ref_num)
-        order.is_leaving = order.is_leaving or not message.qty
+        order._is_leaving = order._is_leaving or not message.qty
         cut = max(order.leaves_qty - message.qty, 0)
         canceled = m.Canceled(message.timestamp_ns, order.urn, cut, CancelReason.USER)
         return self._canceled(canceled, place, 0)
@@ -347,7 +347,7 @@ class OrderTable:
         self._reduce_leaves(order, message.qty, OrderState.CANCELED)
         said, reason = numbers_of(message.appendage), message.reason
         is_users = reason == CancelReason.USER
-        is_part = reason == CancelReason.SELF_TRADE or (is_users and not order.is_leaving)
+        is_part = reason == CancelReason.SELF_TRADE or (is_users and not order._is_leaving)
         is_part = is_part or bool(said.get(Tag.DISPLAY_QUANTITY))
         if said.get(Tag.VENUE_REASON) == CancelReason.LINKED:
             reason = CancelReason.LINKED
@@ -368,14 +368,14 @@ class OrderTable:
         order.leaves_qty -= qty
         if order.leaves_qty <= 0:
             order.leaves_qty = 0
-            if not order.is_stale:  # A missed split may have made the order larger.
+            if not order._is_stale:  # A missed split may have made the order larger.
                 order.state = state
 
 
 def _set_expiry(order: Order, clock: DayClock | None, start_ns: int) -> None:
     """An amendment has inherited its expiry, so that rounding errors do not add up."""
-    if order.terms.lives_s and order.expiry is None:
-        order.expiry = Expiry(clock, start_ns + order.terms.lives_s * NS_PER_S)
+    if order.terms.lives_s and order._expiry is None:
+        order._expiry = Expiry(clock, start_ns + order.terms.lives_s * NS_PER_S)
 
 
 def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled, announced: int) -> None:
@@ -397,7 +397,7 @@ def _explain_cancel(order: Order, message: m.Canceled | m.AiqCanceled, announced
         order.why = (
             f"its replacement was rejected: {cause_text(order, code, said, Subject.UNKNOWN)}"
         )
-        for replacement in order.replacements:
+        for replacement in order._replacements:
             if replacement.urn == replace_urn:
                 replacement.reject_reason, replacement.exact_reason = code, order.exact_reason
                 replacement.why = (

@@ -42,7 +42,7 @@ class Drafts(Generic[OrderT]):
         order.cl_ord_id = cl_ord_id
         order.terms = terms
         if terms.stop_price or terms.is_trailing:
-            order.has_stop_limit = order.price != m.PRICE_MARKET
+            order._has_stop_limit = order.price != m.PRICE_MARKET
         if terms is not NO_TERMS:
             check_new_order(order)
         return order
@@ -62,8 +62,8 @@ class Drafts(Generic[OrderT]):
         replacement.time_in_force = order.time_in_force if is_for_auction else "DAY"
         replacement.cl_ord_id = cl_ord_id
         replacement.terms = terms
-        replacement.has_lost_display = terms.display_qty > replacement.order_qty
-        replacement.has_stop_limit = None if order.is_triggered else order.has_stop_limit
+        replacement._has_lost_display = terms.display_qty > replacement.order_qty
+        replacement._has_stop_limit = None if order.is_triggered else order._has_stop_limit
         if order.is_open:
             check_type(replacement, order)
         return replacement
@@ -83,15 +83,15 @@ class Drafts(Generic[OrderT]):
         terms = amendments.amended_terms(order, changes, now_ns)
         qty = amendments.amended_qty(order, qty)
         amendment = self.replacement(urn, order, qty, price, order.cl_ord_id, terms)
-        amendment.is_amendment, amendment.unchanged = True, unchanged
+        amendment.is_amendment, amendment._unchanged = True, unchanged
         if "lives_s" not in changes:
-            amendment.expiry = order.expiry
+            amendment._expiry = order._expiry
         zeroed = amendments.unnamed_stop_tags(changes)
         return amendment, replace_packet(amendment, order, keeps_order=True, zeroed=zeroed)
 
     def empty(self, urn: int) -> OrderT:
         order = self._make_order(urn)
-        order.quantity_scales = self.quantity_scales
+        order._quantity_scales = self.quantity_scales
         return order
 
     def _read_limit(self, order: Order, price: Price | None, terms: Terms) -> PriceUnits:

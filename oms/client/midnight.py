@@ -49,7 +49,7 @@ class Midnight:
         self._lacks_answers = True
         for order in self._orders.open_orders():
             waits_for_open = order.is_dormant and order.time_in_force == "AT_THE_OPEN"
-            is_lasting = order.terms.lives_s or order.outlives_day or waits_for_open
+            is_lasting = order.terms.lives_s or order._outlives_day or waits_for_open
             if order.state is OrderState.LIVE and not is_lasting:
                 self._unacknowledged.give_up(order, events, AWAY)
 
@@ -58,7 +58,7 @@ class Midnight:
         self.has_gap = True
         self._lacks_answers = self._lacks_answers or is_whole_day
         for order in self._orders.open_orders():
-            order.is_stale = order.state is OrderState.LIVE
+            order._is_stale = order.state is OrderState.LIVE
 
     def give_up_if_accepted(self, message: m.Outbound, events: list[AnyEvent]) -> None:
         """A message about an unanswered order of an earlier day shows that its acceptance is lost.
@@ -71,7 +71,7 @@ class Midnight:
             order = self._orders.get(message.user_ref_num)
         else:
             return
-        if order is not None and 0 < order.request_number <= self._last_request:
+        if order is not None and 0 < order._request_number <= self._last_request:
             self._unacknowledged.give_up(order, events, AWAY)
 
     def give_up_listed(self, listed: list[ListedOrder], events: list[AnyEvent]) -> None:
@@ -80,13 +80,13 @@ class Midnight:
             order = self._orders.get(accepted.user_ref_num)
             if order is None:
                 continue
-            is_unanswered = 0 < order.request_number <= self._last_request
-            if is_unanswered or (order.is_stale and order.order_id != accepted.order_id):
+            is_unanswered = 0 < order._request_number <= self._last_request
+            if is_unanswered or (order._is_stale and order.order_id != accepted.order_id):
                 self._unacknowledged.give_up(order, events, AWAY)
 
     def give_up_stale(self, events: list[AnyEvent]) -> list[Order]:
         """Make the orders UNKNOWN that no list has refreshed, and return them."""
-        stale = [order for order in self._orders.open_orders() if order.is_stale]
+        stale = [order for order in self._orders.open_orders() if order._is_stale]
         for order in stale:
             self._unacknowledged.give_up(order, events, AWAY)
         return stale

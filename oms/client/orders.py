@@ -6,7 +6,7 @@ has reported so far: every state but PENDING and UNKNOWN is committed, and final
 Units: prices 10^-4, quantities whole shares, `timestamp_ns` nanoseconds since midnight.
 """
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from decimal import Decimal
 from enum import unique
 from typing import TYPE_CHECKING, Final
@@ -161,31 +161,51 @@ class Order:
     exact_reason: RejectReason | None = field(default=None, kw_only=True)
     is_amendment: bool = field(default=False, kw_only=True)
     is_listed: bool = field(default=False, kw_only=True)
-    # for the session's own use
-    outlives_day: bool = field(default=False, kw_only=True)  # It is set only for a listed order.
-    is_stale: bool = field(default=False, kw_only=True)  # Messages about it may be missing.
-    expiry: Expiry | None = field(default=None, kw_only=True)
-    # Whether a stop order has a limit. OUCH does not show it, so it is None for replayed orders.
-    has_stop_limit: bool | None = field(default=None, kw_only=True)
-    is_rejected_for_other: bool = field(default=False, kw_only=True)  # another order of its link
-    fill_prices: dict[int, int] = field(default_factory=dict, kw_only=True)  # of `fills`
-    kept_value: int = field(default=0, kw_only=True)  # `cum_value` without busted trades
-    unpriced_qty: int = field(default=0, kw_only=True)  # filled in messages that the client lacks
-    unchanged: int = field(default=0, kw_only=True)  # The `SAME_` policy bits of an amendment.
-    # A replace to less than the display quantity has removed that quantity from the venue's order.
-    has_lost_display: bool = field(default=False, kw_only=True)
-    # This amendment as it applies to earlier versions, in case its original is rejected.
-    fallbacks: "tuple[Order, ...]" = field(default=(), kw_only=True)
-    request_number: int = 0  # of the request that entered it, until it is answered
-    cancel_numbers: list[int] = field(default_factory=list)  # of the cancels without an outcome
-    replacements: "list[Order]" = field(default_factory=list)  # replaces of it without an answer
-    is_leaving: bool = False  # the next confirmed cancel removes all that is open
-    quantity_scales: dict[str, int] | None = None  # the client's, by symbol; only for printing
+    if TYPE_CHECKING:  # These fields are for the session, and editors do not offer them.
+        _outlives_day: bool = field(init=False)  # It is set only for a listed order.
+        _is_stale: bool = field(init=False)  # Messages about the order may be missing.
+        _expiry: Expiry | None = field(init=False)
+        # Whether a stop order has a limit. OUCH does not show it, so replayed orders have None.
+        _has_stop_limit: bool | None = field(init=False)
+        _is_rejected_for_other: bool = field(init=False)  # The cause is another order of its link.
+        _fill_prices: dict[int, int] = field(init=False)  # The keys are those of `fills`.
+        _kept_value: int = field(init=False)  # It is `cum_value` without busted trades.
+        _unpriced_qty: int = field(init=False)  # It was filled in messages that the client lacks.
+        _unchanged: int = field(init=False)  # These are the `SAME_` policy bits of an amendment.
+        # A replace to less than the display quantity has removed that quantity from the order.
+        _has_lost_display: bool = field(init=False)
+        # This amendment as it applies to earlier versions, in case its original is rejected.
+        _fallbacks: "tuple[Order, ...]" = field(init=False)
+        _request_number: int = field(init=False)  # It identifies the entry until that is answered.
+        _cancel_numbers: list[int] = field(init=False)  # These cancels have no outcome yet.
+        _replacements: "list[Order]" = field(init=False)  # These replaces have no response yet.
+        _is_leaving: bool = field(init=False)  # The next confirmed cancel removes all that is open.
+        _quantity_scales: dict[str, int] | None = field(init=False)  # They serve only for printing.
+    else:  # Programs may use the same fields by their released names. See `_SESSION_FIELDS`.
+        outlives_day: bool = field(default=False, kw_only=True)
+        is_stale: bool = field(default=False, kw_only=True)
+        expiry: Expiry | None = field(default=None, kw_only=True)
+        has_stop_limit: bool | None = field(default=None, kw_only=True)
+        is_rejected_for_other: bool = field(default=False, kw_only=True)
+        fill_prices: dict[int, int] = field(default_factory=dict, kw_only=True)
+        kept_value: int = field(default=0, kw_only=True)
+        unpriced_qty: int = field(default=0, kw_only=True)
+        unchanged: int = field(default=0, kw_only=True)
+        has_lost_display: bool = field(default=False, kw_only=True)
+        fallbacks: "tuple[Order, ...]" = field(default=(), kw_only=True)
+        request_number: int = 0
+        cancel_numbers: list[int] = field(default_factory=list)
+        replacements: "list[Order]" = field(default_factory=list)
+        is_leaving: bool = False
+        quantity_scales: dict[str, int] | None = None
+
+    def __dir__(self) -> list[str]:
+        return [name for name in object.__dir__(self) if name not in _RELEASED_INTERNALS]
 
     @property
     def quantity_scale(self) -> int:
         """The number of decimals of the instrument's quantities, or 0 if the client lacks it."""
-        return (self.quantity_scales or {}).get(self.symbol.strip(), 0)
+        return (self._quantity_scales or {}).get(self.symbol.strip(), 0)
 
     @property
     def is_open(self) -> bool:
@@ -198,8 +218,8 @@ class Order:
 
         It is in price units (0.0001), or 0.0 if there is no such fill.
         """
-        qty = self.kept_qty - self.unpriced_qty
-        return self.kept_value / qty if qty else 0.0
+        qty = self.kept_qty - self._unpriced_qty
+        return self._kept_value / qty if qty else 0.0
 
     @property
     def price_decimal(self) -> Decimal | None:
@@ -209,8 +229,8 @@ class Order:
     @property
     def avg_price_decimal(self) -> Decimal | None:
         """The `avg_price` in the currency, or None if there is no fill."""
-        qty = self.kept_qty - self.unpriced_qty
-        return as_decimal(self.kept_value) / qty if qty else None
+        qty = self.kept_qty - self._unpriced_qty
+        return as_decimal(self._kept_value) / qty if qty else None
 
     def result(self) -> "Accepted | Replaced | None":
         """Return the venue's response to the order, without waiting.
@@ -232,12 +252,12 @@ class Order:
         return None
 
     def __repr__(self) -> str:
-        text = self.as_it_stood(
+        text = self._as_it_stood(
             self.state, self.price, self.order_qty, self.cum_qty, self.leaves_qty
         )
         return f"{text[:-1]}, dormant)" if self.is_dormant else text
 
-    def as_it_stood(
+    def _as_it_stood(
         self, state: OrderState, price: int, order_qty: int, cum_qty: int, leaves_qty: int
     ) -> str:
         """Format the order with the state and quantities of one of its events.
@@ -254,6 +274,15 @@ class Order:
         why = f": {self.why}" if self.why and state is self.state else ""
         done = f"cum={quantity_text(cum_qty, scale)}, leaves={quantity_text(leaves_qty, scale)}"
         return f"Order(urn={self.urn}, {what}, {state.name}, {done}{why})"
+
+
+_NAMES: Final = tuple(one.name for one in fields(Order))
+_SESSION_FIELDS: Final = _NAMES[_NAMES.index("outlives_day") :]
+_RELEASED_INTERNALS: Final = frozenset((*_SESSION_FIELDS, "as_it_stood"))
+for _name in _SESSION_FIELDS:
+    setattr(Order, f"_{_name}", getattr(Order, _name))  # Both names refer to one slot.
+if not TYPE_CHECKING:
+    Order.as_it_stood = Order._as_it_stood
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True):
@@ -318,7 +347,7 @@ class EventOfOrder(Event, frozen=True, kw_only=True):
         for name in self.__struct_fields__:
             value = self._code_name(name) or attribute_text(name, getattr(self, name), scale)
             if name == "order" and self.order is not None and self.stood is not None:
-                value = self.order.as_it_stood(*self.stood)
+                value = self.order._as_it_stood(*self.stood)
             if name not in ("stood", "exact_reason") and (
                 name != "replacement" or getattr(self, name)
             ):

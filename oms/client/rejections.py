@@ -83,8 +83,8 @@ def explain_rejected(order: Order, code: int, numbers: Mapping[int, int]) -> Non
             order.why = cause_text(order, code, numbers)
         return
     names = default_names(fields) if order.link is None else order.link.names()
-    order.is_rejected_for_other = reason == RejectReason.LINK_REFUSED
-    if not order.is_rejected_for_other:
+    order._is_rejected_for_other = reason == RejectReason.LINK_REFUSED
+    if not order._is_rejected_for_other:
         cause = cause_text(order, code, numbers, _subject_at(fields, fields.place))
         order.why = f"{names[fields.place - 1]} of the link: {cause}"
         if (reason, numbers.get(Tag.REJECT_NEEDED)) == (RejectReason.BAD_LINK, LinkFault.SWAPPED):
@@ -115,7 +115,7 @@ def _leg_prices(order: Order) -> str:
 
 def _share_cause(orders: list[Order]) -> None:
     """Only the message of the order that caused the rejection has its figures."""
-    cause = next((one.why for one in orders if one.why and not one.is_rejected_for_other), "")
+    cause = next((one.why for one in orders if one.why and not one._is_rejected_for_other), "")
     for order in orders:
-        if cause and order.is_rejected_for_other:
+        if cause and order._is_rejected_for_other:
             order.why = cause

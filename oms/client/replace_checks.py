@@ -14,9 +14,9 @@ def check_type(replacement: Order, original: Order) -> None:
     is_market, name = replacement.price == m.PRICE_MARKET, f"order {original.urn}"
     remedy = "to change its type, cancel it and enter a new order"
     if is_waiting_stop(original):
-        if original.has_stop_limit and is_market:
+        if original._has_stop_limit and is_market:
             raise ValueError(f"{name} is a stop-limit order, so it needs a limit price; {remedy}")
-        if original.has_stop_limit is False and _has_new_limit(replacement, original):
+        if original._has_stop_limit is False and _has_new_limit(replacement, original):
             raise ValueError(f"{name} is a stop market order, so its price must be None; {remedy}")
     peg = replacement.terms.peg.lower()
     has_known_terms = original.state is OrderState.LIVE or original.original is None
@@ -33,7 +33,7 @@ def stop_options(replacement: Order, original: Order) -> list[Option]:
     if is_market and not has_stop:
         options.append(Option(Tag.STOP_PRICE, 0))  # The order keeps its stop price.
     # KeepStop also protects the order at a gateway that skips KeepOrder, but it states the type.
-    is_known = original.has_stop_limit is not None
+    is_known = original._has_stop_limit is not None
     if (is_market or has_stop) if is_known else replacement.price != original.price:
         options.append(Option(Tag.KEEP_STOP, ord("Y")))
     return options
@@ -43,18 +43,18 @@ def price_to_send(replacement: Order, original: Order) -> int:
     """The move of a stop market order has the market price, which KeepStop requires."""
     terms = replacement.terms
     is_moved = is_waiting_stop(original) and (terms.stop_price or terms.is_trailing)
-    return m.PRICE_MARKET if is_moved and original.has_stop_limit is False else replacement.price
+    return m.PRICE_MARKET if is_moved and original._has_stop_limit is False else replacement.price
 
 
 def drops_stop_lifetime(replacement: Order, original: Order) -> bool:
     """Whether a replace turns a waiting stop order with a lifetime into a DAY order."""
-    has_lifetime = bool(original.terms.lives_s) or original.outlives_day
+    has_lifetime = bool(original.terms.lives_s) or original._outlives_day
     is_day_order = replacement.is_open and not replacement.terms.lives_s
     return has_lifetime and is_day_order and is_waiting_stop(original)
 
 
 def is_waiting_stop(order: Order) -> bool:
-    is_stop = order.terms.stop_price or order.terms.is_trailing or order.has_stop_limit is not None
+    is_stop = order.terms.stop_price or order.terms.is_trailing or order._has_stop_limit is not None
     return bool(is_stop) and not order.is_triggered
 
 

@@ -80,8 +80,8 @@ def replace_packet(
         options.append(Option(Tag.CROSS_TYPE, cross_type))
     if keeps_order:
         options.append(Option(Tag.KEEP_ORDER, ord("Y")))
-    if order.unchanged:
-        options.append(Option(Tag.UNCHANGED, unchanged_fields.write(order.unchanged)))
+    if order._unchanged:
+        options.append(Option(Tag.UNCHANGED, unchanged_fields.write(order._unchanged)))
     message = m.ReplaceRequest(
         orig_user_ref_num=original.urn,
         user_ref_num=order.urn,

@@ -206,7 +206,7 @@ class Session(Generic[OrderT]):
         self._check_ready()
         _require_order(order)
         is_for_auction = order.time_in_force in CROSS_OF_TIME
-        lacks_lifetime = order.outlives_day and not (terms.lives_s or is_for_auction)
+        lacks_lifetime = order._outlives_day and not (terms.lives_s or is_for_auction)
         if lacks_lifetime and terms is order.terms and terms is not NO_TERMS:
             msg = (
                 f"the terms of order {order.urn} lack its lifetime, because OUCH cannot express"
@@ -245,7 +245,7 @@ class Session(Generic[OrderT]):
                 fallback, packet = self.drafts.amendment(urn, version, qty, price, changes, now_ns)
             except ValueError:  # The request is valid only after the pending amendment.
                 break
-            amendment.fallbacks += (fallback,)
+            amendment._fallbacks += (fallback,)
             packets += packet
         return self._submit_replace(amendment, newest, packets)
 
@@ -256,7 +256,7 @@ class Session(Generic[OrderT]):
             replacement.why = f"the original order is {order.state.name} and cannot be replaced"
             replacement.answer = o.Ignored(seq=0, timestamp_ns=0, order=replacement)
             return replacement
-        order.replacements.append(replacement)
+        order._replacements.append(replacement)
         self._submit_order(replacement, packet)
         return replacement
 
@@ -271,7 +271,7 @@ class Session(Generic[OrderT]):
             if order.is_open:
                 qty = self.drafts.scales.quantity(order.symbol, "qty", qty)
                 packet = requests.cancel_packet(order.urn, qty)
-                order.is_leaving = qty == 0 and not order.cancel_numbers
+                order._is_leaving = qty == 0 and not order._cancel_numbers
                 self._submit(self.unacknowledged.add(packet, target=order))
 
     def open_orders(self) -> list[OrderT]:
@@ -410,14 +410,14 @@ class Session(Generic[OrderT]):
                 self.unacknowledged.answered(order, events)
             case o.Executed():
                 self.connection.scales.note_fill(event)
-            case o.Canceled(order=order, reason="U") if order.cancel_numbers:
+            case o.Canceled(order=order, reason="U") if order._cancel_numbers:
                 # One of these cancels was confirmed; all before it are done, too.
-                self.unacknowledged.settle(order.cancel_numbers[0], events)
+                self.unacknowledged.settle(order._cancel_numbers[0], events)
             case o.CancelRejected(replacement=Order() as replacement):
-                self.unacknowledged.settle(replacement.request_number - 1, events)
-            case o.CancelRejected(order=order) if order.cancel_numbers:
-                order.is_leaving = False
-                self.unacknowledged.settle(order.cancel_numbers[0], events)
+                self.unacknowledged.settle(replacement._request_number - 1, events)
+            case o.CancelRejected(order=order) if order._cancel_numbers:
+                order._is_leaving = False
+                self.unacknowledged.settle(order._cancel_numbers[0], events)
             case _:
                 pass
         events.append(event)
@@ -442,7 +442,7 @@ class Session(Generic[OrderT]):
     ) -> None:
         """One that uses the same login has requests answered that this client did not send."""
         asked = self.orders.get(message.user_ref_num)
-        if asked is None or not asked.request_number:
+        if asked is None or not asked._request_number:
             if message.user_ref_num >= self._next_urn:
                 self.queries.see_foreign()
         elif not is_answer(message, asked):

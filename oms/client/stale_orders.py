@@ -20,11 +20,11 @@ def refresh(order: Order, listed: ListedOrder) -> None:
     missed_qty = max(missed_qty, -order.kept_qty)  # A reverse split reduces the quantities.
     order.cum_qty += missed_qty
     order.kept_qty += missed_qty
-    order.unpriced_qty += missed_qty
+    order._unpriced_qty += missed_qty
     order.order_qty, order.leaves_qty = listed.used_qty + accepted.qty, accepted.qty
     order.price, order.public_id = PriceUnits(accepted.price), listed.public_id
     order.is_dormant = Tag.DORMANT in numbers_of(accepted.appendage)
-    order.is_stale = False
+    order._is_stale = False
     known, current = order.terms, terms_of_message(accepted.display, accepted.appendage)
     if current.stop_price or current.is_trailing:
         known = replace(known, stop_price=current.stop_price, trail=current.trail)

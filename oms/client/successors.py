@@ -22,7 +22,7 @@ def candidates(order: Order) -> list[Order]:
         order = order.replaced_by
     found = [order]
     for version in found:
-        found.extend(one for one in version.replacements if one.is_amendment)
+        found.extend(one for one in version._replacements if one.is_amendment)
     return found
 
 
@@ -31,15 +31,15 @@ def pass_on_amendments(rejected: Order) -> None:
     standing = rejected.original
     if standing is None or not standing.is_open:
         return
-    for amendment in rejected.replacements[:]:
-        sent = next((one for one in amendment.fallbacks if one.original is standing), None)
+    for amendment in rejected._replacements[:]:
+        sent = next((one for one in amendment._fallbacks if one.original is standing), None)
         if sent is None:
             continue
-        rejected.replacements.remove(amendment)
-        standing.replacements.append(amendment)
-        amendment.original, amendment.unchanged = standing, sent.unchanged
+        rejected._replacements.remove(amendment)
+        standing._replacements.append(amendment)
+        amendment.original, amendment._unchanged = standing, sent._unchanged
         amendment.order_qty = amendment.leaves_qty = sent.order_qty
-        amendment.price, amendment.terms, amendment.expiry = sent.price, sent.terms, sent.expiry
+        amendment.price, amendment.terms, amendment._expiry = sent.price, sent.terms, sent._expiry
 
 
 def missed_order(order: Order) -> Order | None:
@@ -50,5 +50,5 @@ def missed_order(order: Order) -> Order | None:
         last = last.original
     while last.replaced_by:
         last = last.replaced_by
-    others = (last, *(one for version in versions for one in version.replacements))
+    others = (last, *(one for version in versions for one in version._replacements))
     return next((one for one in others if one.is_open and one not in versions), None)

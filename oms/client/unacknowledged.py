@@ -74,20 +74,20 @@ class Unacknowledged:
         self._requests[self._next_number] = request
         self._next_number += 1
         if order is not None:
-            order.request_number = request.number
+            order._request_number = request.number
         if target is not None:
-            target.cancel_numbers.append(request.number)
+            target._cancel_numbers.append(request.number)
         return request
 
     def answered(self, order: Order, events: list[AnyEvent]) -> None:
         """The request that entered `order` was answered."""
-        number = order.request_number
+        number = order._request_number
         if number:
             self.settle(number - 1, events)
             self._requests.pop(number, None)
-            order.request_number = 0
-        if order.original is not None and order in order.original.replacements:
-            order.original.replacements.remove(order)
+            order._request_number = 0
+        if order.original is not None and order in order.original._replacements:
+            order.original._replacements.remove(order)
 
     def settle(self, number: int, events: list[AnyEvent]) -> None:
         """All requests up to `number` are done. Unanswered orders among them had no effect."""
@@ -97,32 +97,32 @@ class Unacknowledged:
                 return
             del self._requests[request.number]
             if request.target is not None:
-                request.target.cancel_numbers.remove(request.number)
+                request.target._cancel_numbers.remove(request.number)
             elif request.order is not None:
                 self.ignore(request.order, events)
 
     def forget(self, order: Order, events: list[AnyEvent]) -> None:
         """`order` can change no more: drop all requests about it."""
         self._table.remove(order.urn)
-        for number in order.cancel_numbers:
+        for number in order._cancel_numbers:
             self._requests.pop(number, None)
-        order.cancel_numbers.clear()
-        replacements = order.replacements[:]
-        order.replacements.clear()
+        order._cancel_numbers.clear()
+        replacements = order._replacements[:]
+        order._replacements.clear()
         for replacement in replacements:
             self.ignore(replacement, events)
 
     def ignore(self, order: Order, events: list[AnyEvent], why: str = "") -> None:
         """`order` can never take effect: drop its request."""
-        self._requests.pop(order.request_number, None)
-        order.request_number = 0
+        self._requests.pop(order._request_number, None)
+        order._request_number = 0
         if order.state is not OrderState.PENDING:
             return
         order.state = OrderState.IGNORED
         order.why = why or order.why or (NUMBER_USED if order.original is None else PASSED_OVER)
         order.leaves_qty = 0
-        if order.original is not None and order in order.original.replacements:
-            order.original.replacements.remove(order)
+        if order.original is not None and order in order.original._replacements:
+            order.original._replacements.remove(order)
         order.answer = o.Ignored(seq=0, timestamp_ns=0, order=order)
         events.append(order.answer)
         pass_on_amendments(order)
@@ -130,15 +130,15 @@ class Unacknowledged:
 
     def give_up(self, order: Order, events: list[AnyEvent], why: str) -> None:
         """The outcome of `order` and of its replaces will never be known."""
-        self._requests.pop(order.request_number, None)
-        order.request_number = 0
+        self._requests.pop(order._request_number, None)
+        order._request_number = 0
         order.state = OrderState.UNKNOWN
         order.why = why
-        if order.original is not None and order in order.original.replacements:
-            order.original.replacements.remove(order)
-        for replacement in order.replacements[:]:
+        if order.original is not None and order in order.original._replacements:
+            order.original._replacements.remove(order)
+        for replacement in order._replacements[:]:
             self.give_up(replacement, events, why)
-        order.replacements.clear()
+        order._replacements.clear()
         events.append(o.Unresolved(seq=0, timestamp_ns=0, order=order))
         self.forget(order, events)
 

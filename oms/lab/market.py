@@ -21,6 +21,7 @@ from oms.errors import InvalidArgument
 from oms.history.log_header import Description, header_for
 from oms.lab import saving
 from oms.lab.administrator import MarketHost
+from oms.lab.book_levels import with_price_units
 from oms.lab.event_loop import MarketLoop
 from oms.lab.fault_injection import FaultInjection
 from oms.lab.feed import Feed, LabMarketData
@@ -373,7 +374,7 @@ class Market(FaultInjection):
             depth: The maximum number of price levels on each side.
 
         Returns:
-            The best price levels, with prices in units of 0.0001.
+            The best price levels. Their prices are `PriceUnits`, which count units of 0.0001.
 
         Raises:
             InvalidArgument: The instrument does not exist.
@@ -381,10 +382,7 @@ class Market(FaultInjection):
         instruments = self._venue.directory.instruments
         found = self._seen_venue.engine.book(number_of(symbol, instruments, "instrument"), depth)
         assert found is not None, "the directory has it"
-        if scale := self._quantity_scale(found.instrument_id):
-            for level in found.bids + found.asks:
-                print_with_scale(level, scale)
-        return found
+        return with_price_units(found, self._quantity_scale(found.instrument_id))
 
     def account(self, firm: str = GUEST_FIRM) -> AccountView:
         """Return the current cash, positions and limits of an account.

@@ -170,7 +170,7 @@ class Follower:
             if not self._orders.owns(order)
         ]:
             for robot, order in ordinary:
-                if not order.cancel_numbers:
+                if not order._cancel_numbers:
                     robot.client.cancel(order)
             yield RESPONSE
         yield from self._trade_at(self._price)

@@ -54,7 +54,7 @@ class PathOrders:
     def traded_price(self) -> int:
         """The price of the latest attempt to trade if that has succeeded, and otherwise 0."""
         order = self._last_attempt
-        return int(order.price) if order and order.price in order.fill_prices.values() else 0
+        return int(order.price) if order and order.price in order._fill_prices.values() else 0
 
     @property
     def is_repriced(self) -> bool:

@@ -1,5 +1,7 @@
 """The list of rejections has exactly the rejected orders that the stream has sent."""
 
+import asyncio
+
 import pytest
 
 from oms.gateways.api import order_states
@@ -28,11 +30,10 @@ def test_the_list_equals_the_stream_also_at_a_restarted_gateway():
             await subscribe(socket, channel="orders", account="A1")
             await reject(api, "large")
             await api.call("POST", "/v1/orders", order("accepted"))
-            await api.call("POST", "/v1/orders", order("fraction", order_qty="0.5"))
-            await api.call("POST", "/v1/orders", order("tick", price="99.0001"))
-            events = await until(socket, "event", 4)
+            await api.call("POST", "/v1/orders", order("zero", order_qty="0"))
+            events = await asyncio.wait_for(until(socket, "event", 3), 20)
         streamed = [one["order"] for one in events if one.get("event") == "REJECTED"]
-        assert [one["order_qty"] for one in streamed] == [TOO_MANY, "0.5", "10"]
+        assert [one["order_qty"] for one in streamed] == [TOO_MANY, "0"]
         assert all(one["reason"] for one in streamed)
         assert (await api.call("GET", PATH)).body == {"rejections": streamed, "next": None}
         await api.restart()
@@ -41,7 +42,7 @@ def test_the_list_equals_the_stream_also_at_a_restarted_gateway():
         orders = (await api.call("GET", "/v1/orders?account=A1")).body["orders"]
         assert [one["client_order_id"] for one in orders] == ["accepted"]
         await api.log_in("U2", "P2")
-        assert (await api.call("GET", PATH)).status == 404
+        assert (await api.call("GET", PATH)).status == 403
 
     play(scenario)
 

@@ -1,0 +1,46 @@
+"""What a newcomer sees of an order and of a book in the lab."""
+
+import logging
+import pickle
+
+import jedi
+import msgspec
+import pandas as pd
+import polars as pl
+
+from oms.client import PriceUnits, prices
+from oms.lab import LevelView, Market
+
+INTERNALS = {"fallbacks", "as_it_stood", "cancel_numbers", "is_leaving", "quantity_scales"}
+
+
+def test_the_price_of_a_level_can_be_sent_without_a_warning(monkeypatch, caplog):
+    monkeypatch.setattr(prices, "_has_warned", [])
+    market = Market()
+    client = market.client()
+    client.enter("ALDER", "BUY", 100, "107.50").outcome()
+    book = market.book("ALDER")
+    (level,) = book.bids
+    assert (type(level.price), level.price.text) == (PriceUnits, "107.50")
+    with caplog.at_level(logging.WARNING):
+        client.enter("ALDER", "BUY", 50, level.price).outcome()
+    assert not caplog.records
+    assert market.book("ALDER").bids == [LevelView(1_075_000, 150, 2)]
+
+    plain = LevelView(1_075_000, 100, 1)
+    assert (plain, hash(plain), repr(plain)) == (level, hash(level), repr(level))
+    assert msgspec.json.encode(level) == b"[1075000,100,1]"
+    assert pickle.loads(pickle.dumps(book)) == book
+    for frame in (pd.DataFrame(book.bids), pl.DataFrame(book.bids)):
+        assert list(frame["price"]) == [1_075_000]
+
+
+def test_completion_omits_the_internals_of_an_order_which_keep_working():
+    order = Market().client().enter("ALDER", "BUY", 100, "107.50")
+    source = "from oms.client import Order\nOrder(1)."
+    in_editor = {one.name for one in jedi.Script(source).complete()}
+    for offered in (in_editor, set(dir(order))):
+        assert {"leaves_qty", "avg_price", "result"} <= offered
+        assert not INTERNALS & offered
+    assert (order.fallbacks, order.cancel_numbers, order.is_leaving) == ((), [], False)
+    assert order.as_it_stood(order.state, order.price, 100, 0, order.leaves_qty) == repr(order)
