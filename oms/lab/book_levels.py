@@ -1,33 +1,29 @@
-"""Gives the levels of `Market.book` prices that can be sent in an order, like `order.price`."""
+"""Gives the levels of `Market.book` prices that can be sent in an order, like `order.price`.
 
-from msgspec.structs import astuple, replace
+msgspec encodes only plain integers, so a level stores one, and converts it when it is read. The
+levels of other sources, such as those that a gateway serves, keep returning plain integers.
+"""
 
-from oms.client.prices import read_in_units
-from oms.messages import views
+from typing import Final
 
+from oms.client.prices import PriceUnits
+from oms.messages.views import BookView, LevelView, print_with_scale
 
-class LevelView(views.LevelView, frozen=True):
-    """A level whose `price` returns `PriceUnits`. It prints, compares and encodes like its base."""
-
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, views.LevelView) and astuple(self) == astuple(other)
-
-    def __ne__(self, other: object) -> bool:
-        return not self == other
-
-    def __hash__(self) -> int:
-        return hash(views.LevelView(*astuple(self)))
+_MARK: Final = "has_price_units"  # A key in a level's `__dict__`, which equality ignores.
+_stored_price: Final = vars(LevelView)["price"].__get__
 
 
-read_in_units(LevelView, "price")
+def _read_price(level: LevelView) -> int:
+    """The price in units of 0.0001, so 900000 means 90.00."""
+    price: int = _stored_price(level)
+    return PriceUnits(price) if _MARK in level.__dict__ else price
 
 
-def with_price_units(book: views.BookView, quantity_scale: int) -> views.BookView:
-    """Return the same book with the lab's levels, which print with the instrument's decimals."""
+setattr(LevelView, "price", property(_read_price))  # noqa: B010 - the type checker sees a field
 
-    def convert(level: views.LevelView) -> views.LevelView:
-        converted = LevelView(level.price, level.qty, level.order_count)
-        views.print_with_scale(converted, quantity_scale)
-        return converted
 
-    return replace(book, bids=[*map(convert, book.bids)], asks=[*map(convert, book.asks)])
+def use_price_units(book: BookView, quantity_scale: int) -> None:
+    """Make the book's levels return `PriceUnits`, and print with the instrument's decimals."""
+    for level in book.bids + book.asks:
+        level.__dict__[_MARK] = True
+        print_with_scale(level, quantity_scale)

@@ -21,7 +21,7 @@ from oms.errors import InvalidArgument
 from oms.history.log_header import Description, header_for
 from oms.lab import saving
 from oms.lab.administrator import MarketHost
-from oms.lab.book_levels import with_price_units
+from oms.lab.book_levels import use_price_units
 from oms.lab.event_loop import MarketLoop
 from oms.lab.fault_injection import FaultInjection
 from oms.lab.feed import Feed, LabMarketData
@@ -382,7 +382,8 @@ class Market(FaultInjection):
         instruments = self._venue.directory.instruments
         found = self._seen_venue.engine.book(number_of(symbol, instruments, "instrument"), depth)
         assert found is not None, "the directory has it"
-        return with_price_units(found, self._quantity_scale(found.instrument_id))
+        use_price_units(found, self._quantity_scale(found.instrument_id))
+        return found
 
     def account(self, firm: str = GUEST_FIRM) -> AccountView:
         """Return the current cash, positions and limits of an account.

@@ -248,10 +248,12 @@ def test_the_warning_for_an_integer_uses_the_scale(monkeypatch, caplog):
 def test_the_midpoint_of_a_book_in_the_lab_is_not_sent_as_a_decimal_price():
     market = quoted_market()
     client, book = market.client("A"), market.book("AA")
-    midpoint = (book.bids[0].price + book.asks[0].price) / 2
-    with pytest.raises(ValueError, match=r"PriceUnits\(round\(value\)\) for 10.0000"):
-        client.enter(*BUY, midpoint)
-    assert client.enter(*BUY, midpoint / 10_000).price == 100_000
+    in_units = (book.bids[0].price + book.asks[0].price) / 2
+    midpoint = (int(book.bids[0].price) + int(book.asks[0].price)) / 2  # It is a plain float.
+    for price in (in_units, midpoint):
+        with pytest.raises(ValueError, match=r"PriceUnits\(round\(value\)\) for 10.0000"):
+            client.enter(*BUY, price)
+        assert client.enter(*BUY, price / 10_000).price == 100_000
     assert client.enter(*SELL, 600.0).price == 6_000_000
     with pytest.raises(OrderRejected, match="UNKNOWN_INSTRUMENT"):
         client.enter("OTHER", "BUY", 1, midpoint).outcome(1)

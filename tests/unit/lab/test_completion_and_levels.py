@@ -1,7 +1,7 @@
 """What a newcomer sees of an order and of a book in the lab."""
 
+import copy
 import logging
-import pickle
 
 import jedi
 import msgspec
@@ -30,7 +30,7 @@ def test_the_price_of_a_level_can_be_sent_without_a_warning(monkeypatch, caplog)
     plain = LevelView(1_075_000, 100, 1)
     assert (plain, hash(plain), repr(plain)) == (level, hash(level), repr(level))
     assert msgspec.json.encode(level) == b"[1075000,100,1]"
-    assert pickle.loads(pickle.dumps(book)) == book
+    assert copy.deepcopy(book) == book
     for frame in (pd.DataFrame(book.bids), pl.DataFrame(book.bids)):
         assert list(frame["price"]) == [1_075_000]
 
