@@ -14,7 +14,10 @@ _stored_price: Final = vars(LevelView)["price"].__get__
 
 
 def _read_price(level: LevelView) -> int:
-    """The price in units of 0.0001, so 900000 means 90.00."""
+    """Return the level's price, which its class documents as a field.
+
+    :meta private:
+    """
     price: int = _stored_price(level)
     return PriceUnits(price) if _MARK in level.__dict__ else price
 
