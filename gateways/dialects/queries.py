@@ -1,6 +1,6 @@
 """Queries about accounts, orders and executions that both dialects use, and their conversions.
 
-The queries about public trades and candles are in `history.py`.
+The queries about public trades are in `history.py`.
 """
 
 from collections.abc import AsyncIterator

@@ -7,8 +7,9 @@ from decimal import Decimal
 from typing import Final
 
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.candles import Candle
 from oms.gateways.api.text import write_time
-from oms.gateways.dialects.history import Candle, PublicTrade
+from oms.gateways.dialects.history import PublicTrade
 from oms.messages.views import InstrumentView
 
 # The venue poses as IEX, trading stocks that are listed at Nasdaq, whose codes are those of tape C.

@@ -7,13 +7,13 @@ REST endpoints, so that the two agree.
 from collections.abc import Mapping
 from typing import Final
 
+from oms.gateways.api.candles import Candle, Interval, candles
 from oms.gateways.api.hours import time_zone
 from oms.gateways.api.minutes import DAY_MINUTES, MINUTE_NS
 from oms.gateways.dialects import history
 from oms.gateways.dialects.alpaca.market_rows import bar_row
 from oms.gateways.dialects.alpaca.stock_drill import latest_candles
 from oms.gateways.dialects.connection import JsonMessage
-from oms.gateways.dialects.history import Candle, Interval
 from oms.gateways.dialects.table import DialectRequest
 
 BAR_CHANNELS: Final = ("bars", "updatedBars", "dailyBars")
@@ -78,8 +78,8 @@ class StreamedBars:
 
     async def _minutes(self, symbol: str, since_ns: int, until_ns: int) -> list[Candle]:
         since_ns = max(since_ns, await history.available_since(self._request, symbol))
-        return await history.candles(
-            self._request,
+        return await candles(
+            self._request.call.venue,
             symbol,
             _MINUTE,
             limit=_CATCH_UP_BARS_MAX,

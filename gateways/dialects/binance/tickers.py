@@ -10,6 +10,7 @@ from decimal import Decimal
 from typing import Final
 
 from oms.gateways.api import contract as c
+from oms.gateways.api.candles import Candle
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import history, incomplete
 from oms.gateways.dialects.binance import klines, market
@@ -151,18 +152,16 @@ def _is_mini(request: DialectRequest) -> bool:
     return "type" in request.parameters and request.word("type", _IS_MINI)
 
 
-async def _summary(request: DialectRequest, symbol: str, since_ns: int) -> history.Candle:
+async def _summary(request: DialectRequest, symbol: str, since_ns: int) -> Candle:
     since_ns = max(since_ns, await history.available_since(request, symbol))
     found = await history.summary(request, symbol, since_ns=since_ns)
     if found is not None:
         return found
     price, zero, no_id = Decimal(await _last_price(request, symbol)), Decimal(0), klines.NO_TRADE
-    return history.Candle(
-        since_ns, price, price, price, price, zero, zero, 0, no_id, no_id, zero, zero
-    )
+    return Candle(since_ns, price, price, price, price, zero, zero, 0, no_id, no_id, zero, zero)
 
 
-def _average(candle: history.Candle) -> str:
+def _average(candle: Candle) -> str:
     return write_amount(candle.value / candle.qty if candle.qty else candle.close)
 
 

@@ -9,9 +9,9 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from oms.gateways.api import past_days, tape
+from oms.gateways.api.candles import Candle, Interval, candles
 from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects import history
-from oms.gateways.dialects.history import Candle, Interval
 from oms.messages.enums import Side
 from oms.messages.link import ReplayTopic
 from tests.support.seeds import seed_of_this_run
@@ -89,7 +89,7 @@ async def compare_random_pages(market: TradedMarket, rng: random.Random) -> None
         interval = rng.choice(INTERVALS)
         rows = [one for one in candles_of(expected, interval) if since <= one.start_ns <= until]
         period = {"since_ns": since, "until_ns": until}
-        found = await history.candles(market.request, "OAK", interval, **page, **period)
+        found = await candles(market.request.call.venue, "OAK", interval, **page, **period)
         assert found == rows[::order][: page["limit"]], (interval, page, period)
 
 
@@ -159,7 +159,7 @@ def test_a_period_that_is_not_available_is_rejected(tmp_path, monkeypatch) -> No
             for call in (
                 history.trades(request, "OAK", limit=9),
                 history.trades(request, "OAK", limit=9, from_id=1, newest_first=True),
-                history.candles(request, "OAK", Interval(1), limit=9, since_ns=1),
+                candles(request.call.venue, "OAK", Interval(1), limit=9, since_ns=1),
                 history.summary(request, "OAK", since_ns=whole[0].time_ns - 60 * SECOND_NS),
             ):
                 with pytest.raises(Refusal, match="reporting database") as caught:
@@ -209,9 +209,9 @@ def test_an_outdated_database_without_a_writer_is_like_none(
         assert await history.previous_close(request, "OAK") is None
         for call in (
             history.trades(request, "OAK", limit=9),
-            history.candles(request, "OAK", Interval(1), limit=9, since_ns=1),
-            history.candles(
-                request, "OAK", Interval(1), limit=1, newest_first=True, for_splits=True
+            candles(request.call.venue, "OAK", Interval(1), limit=9, since_ns=1),
+            candles(
+                request.call.venue, "OAK", Interval(1), limit=1, newest_first=True, for_splits=True
             ),
         ):
             with pytest.raises(Refusal, match="`history` is turned off") as caught:
@@ -254,8 +254,8 @@ def test_the_previous_close_and_the_latest_trade_outlast_days_and_splits(tmp_pat
         market.split("OAK", 2, 1)
         market.trade("OAK", "51", 6)
         assert await prices() == (Decimal("50.5"), 51)
-        (candle,) = await history.candles(
-            market.request, "OAK", Interval(1_440), limit=9, for_splits=True
+        (candle,) = await candles(
+            market.request.call.venue, "OAK", Interval(1_440), limit=9, for_splits=True
         )
         assert candle[1:8] == (50, 51, 50, 51, 20, 100 + 204 + 404 + 306, 4)
 

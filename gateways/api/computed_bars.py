@@ -1,4 +1,4 @@
-"""Computes a stock's bars from before a drill's present scenario, or before a paper venue. Pure.
+"""Computes a stock's bars from before a drill's present scenario, or before a paper venue.
 
 The price is a function of the symbol and the time, so the opens and closes of all timeframes agree.
 The time that earlier scenarios have taken appears as a pause some hours back. Both the bars of past
@@ -7,14 +7,19 @@ dates and the most recent minutes are therefore the same in every scenario.
 
 import math
 import random
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from decimal import Decimal
+from itertools import islice
 from typing import Final
 
+from oms.datadir import paper_mark
+from oms.gateways.api.adjusted_bars import Adjustment, combined
+from oms.gateways.api.candles import Candle, Interval
 from oms.gateways.api.minutes import DAY_MINUTES, DAY_NS, MINUTE_NS
 from oms.gateways.api.text import NS
-from oms.gateways.dialects.history import Candle, Interval
+from oms.gateways.api.trade_history import DIGITS
+from oms.gateways.api.venue import Venue
 
 _LENGTH_NS: Final = 5 * 365 * DAY_NS
 _RECENT_NS_MIN: Final = 60 * MINUTE_NS  # The pause ends at least this long before a scenario.
@@ -90,3 +95,64 @@ class ComputedPast:
         days = age_ns / DAY_NS
         swing = sum(height * math.sin(days * speed) for speed, height in self._waves)
         return round(self._price * Decimal(math.exp(swing - self._rise * days)), 2)
+
+
+def with_past(
+    venue: Venue,
+    symbol: str,
+    interval: Interval,
+    traded: list[Candle],
+    *,
+    starts: range,
+    limit: int,
+    newest_first: bool,
+    adjustments: Sequence[Adjustment] = (),
+) -> list[Candle]:
+    """Add the computed candles to the traded ones that the same query has found."""
+    past = computed_past(venue, symbol)
+    if past is None:
+        return traded
+    by_start = {candle.start_ns: candle for candle in traded}
+    for raw in islice(past.bars(interval, starts, newest_first=newest_first), limit):
+        computed = adjusted_candle(raw, adjustments)
+        rest = by_start.get(computed.start_ns)
+        by_start[computed.start_ns] = computed if rest is None else _joined(computed, rest)
+    return sorted(by_start.values(), reverse=newest_first)[:limit]
+
+
+def computed_past(venue: Venue, symbol: str) -> ComputedPast | None:
+    """A paper venue's past is fixed, because its trades stay visible after a reset."""
+    if venue.paper is not None and symbol in venue.paper.symbols:
+        price = Decimal(paper_mark.INITIAL_PRICE)
+        return ComputedPast(symbol, price, began_ns=venue.paper.began_ns, reset_ns=0)
+    drill = venue.drill()
+    if drill is None or not drill.has_stocks:
+        return None
+    view = venue.instrument(symbol)
+    price = Decimal(view.reference_price).scaleb(-view.price_scale)
+    return ComputedPast(symbol, price, began_ns=drill.began_ns, reset_ns=venue.reset_ns())
+
+
+def adjusted_candle(candle: Candle, later: Sequence[Adjustment]) -> Candle:
+    if not later:
+        return candle
+    ratio, factor = (Decimal(one.numerator) / one.denominator for one in combined(later))
+    return candle._replace(
+        open=round(candle.open * factor / ratio, DIGITS),
+        high=round(candle.high * factor / ratio, DIGITS),
+        low=round(candle.low * factor / ratio, DIGITS),
+        close=round(candle.close * factor / ratio, DIGITS),
+        qty=candle.qty * ratio,
+        value=candle.value * factor,
+    )
+
+
+def _joined(computed: Candle, traded: Candle) -> Candle:
+    return traded._replace(
+        open=computed.open,
+        high=max(computed.high, traded.high),
+        low=min(computed.low, traded.low),
+        qty=computed.qty + traded.qty,
+        value=computed.value + traded.value,
+        trade_count=computed.trade_count + traded.trade_count,
+    )
