@@ -84,8 +84,9 @@ async def adjusted_bars(
                 until_ns=min(start_ns + step_ns - 1, period.until_ns),
             )
             if step_ns > MINUTE_NS:
-                minutes = history.bars(symbol, BarQuery(step))
-                parts = adjusted_bars(history, symbol, minutes, BarQuery(step), adjustments)
+                by_minute = BarQuery(step, snapshot=query.snapshot)
+                minutes = history.bars(symbol, by_minute)
+                parts = adjusted_bars(history, symbol, minutes, by_minute, adjustments)
                 async for part in parts:
                     yield part
             else:

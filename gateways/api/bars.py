@@ -1,6 +1,7 @@
-"""Answers the routes of prices over time: the bars of a trading day, statistics of 24 hours.
+"""Answers the routes of prices over time: bars, and statistics of 24 hours.
 
 Called by the routes. Today's bars are made of the instrument's events, older ones of reports.
+Bars across trading days come from `bar_pages.py`.
 """
 
 import functools
@@ -19,33 +20,42 @@ from oms.gateways.api.adjusted_bars import (
     in_present_shares,
     known_adjustments,
 )
+from oms.gateways.api.bar_pages import PAGE_BARS_MAX, bar_page
 from oms.gateways.api.calls import Answer, Call, NoParameters, since_ns
 from oms.gateways.api.fields import Time, TradingDate
-from oms.gateways.api.minutes import MINUTE_NS, Bar, TradeRange, join
+from oms.gateways.api.minutes import FOREVER, MINUTE_NS, Bar, TradeRange, join
+from oms.gateways.api.problems import wrong_field
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.stored_trades import Split
-from oms.gateways.api.text import write_decimal, write_time
+from oms.gateways.api.text import read_time, write_decimal, write_time
 
 _DAY: Final = 1_440  # minutes: one bar for the whole trading day, even if that passes midnight
 _E4: Final = 4  # digits of every amount in the tables
 
 
 class BarsWanted(NoParameters, frozen=True, kw_only=True):
-    """The day, the length of a bar, and the time from which on bars are wanted."""
+    """The length of a bar, and either one trading day or a number of bars before a time."""
 
     trading_date: TradingDate | None = None
     minutes: Annotated[int, Meta(ge=1, le=_DAY)] = 1
     since: Time | None = None
     adjusted: bool = False
+    limit: Annotated[int, Meta(ge=1, le=PAGE_BARS_MAX)] | None = None
+    before: Time | None = None
 
 
 async def bars(call: Call) -> Answer:
     """Get an instrument's bars (candles).
 
-    Returns the open, high, low, close and volume of each interval in which there was a trade, for
-    the latest 2,880 minutes of one trading day. Past days require the reporting database.
+    Returns the open, high, low, close and volume of each interval in which there was a trade. With
+    `limit`, the response has the newest bars across trading days. Otherwise it covers the latest
+    2,880 minutes of one trading day. Past days require the reporting database.
     """
     wanted, venue = call.expect(BarsWanted), call.venue
+    if wanted.limit is not None:
+        return Answer(await _across_days(call, wanted, wanted.limit))
+    if wanted.before is not None:
+        raise wrong_field("before", "requires limit, which is the number of bars to return")
     symbol, history = call.path["symbol"], venue.history
     instrument_id, date = venue.instrument(symbol).instrument_id, wanted.trading_date
     from_ns, length = since_ns(wanted.since), wanted.minutes
@@ -92,6 +102,18 @@ async def statistics(call: Call) -> Answer:
             value=write_decimal(whole.value if whole else 0, _E4),
             **dict(zip(names, prices, strict=True)),
         )
+    )
+
+
+async def _across_days(call: Call, wanted: BarsWanted, limit: int) -> c.Bars:
+    for name, value in (("trading_date", wanted.trading_date), ("since", wanted.since)):
+        if value is not None:
+            raise wrong_field(name, "cannot be combined with limit; use before to select a period")
+    before_ns = FOREVER if wanted.before is None else read_time(wanted.before)
+    if before_ns is None:
+        raise wrong_field("before", f"must be a valid time, not {wanted.before}")
+    return await bar_page(
+        call, minutes=wanted.minutes, limit=limit, before_ns=before_ns, is_adjusted=wanted.adjusted
     )
 
 

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 from oms.gateways.api.adjusted_bars import Adjustment, adjusted_bars
 from oms.gateways.api.minutes import DAY_MINUTES, FOREVER, MINUTE_NS, Bar, TradeRange, join
 from oms.gateways.api.steps import in_steps
-from oms.gateways.api.trade_history import DIGITS, BarQuery
+from oms.gateways.api.trade_history import DIGITS, BarQuery, TapeSnapshot
 from oms.gateways.api.venue import Venue
 
 WEEK_MINUTES: Final = 7 * DAY_MINUTES
@@ -90,17 +90,21 @@ async def candles(
     newest_first: bool = False,
     for_splits: bool = False,
     for_dividends: bool = False,
+    snapshot: TapeSnapshot | None = None,
 ) -> list[Candle]:
     """The first `limit` candles that have trades and start within the bounds.
 
     With `for_splits`, prices and quantities from before a split are converted to today's shares.
     With `for_dividends`, earlier prices fall by the same fraction as the last price did.
+    With `snapshot`, the trades that have followed it are left out.
     """
     until_ns = min(until_ns, venue.requests.log_ns() + MINUTE_NS)
     if since_ns > until_ns or until_ns < 0:
         return []
     first_ns = interval.next_start(since_ns - 1) if since_ns > 0 else 0
     wanted = TradeRange(first_ns, interval.next_start(until_ns) - 1, newest_first=newest_first)
+    if snapshot is not None and snapshot.bars:
+        wanted = wanted._replace(to_id=snapshot.bars[-1].last_id)
     adjustments = await wanted_adjustments(
         venue, symbol, first_ns, for_splits=for_splits, for_dividends=for_dividends
     )
@@ -110,7 +114,7 @@ async def candles(
     def is_needed(time_ns: int) -> bool:
         return len(found) < limit or start_ns <= time_ns < end_ns
 
-    query = BarQuery(wanted, interval.step_ns, is_needed)
+    query = BarQuery(wanted, interval.step_ns, is_needed, snapshot)
     bars = venue.history.bars(symbol, query)
     async for bar in adjusted_bars(venue.history, symbol, bars, query, adjustments):
         if start_ns <= bar.start_ns < end_ns:

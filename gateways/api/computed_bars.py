@@ -46,6 +46,11 @@ class ComputedPast:
         self._end_ns = max(reset_ns - reset_ns % MINUTE_NS, self._began_ns)
         self._recent_ns = max(self._began_ns % DAY_NS // 2, _RECENT_NS_MIN)
 
+    @property
+    def times(self) -> range:
+        """The period that has computed prices, in nanoseconds."""
+        return range(self._began_ns - _LENGTH_NS, self._end_ns)
+
     def bars(self, interval: Interval, starts: range, *, newest_first: bool) -> Iterator[Candle]:
         """Yield the bars that start at these times. The newest bar can be incomplete."""
         since_ns = max(starts.start, self._began_ns - _LENGTH_NS)

@@ -13,21 +13,32 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from oms.gateways.api.minutes import FOREVER, Bar, Trade, TradeRange, bar_of, join
+from oms.history.positions import BLOCK_BITS
 
 # CROSS JOIN fixes the order of the tables. The rows of other instruments are skipped in SQLite.
-_OWN_FILLS: Final = """
+_FILLS_FROM: Final = """
 SELECT t.match_id, e.time_ns, t.price_e4, t.quantity_e4, t.value_e4,
   CASE WHEN k.liquidity IN ('OPENING', 'CLOSING', 'HALT') THEN NULL
     WHEN (k.liquidity = 'REMOVED') = (k.side = 'BUY') THEN 'BUY' ELSE 'SELL' END AS taker_side,
   t.busted_seq
-FROM fill_rows AS t INDEXED BY fills_of_match CROSS JOIN kinds AS k USING (kind)
+FROM {} CROSS JOIN kinds AS k USING (kind)
   CROSS JOIN entries AS e ON e.event_seq = t.event_seq - t.place
 WHERE t.pair > 0 AND t.match_id BETWEEN :first AND :last AND t.instrument_id = :instrument_id
 """
+_OWN_FILLS: Final = _FILLS_FROM.format("fill_rows AS t INDEXED BY fills_of_match")
+# This query reads no row of another instrument, but its result has no order.
+_OWN_FILLS_BY_BLOCK: Final = _FILLS_FROM.format(f"""blocks
+  CROSS JOIN fill_rows AS t INDEXED BY fills_of_instrument
+    ON t.event_seq >> {BLOCK_BITS} = blocks.block AND t.event_seq BETWEEN :first_seq AND :last_seq
+""")
 _OLDEST_FIRST: Final = f"{_OWN_FILLS} ORDER BY t.match_id"
 _NEWEST_FIRST: Final = f"{_OWN_FILLS} ORDER BY t.match_id DESC"
 # The fills of auctions are not grouped, and have a last column that is not 0.
 _BARS: Final = f"""
+WITH RECURSIVE blocks (block) AS (
+  SELECT :first_seq >> {BLOCK_BITS}
+  UNION ALL SELECT block + 1 FROM blocks WHERE block < :last_seq >> {BLOCK_BITS}
+)
 SELECT b.start_ns, first.price_e4, b.high, b.low, last.price_e4, b.qty, b.value, b.trades,
   b.first_id, b.last_id, b.bought_qty, b.bought_value, b.auction_fill
 FROM (
@@ -37,7 +48,7 @@ FROM (
     sum(iif(taker_side = 'BUY', quantity_e4, 0)) AS bought_qty,
     sum(iif(taker_side = 'BUY', value_e4, 0)) AS bought_value,
     iif(taker_side IS NULL, match_id, 0) AS auction_fill
-  FROM ({_OWN_FILLS}) WHERE busted_seq IS NULL OR taker_side IS NULL
+  FROM ({_OWN_FILLS_BY_BLOCK}) WHERE busted_seq IS NULL OR taker_side IS NULL
   GROUP BY start_ns, auction_fill
 ) AS b
   CROSS JOIN fill_rows AS first ON first.pair > 0 AND first.match_id = b.first_id
@@ -48,6 +59,14 @@ _TIME_FROM_ID: Final = """
 SELECT e.time_ns FROM fill_rows AS t INDEXED BY fills_of_match
   CROSS JOIN entries AS e ON e.event_seq = t.event_seq - t.place
 WHERE t.pair > 0 AND t.match_id >= ? ORDER BY t.match_id LIMIT 1
+"""
+_EVENTS_OF_MATCHES: Final = """
+SELECT (
+  SELECT event_seq FROM fill_rows WHERE pair > 0 AND match_id >= :first ORDER BY match_id LIMIT 1
+), (
+  SELECT event_seq FROM fill_rows WHERE pair > 0 AND match_id <= :last
+  ORDER BY match_id DESC LIMIT 1
+)
 """
 _LAST_ID: Final = "SELECT coalesce(max(match_id), 0) FROM fill_rows WHERE pair > 0"
 _NEXT_ID: Final = "SELECT match_id FROM fill_rows WHERE event_seq >= ? ORDER BY event_seq LIMIT 1"
@@ -137,6 +156,9 @@ def bars(
 ) -> list[Bar]:
     """The trades of a period in bars of `step_ns`, oldest first."""
     bounds = {"first": _first_id_since(db, since_ns), "last": _first_id_since(db, before_ns) - 1}
+    if bounds["first"] > bounds["last"]:
+        return []
+    bounds["first_seq"], bounds["last_seq"] = db.execute(_EVENTS_OF_MATCHES, bounds).fetchone()
     rows = db.execute(_BARS, bounds | {"instrument_id": instrument_id, "step_ns": step_ns})
     found: dict[int, Bar] = {}
     auction_id = 0

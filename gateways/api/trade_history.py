@@ -8,7 +8,7 @@ start of a period is not available, the request is rejected; it never silently s
 import asyncio
 import math
 import sqlite3
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import closing, suppress
 from fractions import Fraction
 from functools import partial
@@ -29,9 +29,19 @@ from oms.messages.views import InstrumentView
 
 DIGITS: Final = 4  # of every amount
 STORED_BARS_MAX: Final = 200_000  # of all instruments together, which stay in memory
+DAYS_AT_ONCE_MAX: Final = 32  # Opening the database takes longer than reading a quiet day.
 SHORT_PAGES_MAX: Final = 8_192
 _BEHIND: Final = "the reporting database does not have the requested trades yet"
 _T = TypeVar("_T")
+
+
+class TapeSnapshot(NamedTuple):
+    """The bars of a tape after the event `seq` of its channel. Later trades do not change them."""
+
+    seq: int
+    bars: list[Bar]
+    start: Start
+    bust_seq: int
 
 
 class BarQuery(NamedTuple):
@@ -41,12 +51,14 @@ class BarQuery(NamedTuple):
 
     `step_ns` is a whole number of minutes that divides a day. No bar extends over two steps, but a
     step can have several bars, which the caller joins. `is_needed` tells whether the caller, after
-    the bars that it has received, still has a use for a bar of the given time.
+    the bars that it has received, still has a use for a bar of the given time. Queries with
+    the same `snapshot` include the same trades.
     """
 
     period: TradeRange
     step_ns: int = MINUTE_NS
     is_needed: Callable[[int], bool] = lambda _: True
+    snapshot: TapeSnapshot | None = None
 
 
 class _StoredPage(NamedTuple):
@@ -66,6 +78,10 @@ class _StoredDay(NamedTuple):
     before_ns: int
     step_ns: int
     bust_seq: int
+
+    def read(self, db: sqlite3.Connection) -> list[Bar]:
+        period = {"since_ns": self.since_ns, "before_ns": self.before_ns}
+        return stored_trades.bars(db, self.instrument_id, step_ns=self.step_ns, **period)
 
 
 class TradeHistory:
@@ -168,13 +184,34 @@ class TradeHistory:
 
     # ---- bars
 
+    async def snapshot(self, symbol: str) -> TapeSnapshot:
+        return self._snapshot(symbol, await self.tape(symbol))
+
+    def _snapshot(self, symbol: str, tape: Tape) -> TapeSnapshot:
+        start = self._bars_start(symbol, tape)
+        return TapeSnapshot(tape.seq, list(tape.bars), start, tape.older_bust_seq)
+
+    async def has_trades_before(self, symbol: str, time_ns: int) -> bool:
+        """Whether an available trade can precede a time. False is certain, and True is not."""
+        tape = await self.tape(symbol)
+        start = self._bars_start(symbol, tape)
+        if tape.bars and tape.bars[0].start_ns < time_ns:
+            return True
+        if not start.time_ns or not self._is_stored_until(tape, start):
+            return False
+        return await self._first_stored(start.event_seq) < min(time_ns, start.time_ns)
+
+    async def _first_stored(self, min_seq: int) -> int:
+        if self._first_stored_ns == FOREVER:
+            self._first_stored_ns = await self._read(stored_trades.first_trade_ns, min_seq)
+        return self._first_stored_ns
+
     async def bars(self, symbol: str, query: BarQuery) -> AsyncIterator[Bar]:
         """The bars in the order of the query's period."""
         tape, wanted = await self.tape(symbol), query.period
-        start = self._bars_start(symbol, tape)
+        _, on_tape, start, bust_seq = query.snapshot or self._snapshot(symbol, tape)
         first_ns = max(wanted.since_ns, start.time_ns) // MINUTE_NS * MINUTE_NS
-        recent = [bar for bar in tape.bars if first_ns <= bar.start_ns <= wanted.until_ns]
-        bust_seq = tape.older_bust_seq
+        recent = [bar for bar in on_tape if first_ns <= bar.start_ns <= wanted.until_ns]
         if wanted.newest_first:
             async for bar in in_steps(reversed(recent)):
                 yield bar
@@ -224,40 +261,46 @@ class TradeHistory:
         self, symbol: str, query: BarQuery, start: Start, bust_seq: int
     ) -> AsyncIterator[Bar]:
         wanted, min_seq = query.period, max(start.event_seq, bust_seq)
-        if self._first_stored_ns == FOREVER:
-            self._first_stored_ns = await self._read(stored_trades.first_trade_ns, min_seq)
-        first_ns = max(wanted.since_ns, self._first_stored_ns)
+        first_ns = max(wanted.since_ns, await self._first_stored(min_seq))
         last_ns = min(wanted.until_ns, start.time_ns - 1)
         instrument_id = self._instrument(symbol).instrument_id
         order = -1 if wanted.newest_first else 1
-        for day_ns in range(first_ns - first_ns % DAY_NS, last_ns + 1, DAY_NS)[::order]:
+        days = range(first_ns - first_ns % DAY_NS, last_ns + 1, DAY_NS)[::order]
+
+        def stored_day(day_ns: int) -> _StoredDay:
             before_ns = min(day_ns + DAY_NS, start.time_ns)
-            if not query.is_needed(before_ns - 1 if wanted.newest_first else day_ns):
+            return _StoredDay(instrument_id, day_ns, before_ns, query.step_ns, bust_seq)
+
+        for place, day in enumerate(map(stored_day, days)):
+            if not query.is_needed(day.before_ns - 1 if wanted.newest_first else day.since_ns):
                 return
-            day = _StoredDay(instrument_id, day_ns, before_ns, query.step_ns, bust_seq)
-            async for bar in in_steps((await self._bars_of_day(day, min_seq))[::order]):
+            # At most a fifth of the days that a request reads turn out not to be needed.
+            ahead = days[place + 1 : place + min(1 + place // 4, DAYS_AT_ONCE_MAX)]
+            bars = await self._bars_of_day(day, map(stored_day, ahead), min_seq)
+            async for bar in in_steps(bars[::order]):
                 if wanted.since_ns <= bar.start_ns <= wanted.until_ns:
                     yield bar
 
-    async def _bars_of_day(self, day: _StoredDay, min_seq: int) -> list[Bar]:
-        """Bots ask for the same days again and again, so their bars are kept."""
+    async def _bars_of_day(
+        self, day: _StoredDay, ahead: Iterable[_StoredDay], min_seq: int
+    ) -> list[Bar]:
+        """Bots ask for the same days again and again, so their bars are kept.
+
+        If the day has to be read, the days `ahead` are read with it.
+        """
         kept = self._stored_bars
-        bars = kept.get(day)
-        if bars is None:
-            read = partial(
-                stored_trades.bars,
-                instrument_id=day.instrument_id,
-                since_ns=day.since_ns,
-                before_ns=day.before_ns,
-                step_ns=day.step_ns,
-            )
-            bars = await self._read(read, min_seq)
-        if kept.pop(day, None) is None:
-            self._stored_bar_count += len(bars) + 1
-        kept[day] = bars
+        if day in kept:
+            found = {day: kept[day]}
+        else:
+            missing = [day, *(one for one in ahead if one not in kept)]
+            found = await self._read(lambda db: {one: one.read(db) for one in missing}, min_seq)
+        for one, bars in found.items():
+            if kept.pop(one, None) is None:
+                self._stored_bar_count += len(bars) + 1
+            kept[one] = bars
         while self._stored_bar_count > STORED_BARS_MAX:
             self._stored_bar_count -= len(kept.pop(next(iter(kept)))) + 1
-        return bars
+        return found[day]
 
     # ---- the previous day, splits and dividends
 
