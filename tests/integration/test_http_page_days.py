@@ -1,17 +1,13 @@
-"""The page shows a day that is over: its candles, its figures, and what one traded then."""
+"""The chart covers many days: its intervals, earlier bars, live trades, the mouse and fingers."""
 
 import asyncio
-import datetime as dt
+from decimal import Decimal
 
 import pytest
-from typer.testing import CliRunner
 
-from oms.admin.samples import GUEST
-from oms.cli.main import app
-from oms.history.store import tables_of
+from oms.datadir.paper_mark import PaperMark
 from tests.support.browser import DRIVER, browser
-from tests.support.days import roll
-from tests.support.shared_venue import PASSWORD
+from tests.support.console import with_console
 from tests.unit.gateways.served_api import order, play
 
 pytestmark = [
@@ -33,56 +29,128 @@ OWN_TRADES = """
         found += data[at] === red && data[at + 1] === green && data[at + 2] === blue;
     return found;
 """
+BARS = "return import('/web/state.js').then(({state}) => state.bars)"
+# The variable `written` has the texts of the chart's last painting.
+RECORD_TEXTS = """
+    const pen = candles.getContext("2d"), {clearRect, fillText} = pen;
+    window.written = [];
+    pen.clearRect = (...values) => (written = [], clearRect.apply(pen, values));
+    pen.fillText = (...values) => (written.push(values[0]), fillText.apply(pen, values));
+"""
+# The clocks of New York advance on this day, at 07:00 UTC.
+DAY_STARTS = """
+    const times = ["04:59", "06:00", "23:00"];
+    return import("/web/bar_times.js").then(({barStart}) => times.map((time) =>
+        new Date(barStart(Date.parse(`2026-03-08T${time}Z`), 1440, "America/New_York")).toJSON()));
+"""
 
 
-@pytest.fixture
-def tables(venue):
-    """Where reports keep days; other tests want to find none."""
-    yield tables_of(venue.folder.path)
-    for file in venue.folder.path.glob(f"{tables_of(venue.folder.path).name}*"):
-        file.unlink()
+def trade(console, price):
+    console.order("SELL", 7, price, account="B1")
+    console.order("BUY", 7, price)
 
 
-def trade(client, *prices):
-    for price in prices:
-        client.enter("ALDER", "SELL", 7, price).outcome()
-        client.enter("ALDER", "BUY", 7, price).wait(timeout=60)
+def figures(bars):
+    names = ("open", "high", "low", "close", "qty")
+    return [(bar["time"][:16], *(Decimal(bar[name]) for name in names)) for bar in bars]
 
 
-def choose_day(page, date):
-    """As one types it, in the browser's order."""
-    page.run("document.activeElement.blur(); document.querySelector('#day').focus()")
-    for digit in f"{date:%m%d%Y}":
-        page.key(digit)
+def touch(page, *steps):
+    """Each step has the positions of all fingers."""
+    for number, fingers in enumerate(steps):
+        points = [{"x": x, "y": y, "id": finger} for finger, (x, y) in enumerate(fingers)]
+        kind = "touchMove" if number else "touchStart"
+        page.devtools("Input.dispatchTouchEvent", type=kind, touchPoints=points)
+    page.devtools("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[])
 
 
-def test_a_day_that_is_over(venue, venue_client, tables, tmp_path):
-    """Chosen by keys; and the way back to today, when nobody has traded yet."""
-    roll(venue)  # others have traded today
-    with venue_client() as client:
-        trade(client, "107.50", "108.50", "108.25")
-    before = dt.date.fromisoformat(str(venue.wait_equal()[0].trading_date))
-    roll(venue)
-    words = ["report", "fills", "--data", str(venue.folder.path)]
-    assert CliRunner().invoke(app, words, catch_exceptions=False).exit_code == 0
-    assert tables.exists()
-    (host, port), *_ = venue.addresses_of("http")
+def trade_for_three_days(console, folder):
+    """The venue gets a simulated past, and a split after its first day."""
+    api = console.world.api
+    mark = PaperMark(api.venue.clock.wall_ns(), ["OAK"], account_id=1)
+    api.server._service.shared.venue.paper = mark
+    trade(console, "100.00")
+    console.administer("set-phase", symbol="OAK", phase="CLOSED")
+    console.administer("split", symbol="OAK", ratio="2:1")
+    console.administer("set-phase", symbol="OAK", phase="CONTINUOUS")
+    for price in ("50.50", "50.25"):
+        console.pass_seconds(86_400)
+        console.end_login()
+        trade(console, price)
+    console.write_database(folder)
+
+
+def check_intervals(console):
+    page = console.page
+    for number, minutes in enumerate((1440, 60, 15, 5, 1)):
+        console.press(f"#minutes [value='{minutes}']")
+        path = f"/v1/instruments/OAK/bars?minutes={minutes}&limit=20&adjusted=true"
+        page.wait(lambda: "volume" in console.text("#legend"))
+        console.pass_seconds(61)
+        trade(console, f"50.{number}1")
+        console.expect(lambda: figures(page.run(BARS)[-20:]), figures(console.get(path)["bars"]))
+        assert max(Decimal(bar["high"]) for bar in page.run(BARS)) < 60
+    page.wait(lambda: page.run(OWN_TRADES) > 0)
+    assert "Simulated" in page.run("return written")
+
+
+def check_mouse(console):
+    page = console.page
+    x, y = page.center("#candles")
+    page.devtools("Input.dispatchMouseEvent", type="mouseMoved", x=x, y=y)
+    page.wait(lambda: "(simulated)" in console.text("#legend"))
+    *_, price, time = page.run("return written")
+    assert time == console.text("#legend")[:16]
+    assert 49 < float(price) < 51
+    page.devtools("Input.dispatchMouseEvent", type="mouseWheel", x=x, y=y, deltaX=-4000, deltaY=0)
+    page.wait(lambda: len(page.run(BARS)) > 1_000)
+    bars = page.run(BARS)
+    path = f"/v1/instruments/OAK/bars?limit=1000&adjusted=true&before={bars[1_000]['time']}"
+    assert figures(bars[:1_000]) == figures(console.get(path)["bars"])
+    console.press("#newest")
+    page.wait(lambda: page.run("return newest.hidden"))
+
+
+def check_fingers(console):
+    page = console.page
+    page.screen(390, 844)
+    page.devtools("Emulation.setTouchEmulationEnabled", enabled=True)
+    _, y = page.center("#candles")
+
+    def age_at(x):
+        """Tap, and return the number of bars after the one under the finger."""
+        before = console.text("#legend")
+        touch(page, [(x, y)])
+        page.wait(lambda: console.text("#legend") != before)
+        times = [bar["time"][:16].replace("T", " ") for bar in page.run(BARS)]
+        return times[::-1].index(console.text("#legend")[:16])
+
+    age = age_at(60)
+    touch(page, *([(150 - gap, y), (150 + gap, y)] for gap in (30, 50, 70, 90)))
+    page.wait(lambda: "simulated" not in console.text("#legend"))
+    zoomed_age = age_at(60)
+    assert zoomed_age < age / 2
+    touch(page, *([(x, y)] for x in (40, 100, 200, 280)))
+    page.wait(lambda: not page.run("return newest.hidden"))
+    assert age_at(60) > zoomed_age + 8
+
+
+def test_the_chart_covers_many_days(tmp_path):
+    def test(console):
+        trade_for_three_days(console, tmp_path)
+        console.order("BUY", 5, "49.00")
+        console.open()
+        console.page.run(RECORD_TEXTS)
+        check_intervals(console)
+        assert {"↓49.00", "Buy 5"} <= set(console.page.run("return written"))
+        check_mouse(console)
+        check_fingers(console)
+        starts = [time[5:16] for time in console.page.run(DAY_STARTS)]
+        assert starts == ["03-07T05:00", "03-08T05:00", "03-08T05:00"]
+
     with browser(tmp_path) as page:
         page.screen(1440, 900)
-        page.open(f"http://{host}:{port}")
-        page.wait(lambda: page.run("return document.querySelector('#login').open"))
-        page.run(f"user.value = '{GUEST}'; password.value = '{PASSWORD}'")
-        page.press("#login button")
-        page.wait(lambda: page.run("return document.querySelectorAll('.rung').length") > 3)
-        choose_day(page, before)
-        page.wait(lambda: "close 108.25   volume 21" in page.text("#legend"))
-        figures = f"{before:%Y-%m-%d} +0.75 (0.70 %) High 108.50 Low 107.50 Volume 21"
-        page.wait(lambda: figures in page.text(".facts").replace("\n", " "))
-        page.wait(lambda: page.run(OWN_TRADES) > 0)
-        choose_day(page, before + dt.timedelta(days=1))
-        page.wait(lambda: page.text("#legend") == "No trades")
-        page.wait(lambda: "Today High Low Volume" in page.text(".facts").replace("\n", " "))
-        page.wait(lambda: page.run(OWN_TRADES) == 0)
+        with_console(page, test)
 
 
 def test_the_first_trade_of_all_is_a_candle(tmp_path):

@@ -77,7 +77,7 @@ DRAW_CHART = """
             time: new Date(n * 60000).toISOString(), open: 51, high: 60, low: 50, close: 59, qty: 1,
         }));
         const orders = [40, 41, 53, 57, 70].map((price) => (
-            {price, color: "buy", label: `Buy stop 1,000 at ${price}.00`, shortLabel: `${price}.00`}
+            {price, color: "buy", label: `Buy stop 1,000 at ${price}.00`, shortLabel: "Stop 1,000"}
         ));
         drawCandles(canvas, bars, {minutes: 1, digits: 2, fills: [], orders, view: {back: 0}});
         canvas.remove();
@@ -354,11 +354,12 @@ def search_and_order_cover_all_pages(console):
 
 @case
 def order_labels_cover_no_candle(console):
-    for width in (390, 640):
+    # Four orders and the last price have a label on the axis. A wide chart also names the orders.
+    for width, label_count in ((390, 5), (640, 9)):
         for count in (3, 400):
             script = f"const width = {width}, count = {count}; {DRAW_CHART}"
             labels, shapes, covering = console.page.run(script)
-            assert (labels, covering) == (5, [])  # The last price has the fifth label.
+            assert (labels, covering) == (label_count, [])
             assert shapes >= 6
 
 

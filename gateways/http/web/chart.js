@@ -1,20 +1,23 @@
 // The price chart of the Market page, with the user's fills and open orders.
+import {barTime} from "./bar_times.js";
 import {drawCandles} from "./draw.js";
-import {keepTrying, loadBars} from "./loading.js";
+import {followPointers} from "./gestures.js";
+import {keepTrying, loadBars, loadEarlierBars} from "./loading.js";
 import {grouped} from "./numbers.js";
 import {price} from "./prices.js";
-import {$, choose, clock, put} from "./rows.js";
+import {$, choose, put} from "./rows.js";
 import {onSelectionChange} from "./selection.js";
-import {instrument, isUntriggered, openOrders, state} from "./state.js";
+import {emptyChart, instrument, isUntriggered, openOrders, state} from "./state.js";
 import {sideClass, verb} from "./words.js";
+
+const CANDLE_PIXELS_MIN = 3;
+const CANDLE_PIXELS_MAX = 40;
 
 const canvas = $("candles");
 const view = {wide: 0, back: 0}; // See `drawCandles`.
 let pointer = null;
-let problem = ""; // Why the candles of the chosen day could not be loaded.
-let changes = 0; // A user who types a date asks for several days on the way.
-
-const today = () => (state.cluster?.trading_date ?? "").replace(/(....)(..)(..)/, "$1-$2-$3");
+let newestTime = 0; // The start of the last bar when the chart was last painted.
+let frame = 0;
 
 /** One line for each price and side at which the user has open orders. */
 function orderLines() {
@@ -27,44 +30,74 @@ function orderLines() {
   return [...groups.values()].map(([order, ...others]) => {
     const amount = others.length ? `(${others.length + 1} orders)` : grouped(order.leaves_qty);
     const label = `${labelOf(order)} ${amount} at ${price(priceOf(order))}`;
-    return {price: Number(priceOf(order)), label, shortLabel: price(priceOf(order)), color: sideClass(order)};
+    const shortLabel = `${isUntriggered(order) ? "Stop" : verb(order)} ${amount}`;
+    return {price: Number(priceOf(order)), label, shortLabel, color: sideClass(order), isDormant: order.is_dormant};
   });
 }
 
 export function paintChart() {
-  const {day, bars, minutes} = state;
-  if (!day && $("day").value !== today() && document.activeElement !== $("day")) $("day").value = today();
-  const isDrawn = (fill) => fill.symbol === state.symbol && !fill.is_busted;
-  const fills = (day ? state.chartFills : [...state.fills.values()]).filter(isDrawn);
-  const orders = day ? [] : orderLines();
-  const bar = drawCandles(canvas, bars, {minutes, digits: instrument().digits, fills, orders, pointer, view});
+  const {bars, minutes, barsZone: zone} = state;
+  // New bars do not move a chart that the user has scrolled back.
+  if (view.back >= 1) view.back += bars.length - 1 - bars.findLastIndex(({time}) => Date.parse(time) <= newestTime);
+  newestTime = Date.parse(bars.at(-1)?.time);
+  const fills = [...state.fills.values()].filter((fill) => fill.symbol === state.symbol && !fill.is_busted);
+  const orders = orderLines();
+  const bar = drawCandles(canvas, bars, {minutes, zone, digits: instrument().digits, fills, orders, pointer, view});
+  if (!bars.length || view.back + 2 * view.count > bars.length) loadEarlierBars();
   canvas.ariaLabel = ["Candles", ...orders.map(({label}) => label)].slice(0, 20).join("; ");
-  if (!bar) return put($("legend"), problem || (state.barsSeq === null ? "" : "No trades"));
+  $("newest").hidden = view.back < 1;
+  put($("chartNote"), note());
+  $("chartNote").title = note();
+  if (!bar) return put($("legend"), state.barsSeq === null || state.barsBefore ? "" : "No trades");
+  const time = `${barTime(Date.parse(bar.time), minutes, zone)}${bar.is_simulated ? " (simulated)" : ""}`;
   const prices = ["open", "high", "low", "close"].map((name) => `${name} ${price(bar[name])}`);
-  put($("legend"), [clock(bar.time).slice(0, 5), ...prices, `volume ${grouped(bar.qty)}`].join("   "));
+  put($("legend"), [time, ...prices, `volume ${grouped(bar.qty)}`].join("   "));
 }
 
-function changeChart(change) {
-  Object.assign(state, change, {bars: [], barsSeq: null});
-  if ("day" in change) Object.assign(state, {dayBar: null, dayBarSeq: null});
+/** A notice about what the chart lacks. */
+function note() {
+  const {bars, barsProblem, barsSince, areBarsAdjusted} = state;
+  if (barsProblem) return `Cannot load all bars: ${barsProblem}`;
+  if (!areBarsAdjusted) return "The prices are not adjusted for splits.";
+  const since = Date.parse(barsSince), oldest = bars[Math.max(0, Math.floor(bars.length - view.back - view.count))];
+  const reachesGap = oldest === bars[0] || Date.parse(oldest?.time) < since;
+  return barsSince && reachesGap ? `Trades before ${barTime(since, 1, "UTC")} require the reporting database.` : "";
+}
+
+function paintSoon() {
+  cancelAnimationFrame(frame);
+  frame = requestAnimationFrame(paintChart);
+}
+
+function showNewest() {
   view.back = 0;
-  problem = "";
-  const number = ++changes;
-  if (!state.day) return keepTrying(loadBars);
-  loadBars().catch((error) => (problem = number === changes ? error.message : problem));
+  pointer = null;
+  paintSoon();
 }
 
-choose("minutes", (text) => changeChart({minutes: parseInt(text)}));
-$("day").onchange = () => changeChart({day: $("day").value === today() ? "" : $("day").value});
-canvas.onpointermove = ({offsetX: x, offsetY: y, movementX, buttons}) => {
-  if (buttons && view.drawn) view.back += movementX / view.drawn;
-  pointer = {x, y};
-  paintChart();
-};
-canvas.onpointerleave = () => (pointer = null);
-canvas.ondblclick = () => (view.back = 0);
-canvas.addEventListener("wheel", (event) => {
-  event.preventDefault();
-  if (view.drawn) view.wide = Math.max(3, Math.min(40, view.drawn * (event.deltaY < 0 ? 1.15 : 0.87)));
-}, {passive: false});
+/** The newest bar stays in view if it is visible. Otherwise the bar at `x` stays in its place. */
+function zoom(factor, x) {
+  if (!view.drawn) return;
+  const wide = Math.max(CANDLE_PIXELS_MIN, Math.min(CANDLE_PIXELS_MAX, view.drawn * factor));
+  if (view.back >= 1) view.back += (view.edge - x) * (1 / view.drawn - 1 / wide);
+  view.wide = view.drawn = wide;
+}
+
+choose("minutes", (value) => {
+  Object.assign(state, emptyChart(), {minutes: Number(value)});
+  showNewest();
+  keepTrying(loadBars);
+});
+followPointers(canvas, {
+  onPoint(position) {
+    pointer = position;
+    paintSoon();
+  },
+  onDrag(pixels) {
+    if (view.drawn) view.back += pixels / view.drawn;
+  },
+  onZoom: zoom,
+});
+canvas.ondblclick = showNewest;
+$("newest").onclick = showNewest;
 onSelectionChange(() => (view.back = 0));

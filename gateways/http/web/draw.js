@@ -1,4 +1,5 @@
 // What is drawn: candles, the minute of answer times, and the sail that a killed leader leaves.
+import {barStart, barTime} from "./bar_times.js";
 import {grouped} from "./numbers.js";
 
 let inks = {}; // colors of the theme, as a canvas wants them
@@ -55,14 +56,24 @@ const hourAndMinute = (ms) => new Date(ms).toISOString().slice(11, 16);
 /** Minutes from one time on the axis to the next. */
 const apart = (pixels) => [1, 2, 5, 10, 15, 30, 60, 120, 240, 480].find((some) => some * pixels > 80) ?? 1440;
 
-/** `view`: pixels a candle (0: as fits), candles back from the newest. Returns the candle under the pointer. */
-export function drawCandles(canvas, bars, {minutes, digits, fills, orders, pointer, view}) {
+const AXIS_PIXELS = 62; // The width of the price axis.
+const MARGIN_SHARE_MAX = 0.2; // The labels of orders take at most this part of the chart's width.
+const MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
+const crisp = (value) => Math.round(value) + 0.5;
+
+/**
+ * Draw the candles, and return the one under the pointer or else the last visible one.
+ * `view.wide` is a candle's width in pixels, or 0 for the default, and `view.back` is the number of
+ * candles after the last visible one. The function sets `drawn` to the actual width, `count` to the
+ * number of candles that fit, and `edge` to the position at which they end.
+ */
+export function drawCandles(canvas, bars, {minutes, zone = "UTC", digits, fills, orders, pointer, view}) {
   const to = sheet(canvas);
   if (!to || !bars.length) return null;
-  const {width, height, line, fill, box, write} = to, right = width - 62, floor = height - 22;
-  const margin = labelMargin(to.pen, orders, right), space = right - margin.width;
-  const wide = (view.drawn = view.wide || Math.max(width / 100, Math.min(24, (space - 24) / bars.length)));
-  const count = Math.max(1, Math.floor((space - 24) / wide));
+  const {width, height, line, fill, box, write} = to, right = width - AXIS_PIXELS, floor = height - 22;
+  const margin = labelMargin(to.pen, orders, right), space = right - margin;
+  const wide = (view.drawn = view.wide || Math.max(6, width / 100, Math.min(24, (space - 24) / bars.length)));
+  const count = (view.count = Math.max(1, Math.floor((space - 24) / wide)));
   view.back = Math.max(0, Math.min(view.back, bars.length - count));
   const end = bars.length - Math.round(view.back), shown = bars.slice(Math.max(0, end - count), end);
   const candles = shown.map(({time, ...figures}) => {
@@ -71,74 +82,122 @@ export function drawCandles(canvas, bars, {minutes, digits, fills, orders, point
   });
   const top = Math.max(...candles.map((one) => one.high)), low = Math.min(...candles.map((one) => one.low));
   const most = Math.max(...candles.map((one) => one.qty)), room = (top - low) * 0.06 || 2 * 10 ** -digits;
-  const y = (price) => 10 + ((top + room - price) / (top - low + 2 * room)) * (floor - 14 - floor * 0.14);
-  const edge = Math.min(space - 20, 12 + candles.length * wide); // a young day grows from the left
-  const x = (i) => edge - (candles.length - i - 0.5) * wide, sharp = (value) => Math.round(value) + 0.5;
-  const last = +bars.at(-1).close, lastY = sharp(y(last));
+  const pixelsPerUnit = (floor - 14 - floor * 0.14) / (top - low + 2 * room);
+  const y = (price) => 10 + (top + room - price) * pixelsPerUnit;
+  const edge = (view.edge = Math.min(space - 20, 12 + candles.length * wide)); // a young day grows from the left
+  const x = (i) => edge - (candles.length - i - 0.5) * wide;
+  const last = +bars.at(-1).close, lastY = crisp(y(last)), tags = placeOrders(orders, y, floor);
+  const simulatedEnd = x(candles.findLastIndex((one) => one.is_simulated) + 0.5);
+  if (candles[0].is_simulated) box(0, 0, simulatedEnd, floor, ink("warn"), 0.08);
   for (const price of steps(low - room, top + room, Math.min(height / 40, (top - low + 2 * room) * 10 ** digits))) {
-    line(0, sharp(y(price)), right, sharp(y(price)), ink("line"), 0.8);
-    if (Math.abs(y(price) - lastY) > 14) write(price.toFixed(digits), right + 8, y(price), ink("soft"));
+    line(0, crisp(y(price)), right, crisp(y(price)), ink("line"), 0.8);
+    const isFree = [lastY, ...tags.map((tag) => tag.y)].every((taken) => Math.abs(y(price) - taken) > 14);
+    if (isFree) write(price.toFixed(digits), right + 8, y(price), ink("soft"));
   }
-  const every = apart(wide / minutes) * 60000, first = candles.find((one) => one.at % every === 0) || candles[0];
+  const times = candles.map((one) => barTime(one.at, minutes, zone));
+  for (const {i, text} of timeMarks(times, wide)) {
+    line(crisp(x(i)), 0, crisp(x(i)), floor, ink("line"), 0.8);
+    write(text, Math.max(x(i), to.pen.measureText(text).width / 2 + 2), floor + 12, ink("soft"), "center");
+  }
   candles.forEach((one, i) => {
-    const color = ink(one.close >= one.open ? "buy" : "sell"), middle = sharp(x(i)), left = middle - wide / 2 + 1;
-    if (one.at % every === 0 || one === first) {
-      line(middle, 0, middle, floor, ink("line"), 0.8);
-      write(hourAndMinute(one.at), middle, floor + 12, ink("soft"), "center");
-    }
+    const color = ink(one.close >= one.open ? "buy" : "sell"), middle = crisp(x(i)), left = middle - wide / 2 + 1;
     const volume = (one.qty / most) * floor * 0.13, body = Math.abs(y(one.open) - y(one.close));
-    box(left, floor - volume, wide - 2, volume, color, 0.28);
-    line(middle, y(one.high), middle, y(one.low), color);
-    box(left, y(Math.max(one.open, one.close)), wide - 2, Math.max(1, body), color);
+    const alpha = one.is_simulated ? 0.5 : 1;
+    box(left, floor - volume, wide - 2, volume, color, 0.28 * alpha);
+    line(middle, y(one.high), middle, y(one.low), color, alpha);
+    box(left, y(Math.max(one.open, one.close)), wide - 2, Math.max(1, body), color, alpha);
   });
+  const lastStart = candles.at(-1).at;
   for (const {side, time} of fills) {
-    const at = Date.parse(time), i = candles.findIndex((one) => at >= one.at && at < one.at + minutes * 60000);
-    const sign = side === "BUY" ? 1 : -1;
-    if (i < 0) continue;
+    const at = Date.parse(time), i = candles.findLastIndex((one) => one.at <= at), sign = side === "BUY" ? 1 : -1;
+    if (i < 0 || (at > lastStart && end < bars.length && barStart(at, minutes, zone) > lastStart)) continue;
     const tip = y(sign > 0 ? candles[i].low : candles[i].high) + sign * 6;
     fill([[x(i), tip], [x(i) - 5, tip + sign * 8], [x(i) + 5, tip + sign * 8]], ink("mark"));
   }
+  if (candles[0].is_simulated) write("Simulated", 8, 10, ink("warn"));
   if (lastY > 0 && lastY < floor) {
     line(0, lastY, right, lastY, ink("soft"), 0.6);
-    box(right + 1, lastY - 9, 60, 18, ink("ink"));
-    write(last.toFixed(digits), right + 8, lastY, ink("card"));
+    drawAxisTag(to, last.toFixed(digits), lastY, "ink", "card");
   }
-  drawOrders(to, margin.orders, y, right, floor);
+  drawOrders(to, {orders, tags, y, floor, digits, hasMargin: margin > 0});
   if (!pointer || pointer.x > right || pointer.y > floor) return shown.at(-1);
-  line(0, sharp(pointer.y), right, sharp(pointer.y), ink("edge"));
-  line(sharp(pointer.x), 0, sharp(pointer.x), floor, ink("edge"));
-  return shown[Math.max(0, Math.min(shown.length - 1, Math.floor(shown.length - (edge - pointer.x) / wide)))];
+  const i = Math.max(0, Math.min(shown.length - 1, Math.floor(shown.length - (edge - pointer.x) / wide)));
+  const pointedPrice = (top + room - (pointer.y - 10) / pixelsPerUnit).toFixed(digits);
+  drawCrosshair(to, {x: crisp(x(i)), y: crisp(pointer.y), floor, price: pointedPrice, time: times[i]});
+  return shown[i];
 }
 
-/** The labels of orders have a margin to the right of the candles. A label that is too long for it is shortened. */
+/**
+ * Choose the labels of the time axis from the candles' times. A new year comes first, followed by a
+ * new month, a new day and ever smaller parts of a day, as long as the labels stay apart.
+ */
+function timeMarks(times, wide) {
+  const month = (time) => MONTHS[time.slice(5, 7) - 1], day = (time) => `${+time.slice(8, 10)} ${month(time)}`;
+  const minute = (time) => time.slice(11, 13) * 60 + +time.slice(14);
+  const levels = [
+    [(time) => time.slice(0, 4), (time) => time.slice(0, 4)],
+    [(time) => time.slice(0, 7), day],
+    [(time) => time.slice(0, 10), day],
+    ...[720, 360, 180, 60, 30, 15, 5, 1].map((step) => [(time) => Math.floor(minute(time) / step), (time) => time.slice(11)]),
+  ];
+  const marks = [];
+  for (const [periodOf, textOf] of levels)
+    times.forEach((time, i) => {
+      const isNew = i > 0 && periodOf(time) !== periodOf(times[i - 1]);
+      if (isNew && marks.every((mark) => Math.abs(mark.i - i) * wide > 70)) marks.push({i, text: textOf(time)});
+    });
+  return marks.length ? marks : [{i: 0, text: times[0].slice(11) || day(times[0])}];
+}
+
+function drawAxisTag({width, box, write}, text, y, color, textColor) {
+  box(width - AXIS_PIXELS + 1, y - 8, AXIS_PIXELS - 1, 16, ink(color));
+  write(text, width - AXIS_PIXELS / 2, y, ink(textColor), "center");
+}
+
+function drawCrosshair(to, {x, y, floor, price, time}) {
+  const {pen, width, line, box, write} = to, half = pen.measureText(time).width / 2 + 6;
+  line(0, y, width - AXIS_PIXELS, y, ink("edge"));
+  line(x, 0, x, floor, ink("edge"));
+  drawAxisTag(to, price, Math.max(8, y), "soft", "card");
+  const middle = Math.max(half, Math.min(x, width - half));
+  box(middle - half, floor + 3, 2 * half, 18, ink("soft"));
+  write(time, middle, floor + 12, ink("card"), "center");
+}
+
+/** The width for the labels of orders to the right of the candles, or 0 if they would take too much. */
 function labelMargin(pen, orders, right) {
   const more = orders.length > 1 ? ` (+${orders.length - 1})` : "";
-  const widthOf = (label) => pen.measureText(`↑ ${label}${more}`).width;
-  const fitted = orders.map((order) => (widthOf(order.label) > right * 0.4 ? {...order, label: order.shortLabel} : order));
-  return {orders: fitted, width: fitted.reduce((most, {label}) => Math.max(most, widthOf(label)), 0)};
+  const width = orders.reduce((most, {shortLabel}) => Math.max(most, pen.measureText(shortLabel + more).width), 0);
+  return width > right * MARGIN_SHARE_MAX ? 0 : width;
 }
 
-/** Draw a dashed line for each order. Of those outside the chart, the nearest is named at the edge. */
-function drawOrders({pen, line, box, write}, orders, y, right, floor) {
-  const labeledAt = [];
-  const label = (text, height, color) => {
-    if (labeledAt.some((other) => Math.abs(other - height) < 15)) return;
-    labeledAt.push(height);
-    const width = pen.measureText(text).width + 10;
-    box(right - width, height - 8, width, 16, ink(color));
-    write(text, right - 5, height, ink("on"), "right");
-  };
+/** The orders that get a label, with its height. Of those outside the chart, the nearest is named at the edge. */
+function placeOrders(orders, y, floor) {
   const [top, bottom] = [9, floor - 9];
   const above = orders.filter(({price}) => y(price) < top).sort((one, other) => one.price - other.price);
   const below = orders.filter(({price}) => y(price) > bottom).sort((one, other) => other.price - one.price);
-  const inside = orders.filter((order) => !above.includes(order) && !below.includes(order));
+  const outside = [[above, "↑", top], [below, "↓", bottom]].flatMap(([[nearest, ...others], arrow, height]) =>
+    nearest ? [{...nearest, arrow, y: height, more: others.length ? ` (+${others.length})` : ""}] : []);
+  const inside = orders.map((order) => ({...order, arrow: "", y: y(order.price), more: ""}));
+  const tags = [];
+  for (const tag of [...inside.filter((one) => one.y >= top && one.y <= bottom), ...outside])
+    if (tags.every((other) => Math.abs(other.y - tag.y) >= 15)) tags.push(tag);
+  return tags;
+}
+
+/** Draw a dashed line for each order, and its price on the axis. The label of a dormant order is gray. */
+function drawOrders(to, {orders, tags, y, floor, digits, hasMargin}) {
+  const {pen, width, line, box, write} = to, right = width - AXIS_PIXELS;
   pen.setLineDash([4, 3]);
-  for (const {price, color} of inside) line(0, Math.round(y(price)) + 0.5, right, Math.round(y(price)) + 0.5, ink(color));
+  for (const {price, color} of orders)
+    if (y(price) >= 9 && y(price) <= floor - 9) line(0, crisp(y(price)), right, crisp(y(price)), ink(color));
   pen.setLineDash([]);
-  for (const order of inside) label(order.label, y(order.price), order.color);
-  for (const [[nearest, ...others], arrow, height] of [[above, "↑", top], [below, "↓", bottom]]) {
-    const more = others.length ? ` (+${others.length})` : "";
-    if (nearest) label(`${arrow} ${nearest.label}${more}`, height, nearest.color);
+  for (const {price, shortLabel, color, isDormant, arrow, more, y: height} of tags) {
+    drawAxisTag(to, arrow + price.toFixed(digits), height, color, "on");
+    if (!hasMargin) continue;
+    const long = pen.measureText(shortLabel + more).width + 10;
+    box(right - long, height - 8, long, 16, ink(isDormant ? "soft" : color));
+    write(shortLabel + more, right - 5, height, ink("on"), "right");
   }
 }
 

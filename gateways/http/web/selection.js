@@ -1,6 +1,5 @@
 // The account and the instrument that the user has selected. The selection survives a reload and a
 // new login of the same user.
-import {keepTrying, loadBars} from "./loading.js";
 import {$} from "./rows.js";
 import {emptyAccount, emptyMarket, state} from "./state.js";
 import {followSelection} from "./stream.js";
@@ -21,7 +20,6 @@ export function select({account = state.account, symbol = state.symbol}) {
   if (!isNewAccount && !isNewSymbol) return;
   sessionStorage.setItem(storageKey(), JSON.stringify({account, symbol}));
   followSelection();
-  if (!isNewSymbol && state.day) keepTrying(loadBars);
   for (const listener of listeners) listener();
 }
 

@@ -16,7 +16,6 @@ export const state = {
   account: "", // This and `symbol` are the user's selection.
   symbol: "",
   minutes: 1, // The length of a candle.
-  day: "", // The date of the chart, or "" for today.
 
   ...emptyAccount(),
   ...emptyMarket(),
@@ -30,7 +29,6 @@ export function emptyAccount() {
     fills: new Map(), // By execution ID.
     hasOrders: false, // Whether all orders and fills have been loaded.
     firstFillToday: Infinity, // The sequence number from which fills belong to this trading day.
-    chartFills: [], // The fills of the chart's day, if that is not today.
   };
 }
 
@@ -42,11 +40,23 @@ export function emptyMarket() {
     asks: [],
     indicative: null, // The result that an auction would have now.
     trades: [], // The newest first.
-    bars: [],
-    barsSeq: null, // The last market event that `bars` includes.
-    dayBar: null, // One bar for the chart's whole day, adjusted for that day's splits.
+    ...emptyChart(),
+    dayBar: null, // One bar for the trading day, adjusted for that day's splits.
     dayBarSeq: null, // The last market event that `dayBar` includes.
     isUnadjusted: false, // Whether the gateway could not adjust `dayBar`.
+  };
+}
+
+/** The state of the chart before anything has been loaded. */
+export function emptyChart() {
+  return {
+    bars: [], // The oldest first.
+    barsSeq: null, // The last market event that `bars` includes.
+    barsBefore: null, // The start of the loaded period, or null if there are no earlier bars.
+    barsSince: null, // The time before which the gateway lacks trades, if it does.
+    barsZone: "UTC", // The time zone in which daily bars begin.
+    areBarsAdjusted: true, // Whether the gateway could adjust `bars` for splits.
+    barsProblem: "", // The reason why the last request for bars failed.
   };
 }
 
