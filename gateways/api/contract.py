@@ -378,7 +378,7 @@ class Token(msgspec.Struct, frozen=True):
     expires_at: str
 
 
-class Bar(msgspec.Struct, frozen=True):
+class Bar(msgspec.Struct, frozen=True, omit_defaults=True):
     """A bar (candle). An interval without trades has no bar."""
 
     time: str  # its start
@@ -387,6 +387,7 @@ class Bar(msgspec.Struct, frozen=True):
     low: str
     close: str
     qty: str
+    is_simulated: bool = False
 
 
 class BarAction(msgspec.Struct, frozen=True):
@@ -399,11 +400,14 @@ class BarAction(msgspec.Struct, frozen=True):
 
 
 class Bars(msgspec.Struct, frozen=True, omit_defaults=True):
-    """An instrument's bars for one trading day."""
+    """An instrument's bars for one trading day, or a page of its bars across days."""
 
     bars: list[Bar]
     seq: str  # the last event of channel `market` that is included; 0 for past days
     actions: list[BarAction] = []
+    next_before: str | None = None
+    complete_since: str | None = None
+    time_zone: str | None = None
 
 
 class Statistics(msgspec.Struct, frozen=True, kw_only=True):

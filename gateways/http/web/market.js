@@ -15,8 +15,8 @@ const pager = new Pager($("minePages"));
 let tab = "orders";
 
 function paintDay() {
-  const {dayBar: bar, day, isUnadjusted} = state;
-  show("which", `${day || "Today"}${bar && isUnadjusted ? " (unadjusted)" : ""}`);
+  const {dayBar: bar, isUnadjusted} = state;
+  show("which", `Today${bar && isUnadjusted ? " (unadjusted)" : ""}`);
   if (!bar) return ["change", "high", "low", "volume"].forEach((name) => show(name, ""));
   const open = units(bar.open);
   const change = units(bar.close) - open;
