@@ -9,7 +9,7 @@ from decimal import Decimal
 from typing import Final, NamedTuple
 
 from oms.gateways.api import minutes
-from oms.gateways.api.adjusted_bars import Adjustment, adjusted_price, in_present_shares
+from oms.gateways.api.adjusted_bars import adjusted_price, in_present_shares
 from oms.gateways.api.candles import Candle, amount_of, candle_of
 from oms.gateways.api.minutes import TradeRange
 from oms.gateways.api.steps import in_steps
@@ -74,24 +74,6 @@ async def quoted_at(request: DialectRequest, symbol: str) -> int:
     """When the best prices last changed, or the current time if the nodes keep no change."""
     venue = request.call.venue
     return (await venue.history.tape(symbol)).quoted_ns or venue.requests.log_ns()
-
-
-async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None:
-    """The price of the last trade before this trading day, adjusted for splits and dividends.
-
-    Returns None if there was no such trade since the last reset, or if it takes a reporting
-    database to find it or to adjust it for splits and the gateway has none.
-    """
-    venue = request.call.venue
-    trade = await venue.history.last_trade_before_today(symbol)
-    if trade is None or trade.time_ns <= venue.reset_ns():
-        return None
-    splits = await venue.history.offered_splits(symbol, trade.time_ns)
-    if splits is None:
-        return None
-    adjustments: list[Adjustment] = [*splits]
-    adjustments += await venue.history.dividends(symbol, trade.time_ns, is_required=False)
-    return amount_of(adjusted_price(trade.price, adjustments, venue.instrument(symbol).price_scale))
 
 
 async def price_in_present_shares(

@@ -10,15 +10,14 @@ from typing import Final
 
 from oms.gateways.api.account_facts import Period
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.holdings import money
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import holdings, stock_drill
-from oms.gateways.dialects.alpaca.holdings import money
 from oms.gateways.dialects.alpaca.words import WORDS, account_uuid, in_microseconds
 from oms.gateways.dialects.table import DialectRequest, Operation
 from oms.messages.enums import ShortSale
 from oms.messages.views import AccountView
-from oms.messages.words import MONEY_DIGITS
 
 _FIRST_CURRENCY: Final = 1
 
@@ -34,13 +33,12 @@ async def _describe_account(request: DialectRequest) -> object:
     credit = stock_drill.credit(venue, account.account_id)
     multiplier = stock_drill.multiplier(venue, account.account_id)
     cash, free_cash = money(account.cash) - credit, money(max(account.buying_power, 0))
-    last_equity = cash - money(sum(one.today.cash_change for one in counted))
-    last_margin = Decimal(0)
     opening = [one for one in counted if one.opening_qty]
+    profit = sum(one.profit(Decimal(0)) for one in counted if not one.opening_qty)
+    last_margin = Decimal(0)
     for one, price in zip(opening, await holdings.previous_closes(request, opening), strict=True):
-        opening_value = round(one.opening_qty * price, MONEY_DIGITS)
-        last_equity += opening_value
-        last_margin += abs(opening_value)
+        profit += one.profit(price)
+        last_margin += abs(one.opening_value(price))
     equity, gross_value = cash + long_value + short_value, long_value - short_value
     initial_margin = gross_value + money(account.hold)
     has_collateral = account.limits is not None and account.limits.short_collateral
@@ -53,7 +51,7 @@ async def _describe_account(request: DialectRequest) -> object:
         "non_marginable_buying_power": free_cash / multiplier,
         "equity": equity,
         "portfolio_value": equity,
-        "last_equity": last_equity,
+        "last_equity": equity - profit,
         "long_market_value": long_value,
         "short_market_value": short_value,
         "position_market_value": gross_value,

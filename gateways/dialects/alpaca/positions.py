@@ -5,12 +5,12 @@ from http import HTTPStatus
 from typing import Final
 
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.holdings import Holding, money
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca import classes, entry, holdings, parameters
 from oms.gateways.dialects.alpaca.assets import ASSET_CLASS, EXCHANGE
 from oms.gateways.dialects.alpaca.errors import translate_error
-from oms.gateways.dialects.alpaca.holdings import Holding, money
 from oms.gateways.dialects.alpaca.orders import cancel_all_orders
 from oms.gateways.dialects.alpaca.words import asset_id
 from oms.gateways.dialects.table import DialectRequest, Operation, Response, ServiceRefusal

@@ -9,11 +9,9 @@ from decimal import Decimal
 from typing import Final
 
 from oms.datadir import paper_mark
-from oms.gateways.api.adjusted_bars import known_adjustments
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.candles import Candle, Interval, candles
-from oms.gateways.api.computed_bars import adjusted_candle, computed_past, with_past
-from oms.gateways.api.minutes import DAY_MINUTES, DAY_NS
+from oms.gateways.api.computed_bars import with_past
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects import history
 from oms.gateways.dialects.table import DialectRequest
@@ -48,21 +46,6 @@ def with_whole_sizes(venue: Venue, row: JsonObject) -> JsonObject:
     return row | {
         name: math.ceil(size) for name in _SIZES if isinstance(size := row.get(name), float)
     }
-
-
-async def previous_close(request: DialectRequest, symbol: str) -> Decimal | None:
-    """The close of the previous day, whether traded or computed. Raises: Refusal."""
-    venue = request.call.venue
-    if computed_past(venue, symbol) is None:
-        return await history.previous_close(request, symbol)
-    if venue.paper is not None and (traded := await history.previous_close(request, symbol)):
-        return traded
-    day = (await latest_candles(request, symbol, Interval(DAY_MINUTES), limit=2))[-1]
-    if venue.paper is not None:
-        day = adjusted_candle(
-            day, await known_adjustments(venue.history, symbol, day.start_ns + DAY_NS)
-        )
-    return day.close
 
 
 async def latest_candles(

@@ -12,10 +12,10 @@ from typing import Final
 from msgspec.structs import replace
 
 from oms.gateways.api import contract as c
+from oms.gateways.api.holdings import money
 from oms.gateways.api.stored_trades import last_event_seq
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import queries
-from oms.gateways.dialects.alpaca.holdings import money
 
 _ORDER: Final = "SELECT first_seq FROM order_rows WHERE order_id = ?"
 _EVENTS: Final = """

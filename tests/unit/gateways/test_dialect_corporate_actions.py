@@ -6,7 +6,7 @@ from unittest import mock
 import pytest
 
 from oms.gateways.api import past_days
-from oms.gateways.dialects import history
+from oms.gateways.api.previous_close import previous_close
 from oms.messages import admin_commands as ac
 from oms.messages.enums import KillScope, Phase
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, column, values
@@ -131,7 +131,7 @@ def test_the_previous_close_waits_for_no_database_without_a_missed_dividend(tmp_
         market.pay_dividend("OAK", "2", key=1)
         served.venue.run()
         monkeypatch.setattr(past_days.PastDays, "catch_up", catch_up := mock.AsyncMock())
-        assert await history.previous_close(market.request, "OAK") == 98
+        assert await previous_close(market.request.call.venue, "OAK") == 98
         catch_up.assert_not_called()
 
     play(scenario)

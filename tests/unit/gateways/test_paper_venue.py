@@ -6,8 +6,8 @@ from oms.config.venue_kind import NO_SAFEGUARDS_FILE
 from oms.datadir import drill_mark
 from oms.datadir.paper_mark import PaperMark
 from oms.gateways.api.minutes import DAY_NS
+from oms.gateways.api.previous_close import previous_close
 from oms.gateways.api.text import write_time
-from oms.gateways.dialects.alpaca.stock_drill import previous_close
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_alpaca_market import ask, get
 from tests.unit.gateways.test_binance_trading_methods import hooks_in
@@ -34,7 +34,7 @@ def test_the_past_changes_only_by_a_requested_adjustment(tmp_path):
         market.split("OAK", 4, 1)
         await market.use_database(tmp_path)  # This restarts the gateway.
         market.request.call.venue.paper = mark
-        assert float(await previous_close(market.request, "OAK")) == raw[-1] / 4
+        assert float(await previous_close(market.request.call.venue, "OAK")) == raw[-1] / 4
         market.pay_dividend("OAK", "5", 1)
         market.write_database()
         assert await closes(adjustment="split") == pytest.approx([one / 4 for one in raw])

@@ -10,6 +10,7 @@ import pytest
 
 from oms.gateways.api import past_days, tape
 from oms.gateways.api.candles import Candle, Interval, candles
+from oms.gateways.api.previous_close import previous_close
 from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects import history
 from oms.messages.enums import Side
@@ -206,7 +207,7 @@ def test_an_outdated_database_without_a_writer_is_like_none(
         since_ns = await history.available_since(request, "OAK")
         assert (await history.summary(request, "OAK", since_ns=since_ns)).value == 102 + 103
         assert await history.trades(request, "OAK", limit=9, newest_first=True) == whole[:1:-1]
-        assert await history.previous_close(request, "OAK") is None
+        assert await previous_close(request.call.venue, "OAK") is None
         for call in (
             history.trades(request, "OAK", limit=9),
             candles(request.call.venue, "OAK", Interval(1), limit=9, since_ns=1),
@@ -221,7 +222,7 @@ def test_an_outdated_database_without_a_writer_is_like_none(
         market.write_database()  # `oms report` does this.
         assert await history.available_since(request, "OAK") == 0
         assert await history.trades(request, "OAK", limit=9) == whole
-        assert await history.previous_close(request, "OAK") == 51
+        assert await previous_close(request.call.venue, "OAK") == 51
 
     play(scenario)
 
@@ -234,7 +235,7 @@ def test_the_previous_close_and_the_latest_trade_outlast_days_and_splits(tmp_pat
         async def prices() -> tuple:
             market.write_database()
             latest = await history.latest_trade(market.request, "OAK")
-            return await history.previous_close(market.request, "OAK"), latest and latest.price
+            return await previous_close(market.request.call.venue, "OAK"), latest and latest.price
 
         assert await prices() == (None, None)
         market.trade("OAK", "100", 1)

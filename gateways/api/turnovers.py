@@ -14,7 +14,7 @@ from oms.gateways.api.adjusted_bars import Adjustment, known_adjustments
 from oms.gateways.api.delistings import ClosedPosition
 from oms.gateways.api.split_fractions import SettledFraction
 from oms.gateways.api.stored_trades import Split
-from oms.gateways.dialects.table import DialectRequest
+from oms.gateways.api.venue import Venue
 from oms.messages.corporate_actions import payment_for
 from oms.messages.words import MONEY_DIGITS
 
@@ -31,17 +31,12 @@ WHERE f.account_id = ? AND f.instrument_id = ? AND f.busted_seq IS NULL
 
 
 async def adjusted_turnovers(
-    request: DialectRequest, history: AccountHistory, *, account_id: int, seq: int
+    venue: Venue, history: AccountHistory, *, account_id: int, seq: int
 ) -> dict[int, Turnover]:
     """Return today's sums up to the event `seq`, by instrument ID."""
-    venue = request.call.venue
     reset_ns = venue.reset_ns()
     found = history.turnovers(seq, reset_ns)
-    settlements: list[_Settlement] = [
-        *await venue.recovery.split_fractions.settled_today(account_id),
-        *await venue.recovery.delistings.closed_today(account_id, seq, venue.names),
-    ]
-    settlements = [one for one in settlements if one.time_ns > reset_ns]
+    settlements = await todays_settlements(venue, account_id=account_id, seq=seq, reset_ns=reset_ns)
     for instrument_id in found.keys() | {one.instrument_id for one in settlements}:
         settled = [one for one in settlements if one.instrument_id == instrument_id]
         times_ns = [history.first_fill_ns] if instrument_id in found else []
@@ -60,6 +55,17 @@ async def adjusted_turnovers(
         unadjusted = found.get(instrument_id, Turnover())
         found[instrument_id] = _add(unadjusted, change, *map(_as_trade, settled))
     return found
+
+
+async def todays_settlements(
+    venue: Venue, *, account_id: int, seq: int, reset_ns: int
+) -> list[_Settlement]:
+    """Return what today's splits and delistings have exchanged for cash since the last reset."""
+    settlements: list[_Settlement] = [
+        *await venue.recovery.split_fractions.settled_today(account_id),
+        *await venue.recovery.delistings.closed_today(account_id, seq, venue.names),
+    ]
+    return [one for one in settlements if one.time_ns > reset_ns]
 
 
 def _as_trade(settled: _Settlement) -> Turnover:

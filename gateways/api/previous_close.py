@@ -1,0 +1,92 @@
+"""Finds the previous close, from which the day's change and the day's profit are measured.
+
+`day_routes.py`, the console's feed and Alpaca's dialect call this module. The close is the last
+price before this trading day, adjusted for splits and dividends, or else the reference price.
+With `is_exact`, a close that the gateway cannot know is None. Without it, the close is estimated.
+"""
+
+from collections.abc import Sequence
+from decimal import Decimal
+
+from oms.gateways.api.adjusted_bars import Adjustment, adjusted_price, known_adjustments
+from oms.gateways.api.candles import Interval, amount_of, candles
+from oms.gateways.api.computed_bars import adjusted_candle, computed_past, with_past
+from oms.gateways.api.minutes import DAY_MINUTES, DAY_NS, FOREVER
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.venue import Venue
+from oms.messages.views import InstrumentView
+
+
+async def previous_closes(
+    venue: Venue, views: Sequence[InstrumentView], *, is_exact: bool
+) -> list[Decimal | None]:
+    """Return the close of each instrument. Raises: Refusal.
+
+    A request waits only once for a reporting database that is still being built.
+    """
+    prices: list[Decimal | None] = []
+    is_history_ready = True
+    for view in views:
+        price, is_known = None, False
+        if is_history_ready:
+            try:
+                price = await previous_close(venue, view.symbol, is_exact=is_exact)
+                is_known = True
+            except Refusal as refusal:
+                if refusal.code == "NOT_YET":
+                    is_history_ready = False
+                elif refusal.code != "NOT_OFFERED" or not is_exact:
+                    raise
+        if not price and (is_known or not is_exact):
+            price = Decimal(view.reference_price).scaleb(-view.price_scale)
+        prices.append(price or None)
+    return prices
+
+
+async def previous_close(venue: Venue, symbol: str, *, is_exact: bool = False) -> Decimal | None:
+    """Return the close of the previous day, whether traded or computed. Raises: Refusal."""
+    if computed_past(venue, symbol) is None:
+        return await _traded_close(venue, symbol, is_exact=is_exact)
+    if venue.paper is not None and (
+        traded := await _traded_close(venue, symbol, is_exact=is_exact)
+    ):
+        return traded
+    interval = Interval(DAY_MINUTES)
+    days = await candles(venue, symbol, interval, limit=2, newest_first=True)
+    starts = range(FOREVER + 1)
+    day = with_past(venue, symbol, interval, days, starts=starts, limit=2, newest_first=True)[-1]
+    if venue.paper is None:
+        return day.close
+    since_ns = day.start_ns + DAY_NS
+    if is_exact:
+        return adjusted_candle(day, await _all_adjustments(venue, symbol, since_ns)).close
+    return adjusted_candle(day, await known_adjustments(venue.history, symbol, since_ns)).close
+
+
+async def _traded_close(venue: Venue, symbol: str, *, is_exact: bool) -> Decimal | None:
+    """Return the adjusted price of the last trade before this trading day.
+
+    The result is None if there was no such trade since the last reset. If it takes a reporting
+    database to find or adjust the trade and the gateway has none, the result is None too, and with
+    `is_exact` the request is rejected.
+    """
+    history = venue.history
+    trade = await history.last_trade_before_today(symbol)
+    if trade is None and is_exact and await history.available_since(symbol) > venue.reset_ns():
+        raise Refusal("NOT_OFFERED", f"the close of {symbol} requires the reporting database")
+    if trade is None or trade.time_ns <= venue.reset_ns():
+        return None
+    if is_exact:
+        adjustments = await _all_adjustments(venue, symbol, trade.time_ns)
+    else:
+        splits = await history.offered_splits(symbol, trade.time_ns)
+        if splits is None:
+            return None
+        adjustments = [*splits, *await history.dividends(symbol, trade.time_ns, is_required=False)]
+    return amount_of(adjusted_price(trade.price, adjustments, venue.instrument(symbol).price_scale))
+
+
+async def _all_adjustments(venue: Venue, symbol: str, since_ns: int) -> list[Adjustment]:
+    """Return the splits and dividends from a time on. Raises: Refusal, if some can be missing."""
+    splits = [one for one in await venue.history.splits(symbol) if one.time_ns >= since_ns]
+    return [*splits, *await venue.history.dividends(symbol, since_ns, is_required=True)]
