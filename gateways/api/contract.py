@@ -424,6 +424,57 @@ class Statistics(msgspec.Struct, frozen=True, kw_only=True):
     value: str  # the sum of price times quantity
 
 
+class PriceChange(msgspec.Struct, frozen=True, kw_only=True):
+    """An instrument's change since the previous close."""
+
+    symbol: str
+    previous_close: str | None
+    last_price: str | None
+    change: str | None
+    change_percent: str | None
+
+
+class PriceChanges(msgspec.Struct, frozen=True):
+    """The changes of instruments since the previous close."""
+
+    changes: list[PriceChange]
+
+
+class ProfitPoint(msgspec.Struct, frozen=True):
+    """The day's profit at one time."""
+
+    time: str
+    profit: str
+
+
+class CurrencyProfit(msgspec.Struct, frozen=True, kw_only=True):
+    """An account's profit of the day in one currency."""
+
+    currency: str
+    profit: str | None
+    fees: str
+    curve: list[ProfitPoint]
+
+
+class PositionProfit(msgspec.Struct, frozen=True, kw_only=True):
+    """An account's profit of the day in one instrument."""
+
+    symbol: str
+    currency: str
+    profit: str | None
+    fees: str
+
+
+class Profit(msgspec.Struct, frozen=True, kw_only=True):
+    """An account's profit of the current trading day."""
+
+    account: str
+    currencies: list[CurrencyProfit]
+    positions: list[PositionProfit]
+    time: str
+    seq: str
+
+
 class Clock(msgspec.Struct, frozen=True, kw_only=True):
     """The venue's time and its next trading hours."""
 

@@ -13,6 +13,7 @@ from oms.gateways.api import markets
 from oms.gateways.api.bars import BarsWanted, bars, statistics
 from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, Route
 from oms.gateways.api.cluster_status import cluster
+from oms.gateways.api.day_routes import PriceChangesWanted, ProfitWanted, price_changes, profit
 from oms.gateways.api.hours import CalendarWanted, calendar, clock
 from oms.gateways.api.link_routes import LINK_ROUTES
 from oms.gateways.api.order_routes import ORDER_ROUTES
@@ -121,6 +122,10 @@ _TRADING_ROUTES: Final = (
     *LINK_ROUTES,
     Route("GET", "/v1/accounts", _accounts, c.Accounts),
     Route("GET", "/v1/accounts/{account}", _account, c.Account, needs=Entitlement.READ),
+    Route(
+        "GET", "/v1/accounts/{account}/profit", profit, c.Profit,
+        parameters=ProfitWanted, needs=Entitlement.READ,
+    ),
     Route("GET", "/v1/instruments", _instruments, c.Instruments),
     Route("GET", _ONE, _instrument, c.Instrument, problems=_NOT_FOUND),
     Route("GET", f"{_ONE}/book", _book, c.Book, parameters=DepthWanted, problems=_NOT_FOUND),
@@ -130,6 +135,10 @@ _TRADING_ROUTES: Final = (
         parameters=BarsWanted, problems=("NOT_FOUND", "NOT_OFFERED"),
     ),
     Route("GET", f"{_ONE}/statistics", statistics, c.Statistics, problems=_NOT_FOUND),
+    Route(
+        "GET", "/v1/price-changes", price_changes, c.PriceChanges,
+        parameters=PriceChangesWanted, problems=_NOT_FOUND,
+    ),
     Route("GET", "/v1/clock", clock, c.Clock),
     Route("GET", "/v1/calendar", calendar, c.Calendar, parameters=CalendarWanted),
 )  # fmt: skip

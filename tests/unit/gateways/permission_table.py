@@ -86,6 +86,7 @@ WITHOUT_DEFAULT = {
     "POST /v1/orders/cancel",
     "CancelOrders",
     "GetAccount",
+    "GetProfit",
     "cancel_all",
     "orders",
     "account",
@@ -124,6 +125,8 @@ GRPC = {
     "GetLink": (reads, {"link_id": "$link"}),
     "CancelLink": (cancels_other, {"link_id": "$link"}),
     "CreateToken": (anybody, {}),
+    "GetProfit": (reads, ACCOUNT),
+    "ListPriceChanges": (anybody, {}),
     **dict.fromkeys(("GetOrder", "ListOrderEvents"), (reads, _ORDER)),
     **dict.fromkeys(
         ("ListOrders", "ListExecutions", "ListRejections", "GetAccount"), (reads, ACCOUNT)
