@@ -47,6 +47,7 @@ def first_queries(*, account: str, symbol: str, trading_date: str) -> list[str]:
         f"/v1/instruments/{symbol}/bars?minutes=1&limit=500&adjusted=true",
         f"/v1/orders?account={account}&limit=1000&cursor=0",
         f"/v1/executions?account={account}&limit=1000&cursor=0",
+        f"/v1/rejections?account={account}&limit=1000&cursor=0",
         f"/v1/executions?account={account}&trading_date={trading_date}&limit=1",
         "/v1/me",
         "/v1/accounts",

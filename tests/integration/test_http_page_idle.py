@@ -145,7 +145,8 @@ def test_the_benchmarks_imitate_a_real_console(page, traffic):
         )
         for head in traffic.heads:
             method, target, *_ = head.decode().split()
-            if target not in {*PAGES, "/v1/stream", "/readyz"}:
+            # The request for the cluster's status that precedes the stream has no token.
+            if target not in {*PAGES, "/v1/stream", "/readyz", "/v1/cluster"}:
                 imitated = console_traffic.request_head(method, target, host="", token="")
                 assert header_names(head) == header_names(imitated)
         with traffic.expecting(console):
@@ -162,27 +163,27 @@ def test_changes_arrive_without_polling(page, traffic, monkeypatch):
         open_console(console, traffic)
         with traffic.expecting(console):
             list_instrument(console, "YEW")
-            expect_row(console, "YEW", "ref 7.00")
+            expect_row(console, "YEW", "ref 7.00", "")
             console.administer("kill", scope="account", name="B1")
             console.administer("grant", user="U2", account="A1", rights="read")
             console.administer("set-phase", symbol="YEW", phase="HALTED")
             console.administer("set-last-price", symbol="YEW", price="7.50")
             console.administer("set-instrument", symbol="YEW", tick_size="0.001")
-            expect_row(console, "YEWhalted", "7.500")
+            expect_row(console, "YEWhalted", "7.500", "+7.14%")
         with traffic.expecting(console, "/v1/me", "/v1/accounts"):
             console.administer("grant", user=USER, account="A2", rights="none")
             console.expect("#whose", "A1")
         own = console.world.own
         with traffic.expecting(console, "/v1/me", "/v1/accounts"):
             disconnect(console, lambda: own("set-phase", symbol="YEW", phase="CONTINUOUS"))
-            expect_row(console, "YEW", "7.500")
+            expect_row(console, "YEW", "7.500", "+7.14%")
         with traffic.expecting(console, "/v1/me", "/v1/accounts", CATALOG):
             disconnect(console, lambda: own("set-instrument", symbol="YEW", tick_size="0.01"))
-            expect_row(console, "YEW", "7.50")
+            expect_row(console, "YEW", "7.50", "+7.14%")
         monkeypatch.setattr(feed, "DEFINITIONS_MAX", 0)
         with traffic.expecting(console, CATALOG):
             list_instrument(console, "FIG")
-            expect_row(console, "FIG", "ref 7.00")
+            expect_row(console, "FIG", "ref 7.00", "")
         console.set("#search", "FIG")
         page.run(PASS_TIME)
         console.expect(traffic.shown, {"OAK", "FIG"})
@@ -220,7 +221,7 @@ def test_a_console_polls_a_gateway_that_has_no_feed(page, traffic, monkeypatch):
         monkeypatch.setattr(messages, "REQUEST_PREFIX", b"unknown")
         disconnect(console)
         list_instrument(console, "YEW")
-        expect_row(console, "YEW", "ref 7.00")
+        expect_row(console, "YEW", "ref 7.00", "")
         console.order("BUY", 10, "99.00")
         console.expect("#lists button", "Open orders 1")
         assert "/v1/instruments" in traffic.targets()

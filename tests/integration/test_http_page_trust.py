@@ -177,7 +177,7 @@ def reference_data_stays_current(console):
     console.administer("add-instrument", symbol="YEW", reference_price="7", phase="CONTINUOUS")
     console.expect(
         lambda: console.rows("#instruments"),
-        [["OAK", "100.05"], ["ELMhalted", "ref 50.00"], ["YEW", "ref 7.00"]],
+        [["OAK", "100.05", "+0.05%"], ["ELMhalted", "ref 50.00", ""], ["YEW", "ref 7.00", ""]],
     )
     for key in ("/", "e", "l", ENTER):
         console.page.key(key)

@@ -22,6 +22,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import End, Stream
 from oms.gateways.http.console import messages as m
 from oms.gateways.http.console.catalog import Catalog
+from oms.gateways.http.console.changes import DayChanges
 from oms.gateways.http.console.quotes import Quotes
 from oms.gateways.http.endpoint import JSON
 
@@ -55,6 +56,7 @@ class ConsoleFeed:
         self._catalog = Catalog()
         self._announced_version = ""
         self._quotes = Quotes(shared.venue)
+        self._changes = DayChanges(shared.venue)
         self._consoles: dict[Stream, _Console] = {}
         self._viewers: Counter[str] = Counter()  # The number of consoles that show each symbol.
         self._task: asyncio.Task[None] | None = None
@@ -74,6 +76,7 @@ class ConsoleFeed:
             if not self._consoles and self._task is not None:
                 self._task.cancel()
                 self._task = None
+                self._changes.stop()
 
     async def _obey(self, stream: Stream, text: bytes) -> None:
         if not text.startswith(m.REQUEST_PREFIX):
@@ -98,6 +101,7 @@ class ConsoleFeed:
             console.shown |= added
             self._viewers.update(added)
             stream.say(self._encode_quotes(added))
+            stream.say(self._encode_changes(added))
 
     def _add(self, stream: Stream) -> _Console:
         self._catalog.update(self._venue.names)
@@ -129,6 +133,7 @@ class ConsoleFeed:
 
     async def _send_changes(self) -> None:
         await self._venue.catch_up()
+        changed = await self._changes.take_changes(self._viewers)
         catalog_message = self._take_catalog_changes()
         moved = self._quotes.take_changes(self._viewers)
         consoles = list(self._consoles.values())
@@ -137,12 +142,18 @@ class ConsoleFeed:
                 await asyncio.sleep(PAUSE_S)
             # Quotes are read again after each pause, so none is older than a preceding event.
             encode_quotes = cache(self._encode_quotes)
+            encode_changes = cache(self._encode_changes)
             for console in consoles[first : first + CONSOLES_AT_ONCE]:
                 self._send_own_changes(console)
                 if catalog_message is not None:
                     console.stream.say_in_turn(catalog_message(console.shown))
                 if symbols := moved & console.shown:
                     console.stream.say_in_turn(encode_quotes(symbols))
+                if symbols := changed & console.shown:
+                    console.stream.say_in_turn(encode_changes(symbols))
+
+    def _encode_changes(self, symbols: frozenset[str]) -> bytes:
+        return _encode(m.DayChanged(self._changes.read(symbols)))
 
     def _encode_quotes(self, symbols: frozenset[str]) -> bytes:
         return _encode(m.QuotesChanged({symbol: self._quotes.read(symbol) for symbol in symbols}))

@@ -27,6 +27,15 @@ class QuotesChanged(msgspec.Struct, frozen=True, tag="quotes"):
     quotes: dict[str, msgspec.Raw]
 
 
+class DayChanged(msgspec.Struct, frozen=True, tag="day"):
+    """The previous close, the change and the change in percent, by symbol.
+
+    A symbol has null instead of these three while the gateway reads its previous close.
+    """
+
+    changes: dict[str, msgspec.Raw]
+
+
 class CatalogChanged(msgspec.Struct, frozen=True, tag="catalog"):
     """The definitions that turn the version `before` into `version`.
 

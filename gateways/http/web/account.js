@@ -1,16 +1,15 @@
 // The Account page: cash, today's profit and fees, positions, and the usage of each limit.
+import {dayProfit, followProfit, profitPoints, UNKNOWN} from "./day_figures.js";
 import {drawCurve} from "./draw.js";
-import {fetchBars} from "./loading.js";
 import {cents, grouped, money, profit, total} from "./numbers.js";
 import {availableCash} from "./preview.js";
-import {profitByMinute} from "./profit_curve.js";
 import {$, fillTable, make, put, show} from "./rows.js";
-import {balance, fillsToday, HISTORY_MAX, instrument, lastEvent, position, quote, state} from "./state.js";
+import {balance, fillsToday, HISTORY_MAX, instrument, position, state} from "./state.js";
 import {activePositions, detailedPositionColumns, handleButtons, marketValue} from "./tables.js";
 import {capitalized} from "./words.js";
 
-const CURVE_REFRESH_MS = 30000;
-const FIGURES = ["equity", "cash", "hold", "realised", "unrealised", "fees"];
+const WHY_UNKNOWN = "The gateway cannot calculate it now. It may need the reporting database.";
+const FIGURES = ["equity", "cash", "hold", "dayProfit", "whyUnknown", "realised", "unrealised", "fees"];
 const LIMIT_NAMES = {
   OPEN_ORDERS: "Open orders",
   EXPOSURE: "Value of open orders",
@@ -33,9 +32,6 @@ const limitColumns = {
 
 /** Totals are in one currency, which is that of the instrument selected on the Market page. */
 const inCurrency = (rows) => rows.filter((row) => instrument(row.symbol).currency === instrument().currency);
-const curveSubject = () => `${state.account} ${instrument().currency} ${state.cluster?.trading_date}`;
-const curveInputs = () => `${lastEvent()} ${state.holdings.seq} ${state.fills.size}`;
-let curve = {subject: "", loadedAt: 0, points: []};
 
 function paintFigures() {
   show("currency", instrument().currency && `, ${instrument().currency}`);
@@ -46,6 +42,8 @@ function paintFigures() {
   show("cash", money(cash));
   const forShortSales = state.holdings.short_collateral ? `, ${money(collateral)} collateral` : "";
   show("hold", `${money(availableCash())} available, ${money(hold)} reserved${forShortSales}`);
+  show("dayProfit", ...dayProfit());
+  show("whyUnknown", dayProfit() === UNKNOWN ? WHY_UNKNOWN : "");
   for (const name of ["realised", "unrealised"]) show(name, ...profit(total(positions.map((row) => row[name]))));
   const fills = fillsToday();
   const fees = money(total(inCurrency(fills).map((fill) => fill.fee)));
@@ -53,6 +51,7 @@ function paintFigures() {
 }
 
 function paintAccount() {
+  followProfit();
   paintFigures();
   const {holdings, account: subject} = state;
   const limits = holdings ? [...holdings.limits, ...holdings.day_limits] : [];
@@ -64,37 +63,7 @@ function paintAccount() {
   $("stopped").hidden = !holdings?.is_killed;
   $("tripped").hidden = !holdings?.trip;
   if (holdings?.trip) put($("tripped"), `${capitalized(holdings.trip.detail)}.`);
-  if (curve.subject !== curveSubject()) curve = {subject: curveSubject(), loadedAt: 0, points: []};
-  if (holdings && state.hasOrders && curve.inputs !== curveInputs() && Date.now() - curve.loadedAt > CURVE_REFRESH_MS) {
-    loadCurve(curve).catch(() => {}); // The next refresh tries again.
-  }
-  drawCurve($("curve"), curve.points);
-}
-
-async function loadCurve(target) {
-  target.loadedAt = Date.now();
-  const inputs = curveInputs();
-  const fills = Map.groupBy(inCurrency(fillsToday()), (fill) => fill.symbol);
-  const mayHaveTraded = ({phase, last_price: last}) => last || !phase; // The quote may still be in flight.
-  const isRelevant = (row) => (row.qty !== "0" || fills.has(row.symbol)) && mayHaveTraded(quote(row.symbol));
-  const changes = [];
-  for (const {symbol, qty} of inCurrency(state.holdings.positions).filter(isRelevant)) {
-    if (instrument(symbol).is_delisted) continue; // Its position before the delisting is unknown.
-    const day = await fetchBars(symbol, 1, "", {adjusted: true}).catch((error) => {
-      if (error.code !== "NOT_OFFERED") throw error;
-      return {bars: []};
-    });
-    let before = 0;
-    for (const [time, value] of profitByMinute(day, fills.get(symbol) ?? [], qty)) {
-      changes.push([time, value - before]);
-      before = value;
-    }
-  }
-  changes.sort(([one], [other]) => one - other);
-  const points = new Map(changes.length ? [[changes[0][0] - 60000, 0]] : []);
-  let running = 0;
-  for (const [time, change] of changes) points.set(time, (running += change));
-  Object.assign(target, {points: [...points], inputs});
+  drawCurve($("curve"), profitPoints());
 }
 
 handleButtons($("positions"));

@@ -2,7 +2,7 @@
 // login and without a leader, and `GET /v1/cluster` needs neither.
 import {pause, PREFIX} from "./api.js";
 import {state} from "./state.js";
-import {receiveCluster} from "./stream.js";
+import {isStreaming, receiveCluster} from "./stream.js";
 
 const CHECK_MS = 250;
 const POLL_MS = 1000;
@@ -19,8 +19,8 @@ async function poll() {
 
 export async function watchCluster() {
   for (;;) {
-    const isDue = !document.hidden && (!state.cluster || Date.now() - state.clusterAt >= POLL_MS);
-    if (isDue) await poll().catch(() => pause(POLL_MS)); // The page shows for how long it has failed.
+    const isDue = !state.cluster || Date.now() - state.clusterAt >= POLL_MS;
+    if (isDue && !isStreaming() && !document.hidden) await poll().catch(() => pause(POLL_MS)); // The page shows for how long it has failed.
     await pause(CHECK_MS);
   }
 }

@@ -1,8 +1,9 @@
 // The Market page: its headline, the user's lists and the latest trades. The chart, the order book,
 // the ticket and the list of instruments have their own modules.
 import {paintChart} from "./chart.js";
+import {dayChange} from "./day_figures.js";
 import {paintLadder} from "./ladder.js";
-import {decimal, grouped, money, profit, rounded, units} from "./numbers.js";
+import {grouped, money, profit} from "./numbers.js";
 import {price} from "./prices.js";
 import {$, choose, fillTable, Pager, put, show} from "./rows.js";
 import {balance, instrument, isOpen, position, state} from "./state.js";
@@ -17,12 +18,8 @@ let tab = "orders";
 function paintDay() {
   const {dayBar: bar, isUnadjusted} = state;
   show("which", `Today${bar && isUnadjusted ? " (unadjusted)" : ""}`);
-  if (!bar) return ["change", "high", "low", "volume"].forEach((name) => show(name, ""));
-  const open = units(bar.open);
-  const change = units(bar.close) - open;
-  const percent = open ? rounded(decimal((change * 10n ** 8n) / open, 6), 2) : "0";
-  const text = `${change > 0n ? "+" : ""}${price(decimal(change))} (${money(percent)} %)`;
-  show("change", text, change < 0n ? "sell" : change > 0n ? "buy" : "");
+  show("change", ...dayChange(state.symbol));
+  if (!bar) return ["high", "low", "volume"].forEach((name) => show(name, ""));
   show("high", grouped(price(bar.high)));
   show("low", grouped(price(bar.low)));
   show("volume", grouped(bar.qty));

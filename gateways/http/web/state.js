@@ -102,7 +102,7 @@ export const openOrders = () => [...state.orders.values()].filter(isOpen);
 export const isCollecting = (phase = instrument().phase) => /PRE_OPEN|AUCTION/.test(phase);
 
 /** Whether the gateway has stopped reporting on the nodes, so that their state is unknown. */
-export const isClusterUnknown = () => Date.now() - state.clusterAt > SILENT_MS;
+export const isClusterUnknown = () => Date.now() - Math.max(state.clusterAt, state.heardAt) > SILENT_MS;
 
 /** The time since which the data may be out of date, or 0 if it is current. */
 export function staleSince() {

@@ -1,4 +1,5 @@
 // The tables of orders, executions, positions and trades, and what their buttons do.
+import {positionProfit} from "./day_figures.js";
 import {cents, counted, grouped, money, profit, quotient, sum} from "./numbers.js";
 import {averagePrice, price} from "./prices.js";
 import {cancelAll, cancelOrder} from "./requests.js";
@@ -91,6 +92,7 @@ export const positionColumns = {
 const {" ": closeButton, ...positionFigures} = positionColumns;
 export const detailedPositionColumns = {
   ...positionFigures,
+  "Today's P&L": positionProfit,
   "Cost basis": (position) => cents(position.cost),
   "Market value": (position) => cents(marketValue(position)),
   Currency: (position) => instrument(position.symbol).currency,

@@ -1,4 +1,5 @@
 // The searchable list of instruments. On a narrow screen, a button opens it over the page.
+import {dayChange} from "./day_figures.js";
 import {grouped} from "./numbers.js";
 import {price} from "./prices.js";
 import {$, fillTable, make, Pager, put} from "./rows.js";
@@ -20,6 +21,7 @@ const columns = {
     if (last) return [grouped(price(last, symbol)), ""];
     return [reference ? `ref ${grouped(price(reference, symbol))}` : "–", "soft"];
   },
+  Change: ({symbol}) => dayChange(symbol, {isBrief: true}),
 };
 
 /** The instruments whose symbol contains the search text, with an exact match first. */
