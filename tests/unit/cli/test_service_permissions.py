@@ -113,7 +113,7 @@ def test_the_operators_hint_names_the_right_unit(operators, systemd, command, st
 
 
 def test_a_rule_of_polkit_suffices_and_a_clean_stop_needs_none(operators, systemd, monkeypatch):
-    monkeypatch.setattr(LocalVenue, "stop", lambda *_, names, is_killed: names)
+    monkeypatch.setattr(LocalVenue, "stop", lambda *_, names, **__: names)
     assert up_service.stop(LocalVenue.open(operators), ["history"]) == ["history"]
     systemd.has_polkit_rule = True
     assert up_service.stop(LocalVenue.open(operators), ["history"], is_killed=True) == ["history"]
