@@ -18,6 +18,7 @@ from oms.gateways.api.channels import AccountContent
 from oms.gateways.api.holdings import Holding, holdings_of, money, read_between_actions
 from oms.gateways.api.previous_close import previous_closes
 from oms.gateways.api.profit_curve import Valued, profit_curve
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
 from oms.messages.views import AccountView, InstrumentView, PositionView
@@ -49,7 +50,8 @@ async def price_changes(call: Call) -> Answer:
     async def read() -> c.PriceChanges:
         views = [venue.instrument(symbol) for symbol in wanted]
         closes = await previous_closes(venue, views, is_exact=True)
-        return c.PriceChanges(list(map(partial(describe_change, venue), wanted, closes)))
+        pairs = in_steps(zip(wanted, closes, strict=True))
+        return c.PriceChanges([describe_change(venue, *pair) async for pair in pairs])
 
     return Answer(await read_between_actions(venue, read))
 
@@ -133,7 +135,8 @@ async def _value(
     rows: dict[int, Valued] = {}
     for one in holdings:
         close = closes.get(one.instrument.instrument_id, Decimal(0))
-        gain = None if close is None or _lacks_fills(venue, history, one) else one.profit(close)
+        lacks_fills = await _lacks_fills(venue, history, one)
+        gain = None if close is None or lacks_fills else one.profit(close)
         rows[one.instrument.instrument_id] = Valued(one, close or Decimal(0), gain)
     if await venue.recovery.may_lack_actions():
         # An action can have closed a position, which is then not among the holdings.
@@ -146,16 +149,18 @@ async def _value(
     return [rows[number] for number in sorted(rows)]
 
 
-def _lacks_fills(venue: Venue, history: AccountHistory, holding: Holding) -> bool:
+async def _lacks_fills(venue: Venue, history: AccountHistory, holding: Holding) -> bool:
     """Whether the fills before one of today's dividends are neither kept nor stored."""
     number = holding.instrument.instrument_id
-    if holding.today == Turnover() or venue.past_days.exists:
+    if holding.today == Turnover():
         return False
-    return any(
-        history.turnover_until(number, dividend.time_ns) is None
-        for _, dividend in venue.recovery.dividends.get(number, ())
+    needed_seqs = [
+        event_seq
+        for event_seq, dividend in venue.recovery.dividends.get(number, ())
         if dividend.time_ns >= history.first_fill_ns > 0
-    )
+        and history.turnover_until(number, dividend.time_ns) is None
+    ]
+    return bool(needed_seqs) and not await venue.past_days.has_event(max(needed_seqs))
 
 
 def _may_have_unknown_action(venue: Venue, view: InstrumentView) -> bool:

@@ -11,8 +11,10 @@ from decimal import Decimal
 from oms.gateways.api.adjusted_bars import Adjustment, adjusted_price, known_adjustments
 from oms.gateways.api.candles import Interval, amount_of, candles
 from oms.gateways.api.computed_bars import adjusted_candle, computed_past, with_past
-from oms.gateways.api.minutes import DAY_MINUTES, DAY_NS, FOREVER
+from oms.gateways.api.minutes import DAY_MINUTES, DAY_NS
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.steps import in_steps
+from oms.gateways.api.trade_history import DIGITS
 from oms.gateways.api.venue import Venue
 from oms.messages.views import InstrumentView
 
@@ -26,7 +28,7 @@ async def previous_closes(
     """
     prices: list[Decimal | None] = []
     is_history_ready = True
-    for view in views:
+    async for view in in_steps(views):
         price, is_known = None, False
         if is_history_ready:
             try:
@@ -52,11 +54,13 @@ async def previous_close(venue: Venue, symbol: str, *, is_exact: bool = False) -
     ):
         return traded
     interval = Interval(DAY_MINUTES)
-    days = await candles(venue, symbol, interval, limit=2, newest_first=True)
-    starts = range(FOREVER + 1)
-    day = with_past(venue, symbol, interval, days, starts=starts, limit=2, newest_first=True)[-1]
+    starts = range(interval.start_of(venue.requests.log_ns()))
+    days = await candles(venue, symbol, interval, limit=1, until_ns=starts[-1], newest_first=True)
+    (day,) = with_past(venue, symbol, interval, days, starts=starts, limit=1, newest_first=True)
     if venue.paper is None:
         return day.close
+    if day.start_ns < venue.reset_ns():  # A reset restores the reference price, but keeps the bars.
+        return None
     since_ns = day.start_ns + DAY_NS
     if is_exact:
         return adjusted_candle(day, await _all_adjustments(venue, symbol, since_ns)).close
@@ -64,26 +68,46 @@ async def previous_close(venue: Venue, symbol: str, *, is_exact: bool = False) -
 
 
 async def _traded_close(venue: Venue, symbol: str, *, is_exact: bool) -> Decimal | None:
-    """Return the adjusted price of the last trade before this trading day.
+    """Return the adjusted last price at the start of this trading day.
 
-    The result is None if there was no such trade since the last reset. If it takes a reporting
-    database to find or adjust the trade and the gateway has none, the result is None too, and with
+    The result is None if there was no such price since the last reset. If it takes a reporting
+    database to find or adjust the price and the gateway has none, the result is None too, and with
     `is_exact` the request is rejected.
     """
     history = venue.history
-    trade = await history.last_trade_before_today(symbol)
-    if trade is None and is_exact and await history.available_since(symbol) > venue.reset_ns():
-        raise Refusal("NOT_OFFERED", f"the close of {symbol} requires the reporting database")
-    if trade is None or trade.time_ns <= venue.reset_ns():
+    time_ns, price = await _unadjusted_close(venue, symbol, is_exact=is_exact)
+    if not price:
         return None
     if is_exact:
-        adjustments = await _all_adjustments(venue, symbol, trade.time_ns)
+        adjustments = await _all_adjustments(venue, symbol, time_ns)
     else:
-        splits = await history.offered_splits(symbol, trade.time_ns)
+        splits = await history.offered_splits(symbol, time_ns)
         if splits is None:
             return None
-        adjustments = [*splits, *await history.dividends(symbol, trade.time_ns, is_required=False)]
-    return amount_of(adjusted_price(trade.price, adjustments, venue.instrument(symbol).price_scale))
+        adjustments = [*splits, *await history.dividends(symbol, time_ns, is_required=False)]
+    return amount_of(adjusted_price(price, adjustments, venue.instrument(symbol).price_scale))
+
+
+async def _unadjusted_close(venue: Venue, symbol: str, *, is_exact: bool) -> tuple[int, int]:
+    """Return the time and the price of the last trade, or of a price that was set after it."""
+    history, reset_ns = venue.history, venue.reset_ns()
+    trade = await history.last_trade_before_today(symbol)
+    if trade is None and is_exact and await history.available_since(symbol) > reset_ns:
+        raise Refusal("NOT_OFFERED", f"the close of {symbol} requires the reporting database")
+    time_ns, price = reset_ns, 0
+    if trade is not None and trade.time_ns > reset_ns:
+        time_ns, price = trade.time_ns, trade.price
+    instrument_id = venue.instrument(symbol).instrument_id
+    try:
+        stated = await venue.recovery.set_prices.latest(instrument_id, after_ns=time_ns)
+    except Refusal as refusal:
+        if is_exact or refusal.code != "NOT_OFFERED":
+            raise
+        stated = None
+    if stated is None:
+        return time_ns, price
+    price_scale = venue.names.label_at(instrument_id, stated.time_ns).price_scale
+    return stated.time_ns, stated.price * 10 ** (DIGITS - price_scale)
 
 
 async def _all_adjustments(venue: Venue, symbol: str, since_ns: int) -> list[Adjustment]:

@@ -16,6 +16,7 @@ from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.scale_history import ScaleHistory, read_scales
+from oms.gateways.api.set_prices import SetPrices
 from oms.gateways.api.split_fractions import SplitFractions
 from oms.gateways.api.stored_trades import Dividend
 from oms.messages.corporate_actions import action_at
@@ -55,6 +56,7 @@ class Recovery:
         self._confirmed_seq = 0  # The database is known to have this event.
         self.delistings = Delistings(reader, database, directory)
         self.split_fractions = SplitFractions(reader, database)
+        self.set_prices = SetPrices(reader, database)
         self._reader = reader
         self._database = database
         self._start_seq: int | None = None  # The gateway's last event at its first query.
@@ -81,6 +83,8 @@ class Recovery:
             self._reader.last_prices.pop(event.order_id, None)
         if event.qty == CommandKind.SET_SCALES:
             self.scales.note_change(event)
+        elif event.qty == LaterKind.SET_LAST_PRICE:
+            self.set_prices.note(event)
         elif event.qty == LaterKind.SPLIT_SHARES:
             self.split_seqs[event.order_id] = event.event_seq
             self.action_count += 1

@@ -170,6 +170,7 @@ def a_close_leaves_a_new_ticket(console):
     console.page.key(ENTER)
     console.expect_outcome("Sold 10 OAK")
     console.expect("#send", "Buy 100 OAK at 99.95")
+    console.page.key("\ue00a")  # The key Alt, as in a switch to another window, changes nothing.
     assert_keys_press_nothing(console.page)
 
 
@@ -178,6 +179,10 @@ def a_divisible_instrument_starts_with_one_unit(console):
     console.page.wait(lambda: "YEW" in console.text("#symbol"))
     console.set("#symbol", "YEW")
     assert console.page.run("return ticket.order_qty.value") == "1"
+    console.administer("add-instrument", symbol="COIN", decimals=3, lot_size="0.001", tick_size="1")
+    console.page.wait(lambda: "COIN" in console.text("#symbol"))
+    console.set("#symbol", "COIN")
+    assert console.page.run("return ticket.order_qty.value") == "0.001"
 
 
 def test_the_ticket_sends_only_what_was_meant(page):

@@ -23,6 +23,9 @@ export function ignoreLeftoverFocus() {
   addEventListener("click", ({target}) => {
     if (target.closest("button") === document.activeElement) leftover = document.activeElement;
   }, true);
+  addEventListener("input", ({target}) => {
+    if (target === leftover && target.matches(TEXT_FIELDS)) leftover = null;
+  }, true);
   addEventListener("keydown", onKey, true);
 }
 
@@ -43,7 +46,9 @@ function onKey(event) {
   else if (operates(event)) {
     event.preventDefault();
     if (!event.repeat) target.blur();
-  } else if (target.matches(TEXT_FIELDS) || (key === "Tab" && !event.altKey)) leftover = null;
+  } else if (!event.altKey && (key === "Tab" || (target.matches(TEXT_FIELDS) && /^Arrow(Up|Down)/.test(key)))) {
+    leftover = null; // Other keys, such as Alt or Shift, do not show that the user means this field.
+  }
 }
 
 /** Whether the key would press its control, send its form, or select another value. */

@@ -29,9 +29,12 @@ export function setSide(newSide) {
 
 export const currentSide = () => (side === "SELL" && fields.is_short.checked ? "SELL_SHORT" : side);
 
+const SHARE_LOT_MIN = 0.01;
+
 export function defaultQuantity() {
   const lot = instrument().lot_size;
-  const usual = lot.includes(".") ? "1" : "100"; // One unit of a divisible instrument can be expensive.
+  if (+lot < SHARE_LOT_MIN) return lot; // One unit of such an instrument, like a bitcoin, can be expensive.
+  const usual = lot.includes(".") ? "1" : "100";
   return units(usual) % units(lot) ? lot : usual;
 }
 

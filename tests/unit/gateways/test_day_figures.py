@@ -1,11 +1,13 @@
 """The day's change and profit survive a bust and a restart, and are null rather than estimated."""
 
+import asyncio
 from decimal import Decimal
 
 import pytest
 
 from oms.datadir.paper_mark import PaperMark
 from oms.gateways.api import account_history, order_states, past_days
+from oms.gateways.api.previous_close import previous_closes
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, column, values
@@ -130,11 +132,16 @@ def test_the_curve_starts_later_if_the_gateway_has_dropped_fills(monkeypatch):
     play(scenario)
 
 
-def test_the_profit_is_null_if_the_fills_before_a_dividend_are_gone(monkeypatch):
+@pytest.mark.parametrize("has_old_database", [False, True])
+def test_the_profit_is_null_if_the_fills_before_a_dividend_are_gone(
+    monkeypatch, tmp_path, has_old_database
+):
     monkeypatch.setattr(account_history, "_RECENT_FILLS_MAX", 1)
 
     async def scenario(served):
         bot = await with_10_shares_from_yesterday(served)
+        if has_old_database:
+            await bot.market.use_database(tmp_path)
         await fill(bot, "buy", 10, 100)
         bot.market.pay_dividend("OAK", "2", key=1)
         await fill(bot, "buy", 10, 98)
@@ -150,5 +157,66 @@ def test_a_paper_venue_has_the_close_of_alpacas_api():
         await fill(bot, "buy", 10, 100)
         close, *_ = await change(served)
         assert close == (await bot.get("/positions/OAK"))["lastday_price"] != "100"
+
+    play(scenario)
+
+
+def test_a_price_that_an_operator_has_set_is_the_next_days_close(tmp_path):
+    async def scenario(served):
+        bot = await without_shares(served)
+        market = bot.market
+        await fill(bot, "buy", 10, 100)
+        market.pass_time(1)
+        market.administer(ac.SetLastPrice, OAK, 800_000)
+        market.pass_time(1)
+        market.new_day()
+        await bot.others_trade_at(79)
+        market.administer(ac.SetLastPrice, OAK, 810_000)  # Today's price is not a close.
+        assert await change(served) == (None, None, None)
+        await market.use_database(tmp_path)
+        for _ in range(2):
+            assert await change(served) == ("80", "1", "1.25")
+            assert (await profit(served))[0] == "10"
+            assert await profit_of_the_day(bot) == 10
+            await served.restart()
+        market.pass_time(1)
+        await bot.others_trade_at(82)
+        market.new_day()
+        assert await change(served) == ("82", "0", "0")
+
+    play(scenario)
+
+
+def test_the_close_of_a_paper_venue_ignores_todays_trades_and_those_before_a_reset():
+    async def scenario(served):
+        bot = await without_shares(served)
+        market = bot.market
+        market.request.call.venue.paper = PaperMark(market.now_ns, ["OAK"], ACCOUNT_ID)
+        for close, price in (("100", 104), ("104", 105)):  # The simulated past ends at 100.
+            market.pass_time(86_400)
+            market.new_day()
+            assert (await change(served))[0] == close
+            await bot.others_trade_at(price)
+            assert (await change(served))[0] == close
+        market.pass_time(5)
+        served.venue.reset_ns = market.now_ns
+        market.pass_time(5)
+        await bot.others_trade_at(101)
+        assert await change(served) == ("100", "1", "1")
+
+    play(scenario)
+
+
+def test_many_closes_leave_the_gateway_time_for_other_work():
+    async def scenario(served):
+        bot = await with_10_shares_from_yesterday(served)
+        venue = bot.market.request.call.venue
+        await change(served)
+        task = asyncio.ensure_future(
+            previous_closes(venue, [venue.instrument("OAK")] * 2_000, is_exact=True)
+        )
+        await asyncio.sleep(0)
+        assert not task.done()
+        assert await task == [100] * 2_000
 
     play(scenario)
