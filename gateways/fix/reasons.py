@@ -123,9 +123,13 @@ def ord_rej_reason(code: int, *, is_42: bool) -> int:
     return _CODES.ord_rej_reason.get(reason_of(code).name, (0, _OTHER_44))[0 if is_42 else 1]
 
 
-def cxl_rej_reason(code: int, *, is_known: bool, is_open: bool, is_42: bool) -> int:
-    """FIX 102. `is_known` means that the order exists or existed, and `is_open` that it is open."""
-    if code == _R.ORDER_NOT_CANCELABLE and not is_open:
+def cxl_rej_reason(code: int, *, is_known: bool, is_renamed: bool, is_42: bool) -> int:
+    """FIX 102. `is_known` means that the order exists or existed.
+
+    `is_renamed` means that the order is open under another ClOrdID, so that it is not too late. A
+    test venue can also reject a request with the current ClOrdID, which imitates a late request.
+    """
+    if code == _R.ORDER_NOT_CANCELABLE and not is_renamed:
         return 0 if is_known else 1
     if code == _N.CLIENT_ORDER_ID_USED and not is_42:
         return 6

@@ -16,6 +16,7 @@ EXEMPT = {
     "LaterKind.SET_USER_STATUS": "It changes no order, and disconnects the readers of its user.",
     "EventKind.RESTORED": _RESTORE,
     "EventKind.SEQUENCE_RESET": "It only restarts the numbers of a session that has no reader.",
+    "EventKind.LOGON_REJECTED": "It only records a failed FIX Logon, and changes no order.",
     "EventKind.CARRIED": "It only reserves sequence numbers of a FIX session.",
     "EventKind.ORDER_SUMS": "It is written only in a venue with a drop copy session.",
     "EventKind.COPIES": "It only reserves sequence numbers of a drop copy session.",
