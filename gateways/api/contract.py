@@ -192,10 +192,18 @@ class Executions(msgspec.Struct, frozen=True, omit_defaults=True):
     may_be_incomplete: bool = False
 
 
+class Rejection(msgspec.Struct, frozen=True, kw_only=True):
+    """A rejected order, and the cause of its rejection."""
+
+    order: Order
+    reason: str
+    detail: str
+
+
 class Rejections(msgspec.Struct, frozen=True, omit_defaults=True):
     """One page of rejected orders."""
 
-    rejections: list[Order]
+    rejections: list[Rejection]
     next: str | None
     may_be_incomplete: bool = False
 

@@ -10,12 +10,13 @@ from typing import Final, cast
 from msgspec import convert
 from msgspec.structs import replace
 
+from oms.bounds import EVENT_BYTES
 from oms.gateways.api import contract as c
 from oms.gateways.api import fields, ticks
 from oms.gateways.api import stream_messages as m
 from oms.gateways.api.minutes import FOREVER
 from oms.gateways.api.names import Label, Names
-from oms.gateways.api.order_states import Fill
+from oms.gateways.api.order_states import Fill, Rejection
 from oms.gateways.api.text import AMOUNTS_KEPT, write_decimal, write_time
 from oms.messages import words
 from oms.messages.enums import DayLimit, EventKind
@@ -41,7 +42,7 @@ from oms.messages.order import (
     previous_name,
 )
 from oms.messages.reasons import NameReject, RejectReason
-from oms.messages.refusals import trip_text
+from oms.messages.refusals import refusal_at, trip_text
 from oms.messages.sent_quantity import sent_quantity
 from oms.messages.terms import Unit, named_terms
 from oms.messages.trips import is_canceled_by_limit
@@ -179,10 +180,20 @@ def execution(fill: Fill, account_id: int, names: Names) -> c.Execution:
     )  # fmt: skip
 
 
-def order_as_sent(state: OrderState, sent_qty: str, names: Names) -> c.Order:
-    """`sent_qty` is the quantity of a rejected request, if the event could not represent it."""
+def _order_as_sent(state: OrderState, names: Names, data: bytes, offset: int) -> c.Order:
+    """A rejected order gets the quantity of its request, if the event could not represent that."""
     described = order(state, names)
-    return replace(described, order_qty=sent_qty) if sent_qty and sent_qty[0] != "-" else described
+    if not state.order_qty and (sent := sent_quantity(data, offset)) and sent[0] != "-":
+        return replace(described, order_qty=sent)
+    return described
+
+
+def rejection(rejected: Rejection, names: Names) -> c.Rejection:
+    state, data = rejected.order, rejected.records
+    offset = len(data) - EVENT_BYTES
+    refusal = refusal_at(data, offset, names.label_at(state.instrument_id, state.created_ns)[1:])
+    described = _order_as_sent(state, names, data, offset)
+    return c.Rejection(order=described, reason=refusal.reason, detail=refusal.text)
 
 
 def order_event(
@@ -196,7 +207,7 @@ def order_event(
         number = exec_id(event.match_id, event.side)
     else:
         number = str(report_number(event.event_seq, event.timestamp_ns, names.directory))
-    described = order_as_sent(state, "" if state.order_qty else sent_quantity(data, offset), names)
+    described = _order_as_sent(state, names, data, offset)
     return c.OrderEvent(
         channel=channel, seq=str(event.topic_seq), time=write_time(event.timestamp_ns),
         event=words.ORDER_EVENTS[event.kind], exec_id=number, order=described,

@@ -13,7 +13,7 @@ from typing import Final
 
 import msgspec
 
-from oms.bounds import LINK_ORDERS_MAX
+from oms.bounds import EVENT_BYTES, LINK_ORDERS_MAX
 from oms.gateways.api.cutoffs import NO_CUTOFF, Cutoff
 from oms.gateways.api.missed_entry import MissedEntry
 from oms.gateways.api.order_table import FormerIds, OrdersById, OrdersByRef
@@ -21,7 +21,7 @@ from oms.gateways.api.renumbering import Renumbering
 from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.gateways.api.storage.record_log import RecordLog
 from oms.messages.enums import EventFlag, EventKind, OrdStatus
-from oms.messages.event_records import Event, OrderTerms, pick, unpack_event
+from oms.messages.event_records import Event, OrderTerms, lead_of, pick, unpack_event
 from oms.messages.order import (
     BUSTED,
     EXECUTED,
@@ -34,7 +34,6 @@ from oms.messages.order import (
     previous_name,
     recall,
 )
-from oms.messages.sent_quantity import sent_quantity
 from oms.messages.terms import NO_TERMS, TERMS
 from oms.messages.views import OrderView
 from oms.wire.order_events import apply_event, follow_open
@@ -64,10 +63,10 @@ class Fill(msgspec.Struct, gc=False, array_like=True):
 
 
 class Rejection(msgspec.Struct, gc=False, array_like=True):
-    """A rejected order, and its quantity as text if the event could not represent that."""
+    """A rejected order, and its event with the records that lead it."""
 
     order: OrderState
-    sent_qty: str
+    records: bytes
 
 
 class OrderStates(Orders):
@@ -115,7 +114,8 @@ class OrderStates(Orders):
         elif event.kind == BUSTED:
             self._mark_busted(event)
         elif event.kind == _REJECTED:
-            self.rejections.append(Rejection(order, sent_quantity(data, offset)))
+            start = offset - lead_of(data, offset) * EVENT_BYTES
+            self.rejections.append(Rejection(order, bytes(data[start : offset + EVENT_BYTES])))
         if has_ended:
             self._note_closed(order)
         elif (not of_open or order.terms is not NO_TERMS) and event.kind not in REFUSALS:

@@ -30,19 +30,19 @@ async def list_rejections(call: Call) -> Answer:
     """List an account's rejected orders.
 
     Returns up to 10,000 orders that the engine rejected on the current or previous trading day,
-    each with its `reason`. A list that may lack orders has `may_be_incomplete`. The report `orders`
+    each with its cause. A list that may lack orders has `may_be_incomplete`. The report `orders`
     has those of earlier days. A request that the gateway itself rejects is in neither.
     """
     wanted, venue = call.expect(RejectionsWanted), call.venue
     first_ns = since_ns(wanted.since)
     states = await venue.states(call.asker, wanted.account)
     is_cut = states.rejections_cutoff().time_ns >= first_ns
-    rows, cursor = list[c.Order](), None
+    rows, cursor = list[c.Rejection](), None
     async for one in in_steps(_selected(states, wanted, first_ns)):
         if len(rows) == wanted.limit:
-            cursor = rows[-1].seq
+            cursor = rows[-1].order.seq
             break
-        rows.append(describe.order_as_sent(one.order, one.sent_qty, venue.names))
+        rows.append(describe.rejection(one, venue.names))
     return Answer(c.Rejections(rows, cursor, may_be_incomplete=is_cut))
 
 

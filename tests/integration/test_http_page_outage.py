@@ -77,6 +77,6 @@ def rejections_survive_a_reload(visit):
     page.run("location.hash = 'orders'")
     page.wait(lambda: "876,543" in page.text("#all") and "876,543" in page.text("#story"))
     before = page.text("#all"), page.text("#story")
-    assert "insufficient" in before[1].lower()
+    assert "insufficient cash: 78,888,870.00 required" in before[1]
     page.reload()
     page.wait(lambda: (page.text("#all"), page.text("#story")) == before)

@@ -154,6 +154,15 @@ def misplaced_legs_are_not_sent(console):
     console.call("POST", "/v1/orders/cancel", {"account": "A1"})
 
 
+def enter_does_not_repeat_an_entry_without_its_legs(console):
+    write(console, side="BUY", price="99.00", order_qty="10", take_profit="101", stop_loss="98")
+    console.press("#ticket [name=order_qty]")
+    console.page.key(ENTER)
+    console.expect("#send", "Buy 10 OAK at 99.00")
+    assert_keys_press_nothing(console.page)
+    console.call("POST", "/v1/orders/cancel", {"account": "A1"})
+
+
 def pasted_cells_are_invalid(console):
     problem = "Enter a quantity such as 100."
     assert write(console, price="99", order_qty="100\t200")["label"] == problem
@@ -166,6 +175,11 @@ def a_close_leaves_a_new_ticket(console):
     console.administer("deposit-shares", account="A1", symbol="OAK", quantity="-999990")
     console.press("#lists [value=positions]")
     console.page.wait(lambda: ["OAK", "10"] in [row[:2] for row in console.rows("#mine")])
+    console.press("#mine [data-key=OAK] button")
+    console.expect_outcome("Closing the position")
+    console.page.key(ESCAPE)
+    console.expect("#send", "Buy 100 OAK at 99.95")
+    assert "Closing" not in console.text("#said")
     console.press("#mine [data-key=OAK] button")
     console.page.key(ENTER)
     console.expect_outcome("Sold 10 OAK")
@@ -192,6 +206,7 @@ def test_the_ticket_sends_only_what_was_meant(page):
         console.open()
         leftover_focus_does_nothing(console)
         misplaced_legs_are_not_sent(console)
+        enter_does_not_repeat_an_entry_without_its_legs(console)
         pasted_cells_are_invalid(console)
         a_close_leaves_a_new_ticket(console)
         a_divisible_instrument_starts_with_one_unit(console)

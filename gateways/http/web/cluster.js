@@ -24,7 +24,7 @@ function paintNode(card, {name, isUp, status}, newest) {
   if (!status) return figures.forEach((figure) => put(figure, "unknown"));
   const isCurrent = isUp && !isClusterUnknown();
   const heard = isCurrent ? "now" : clock(state.clusterAt - status.silent_ms);
-  const isSame = !isCurrent ? "unknown" : isFenced ? "no" : "yes";
+  const isSame = isCurrent && isFenced ? "no" : isCurrent && state.cluster.leader ? "yes" : "unknown";
   const texts = [grouped(status.log_index), grouped(newest - status.log_index), heard, status.room, isSame];
   figures.forEach((figure, place) => put(figure, texts[place]));
 }

@@ -55,17 +55,23 @@ const EVENTS = {
     `${isOpen(order) ? `Reduced to ${grouped(order.leaves_qty)}` : "Canceled"}: ${inWords(cause)}`,
   RESTATED: ({order, cause}) =>
     `${RESTATEMENTS[cause] ?? "Restated"}: ${grouped(order.leaves_qty)} open ${pricing(order).join(", ")}`,
-  REJECTED: ({cause}) => `Rejected: ${inWords(cause)}`,
+  REJECTED: ({detail}) => `Rejected: ${detail}`,
   CANCEL_REJECTED: ({cause}) => `Cancel or change rejected: ${inWords(cause)}`,
 };
+
+/** A rejected order has one event. The list of rejections explains it, unless it has dropped the order. */
+async function loadRejection(order) {
+  const query = new URLSearchParams({account: order.account, cursor: order.seq - 1, limit: 1});
+  const [found] = (await call("GET", `/v1/rejections?${query}`)).rejections;
+  const detail = found?.order.seq === order.seq ? found.detail : inWords(order.reason);
+  return {events: [{event: "REJECTED", detail, time: order.updated_at, order}]};
+}
 
 async function showHistory(order, version) {
   const list = make("ol");
   const isRejected = order.ord_status === "REJECTED";
   try {
-    const {events} = isRejected
-      ? {events: [{event: "REJECTED", cause: order.reason, time: order.updated_at, order}]}
-      : await call("GET", `/v1/orders/${order.order_id}/events`);
+    const {events} = await (isRejected ? loadRejection(order) : call("GET", `/v1/orders/${order.order_id}/events`));
     for (const event of events) {
       const item = make("li", EVENTS[event.event]?.(event) ?? inWords(event.event));
       item.append(make("span", `${event.time.slice(11, 26)}   event ${grouped(event.order.seq)}`));

@@ -57,6 +57,7 @@ export function entryPrices(order) {
  */
 export function preview(order, replaced) {
   if (staleSince() || !state.hasBook || !state.holdings) return ["unknown: no current data"];
+  if (state.cluster && !state.cluster.leader) return ["unknown: the venue has no leader"];
   const reason = invalidTerms(order, replaced) ?? restriction(order) ?? invalidStop(order, replaced) ??
     shortfall(order, replaced);
   if (reason) return [`rejected: ${reason}`];

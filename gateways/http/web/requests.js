@@ -30,7 +30,14 @@ function settle(outcome, result) {
 }
 
 export function notify(headline, detail = "") {
-  settle(begin(), {message: [headline, detail]});
+  const notice = begin();
+  settle(notice, {message: [headline, detail]});
+  return notice;
+}
+
+/** Remove a result of `notify` that is no longer true. */
+export function withdrawNotice(notice) {
+  outcomes = outcomes.filter((one) => one !== notice);
 }
 
 function reportUnknown(outcome, what) {

@@ -6,7 +6,7 @@ import {misplacedByChange, misplacedLeg} from "./legs.js";
 import {absolute, decimal, grouped, money, units} from "./numbers.js";
 import {available, orderValue, preview} from "./preview.js";
 import {asText, inUnits, nextTick, onTick, price} from "./prices.js";
-import {notify, paintOutcomes, sendOrder} from "./requests.js";
+import {notify, paintOutcomes, sendOrder, withdrawNotice} from "./requests.js";
 import {$, make, put} from "./rows.js";
 import {onSelectionChange, select} from "./selection.js";
 import {instrument, isOpen, position, state} from "./state.js";
@@ -23,6 +23,7 @@ $("forecast").closest("dl").after(caveat);
 
 let change = null; // The order that is being changed, and the ticket's earlier contents.
 let closing = null; // The position that the ticket would close, until its side or quantity is edited.
+let closingNotice = null;
 let needsPrice = true; // Whether the price still has to be filled in from the book.
 let isSending = false;
 let lastSent = {at: -Infinity, contents: ""};
@@ -133,7 +134,9 @@ form.onsubmit = async (event) => {
   if (tookEffect && sentChange && change === sentChange) endChange();
   else if (hasClosed) startAgain({side: "BUY"});
   else if (tookEffect && !sentChange && JSON.stringify(contents()) === sentContents) {
-    fields.take_profit.value = fields.stop_loss.value = ""; // The legs belong to that one order.
+    // The legs belong to that one order, and another Enter must not repeat it without them.
+    if (body.take_profit || body.stop_loss) leaveFocusBehind(form);
+    fields.take_profit.value = fields.stop_loss.value = "";
   }
   // After a change the ticket holds a new order, so the pause starts when the user can see that.
   const at = (tookEffect && sentChange) || hasClosed ? performance.now() : event.timeStamp;
@@ -146,8 +149,14 @@ button.onpointerdown = () => {
 };
 form.addEventListener("keydown", () => (pressedLabel = null));
 
-function load(values) {
+/** The ticket no longer closes a position, so the line below it must not say so. */
+function endClosing() {
   closing = null;
+  withdrawNotice(closingNotice);
+}
+
+function load(values) {
+  endClosing();
   write(values);
   form.querySelector("details").open = false;
   paintTicket();
@@ -169,6 +178,7 @@ function startAgain(values) {
 }
 
 export function discardChange() {
+  if (closing !== null && !isSending) startAgain({side: "BUY"});
   if (!change || isSending) return;
   endChange();
   notify("Change discarded");
@@ -208,12 +218,12 @@ export function beginClose(symbol) {
   load({side: held > 0n ? "SELL" : "BUY", ord_type: "MARKET", order_qty: decimal(absolute(held))});
   closing = position().qty;
   showTicket();
-  notify(`Closing the position in ${symbol}`, "Check the order, and then send it");
+  closingNotice = notify(`Closing the position in ${symbol}`, "Check the order, and then send it");
 }
 
 export function beginOrder(side) {
   if (!change) setSide(side);
-  closing = null;
+  endClosing();
   showTicket();
   paintTicket();
 }
@@ -245,14 +255,14 @@ $("near").onclick = ({target}) => {
 for (const sideButton of sideButtons) {
   sideButton.onclick = () => {
     setSide(sideButton.value);
-    closing = null;
+    endClosing();
     paintTicket();
   };
 }
 $("discard").onclick = discardChange;
 form.addEventListener("input", ({target}) => {
   needsPrice &&= target !== fields.price;
-  if (target === fields.order_qty) closing = null;
+  if (target === fields.order_qty) endClosing();
   paintTicket();
 });
 onSelectionChange(() => startAgain({}));
