@@ -38,6 +38,10 @@ def talk(client):
     client.send(b"D", (b"11", b"\x1b[2Jbad"))
     client.send(b"V", (b"262", b"1"))
     client.send(b"q", (b"11", b"none"), (b"530", b"7"), (b"60", NOW))
+    # After many orders of other tests, a mass cancel takes several entries of the log. Its report
+    # would then follow the Logout, and wait for the next Logon.
+    while client.next().get(b"150") != b"4":
+        pass
     client.send(b"5")
     while client.next()[b"35"] != b"5":
         pass
