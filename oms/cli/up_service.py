@@ -20,7 +20,7 @@ from oms.cli.cluster import script
 from oms.config import SettingsError
 from oms.config.timeouts import start_timeout_s
 from oms.datadir.folder import is_of_several, is_operators, sync_folder
-from oms.datadir.last_words import Ending, ending
+from oms.datadir.last_words import LINES_WITH_STACKS, Ending, ending
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.errors import CommandRejected, VenueUnavailable
 from oms.local.venue import LocalVenue
@@ -232,7 +232,8 @@ def _is_own_unit(path: Path) -> bool:
 
 def _last_lines(unit: str) -> list[str]:
     """Of the process itself; none without the right to read the journal."""
-    asked = "journalctl", "--quiet", "--output=cat", "--lines=1", f"_SYSTEMD_UNIT={unit}"
+    count = f"--lines={LINES_WITH_STACKS}"
+    asked = "journalctl", "--quiet", "--output=cat", count, f"_SYSTEMD_UNIT={unit}"
     return _run_command(*asked).stdout.splitlines()
 
 

@@ -13,6 +13,9 @@ _REFUSAL: Final = re.compile(
     r"(?:error|what): +(.+)\n(?:detail|why): +(.+)\n(?:hint|do): +(.+)\n(?:see|read): +(.+)"
 )
 NO_MEMORY: Final = re.compile(r"MAP_FAILED|guarded != NULL|MemoryError|Cannot allocate memory")
+_FATAL: Final = "Fatal Python error: "
+_STACK_LINE: Final = re.compile(r"$|  |(?:Current thread|Thread|Stack) |Extension modules: |\.\.\.")
+LINES_WITH_STACKS: Final = 500  # So many lines of a log also contain the one before the stacks.
 _GIVE_MEMORY: Final = "give it more memory (docs/configuration.md, Capacity), then run `oms up`"
 # The process's own hint assumes that its release is still the installed one.
 _MIGRATED: Final = "it was written by a newer release of Quorate"
@@ -31,7 +34,7 @@ class Ending(NamedTuple):
 
 def ending(lines: list[str]) -> Ending | None:
     """Why the process ended, by its last line; None when that is about no fault."""
-    last = next((line for line in reversed(lines) if line.strip()), "")
+    last = next((line for line in reversed(_without_stacks(lines)) if line.strip()), "")
     if NO_MEMORY.search(last):
         return Ending("it ran out of memory", _GIVE_MEMORY)
     said = _fields_of(last)
@@ -45,6 +48,20 @@ def ending(lines: list[str]) -> Ending | None:
         return Ending(reason.splitlines()[0] if reason else last)
     what, why, do, read = refusal.groups()
     return Ending(f"{what}: {why}", _COMPLETE_UPGRADE if why == _MIGRATED else f"{do} ({read})")
+
+
+def _without_stacks(lines: list[str]) -> list[str]:
+    """Remove the stacks that a service prints at a fatal signal, because they hide the cause.
+
+    The cause is the line before them, unless that is a regular log entry, which may be much older.
+    """
+    start = len(lines)
+    while start and _STACK_LINE.match(lines[start - 1]):
+        start -= 1
+    if not start or not lines[start - 1].startswith(_FATAL):
+        return lines
+    has_message = start > 1 and _fields_of(lines[start - 2]) is None
+    return lines[: start - 1 if has_message else start]
 
 
 def readable(line: str) -> str:

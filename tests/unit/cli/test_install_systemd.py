@@ -279,6 +279,7 @@ def start_service(folder, name, monkeypatch):
     commands = []
     monkeypatch.setattr(service, "PREDECESSOR_WAIT_S", 0.0)
     monkeypatch.setattr(os, "execv", lambda _, command: commands.append(command))
+    monkeypatch.setattr(os, "environ", os.environ.copy())  # The service adds variables.
     monkeypatch.setattr(sys, "argv", ["service", "--data", str(folder.path), name])
     service.main()
     return commands

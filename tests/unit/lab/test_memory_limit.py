@@ -19,6 +19,7 @@ linux_only = pytest.mark.skipif(
     sys.platform != "linux", reason="Only Linux limits the address space."
 )
 USES = ["market", "load", "backtest", "steps", "capacity", "gym", "sweep"]
+ABORT = "import os, resource; resource.setrlimit(resource.RLIMIT_CORE, (0, 0)); os.abort()"
 KEPT_MIB_MAX = 24  # The allocators keep some memory. An engine has more than twice as much.
 
 
@@ -122,9 +123,16 @@ resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 resource.setrlimit(resource.RLIMIT_AS, (mapped + (50 << 20), resource.RLIM_INFINITY))
 Engine().restore(snapshot)
 """
-    done = python("-c", program)
-    assert done.returncode == -signal.SIGABRT
-    assert ending(done.stderr.splitlines()).why == "it ran out of memory"
+    for options in ((), ("-X", "faulthandler")):  # A service prints its stacks after the cause.
+        done = python(*options, "-c", program)
+        assert done.returncode == -signal.SIGABRT
+        assert ending(done.stderr.splitlines()).why == "it ran out of memory"
+
+
+def test_a_signal_without_a_message_is_not_blamed_on_an_earlier_error():
+    done = python("-X", "faulthandler", "-c", ABORT)
+    lines = ['{"level": "error", "event": "answer_unreadable"}', *done.stderr.splitlines()]
+    assert ending(lines).why == "Fatal Python error: Aborted"
 
 
 def test_a_market_whose_events_lack_an_entry_refuses_further_use(monkeypatch, tmp_path):
