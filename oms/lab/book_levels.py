@@ -13,13 +13,10 @@ _MARK: Final = "has_price_units"  # A key in a level's `__dict__`, which equalit
 _stored_price: Final = vars(LevelView)["price"].__get__
 
 
-def _read_price(level: LevelView) -> int:
-    """Return the level's price, which its class documents as a field.
-
-    :meta private:
-    """
-    price: int = _stored_price(level)
-    return PriceUnits(price) if _MARK in level.__dict__ else price
+def _read_price(self: LevelView) -> int:
+    """The price in units of 0.0001. In a result of `Market.book`, it is a `PriceUnits`."""
+    price: int = _stored_price(self)
+    return PriceUnits(price) if _MARK in self.__dict__ else price
 
 
 setattr(LevelView, "price", property(_read_price))  # noqa: B010 - the type checker sees a field

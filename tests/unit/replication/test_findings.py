@@ -220,7 +220,7 @@ def test_finding_10_restart_without_a_snapshot_gives_everything_again(cluster: T
 def test_finding_12_only_the_own_address_is_bound(tmp_path: Path) -> None:
     with linked_logs(tmp_path) as logs:
         for address, log in logs.items():
-            (listener,) = log._transport._listeners
+            (listener,) = log._transport._listeners.values()
             host, port = listener.getsockname()
             assert f"{host}:{port}" == address
 

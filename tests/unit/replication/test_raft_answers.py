@@ -14,8 +14,8 @@ def cluster(cluster: TurnedLogs) -> TurnedLogs:
 
 def heard(log: RaftLog) -> int:
     """How many other members' words would wake this node."""
-    listener = log._transport._listener.fileno()
-    return sum(want_read for fd, want_read, _ in log.fds() if fd != listener)
+    listeners = log._transport._listeners
+    return sum(want_read for fd, want_read, _ in log.fds() if fd not in listeners)
 
 
 def test_answers_wake_a_leader_only_while_something_is_not_committed(cluster: TurnedLogs) -> None:
