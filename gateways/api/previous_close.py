@@ -7,6 +7,7 @@ With `is_exact`, a close that the gateway cannot know is None. Without it, the c
 
 from collections.abc import Sequence
 from decimal import Decimal
+from typing import NamedTuple
 
 from oms.gateways.api.adjusted_bars import Adjustment, adjusted_price, known_adjustments
 from oms.gateways.api.candles import Interval, amount_of, candles
@@ -17,6 +18,14 @@ from oms.gateways.api.steps import in_steps
 from oms.gateways.api.trade_history import DIGITS
 from oms.gateways.api.venue import Venue
 from oms.messages.views import InstrumentView
+
+
+class _Close(NamedTuple):
+    """A last price with four decimal places, which is 0 if there is none."""
+
+    time_ns: int
+    price: int
+    is_traded: bool  # It is false if an operator has set the price.
 
 
 async def previous_closes(
@@ -75,21 +84,24 @@ async def _traded_close(venue: Venue, symbol: str, *, is_exact: bool) -> Decimal
     `is_exact` the request is rejected.
     """
     history = venue.history
-    time_ns, price = await _unadjusted_close(venue, symbol, is_exact=is_exact)
+    time_ns, price, is_traded = await _unadjusted_close(venue, symbol, is_exact=is_exact)
     if not price:
         return None
     if is_exact:
-        adjustments = await _all_adjustments(venue, symbol, time_ns)
+        adjustments = await _all_adjustments(venue, symbol, time_ns, is_traded=is_traded)
     else:
         splits = await history.offered_splits(symbol, time_ns)
         if splits is None:
             return None
-        adjustments = [*splits, *await history.dividends(symbol, time_ns, is_required=False)]
+        dividends = await history.dividends(
+            symbol, time_ns, is_required=False, only_for_trades=is_traded
+        )
+        adjustments = [*splits, *dividends]
     return amount_of(adjusted_price(price, adjustments, venue.instrument(symbol).price_scale))
 
 
-async def _unadjusted_close(venue: Venue, symbol: str, *, is_exact: bool) -> tuple[int, int]:
-    """Return the time and the price of the last trade, or of a price that was set after it."""
+async def _unadjusted_close(venue: Venue, symbol: str, *, is_exact: bool) -> _Close:
+    """Return the last trade before this trading day, or a price that was set after it."""
     history, reset_ns = venue.history, venue.reset_ns()
     trade = await history.last_trade_before_today(symbol)
     if trade is None and is_exact and await history.available_since(symbol) > reset_ns:
@@ -105,12 +117,17 @@ async def _unadjusted_close(venue: Venue, symbol: str, *, is_exact: bool) -> tup
             raise
         stated = None
     if stated is None:
-        return time_ns, price
+        return _Close(time_ns, price, is_traded=True)
     price_scale = venue.names.label_at(instrument_id, stated.time_ns).price_scale
-    return stated.time_ns, stated.price * 10 ** (DIGITS - price_scale)
+    return _Close(stated.time_ns, stated.price * 10 ** (DIGITS - price_scale), is_traded=False)
 
 
-async def _all_adjustments(venue: Venue, symbol: str, since_ns: int) -> list[Adjustment]:
+async def _all_adjustments(
+    venue: Venue, symbol: str, since_ns: int, *, is_traded: bool = True
+) -> list[Adjustment]:
     """Return the splits and dividends from a time on. Raises: Refusal, if some can be missing."""
     splits = [one for one in await venue.history.splits(symbol) if one.time_ns >= since_ns]
-    return [*splits, *await venue.history.dividends(symbol, since_ns, is_required=True)]
+    dividends = await venue.history.dividends(
+        symbol, since_ns, is_required=True, only_for_trades=is_traded
+    )
+    return [*splits, *dividends]
