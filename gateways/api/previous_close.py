@@ -25,7 +25,7 @@ class _Close(NamedTuple):
 
     time_ns: int
     price: int
-    is_traded: bool  # It is false if an operator has set the price.
+    is_traded: bool  # A price that an operator has set is not traded.
 
 
 async def previous_closes(

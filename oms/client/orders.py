@@ -162,25 +162,25 @@ class Order:
     is_amendment: bool = field(default=False, kw_only=True)
     is_listed: bool = field(default=False, kw_only=True)
     if TYPE_CHECKING:  # These fields are for the session, and editors do not offer them.
-        _outlives_day: bool = field(init=False)  # It is set only for a listed order.
+        _outlives_day: bool = field(init=False)  # Only a listed order has this flag.
         _is_stale: bool = field(init=False)  # Messages about the order may be missing.
         _expiry: Expiry | None = field(init=False)
         # Whether a stop order has a limit. OUCH does not show it, so replayed orders have None.
         _has_stop_limit: bool | None = field(init=False)
         _is_rejected_for_other: bool = field(init=False)  # The cause is another order of its link.
         _fill_prices: dict[int, int] = field(init=False)  # The keys are those of `fills`.
-        _kept_value: int = field(init=False)  # It is `cum_value` without busted trades.
-        _unpriced_qty: int = field(init=False)  # It was filled in messages that the client lacks.
+        _kept_value: int = field(init=False)  # The `cum_value` without busted trades.
+        _unpriced_qty: int = field(init=False)  # The client lacks the messages of these fills.
         _unchanged: int = field(init=False)  # These are the `SAME_` policy bits of an amendment.
         # A replace to less than the display quantity has removed that quantity from the order.
         _has_lost_display: bool = field(init=False)
         # This amendment as it applies to earlier versions, in case its original is rejected.
         _fallbacks: "tuple[Order, ...]" = field(init=False)
-        _request_number: int = field(init=False)  # It identifies the entry until that is answered.
+        _request_number: int = field(init=False)  # The entry has this number until its response.
         _cancel_numbers: list[int] = field(init=False)  # These cancels have no outcome yet.
         _replacements: "list[Order]" = field(init=False)  # These replaces have no response yet.
         _is_leaving: bool = field(init=False)  # The next confirmed cancel removes all that is open.
-        _quantity_scales: dict[str, int] | None = field(init=False)  # They serve only for printing.
+        _quantity_scales: dict[str, int] | None = field(init=False)  # Only printing uses them.
     else:  # Programs may use the same fields by their released names. See `_SESSION_FIELDS`.
         outlives_day: bool = field(default=False, kw_only=True)
         is_stale: bool = field(default=False, kw_only=True)
