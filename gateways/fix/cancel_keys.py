@@ -2,7 +2,7 @@
 
 `translate.py` calls this module, which is pure. Clients may reuse the ClOrdID of a mass cancel, and
 a list cancel has none, so the key also covers the orders that are selected. Its low half covers
-TransactTime (60), and is 0 with PossResend (97), because an application may stamp each send anew.
+TransactTime (60), and is 0 with PossResend (97), because an application may update it each time.
 The log stores the keys, so a change of their calculation requires a new rule version.
 """
 

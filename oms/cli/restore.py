@@ -130,7 +130,7 @@ def _restoring(*, leftover: Path | None) -> Iterator[OnProgress]:
     except (EventsMissing, OSError) as error:
         remove = ""
         if leftover is not None and (leftover / UNFINISHED_FILE).exists():
-            remove = f", run `rm -r {shlex.quote(str(leftover))}/*`"  # It spares the old venue.
+            remove = f", run `rm -r {shlex.quote(str(leftover))}/*`"  # The old venue stays.
         raise StorageError(
             what="the backup was not restored",
             why=str(error),

@@ -87,7 +87,7 @@ def install_node(host: Path, settings: NodeSettings) -> None:
         with path.open("rb") as copied:
             os.fsync(copied.fileno())
     for path in set(node.rglob("*")) - {node / file.path for file in listed.files}:
-        if path.is_file():  # It is left from the copy of an earlier restore.
+        if path.is_file():  # An earlier restore has left this file.
             path.unlink()
     vote_path, cluster_id = node / JOURNAL / "vote", int(settings.cluster_id, 16)
     VoteFile.create(vote_path, cluster_id, needs_admission=True)
