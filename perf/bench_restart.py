@@ -115,7 +115,7 @@ def stages(venue: LocalVenue, since_ns: int) -> dict[str, float]:
     """
     times: dict[str, float] = {}
     for node in venue.nodes:
-        for text in venue.log_file(node.node_id).read_bytes().splitlines():
+        for text in venue.log_file(node.node_id).read_bytes().split(b"\n")[:-1]:
             if not text.startswith(b"{"):
                 continue
             line = msgspec.json.decode(text, type=Line)

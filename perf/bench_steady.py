@@ -152,7 +152,7 @@ def logged(venue: LocalVenue, since_ns: int) -> tuple[list[int], Counter[str]]:
     """The times of changes of role, and warnings and errors by name, of all nodes since then."""
     changes, complaints = list[int](), Counter[str]()
     for node in venue.nodes:
-        for text in venue.log_file(node.node_id).read_bytes().splitlines():
+        for text in venue.log_file(node.node_id).read_bytes().split(b"\n")[:-1]:
             if not text.startswith(b"{"):
                 complaints["not a log line"] += 1
                 continue

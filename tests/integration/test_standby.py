@@ -19,6 +19,7 @@ from tests.support import prometheus
 from tests.support.days import roll
 from tests.support.http_client import fetch, url_of
 from tests.support.itch_book import messages
+from tests.support.process_logs import logged
 from tests.support.shared_venue import more_gateways
 
 pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("venue_restored")]
@@ -43,8 +44,7 @@ class Busy:
         return reply.status, reply.json()
 
     def is_on_standby(self, name):
-        lines = (self.venue.folder.path / "logs" / f"{name}.log").read_text().splitlines()
-        address = json.loads([one for one in lines if '"event":"metrics"' in one][-1])["address"]
+        address = logged(self.venue, name, "metrics")[-1]["address"]
         return prometheus.values(prometheus.get(address, "/metrics")[1])["quorate_gateway_standby"]
 
     def until_standby(self, *names):
