@@ -5,7 +5,7 @@ midnight, because the clocks can change, and because a trading day can span seve
 """
 
 import re
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime, timedelta, timezone
 from typing import Final
 
 from oms.admin.trading_day import NS, trading_day, zone
@@ -42,6 +42,13 @@ class DayClock:
             return text
         offset = f"{shown:%z}"
         return f"{text}{offset[:3]}:{offset[3:]}"
+
+    def dated_text(self, time_ns: int) -> str:
+        """For example "2024-05-01 10:15:00 America/New_York". Milliseconds appear unless 0."""
+        has_milliseconds = (time_ns + self._shift_ns) % NS >= NS // 1_000
+        text = self.text(time_ns, decimals=3 * has_milliseconds)
+        name = timezone(timedelta(seconds=self._shift_ns // NS)) if self._shift_ns else self._zone
+        return f"{self.reading(time_ns):%Y-%m-%d} {text} {name}"
 
     def period_text(self, first_ns: int, last_ns: int) -> str:
         """For example "from 23:59:59 to 00:15:00 on the next day"."""
@@ -94,6 +101,11 @@ class DayClock:
                 if between[0] <= time_ns <= between[1]:
                     return time_ns
         return None
+
+
+def has_offset(text: str) -> bool:
+    """Whether a time of day states its offset from UTC. Raises: ValueError."""
+    return _parse(text)[2] is not None
 
 
 def _instant_ns(when: datetime) -> int:

@@ -165,8 +165,9 @@ class Market(FaultInjection):
                 the start of the recording.
             tick: The step between valid prices, such as "0.25", or a dictionary with the tick of
                 some symbols. By default, it is derived from the recorded prices.
-            time_zone: The time zone of `at`, and of a file that has only times of day. The default
-                is "America/New_York" for LOBSTER and ITCH files, and "UTC" for others.
+            time_zone: The time zone of `at`, of the results, and of the data's times that have no
+                zone. The default is "America/New_York" for LOBSTER and ITCH files. For other data,
+                it is the zone of the first time, or else "UTC".
             maker_bps: Your fee for a fill of a resting order, in basis points of its value. A
                 negative fee is a rebate.
             taker_bps: Your fee for a fill of an incoming order, in basis points of its value.

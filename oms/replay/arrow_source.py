@@ -7,16 +7,17 @@ files.
 
 import contextlib
 import io
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
 from oms.datafiles.unpacking import OpenedFile
-from oms.replay.columns import CellTypes, Column, Columns, Mask, Texts
+from oms.replay.columns import CellTypes, Column, Columns, Mask, Texts, encoded
 from oms.replay.header import Header
 from oms.replay.index_levels import IndexLevels, refuse_column_levels
 from oms.replay.lobster import NS
+from oms.replay.packets import Integers
 from oms.replay.pandas_metadata import has_texts, stored_index, without_index
 from oms.replay.refusal import refusal
 from oms.replay.table import TIME_COLUMNS, Block, Table, column_name
@@ -117,6 +118,17 @@ def _table(schema: "pa.Schema", rows: int, batches: _Batches, name: str, form: s
     names += index.names
     sources = dict(zip(names, [*own, *stored.sources], strict=True))
 
+    fields = {column: one for column, one in sources.items() if isinstance(one, str)}
+    kinds = {one.name: one.type for one in schema}
+    zoned = [column for column, field in fields.items() if getattr(kinds[field], "tz", None)]
+
+    def read_labels(columns: Sequence[str], places: Integers) -> dict[str, Texts]:
+        chosen = {
+            one: fields[one] for one in columns if one in fields and _is_label(kinds[fields[one]])
+        }
+        with _refusing_damage(name, form):
+            return _labels(batches, chosen, places) if chosen else {}
+
     def blocks(wanted: CellTypes) -> Iterator[Block]:
         first, chosen = 0, {column: sources[column] for column in wanted}
         with _refusing_damage(name, form):
@@ -128,7 +140,7 @@ def _table(schema: "pa.Schema", rows: int, batches: _Batches, name: str, form: s
                     else one.start + one.step * places
                     for column, one in chosen.items()
                 }
-                yield Block(name, columns, places, "row")
+                yield Block(name, columns, places, "row", read_labels=read_labels, zoned=zoned)
                 first += len(batch)
             if first != rows:
                 raise OSError(f"it states {rows:,} rows, but has {first:,}")
@@ -137,6 +149,27 @@ def _table(schema: "pa.Schema", rows: int, batches: _Batches, name: str, form: s
     with _refusing_damage(name, form):
         time_zone = _zone(schema, batches, time) if isinstance(time, str) else "UTC"
     return index.checked(Table(name, names, blocks, time_zone, rows))
+
+
+def _is_label(kind: "pa.DataType") -> bool:
+    from pyarrow import types  # noqa: PLC0415 - optional
+
+    return not (types.is_nested(kind) or types.is_temporal(kind))
+
+
+def _labels(batches: _Batches, fields: Mapping[str, str], places: Integers) -> dict[str, Texts]:
+    """The texts of some fields in the rows at these ascending places, by column."""
+    cells: dict[str, list[str]] = {column: [] for column in fields}
+    first = 0
+    for batch in batches(list(fields.values()), BLOCK):
+        rows = places[(places >= first) & (places < first + len(batch))] - first
+        for column, field in fields.items() if len(rows) else ():
+            values = batch[field][rows[0] : rows[-1] + 1].to_pylist()
+            cells[column] += [str(values[row]) for row in (rows - rows[0]).tolist()]
+        first += len(batch)
+        if first > places[-1]:
+            break
+    return {column: encoded(texts) for column, texts in cells.items()}
 
 
 def _zone(schema: "pa.Schema", batches: _Batches, field: str) -> str:

@@ -74,30 +74,33 @@ class Options(NamedTuple):
 
 def convert(
     source: Path | Frame, symbols: Sequence[str | None], options: Options,
-    increments: Sequence[Increments], bar: Bar,
+    increments: Sequence[Increments], bar: Bar, local_zone: str,
 ) -> tuple[str, list[Converted]]:  # fmt: skip
-    """Return the name of the innermost file and each symbol's data. Raises: SettingsError."""
+    """Return the name of the innermost file and each symbol's data. Raises: SettingsError.
+
+    A time without a zone is read in `local_zone`.
+    """
     name = file_name = str(source) if isinstance(source, Path) else FRAME
     if isinstance(source, Path):
         with open_packed(source) as file:
             file_name = file.name
-            found = _convert_file(file, name, symbols, options, increments, bar)
+            found = _convert_file(file, name, symbols, options, increments, bar, local_zone)
     else:
         with _with_bar(frame_table(source, name), None, bar, "reading") as table:
-            found = _convert_table(table, symbols, options, increments, bar)
+            found = _convert_table(table, symbols, options, increments, bar, local_zone)
     if not all((one.messages["kind"] == Kind.NEW).any() for one in found):
         raise refusal(name, "the file has no new orders, only messages about earlier orders")
     found = list(map(with_longest_pause, found))
     if len(found) < len(symbols):
         if found[0].symbol is None:
             raise refusal(name, "the file has only one instrument", "give a file for each symbol")
-        found += convert(source, symbols[1:], options, increments[1:], bar)[1]
+        found += convert(source, symbols[1:], options, increments[1:], bar, local_zone)[1]
     return file_name, found
 
 
 def _convert_file(
     file: OpenedFile, name: str, symbols: Sequence[str | None], options: Options,
-    increments: Sequence[Increments], bar: Bar,
+    increments: Sequence[Increments], bar: Bar, local_zone: str,
 ) -> list[Converted]:  # fmt: skip
     if itch.is_itch(file.stream.peek(HEAD_BYTES)):
         options.allow_only(name, "levels")
@@ -116,16 +119,17 @@ def _convert_file(
     with _with_bar(table, file, bar, "reading") as table:
         if lobster_table.has_columns(table.names):
             return [_convert_lobster(table, file.name, symbols[0], options, bar)]
-        return _convert_table(table, symbols, options, increments, bar)
+        return _convert_table(table, symbols, options, increments, bar, local_zone)
 
 
 def _convert_table(
     table: Table, symbols: Sequence[str | None], options: Options,
-    increments: Sequence[Increments], bar: Bar,
+    increments: Sequence[Increments], bar: Bar, local_zone: str,
 ) -> list[Converted]:  # fmt: skip
     """Convert all symbols if the format allows that in one pass, and otherwise the first one."""
+    table = table.in_zone(local_zone)
     if table_file.has_levels(table.names):
-        found = [_convert_levels(table, symbols[0], options, increments[0], bar)]
+        found = [_convert_levels(table, symbols[0], options, increments[0], bar, local_zone)]
     elif mbo_table.has_columns(table.names) and not {"time", "type"} <= set(table.names):
         options.allow_only(table.name, "levels")
         found = mbo_table.read_mbo(table, symbols, increments)
@@ -170,7 +174,12 @@ def _disorder(messages: Messages) -> Disorder:
 
 
 def _convert_levels(
-    table: Table, symbol: str | None, options: Options, increments: Increments, bar: Bar
+    table: Table,
+    symbol: str | None,
+    options: Options,
+    increments: Increments,
+    bar: Bar,
+    local_zone: str,
 ) -> Converted:
     if databento_levels.has_columns(table.names):
         options.allow_only(table.name, "queue")
@@ -185,19 +194,22 @@ def _convert_levels(
             why = f"a table without the columns type and order_id is read as levels, and {why}"
             do = f"if the rows are orders, name those two columns; otherwise, {do}"
         raise refusal(table.name, why, do)
-    trades = _trades_table(options.trades, bar)
+    trades = _trades_table(options.trades, bar, local_zone)
     read = quote_tables.read_quotes if has_quotes else level_tables.read_levels
     return read(table, trades, symbol, options.queue, bar, increments)
 
 
 @contextlib.contextmanager
-def _trades_table(source: Frame | PathLike[str] | str, bar: Bar) -> Iterator[Table]:
+def _trades_table(
+    source: Frame | PathLike[str] | str, bar: Bar, local_zone: str
+) -> Iterator[Table]:
     with contextlib.ExitStack() as stack:
         if is_frame(source):
             file, table = None, frame_table(source, "the table of trades")
         else:
             file = stack.enter_context(_opened(source, "trades"))
             table = table_file.trades_table(file, str(source))
+        table = table.in_zone(local_zone)
         yield stack.enter_context(_with_bar(table, file, bar, "reading the trades"))
 
 

@@ -30,6 +30,7 @@ class Converted(msgspec.Struct, frozen=True):
     levels: int | None = 0  # price levels in the file; 0: all; None: unknown
     named: str | None = None  # the symbol according to the file's name or metadata
     is_nasdaq: bool = False  # its newer files mark every hidden execution as a buy
+    is_us_stock: bool = False  # according to its exchange codes or its publisher
     lot: int = 1  # in the units of the sizes, which are all multiples of it
     faults: tuple[str, ...] = ()  # defects of the data that make results unreliable
     edges: Edges | None = None  # the last prices that depth-limited data shows

@@ -46,6 +46,7 @@ from oms.replay.scaling import INFERRED, Increments
 from oms.replay.stated_quotes import ends_second
 from oms.replay.table import Block, Floats, Mask, Table
 from oms.replay.time_span import LatestTime, TimeSpan
+from oms.replay.us_stocks import is_us_publisher
 
 DEPTH: Final = 10
 DEPTHS: Final = {1: 1, 2: DEPTH}  # by the number of the schema; the depth is also the record type
@@ -143,6 +144,7 @@ def read_mbp(
         lasts_to_final_quote=depth == 1,
         remarks=converted.remarks + (trade_sides.remarks() if depth == 1 else ()),
         rolls=rolls.times(rows.symbol, rows.identity.get("publisher_id")),
+        is_us_stock=is_us_publisher(rows.identity.get("publisher_id")),
     )  # fmt: skip
 
 

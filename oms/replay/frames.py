@@ -7,14 +7,15 @@ the caller's data.
 import contextlib
 import functools
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
-from typing import Final, Protocol, TypeGuard
+from typing import Final, Protocol, TypeGuard, cast
 
 import numpy as np
 
 from oms.replay.arrow_source import arrow_table
-from oms.replay.columns import CellTypes, Column
+from oms.replay.columns import CellTypes, Column, Texts, encoded
 from oms.replay.index_levels import IndexLevels, Level, refuse_column_levels
 from oms.replay.lobster import NS
+from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
 from oms.replay.table import TIME_COLUMNS, Block, Table, column_name
 from oms.replay.zones import zone_of_time
@@ -135,9 +136,40 @@ def _blocks(columns: Mapping[str, object], name: str, wanted: CellTypes) -> Iter
         why = f"the columns have different numbers of rows: {listed}"
         raise refusal(name, why, "give every column one value for each row")
     count = max(lengths.values())
+    zoned = [column for column in wanted if _has_zone(columns[column])]
     for start in range(0, count, BLOCK):
-        part = {column: array[start : start + BLOCK] for column, array in arrays.items()}
-        yield Block(name, part, np.arange(start, min(start + BLOCK, count)), "row")
+        yield Block(
+            name=name,
+            columns={column: array[start : start + BLOCK] for column, array in arrays.items()},
+            places=np.arange(start, min(start + BLOCK, count)),
+            place_word="row",
+            read_labels=functools.partial(_labels, columns),
+            zoned=zoned,
+        )
+
+
+def _labels(
+    columns: Mapping[str, object], names: Sequence[str], places: Integers
+) -> dict[str, Texts]:
+    """The texts of some rows. Columns of times, and those that lack a row, are left out."""
+    labels = {}
+    for name in names:
+        values = cast("Sequence[object]", columns[name])
+        is_time = getattr(getattr(values, "dtype", None), "kind", "") in ("M", "m")
+        if _is_column(values) and getattr(values, "shape", None) != () and not is_time:
+            with contextlib.suppress(IndexError):
+                take = getattr(values, "take", None) or getattr(values, "gather", None)
+                cells = take(places) if take else [values[row] for row in places.tolist()]
+                listed = cells.tolist() if hasattr(cells, "tolist") else cells
+                labels[name] = encoded([str(cell) for cell in listed])
+    return labels
+
+
+def _has_zone(values: object) -> bool:
+    """Whether this is a column of pandas, Polars or pyarrow whose type has a time zone."""
+    kind = getattr(values, "type" if _is_of_arrow(values) else "dtype", None)
+    kind = getattr(kind, "pyarrow_dtype", kind)
+    return bool(getattr(kind, "tz", None) or getattr(kind, "time_zone", None))
 
 
 def _array(values: object, column: str, name: str) -> Column:

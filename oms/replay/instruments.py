@@ -18,11 +18,12 @@ from oms.replay.lobster import DAY_S, NS
 from oms.replay.refusal import LISTED_MAX, choose_symbol, of_other_symbols, printed, refusal
 from oms.replay.table import Block, Table
 
-_SYMBOLS: Final = ("symbol", "ticker", "instrument")  # The first one that a table has applies.
+# The first of these columns that a table has names the instrument.
+_SYMBOLS: Final = ("symbol", "ticker", "instrument", "sym_root", "sym")
 _ID: Final = "instrument_id"
 _PLURALS: Final = {
     _ID: "instrument IDs", "publisher_id": "publishers", "publisher": "publishers",
-    "exchange": "exchanges",
+    "exchange": "exchanges", "sym_suffix": "share classes",
 }  # fmt: skip
 IDENTIFIERS: Final = (*_SYMBOLS, *_PLURALS)
 NAMING_COLUMNS: Final = (*_SYMBOLS, _ID)
@@ -167,7 +168,7 @@ class OneSymbol:
     """Reads the rows of one instrument.
 
     Afterward, `symbol` is its name if the table has one, and `identity` has the values of the
-    columns that identify the instrument.
+    columns that identify the instrument. With `keeps_origins`, `Block.labels` works for all blocks.
     """
 
     def __init__(
@@ -177,7 +178,9 @@ class OneSymbol:
         *,
         may_vary: Sequence[str] = (),
         remedies: Mapping[str, str] | None = None,
+        keeps_origins: bool = False,
     ) -> None:
+        self._keeps_origins = keeps_origins
         self._selection = Selection(table, [wanted], may_vary=may_vary, remedies=remedies)
         self._wanted = wanted
         self.symbol: str | None = None
@@ -195,7 +198,8 @@ class OneSymbol:
         passed: str | None = None
         for name, block in self._selection.blocks(usual_types(names)):
             if self._may_appear_after(name):
-                held.append(dataclasses.replace(block, origin=None))
+                origin = block.origin if self._keeps_origins else None
+                held.append(dataclasses.replace(block, origin=origin))
                 continue
             if passed not in (None, name):
                 why = f"the rows before {block.place_word} {block.places[0]} have no symbol"

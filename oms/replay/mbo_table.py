@@ -29,6 +29,7 @@ from oms.replay.refusal import refusal
 from oms.replay.scaling import Increments
 from oms.replay.table import MISSING, Block, Table
 from oms.replay.time_span import TimeSpan
+from oms.replay.us_stocks import is_us_publisher
 
 COLUMNS: Final = {
     "ts_event": CellType.TIME, "action": CellType.TEXT, "side": CellType.TEXT,
@@ -92,10 +93,12 @@ def read_mbo(
         if name not in converters:
             raise refusal(table.name, "the file has no messages")
         converted, symbol = converters[name].finish(), selection.symbol(name)
-        rolls = converters[name].rolls.times(name, selection.identities[name].get("publisher_id"))
+        publisher_id = selection.identities[name].get("publisher_id")
+        rolls = converters[name].rolls.times(name, publisher_id)
         found.append(
             msgspec.structs.replace(
                 converted, symbol=None if is_dbn else symbol, rolls=rolls,
+                is_us_stock=is_us_publisher(publisher_id),
                 named=name if selection.has_symbols else symbol,
                 skipped=converted.skipped | selection.skipped("records"),
             )

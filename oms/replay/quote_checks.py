@@ -11,14 +11,23 @@ import numpy as np
 from oms.replay.level_changes import Changes
 from oms.replay.lobster import NS, Quotes
 from oms.replay.packets import Integers
-from oms.replay.table import MISSING
+from oms.replay.table import MISSING, Floats
 from oms.replay.trade_checks import TRADES_MIN
+from oms.replay.us_stocks import FINRA, are_consolidated, is_tape_code
 
-FINRA: Final = "D"  # The consolidated tapes of US stocks have this code for off-exchange trades.
 _ONE_NAME: Final = 'give all trades the same name, for example trades.assign(exchange="NYSE")'
 _QUOTES_MIN: Final = 20  # Fewer quotes can look defective by chance.
 _ROUND_LOT_RATIO: Final = 10  # between a large trade and the median quote
+_ROUND_LOT: Final = 100
+_ROUND_LOT_MIN: Final = 10  # Only stocks above $10,000 have a smaller round lot.
+# These shares of the sizes are multiples of the round lot. Chance alone would give 1%.
+_ROUND_TRADES_MIN: Final = 0.03
+_ROUND_QUOTES_MIN: Final = 0.1
+_MULTIPLY: Final = "if bid_size and ask_size count round lots, multiply them by the round lot"
 _OUTSIDE_SHARE_MAX: Final = 1 / 3
+_FAR: Final = 0.02  # A trade is far from a quote beyond this share of the price, plus five spreads.
+_FAR_SPREADS: Final = 5
+_FAR_SHARE_MAX: Final = 0.02
 _PRICE_TOLERANCE: Final = 1e-13  # This share of a price covers the rounding errors of floats.
 
 
@@ -34,19 +43,42 @@ def side_faults(quotes: Quotes) -> tuple[str, ...]:
     return ()
 
 
-def size_faults(quotes: Quotes, trades: Changes) -> tuple[str, ...]:
+def size_faults(quotes: Quotes, trades: Changes, exchanges: Collection[str]) -> tuple[str, ...]:
     """Report quotes that seem to count round lots, while the trades count shares."""
     sizes = np.append(quotes["bid_size"], quotes["ask_size"])
     if len(trades) < TRADES_MIN or not sizes.any() or (sizes != np.rint(sizes)).any():
         return ()
-    quoted, traded = np.median(sizes[sizes > 0]), np.quantile(trades["size"], 0.75, method="lower")
-    if traded < _ROUND_LOT_RATIO * quoted:
-        return ()
-    fault = (
-        f"the median size of a quote is {quoted:,g}, but a quarter of the trades have {traded:,g} "
-        "or more; if bid_size and ask_size count round lots, multiply them by the round lot"
+    sizes = sizes[sizes > 0]
+    quoted, traded = np.median(sizes), np.quantile(trades["size"], 0.75, method="lower")
+    if traded >= _ROUND_LOT_RATIO * quoted:
+        fault = (
+            f"the median size of a quote is {quoted:,g}, but a quarter of the trades have "
+            f"{traded:,g} or more; {_MULTIPLY}"
+        )
+        return (fault,)
+    if are_consolidated(exchanges) and _only_trades_are_round(sizes, trades["size"]):
+        fault = (
+            "the consolidated quotes of US stocks have whole round lots, but most of these sizes "
+            f"are not multiples of {_ROUND_LOT_MIN}; {_MULTIPLY}, which is usually {_ROUND_LOT}"
+        )
+        return (fault,)
+    return ()
+
+
+def _only_trades_are_round(quoted: Floats, traded: Floats) -> bool:
+    """Whether the trades favor round lots, as those of options do not, but the quotes ignore them.
+
+    Quotes in shares favor round lots even if they include odd lots.
+    """
+    return (
+        _share_of_multiples(traded, _ROUND_LOT) >= _ROUND_TRADES_MIN
+        and _share_of_multiples(quoted, _ROUND_LOT_MIN) < 1 / 2
+        and _share_of_multiples(quoted, _ROUND_LOT) < _ROUND_QUOTES_MIN
     )
-    return (fault,)
+
+
+def _share_of_multiples(sizes: Floats, step: int) -> float:
+    return float(np.mean(np.rint(sizes / step) * step == sizes))
 
 
 def exchange_faults(exchanges: Collection[str]) -> tuple[str, ...]:
@@ -58,7 +90,7 @@ def exchange_faults(exchanges: Collection[str]) -> tuple[str, ...]:
             f"if there are none, as in the data of one exchange, {_ONE_NAME}"
         )
         return (fault,)
-    others = sorted(one for one in exchanges if not (len(one) == 1 and one.isalpha()))
+    others = sorted(one for one in exchanges if not is_tape_code(one))
     if len(exchanges) < 2 or not others or FINRA in map(str.upper, exchanges):
         return ()
     fault = (
@@ -83,16 +115,29 @@ def precision_faults(quotes: Quotes, trades: Changes) -> tuple[str, ...]:
     return (fault,)
 
 
-def clock_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> tuple[str, ...]:
-    """Report shifted times. Only a quote's first trade counts, because a sweep goes beyond it."""
+def price_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> tuple[str, ...]:
+    """Report trades with shifted times, or of another stock.
+
+    Only a quote's first trade counts, because a sweep goes beyond the quote.
+    """
     rows, firsts = np.unique(next_quotes - 1, return_index=True)
     bids, asks, prices = quotes["bid"][rows], quotes["ask"][rows], trades["price"][firsts]
-    is_outside = np.maximum(bids - prices, prices - asks) > _PRICE_TOLERANCE * prices
-    is_outside = is_outside[(bids > 0) & (bids < asks)]
-    if len(is_outside) < _QUOTES_MIN or is_outside.mean() <= _OUTSIDE_SHARE_MAX:
+    is_valid = (bids > 0) & (bids < asks)
+    bids, asks, prices = bids[is_valid], asks[is_valid], prices[is_valid]
+    if len(prices) < _QUOTES_MIN:
         return ()
-    fault = (
-        f"{is_outside.mean():.0%} of the trades that directly follow a quote are outside it, so "
-        "check that both tables have the same clock and time zone"
-    )
-    return (fault,)
+    distances = np.maximum(bids - prices, prices - asks)
+    if (share := np.mean(distances > _PRICE_TOLERANCE * prices)) > _OUTSIDE_SHARE_MAX:
+        fault = (
+            f"{share:.0%} of the trades that directly follow a quote are outside it, so check that "
+            "both tables have the same clock, time zone and stock"
+        )
+        return (fault,)
+    is_far = distances > _FAR * prices + _FAR_SPREADS * (asks - bids)
+    if is_far.sum() >= TRADES_MIN and is_far.mean() > _FAR_SHARE_MAX:
+        fault = (
+            f"{is_far.mean():.0%} of the trades that directly follow a quote are more than "
+            f"{_FAR:.0%} away from it, so check that all trades are of the same stock"
+        )
+        return (fault,)
+    return ()

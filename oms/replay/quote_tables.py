@@ -22,13 +22,13 @@ from oms.replay.level_conversion import DECIMAL_QUOTE, DecimalChanges, infer_ord
 from oms.replay.level_orders import Feed
 from oms.replay.level_tables import check_identities, read_trades, trades_within
 from oms.replay.lobster import Quotes
+from oms.replay.mixed_quotes import BEST_QUOTES, EXCHANGE_CODE, MixedQuotes
 from oms.replay.packets import Integers
 from oms.replay.progress import Bar
 from oms.replay.quote_checks import (
-    FINRA,
-    clock_faults,
     exchange_faults,
     precision_faults,
+    price_faults,
     side_faults,
     size_faults,
 )
@@ -38,6 +38,7 @@ from oms.replay.stated_quotes import SIDES, ends_second
 from oms.replay.table import NUMBER_END, Block, Floats, Table
 from oms.replay.time_span import TimeSpan
 from oms.replay.trade_checks import coverage_faults
+from oms.replay.us_stocks import FINRA, has_us_exchange
 
 COLUMNS: Final = ("bid_price", "bid_size", "ask_price", "ask_size")
 RENAME: Final = "name the columns of the quotes time, bid_price, bid_size, ask_price and ask_size"
@@ -45,9 +46,9 @@ FEED: Final = Feed(update_within_ns=0, has_stale_levels=False)
 BLOCK: Final = 1 << 15  # quotes
 _SIZES: Final = "the sizes of the quotes are read as shares or contracts, not as round lots"
 _SEVERAL_EXCHANGES: Final = (
-    "if the rows are consolidated quotes, drop the column exchange, and if each row has only one "
-    "side, also forward-fill the price and the size of both sides; keep the rows of one exchange "
-    "only if they are that exchange's own quotes"
+    f"if each row has the quote of one exchange, {BEST_QUOTES}; only if the rows are already "
+    "the best quotes, drop the column exchange, and if each of them has only one side, also "
+    "forward-fill the price and the size of both sides"
 )
 _ALL_TRADES: Final = (
     f"no trade has the exchange {FINRA}, so every trade counts and can fill your orders; remove "
@@ -69,7 +70,7 @@ def read_quotes(
     increments: Increments,
 ) -> Converted:
     """Infer the orders of one instrument. Raises: SettingsError."""
-    rows = OneSymbol(table, symbol, remedies={"exchange": _SEVERAL_EXCHANGES})
+    rows = OneSymbol(table, symbol, remedies={"exchange": _SEVERAL_EXCHANGES}, keeps_origins=True)
     quotes = _quotes(table, rows)
     with open_trades as trades_table:
         trade_rows = _ExchangeTrades(trades_table, symbol)
@@ -78,7 +79,8 @@ def read_quotes(
     check_identities(partitions_of(table.name), partitions_of(trades_table.name), table.name)
     if len(trade_rows.exchanges) == 1:
         check_identities(rows.identity, {"exchange": min(trade_rows.exchanges).lower()}, table.name)
-    faults = side_faults(quotes) + size_faults(quotes, listed) + precision_faults(quotes, listed)
+    faults = side_faults(quotes) + size_faults(quotes, listed, trade_rows.exchanges)
+    faults += precision_faults(quotes, listed)
     if len(listed):
         faults += exchange_faults(trade_rows.exchanges)
 
@@ -90,7 +92,7 @@ def read_quotes(
         raise refusal(table.name, "no quote has a price and a size", "use data with a book")
     trades = trades_within(listed, times_ns, prices[prices > 0], table.name)
     next_quotes = np.searchsorted(times_ns, trades["time_ns"])
-    faults += clock_faults(quotes, trades, next_quotes)
+    faults += price_faults(quotes, trades, next_quotes)
     sides, is_missing = TradeSides(), trades["direction"] == 0
     trades["direction"][is_missing] = sides.infer(
         quotes, next_quotes[is_missing] - 1, trades["price"][is_missing]
@@ -109,6 +111,7 @@ def read_quotes(
     return msgspec.structs.replace(
         converted,
         symbol=rows.symbol,
+        is_us_stock=has_us_exchange(trade_rows.exchanges),
         lasts_to_final_quote=True,
         disorder=disorder_of(delays_ns),
         remarks=remarks if trade_rows.off_exchange else (*remarks, _ALL_TRADES),
@@ -121,16 +124,16 @@ class _ExchangeTrades(OneSymbol):
 
     def __init__(self, table: Table, wanted: str | None) -> None:
         super().__init__(table, wanted, may_vary=["exchange"])
-        self._has_exchanges = "exchange" in table.names
+        self._column = table.first_of("exchange", EXCHANGE_CODE)
         self.off_exchange = 0
         self.exchanges: set[str] = set()
 
     def blocks(self, names: Sequence[str]) -> Iterator[Block]:
-        if not self._has_exchanges:
+        if not self._column:
             yield from super().blocks(names)
             return
-        for block in super().blocks([*names, "exchange"]):
-            texts = block.texts("exchange")
+        for block in super().blocks([*names, self._column]):
+            texts = block.texts(self._column)
             self.exchanges.update(texts.distinct[one].strip() for one in np.unique(texts.codes))
             is_off = np.array([one.strip().upper() == FINRA for one in texts.distinct])
             on_exchange = block.only(~is_off[texts.codes])
@@ -143,15 +146,18 @@ def _quotes(table: Table, rows: OneSymbol) -> Quotes:
     time = table.first_of("time", "timestamp") or "time"
     table.require([time, *COLUMNS], RENAME)
     parts, span = [], TimeSpan()
+    mixed = MixedQuotes([one for one in table.names if one and one not in (time, *COLUMNS)])
     for block in rows.blocks([time, *COLUMNS]):
         part = np.zeros(len(block), DECIMAL_QUOTE)
         part["time_ns"] = block.times(time)
         span.add(block, part["time_ns"])
         for side in SIDES:
             part[side], part[f"{side}_size"] = _side(block, side)
+        mixed.add(block, part)
         parts.append(part)
     if not parts:
         raise refusal(table.name, "the data has no quotes", "use data with rows below its header")
+    mixed.check()
     quotes = np.concatenate(parts)
     refuse_unsorted(quotes["time_ns"], table.name, "quotes")
     return quotes

@@ -105,9 +105,9 @@ def read_several(
 
     `keeps_passed`: see leftovers.py. Raises: SettingsError.
     """
-    known_zone(time_zone)
+    local_zone = known_zone(time_zone)
     increments = increments or [INFERRED] * len(symbols)
-    name, instruments = conversions.convert(path, symbols, options, increments, bar)
+    name, instruments = conversions.convert(path, symbols, options, increments, bar, local_zone)
     recordings = []
     for stated in increments:
         # The list must not keep the messages in memory after they have been replaced.

@@ -4,6 +4,7 @@ Called by the reader of each format. Pure. A table is read in blocks, so that it
 memory at once. An invalid cell is refused with its place and its value.
 """
 
+import operator
 import re
 import warnings
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -17,10 +18,11 @@ import numpy.typing as npt
 
 from oms.config import SettingsError
 from oms.messages.decimals import in_own_context
-from oms.replay.columns import CellTypes, Column, Mask, Texts, texts_of
+from oms.replay.columns import CellTypes, Column, Mask, Texts, encoded, texts_of
 from oms.replay.lobster import DAY_S, EPOCH_S, NS
 from oms.replay.packets import Integers
 from oms.replay.refusal import printed, refusal
+from oms.replay.zones import UNDEFINED, utc_offsets
 
 __all__ = [
     "MISSING",
@@ -53,6 +55,10 @@ _MOMENT: Final = re.compile(
 MISSING: Final = ("", "nan", "none", "null", "<na>")
 
 
+# Returns those of the named columns that can identify something, for the rows at some places.
+LabelReader = Callable[[Sequence[str], Integers], Mapping[str, Texts]]
+
+
 class Origin(Protocol):
     """The lines from which a block was parsed."""
 
@@ -65,13 +71,20 @@ class Origin(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Block:
-    """Consecutive rows of a table. `places` has the number of each row, for error messages."""
+    """Consecutive rows of a table. `places` has the number of each row, for error messages.
+
+    A time without a zone is in `local_zone`. A `datetime64` has no zone of its own, so `zoned` has
+    the columns whose times the source has converted to UTC.
+    """
 
     name: str
     columns: Mapping[str, Column | Texts]
     places: Integers
     place_word: str  # "line", "row" or "record"
     origin: Origin | None = None
+    read_labels: LabelReader | None = None  # A source of text has `origin` instead.
+    zoned: Collection[str] = ()
+    local_zone: str = "UTC"
 
     def __len__(self) -> int:
         return len(self.places)
@@ -87,6 +100,13 @@ class Block:
 
     def texts(self, column: str) -> Texts:
         return texts_of(self.columns[column])
+
+    def labels(self, columns: Sequence[str]) -> Mapping[str, Texts]:
+        """Read further columns of the table as text. This is slow, so it suits only a few rows."""
+        if self.origin is None:
+            return self.read_labels(columns, self.places) if self.read_labels else {}
+        rows = [self.origin.cells(line) for line in self.places.tolist()]
+        return {one: encoded([row.get(one, "").strip() for row in rows]) for one in columns}
 
     def written(self, row: int, columns: Sequence[str]) -> list[str]:
         """Some cells of one row, as the user sees them."""
@@ -141,21 +161,42 @@ class Block:
     def times(self, column: str, expected: str = _TIME) -> Integers:
         """Nanoseconds since 1970, or after midnight. Raises: SettingsError."""
         cells = self.columns[column]
+        is_local = np.zeros(len(self), bool)  # These times need a correction from UTC.
+        has_local_zone = self.local_zone != "UTC"
         if isinstance(cells, Texts) or cells.dtype.kind not in "iufM":
             texts = texts_of(cells)
-            if (moments := _utc_moments(texts.distinct)) is None:
+            bare = [text.removesuffix("Z").removesuffix("+00:00") for text in texts.distinct]
+            if (moments := _bare_moments(bare)) is None:
                 times = self._each(column, _time_of_text, expected, np.int64)
+                lack_zones = map(_lacks_zone, texts.distinct)
             else:
                 times = _times_of_moments(moments)[texts.codes]
+                lack_zones = map(operator.eq, bare, texts.distinct)
+            if has_local_zone:
+                is_local = np.fromiter(lack_zones, bool, len(bare))[texts.codes]
         elif cells.dtype.kind == "M":
             times = _times_of_moments(cells)
+            is_local[:] = has_local_zone and column not in self.zoned
         else:
             times = _times_of_numbers(cells)
         if (times < 0).any():
             row = int(np.argmax(times < 0))
             is_moment = _MOMENT.fullmatch(self.written(row, [column])[0].strip())
             raise self.wrong(row, column, _PLAUSIBLE if is_moment else expected)
-        return times
+        return self._from_local(column, times, is_local) if is_local.any() else times
+
+    def _from_local(self, column: str, times_ns: Integers, is_local: Mask) -> Integers:
+        """Correct the times without a zone, which were read as UTC. Raises: SettingsError."""
+        offsets_ns = np.where(is_local, utc_offsets(times_ns, self.local_zone), 0)
+        if (offsets_ns == UNDEFINED).any():
+            row = int(np.argmax(offsets_ns == UNDEFINED))
+            why = (
+                f"{self.place_word} {self.places[row]}, column {column} is "
+                f"{printed(self.written(row, [column])[0].strip())}, which the clocks in "
+                f"{self.local_zone} skip or repeat"
+            )
+            raise refusal(self.name, why, "give the times a zone, for example with `tz_localize`")
+        return times_ns - offsets_ns
 
     def require(self, is_valid: Mask, column: str, expected: str) -> None:
         """Refuse the first row that is not valid. Raises: SettingsError."""
@@ -208,6 +249,14 @@ class Table:
                 yield replace(block, columns={name: block.columns[old[name]] for name in types})
 
         return replace(self, names=names, blocks=blocks)
+
+    def in_zone(self, local_zone: str) -> "Table":
+        """The same table, whose times without a zone are in `local_zone`."""
+
+        def blocks(types: CellTypes) -> Iterator[Block]:
+            return (replace(block, local_zone=local_zone) for block in self.blocks(types))
+
+        return replace(self, blocks=blocks)
 
     def first_of(self, *names: str) -> str:
         """The first of these columns that the table has, or an empty string."""
@@ -264,9 +313,8 @@ def _times_of_moments(moments: Column) -> Integers:
     return times
 
 
-def _utc_moments(cells: Sequence[str]) -> Column | None:
-    """Parse texts such as 2024-10-21T11:54:29.2Z at once; None if one has another form."""
-    texts = [text.removesuffix("Z").removesuffix("+00:00") for text in cells]
+def _bare_moments(texts: Sequence[str]) -> Column | None:
+    """Parse texts such as 2024-10-21T11:54:29.2 at once; None if one has another form."""
     if not all(text[:2] == "20" and text[4:5] == "-" and 19 <= len(text) <= 29 for text in texts):
         return None
     try:
@@ -275,6 +323,11 @@ def _utc_moments(cells: Sequence[str]) -> Column | None:
             return np.array(texts, "datetime64[ns]")
     except (ValueError, Warning):
         return None
+
+
+def _lacks_zone(text: str) -> bool:
+    moment = _MOMENT.fullmatch(text.strip())
+    return moment is not None and moment[3] is None
 
 
 @in_own_context

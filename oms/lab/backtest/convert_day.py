@@ -38,6 +38,7 @@ from oms.replay.rescaling import with_increments
 SYMBOL: Final = "AAPL"  # for files without a symbol
 MADE_UP: Final = 20_000  # generated messages without a file
 BEFORE_NS: Final = NS  # the market opens so long before the first message
+_UTC_NAMES: Final = ("UTC", "Etc/UTC", "GMT", "Etc/GMT")
 
 Source = Path | str | Frame | None
 
@@ -67,7 +68,15 @@ def convert_day(
         for (name, shared), alone in zip(recordings.items(), given.values(), strict=True)
         if shared.units != alone.units
     )
-    return _prepared(listings, rescaled, bar, has_second_symbol=not is_named)
+    has_us_stock = any(one.is_us_stock or one.is_nasdaq for one in recordings.values())
+    is_utc_by_default = not time_zone and listings[0].recorded.time_zone in _UTC_NAMES
+    return _prepared(
+        listings,
+        rescaled,
+        bar,
+        has_second_symbol=not is_named,
+        has_us_stock_in_utc=has_us_stock and is_utc_by_default,
+    )
 
 
 def _read(
@@ -202,7 +211,12 @@ def _on_one_day(recordings: dict[str, Recording]) -> dict[str, Recording]:
 
 
 def _prepared(
-    listings: list[Listing], rescaled: tuple[str, ...], bar: Bar, *, has_second_symbol: bool
+    listings: list[Listing],
+    rescaled: tuple[str, ...],
+    bar: Bar,
+    *,
+    has_second_symbol: bool,
+    has_us_stock_in_utc: bool,
 ) -> PreparedDay:
     spans = [(one.recorded.midnight_ns, one.recorded.messages["time_ns"]) for one in listings]
     tape, counts = tape_of(listings, bar=bar)
@@ -225,4 +239,5 @@ def _prepared(
         alone=alone,
         agreements=agreements,
         timelines=timelines_of(tape, listings),
+        has_us_stock_in_utc=has_us_stock_in_utc,
     )

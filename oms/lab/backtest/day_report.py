@@ -89,6 +89,8 @@ class Report(_WithRun):
             units than those above. With a multiplier, an inverse contract or fees per share or
             contract, money has at least 12 decimal places. `units.money` converts it.
         terms: For each instrument, the terms that were used, and which of them were inferred.
+        start: The date, the time of day and the time zone at which the backtest started.
+        start_warnings: The reasons to doubt that `at` was read as you meant it.
     """
 
     symbol: str
@@ -110,6 +112,8 @@ class Report(_WithRun):
     agreements: tuple[Agreement, ...] = field(default=(), hash=False)
     units: Units = field(default_factory=Units)
     terms: tuple[Terms, ...] = field(default=(), compare=False)
+    start: str = field(default="", compare=False)
+    start_warnings: tuple[str, ...] = field(default=(), compare=False)
 
     @property
     def run(self) -> "Run":
@@ -161,6 +165,7 @@ class Report(_WithRun):
         lines = [
             *(f"WARNING: {text}." for text in poor_agreement(self.agreements)),
             *self._result_lines(),
+            *([f"the backtest started at {self.start}"] if self.start else []),
             f"{gave_way} recorded shares were canceled because you took their fills",
             f"{self.not_traded:,} of {self.trades:,} recorded trades did not happen as recorded",
             f"the best prices differed from the recording {self.different:.1%} of the time",
@@ -171,9 +176,8 @@ class Report(_WithRun):
         return "\n".join([*lines, *(f"Warning: {text}." for text in self._own_warnings())])
 
     def _own_warnings(self) -> list[str]:
-        return strategy_warnings(
-            self.rejected, self.first_reject_reason, self.trips, self.different
-        )
+        own = strategy_warnings(self.rejected, self.first_reject_reason, self.trips, self.different)
+        return [*self.start_warnings, *own]
 
     @property
     def warnings(self) -> tuple[str, ...]:
@@ -241,6 +245,7 @@ def report_of(day: DayState, own_fills: Rows, outcomes: Outcomes) -> Report:
         trips=_trips(day, events, fills["account_id"]), positions=positions,
         midpoints=midpoints, fees=fees, agreements=undisturbed.agreements, units=units,
         terms=tuple(one.terms for one in day.contracts),
+        start=day.dated_text(undisturbed.start.time_ns), start_warnings=undisturbed.start.warnings,
     )  # fmt: skip
 
 

@@ -34,6 +34,10 @@ class DayState(NamedTuple):
     def midpoints(self, instrument_id: int) -> Midpoints:
         return self.undisturbed.midpoints(instrument_id, self.tape)
 
+    def dated_text(self, time_ns: int) -> str:
+        """The date, the time of day and the zone."""
+        return DayClock(self.venue.directory.midnight_ns, self.time_zone).dated_text(time_ns)
+
     def time_text(self, time_ns: int) -> str:
         """The time of day, after its date if the recording has several dates."""
         midnight_ns = self.venue.directory.midnight_ns

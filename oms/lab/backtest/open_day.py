@@ -14,6 +14,7 @@ from oms._core.engine import Tape
 from oms.lab.backtest.day_arguments import fee_bps, invalid
 from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.backtest.read_log import read_log
+from oms.lab.backtest.start import Start, utc_warnings
 from oms.lab.backtest.terms import MONEY_TERMS, check_terms, terms_of
 from oms.lab.backtest.undisturbed import Undisturbed
 from oms.lab.past import moment_of
@@ -98,6 +99,7 @@ def _open_recording(
     terms = terms_of(plan.listed, plan.units, money)
     venue, config = plan.open(_fees(money))
     tape = Tape(prepared.steps, b"", 1, forms=forms_of(len(plan.listed)))
+    moment_ns, warnings = prepared.first_ns, list[str]()
     if at is not None:
         venue.tape = tape
         span = prepared.first_ns, prepared.last_ns
@@ -105,8 +107,15 @@ def _open_recording(
         if (seen_ns := moment_ns - read_latency(latency_ms).back_ns) > venue.now_ns:
             venue.wait(seen_ns - venue.now_ns)
         venue.now_ns = moment_ns  # The day sets its clock back by that delay.
+        if prepared.has_us_stock_in_utc:
+            warnings = utc_warnings(at, moment_ns)
     undisturbed = Undisturbed(
-        prepared.alone, 1, venue.engine.last_timestamp_ns, prepared.last_ns, prepared.agreements
+        alone=prepared.alone,
+        instrument_id=1,
+        start_ns=venue.engine.last_timestamp_ns,
+        end_ns=prepared.last_ns,
+        start=Start(moment_ns, tuple(warnings)),
+        agreements=prepared.agreements,
     )
     instruments = tuple(one.instrument for one in plan.listed)
     return kind(

@@ -60,3 +60,4 @@ class PreparedDay(msgspec.Struct, frozen=True):
     alone: Alone
     agreements: tuple[Agreement, ...]
     timelines: dict[int, Timeline]
+    has_us_stock_in_utc: bool  # It is false if the user has chosen that zone.

@@ -5,6 +5,7 @@ the terms that do not affect the conversion.
 """
 
 import os
+import warnings
 from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -27,6 +28,7 @@ from oms.lab.backtest.open_day import (
 )
 from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.backtest.recorded import RecordedDay
+from oms.lab.backtest.run_of import BacktestWarning
 from oms.lab.past import is_log
 from oms.lab.user_path import user_path
 from oms.replay.packed_file import refuse_parquet_directory
@@ -41,6 +43,8 @@ def read_day(source: Source | Mapping[str, Source], /, **options: object) -> Rec
     checked_terms(terms)  # A mistake is reported before a long conversion.
     day = open_day(prepare_day(source, **options), **terms)
     warn_if_poor(day.agreements, stacklevel=3)
+    for text in day.internals.undisturbed.start.warnings:
+        warnings.warn(text, BacktestWarning, stacklevel=3)
     return day
 
 

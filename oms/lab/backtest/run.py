@@ -57,7 +57,7 @@ class Run:
     def __init__(
         self, performance: Callable[[], Performance], day: "Callable[[], RecordedDay | None]",
         report: "Report | Callable[[], Report] | None", *, warnings: tuple[str, ...], name: str,
-        parameters: Mapping[str, object], user: str,
+        parameters: Mapping[str, object], user: str, start: str,
     ) -> None:  # fmt: skip
         self.parameters = dict(parameters)
         self.warnings = warnings
@@ -66,6 +66,7 @@ class Run:
         self._report = report
         self._name = name
         self._user = user
+        self._start = start
 
     @cached_property
     def _performance(self) -> Performance:
@@ -213,11 +214,13 @@ class Run:
         saving.save_chart(Path(path), run_page.chart(self._performance))
 
     def __repr__(self) -> str:
-        return run_page.as_text(self._title(), self.summary, self.warnings, self.terms)
+        return run_page.as_text(
+            self._title(), self.summary, self.warnings, self.terms, start=self._start
+        )
 
     def _repr_html_(self) -> str:
         return run_page.as_html(
-            self._title(), self.summary, self.warnings, self.terms,
+            self._title(), self.summary, self.warnings, self.terms, start=self._start,
             drawing=run_page.chart(self._performance),
             report=str(self.report) if self._report else "",
         )  # fmt: skip

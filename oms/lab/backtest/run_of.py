@@ -50,9 +50,11 @@ def run_of_record(
         return record.day if log is None else log.day
 
     trips = report().trips if log is not None and record.day.internals.seat.has_seen_trip else ()
+    state = record.day.internals
     run = Run(
         lambda: performance_of(record), day, None if log is None else report,
         warnings=warnings_of(record, trips), name=name, parameters=parameters, user=record.user,
+        start=state.dated_text(max(state.undisturbed.start.time_ns, record.start_ns)),
     )  # fmt: skip
     warn_if_poor(record.day.agreements, stacklevel=_CALLER)
     for text in run.warnings[len(poor_agreement(record.day.agreements)) :]:
@@ -71,7 +73,7 @@ def run_of_events(day: "RecordedDay", report: Report, *, keeps_day: bool) -> Run
         lambda: Performance(fills, orders_in(events), instruments, *span, zone, booked_ns),
         (lambda: day) if keeps_day else weakref.ref(day), report,
         warnings=(*report.warnings, *_fill_warnings_in(day, events)), name="backtest",
-        parameters={}, user=GUEST,
+        parameters={}, user=GUEST, start=report.start,
     )  # fmt: skip
 
 
@@ -124,7 +126,8 @@ def warnings_of(record: Record, trips: Sequence[str] = ()) -> tuple[str, ...]:
     different = different_in(day.internals)
     own = strategy_warnings(len(rejections), reason, trips, different)
     about_orders = order_warnings(day.internals, record.orders)
-    return (*poor_agreement(day.agreements), *own, *about_fills, *about_orders)
+    about_start = day.internals.undisturbed.start.warnings
+    return (*poor_agreement(day.agreements), *about_start, *own, *about_fills, *about_orders)
 
 
 def priced_instruments(day: "RecordedDay") -> tuple[Priced, ...]:

@@ -58,17 +58,19 @@ def _coin_text(amount: float) -> str:
     return f"{amount:,.8f}"
 
 
-def as_text(title: str, summary: Summary, warnings: Sequence[str], terms: Sequence[Terms]) -> str:
+def as_text(
+    title: str, summary: Summary, warnings: Sequence[str], terms: Sequence[Terms], *, start: str
+) -> str:
     pairs = figures(summary, terms)
     width = max(len(text) for _, text in pairs)
     lines = [f"  {label:<20}{text:>{width}}" for label, text in pairs]
-    lines += [f"  {one}" for one in terms]
+    lines += [f"  {one}" for one in _settings(terms, start)]
     return "\n".join([title, *lines, *(f"Warning: {one}." for one in warnings)])
 
 
 def as_html(
     title: str, summary: Summary, warnings: Sequence[str], terms: Sequence[Terms], *,
-    drawing: str, report: str,
+    start: str, drawing: str, report: str,
 ) -> str:  # fmt: skip
     alerts = "".join(
         f'<div role="alert" style="{_WARNING_STYLE}"><b>Warning:</b> {escape(one)}.</div>'
@@ -78,7 +80,7 @@ def as_html(
         f'<div><div style="font-size:85%;opacity:.75">{label}</div><b>{text}</b></div>'
         for label, text in figures(summary, terms)
     )
-    stated = "<br/>".join(escape(str(one)) for one in terms)
+    stated = "<br/>".join(map(escape, _settings(terms, start)))
     details = f"<details><summary>Replay report</summary><pre>{escape(report)}</pre></details>"
     # The classes keep the notebook from reading text between dollar signs as a formula.
     return (
@@ -87,6 +89,10 @@ def as_html(
         f'<div style="display:flex;flex-wrap:wrap;gap:8px 24px;margin:8px 0">{cells}</div>'
         f"<p>{stated}</p>{drawing}{details if report else ''}</div>"
     )
+
+
+def _settings(terms: Sequence[Terms], start: str) -> list[str]:
+    return [f"started at {start}", *map(str, terms)]
 
 
 def chart(performance: Performance) -> str:
