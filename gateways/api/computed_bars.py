@@ -1,12 +1,14 @@
 """Computes a stock's bars from before a drill's present scenario, or before a paper venue.
 
-The price is a function of the symbol and the time, so the opens and closes of all timeframes agree.
-The time that earlier scenarios have taken appears as a pause some hours back. Both the bars of past
-dates and the most recent minutes are therefore the same in every scenario.
+A paper venue with a seed has the random walk of `random_past.py`. The drill and older paper venues
+have waves, which are a function of the symbol and the time. The time that earlier scenarios have
+taken appears as a pause some hours back. Both the bars of past dates and the most recent minutes
+are therefore the same in every scenario.
 """
 
 import math
 import random
+from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 from decimal import Decimal
@@ -17,6 +19,7 @@ from oms.datadir import paper_mark
 from oms.gateways.api.adjusted_bars import Adjustment, combined
 from oms.gateways.api.candles import Candle, Interval
 from oms.gateways.api.minutes import DAY_MINUTES, DAY_NS, MINUTE_NS
+from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import NS
 from oms.gateways.api.trade_history import DIGITS
 from oms.gateways.api.venue import Venue
@@ -31,29 +34,17 @@ _SHARES_PER_TRADE: Final = 100
 _FRIDAY: Final = 4
 
 
-class ComputedPast:
-    """The prices of one stock, which reach `price` in the minute of the last reset."""
+class Past(ABC):
+    """The computed bars of one stock. `times` is their period, in nanoseconds."""
 
-    def __init__(self, symbol: str, price: Decimal, *, began_ns: int, reset_ns: int) -> None:
-        draw = random.Random(symbol)  # noqa: S311 - the prices must be repeatable
-        self._price = price
-        self._rise = draw.uniform(*_DAILY_RISE)
-        self._waves = [
-            (math.tau / days * draw.uniform(0.8, 1.2), height * draw.choice((-1, 1)))
-            for days, height in _HEIGHTS_BY_DAYS.items()
-        ]
+    def __init__(self, *, began_ns: int, reset_ns: int) -> None:
         self._began_ns = began_ns - began_ns % MINUTE_NS
         self._end_ns = max(reset_ns - reset_ns % MINUTE_NS, self._began_ns)
-        self._recent_ns = max(self._began_ns % DAY_NS // 2, _RECENT_NS_MIN)
-
-    @property
-    def times(self) -> range:
-        """The period that has computed prices, in nanoseconds."""
-        return range(self._began_ns - _LENGTH_NS, self._end_ns)
+        self.times = range(self._began_ns - _LENGTH_NS, self._end_ns)
 
     def bars(self, interval: Interval, starts: range, *, newest_first: bool) -> Iterator[Candle]:
         """Yield the bars that start at these times. The newest bar can be incomplete."""
-        since_ns = max(starts.start, self._began_ns - _LENGTH_NS)
+        since_ns = max(starts.start, self.times.start)
         until_ns = min(starts.stop, self._end_ns) - 1
         if since_ns > until_ns:
             return
@@ -62,11 +53,50 @@ class ComputedPast:
         )
         while since_ns <= start_ns <= until_ns:
             end_ns = interval.next_start(start_ns)
-            is_past_day = interval.minutes == DAY_MINUTES and end_ns <= self._end_ns
-            weekday = datetime.fromtimestamp(start_ns // NS, interval.zone).weekday()
-            if weekday <= _FRIDAY or not is_past_day:
+            if not self._is_omitted(interval, start_ns, end_ns):
                 yield self._bar(start_ns, min(end_ns, self._end_ns))
             start_ns = interval.start_of(start_ns - 1) if newest_first else end_ns
+
+    def _is_omitted(self, _interval: Interval, _start_ns: int, _end_ns: int, /) -> bool:
+        return False
+
+    @abstractmethod
+    def _bar(self, start_ns: int, end_ns: int) -> Candle:
+        """Return the bar between two times."""
+
+
+class RandomPast(Past):
+    """A random walk, which reaches the initial price in the minute of the venue's creation."""
+
+    def __init__(self, symbol: str, *, seed: int, began_ns: int) -> None:
+        from oms.gateways.api.random_past import random_walk  # noqa: PLC0415 - loads numpy
+
+        super().__init__(began_ns=began_ns, reset_ns=0)
+        self._walk = random_walk(seed, symbol, paper_mark.INITIAL_PRICE, self._end_ns)
+
+    def _bar(self, start_ns: int, end_ns: int) -> Candle:
+        return self._walk.bar(start_ns, end_ns)
+
+
+class ComputedPast(Past):
+    """Waves, which reach `price` in the minute of the last reset."""
+
+    def __init__(self, symbol: str, price: Decimal, *, began_ns: int, reset_ns: int) -> None:
+        super().__init__(began_ns=began_ns, reset_ns=reset_ns)
+        draw = random.Random(symbol)  # noqa: S311 - the prices must be repeatable
+        self._price = price
+        self._rise = draw.uniform(*_DAILY_RISE)
+        self._waves = [
+            (math.tau / days * draw.uniform(0.8, 1.2), height * draw.choice((-1, 1)))
+            for days, height in _HEIGHTS_BY_DAYS.items()
+        ]
+        self._recent_ns = max(self._began_ns % DAY_NS // 2, _RECENT_NS_MIN)
+
+    def _is_omitted(self, interval: Interval, start_ns: int, end_ns: int, /) -> bool:
+        """Past weekends have no daily bars."""
+        is_past_day = interval.minutes == DAY_MINUTES and end_ns <= self._end_ns
+        weekday = datetime.fromtimestamp(start_ns // NS, interval.zone).weekday()
+        return is_past_day and weekday > _FRIDAY
 
     def _bar(self, start_ns: int, end_ns: int) -> Candle:
         age_ns = self._age_ns(start_ns)
@@ -117,17 +147,44 @@ def with_past(
     past = computed_past(venue, symbol)
     if past is None:
         return traded
+    computed = islice(past.bars(interval, starts, newest_first=newest_first), limit)
+    adjusted = [adjusted_candle(one, adjustments) for one in computed]
+    return _merged(adjusted, traded, newest_first=newest_first)[:limit]
+
+
+async def with_past_in_steps(
+    venue: Venue,
+    symbol: str,
+    interval: Interval,
+    traded: list[Candle],
+    *,
+    starts: range,
+    limit: int,
+    newest_first: bool,
+    adjustments: Sequence[Adjustment],
+) -> list[Candle]:
+    """Return the result of `with_past`, but let the event loop serve orders during a long page."""
+    past = computed_past(venue, symbol)
+    if past is None:
+        return traded
+    computed = islice(past.bars(interval, starts, newest_first=newest_first), limit)
+    adjusted = [adjusted_candle(one, adjustments) async for one in in_steps(computed)]
+    return _merged(adjusted, traded, newest_first=newest_first)[:limit]
+
+
+def _merged(computed: list[Candle], traded: list[Candle], *, newest_first: bool) -> list[Candle]:
     by_start = {candle.start_ns: candle for candle in traded}
-    for raw in islice(past.bars(interval, starts, newest_first=newest_first), limit):
-        computed = adjusted_candle(raw, adjustments)
-        rest = by_start.get(computed.start_ns)
-        by_start[computed.start_ns] = computed if rest is None else _joined(computed, rest)
-    return sorted(by_start.values(), reverse=newest_first)[:limit]
+    for candle in computed:
+        rest = by_start.get(candle.start_ns)
+        by_start[candle.start_ns] = candle if rest is None else _joined(candle, rest)
+    return sorted(by_start.values(), reverse=newest_first)
 
 
-def computed_past(venue: Venue, symbol: str) -> ComputedPast | None:
+def computed_past(venue: Venue, symbol: str) -> Past | None:
     """A paper venue's past is fixed, because its trades stay visible after a reset."""
     if venue.paper is not None and symbol in venue.paper.symbols:
+        if venue.paper.past_seed:
+            return RandomPast(symbol, seed=venue.paper.past_seed, began_ns=venue.paper.began_ns)
         price = Decimal(paper_mark.INITIAL_PRICE)
         return ComputedPast(symbol, price, began_ns=venue.paper.began_ns, reset_ns=0)
     drill = venue.drill()

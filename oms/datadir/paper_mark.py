@@ -26,6 +26,7 @@ class PaperMark(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     began_ns: int  # The computed bars end at this time.
     symbols: list[str]
     account_id: int  # Only this account has the loan.
+    past_seed: int = 0  # The past is a random walk with this seed. With 0, it consists of waves.
 
 
 def write(data: Path, mark: PaperMark) -> None:
