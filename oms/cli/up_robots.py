@@ -28,13 +28,14 @@ from oms.datadir.processes import ROBOTS
 from oms.errors import InvalidConfiguration
 from oms.local.testvenue.path_server import PathServer
 from oms.local.venue import LocalVenue, VenueError
-from oms.messages.link import GetDirectory
-from oms.messages.views import Directory
+from oms.messages.link import GetAccount, GetDirectory
+from oms.messages.views import AccountView, Directory
 from oms.metrics.companion import Companion, become
 from oms.metrics.counted_log import CountedLog
 from oms.testvenue.price_paths import state_file as path_state
 from oms.testvenue.robots.crowd import Crowd
 from oms.testvenue.robots.directory_watch import watch_directory
+from oms.testvenue.robots.paper_crowd import PaperCrowd
 
 MAKER_SHARE: Final = 0.9  # more than in the demo, so that there is always a counterparty
 SETTLE_S: Final = 5.0
@@ -98,15 +99,17 @@ async def _trade(config: RobotsConfig, venue: LocalVenue, turned: Callable[[], N
     stop = asyncio.Event()
     for number in (signal.SIGINT, signal.SIGTERM):
         asyncio.get_running_loop().add_signal_handler(number, stop.set)
-    crowd = Crowd(config, seed=config.seed, rate=config.robots, on_accepted=lambda _: None)
+    kind = PaperCrowd if paper_mark.read(venue.folder.path) else Crowd
+    crowd = kind(config, seed=config.seed, rate=config.robots, on_accepted=lambda _: None)
     crowd.maker_share = MAKER_SHARE
     await crowd.connect(venue.gateway_addresses, tls=_trust_gateways(venue))
-    directory = AdminSession(venue.requests()).read(GetDirectory(), Directory)
-    crowd.go_on(directory.instruments, path_state.load(venue.folder.path).moved)
-    if paper_mark.read(venue.folder.path):
-        for robot in crowd.robots:
-            robot.size_factor = 10**paper_mark.QUANTITY_SCALE
-        crowd.trade_once(directory.instruments)
+    session = AdminSession(venue.requests())
+    directory = session.read(GetDirectory(), Directory)
+    moved = path_state.load(venue.folder.path).moved
+    if isinstance(crowd, PaperCrowd):
+        crowd.begin(directory, moved, lambda number: session.read(GetAccount(number), AccountView))
+    else:
+        crowd.go_on(directory.instruments, moved)
     scripting = asyncio.create_task(_serve_paths(crowd, venue))
     watching = asyncio.create_task(watch_directory(crowd, NodeRequests(venue.nodes, venue.keys)))
     reading = asyncio.create_task(crowd.read())

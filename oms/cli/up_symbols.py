@@ -9,9 +9,19 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
+import msgspec
 import typer
 
-from oms.admin.samples import DEMO_ORDERS_MAX, GUEST, GUEST_FIRM, SAMPLE_RATE, new_login
+from oms.admin.samples import (
+    DEMO_ORDERS_MAX,
+    GUEST,
+    GUEST_FIRM,
+    HUGE,
+    SAMPLE_RATE,
+    new_login,
+    with_logins,
+)
+from oms.bounds import ORDER_QTY_MAX
 from oms.config import AccountConfig, CapacityConfig, InstrumentConfig, VenueConfig
 from oms.datadir import paper_mark
 from oms.drill.wire.tickers import tickers
@@ -20,6 +30,14 @@ from oms.errors import InvalidArgument
 SYMBOLS_MAX: Final = 100
 _ORDERS_PER_STOCK: Final = 2  # With this many each second, nearly every minute has a trade.
 _GUEST_ACCOUNT_ID: Final = 1
+_PAST_SEED: Final = 1
+# With these funds and limits, a simulated trader needs few orders for each large quote.
+_TRADERS_FUNDS: Final = {
+    "cash": "100000000000",
+    "all_shares": 2_000_000_000,
+    "max_order_qty": ORDER_QTY_MAX,
+    "max_order_value": "4000000000",
+}
 
 
 def read_symbols(options: Sequence[str]) -> list[str]:
@@ -57,10 +75,11 @@ def paper_config(symbols: Sequence[str]) -> VenueConfig:
         firm=GUEST_FIRM,
         participant="GUESTS",
         cash=str(2 * paper_mark.CREDIT),
-        short_limit=1_000_000,
+        max_order_qty=ORDER_QTY_MAX,
+        short_limit=HUGE,
         short_collateral=True,
     )
-    return VenueConfig(
+    config = VenueConfig(
         instruments=instruments,
         participants=[account.participant],
         accounts=[account],
@@ -74,10 +93,14 @@ def paper_config(symbols: Sequence[str]) -> VenueConfig:
         test_venue=True,
         robots=max(SAMPLE_RATE, _ORDERS_PER_STOCK * len(symbols)),
     )
+    config = with_logins(config)
+    traders = [msgspec.structs.replace(one, **_TRADERS_FUNDS) for one in config.accounts[1:]]
+    return msgspec.structs.replace(config, accounts=[account, *traders])
 
 
 def mark_new(data: Path, symbols: Sequence[str]) -> None:
-    paper_mark.write(data, paper_mark.PaperMark(time.time_ns(), list(symbols), _GUEST_ACCOUNT_ID))
+    mark = paper_mark.PaperMark(time.time_ns(), list(symbols), _GUEST_ACCOUNT_ID, _PAST_SEED)
+    paper_mark.write(data, mark)
 
 
 def check_existing(data: Path, symbols: Sequence[str]) -> None:

@@ -4,20 +4,29 @@ Called by `LocalVenue` after a start and after a reset, so that a test's first o
 counterparty. It only reads, and a node that is busy counts as not ready yet.
 """
 
+import time
 from pathlib import Path
 from typing import Final
 
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.config import RobotsConfig, load
+from oms.datadir import paper_mark
 from oms.datadir.folder import DataFolder
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory
 from oms.messages.views import BookView, Directory
+from oms.messages.words import MONEY_DIGITS
 from oms.testvenue.price_paths import client as path_host
 
 MARKET_QTY: Final = 1_000  # Each side of a book must have at least this quantity.
 _DEPTH: Final = 9
+_PAPER_DEPTH: Final = 32
+# On a paper venue, only a large quote gives a price level this quantity or this value.
+_LARGE_QTY: Final = 20_000 * 10**paper_mark.QUANTITY_SCALE
+_LARGE_VALUE: Final = 10_000_000 * 10**MONEY_DIGITS
+# During a rolling upgrade from release 0.38.0, the running traders have no large quotes.
+_LARGE_WITHIN_S: Final = 10.0
 _READ_WITHIN_S: Final = 0.5
 
 
@@ -27,6 +36,8 @@ class FirstQuotes:
     def __init__(self, folder: DataFolder, settings: Path) -> None:
         self._folder = folder
         self._unquoted = {one.symbol for one in load(settings, RobotsConfig).instruments}
+        self._is_paper = paper_mark.read(folder.path) is not None
+        self._large_until_s: float | None = None
 
     def are_complete(self, asks: NodeRequests, leader: str) -> bool:
         """Whether each open instrument has had both sides. A price path may keep a book empty."""
@@ -37,11 +48,22 @@ class FirstQuotes:
                 symbol = view.symbol.strip("\0 ")
                 if view.phase != Phase.CONTINUOUS or symbol not in wanted:
                     continue
-                of_book = GetBook(view.instrument_id, _DEPTH)
+                of_book = GetBook(view.instrument_id, _PAPER_DEPTH if self._is_paper else _DEPTH)
                 book = asks.ask(leader, of_book, BookView, _READ_WITHIN_S)
                 if any(sum(at.qty for at in side) < MARKET_QTY for side in (book.bids, book.asks)):
+                    return False
+                if self._is_paper and self._awaits_large_quotes(book):
                     return False
                 self._unquoted.remove(symbol)
         except (NoAnswer, RequestRefused):
             return False
         return True
+
+    def _awaits_large_quotes(self, book: BookView) -> bool:
+        if all(
+            any(at.qty >= _LARGE_QTY or at.qty * at.price >= _LARGE_VALUE for at in side)
+            for side in (book.bids, book.asks)
+        ):
+            return False
+        self._large_until_s = self._large_until_s or time.monotonic() + _LARGE_WITHIN_S
+        return time.monotonic() < self._large_until_s

@@ -11,7 +11,7 @@ from typing import Final
 
 import msgspec
 
-from oms.datadir import control_on_demand
+from oms.datadir import control_on_demand, paper_mark
 from oms.datadir.folder import DataFolder
 from oms.datadir.processes import ROBOTS, Processes
 from oms.errors import OutcomeUnknown
@@ -88,7 +88,8 @@ def running_symbols(folder: DataFolder) -> set[str]:
 def suspended(folder: DataFolder) -> Iterator[None]:
     """End all paths for a reset. After the block, the traders return to the configured prices."""
     state = path_state.load(folder.path)
-    if not state.moved:
+    # On a paper venue, the traders also follow splits, which the saved state does not record.
+    if not state.moved and not paper_mark.read(folder.path):
         yield
         return
     with _connect(folder) as connection:

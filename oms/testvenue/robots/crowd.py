@@ -8,7 +8,7 @@ import contextlib
 import random
 import time
 from collections.abc import Callable, Collection, Mapping, Sequence
-from itertools import cycle, product
+from itertools import product
 from typing import Final
 
 from oms.admin.samples import MAKERS, TAKERS
@@ -115,8 +115,11 @@ class Crowd:
             return
         self._observed_index = directory.applied_index
         for quoted, view in self._with_views(directory.instruments):
-            if quoted.observe(view) and quoted.is_traded:
-                self._renew_quotes(quoted)
+            self._observe_instrument(quoted, view)
+
+    def _observe_instrument(self, quoted: Quoted, view: InstrumentView) -> None:
+        if quoted.observe(view) and quoted.is_traded:
+            self._renew_quotes(quoted)
 
     def _with_views(
         self, instruments: Sequence[InstrumentView]
@@ -143,14 +146,6 @@ class Crowd:
         for maker, side in product(self.makers * DEPTH, (Side.BUY, Side.SELL)):
             with contextlib.suppress(SessionClosed):  # the day is over
                 maker.quote(quoted, side)
-
-    def trade_once(self, instruments: Sequence[InstrumentView]) -> None:
-        """Give each instrument a first trade, because a bot may ask for the latest one at once."""
-        untraded = [one for one, view in self._with_views(instruments) if not view.last_price]
-        for quoted, taker in zip(untraded, cycle(self.takers)):
-            with contextlib.suppress(SessionClosed):  # The day is over.
-                taker.enter(quoted.symbol, Side.BUY, taker.size_factor, quoted.at(0), "DAY")
-                taker.enter(quoted.symbol, Side.SELL, taker.size_factor, quoted.at(0), "IOC")
 
     async def open(self, stop: asyncio.Event) -> None:
         """Have all makers quote both sides of every instrument, whatever their rate."""

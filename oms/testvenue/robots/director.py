@@ -54,9 +54,7 @@ class Director:
 
     def account_id(self, directory: Directory) -> int:
         """Return the account with which paths are traded."""
-        user = next(user for user in directory.users if user.name.strip("\0 ") == self._trader.name)
-        sessions = (session for session in directory.sessions if session.user_id == user.user_id)
-        return next(sessions).default_account_id
+        return self._trader.account_id(directory)
 
     def start(self, request: Start, directory: Directory, account: AccountView, now_ns: int) -> int:
         """Accept a path, and return its ID. Raises: InvalidArgument, PathRejected."""

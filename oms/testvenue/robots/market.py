@@ -51,7 +51,7 @@ class Quoted:
         self.center_on(0)
         self.is_scripted = False  # While a price path runs, the ordinary traders send no orders.
         self.is_delisted = False
-        self.is_lowered = False  # A dividend has moved the range since the start or the last reset.
+        self.is_lowered = False  # A dividend or a split has moved the range since the last reset.
         self._dividend_count = 0
         self._venue_reference = self._reference  # This is the value in the latest directory.
         self.swing = swing  # the share of its price by which it may move before quotes are renewed
@@ -85,6 +85,11 @@ class Quoted:
             else:  # The reference price has reached its minimum, or has changed for another reason.
                 self.center_on(view.last_price or view.reference_price)
         return is_paid or is_undone or is_relisted
+
+    def follow_split(self, view: InstrumentView, price: int) -> None:
+        """Continue at a price in the new shares. A reset undoes a split like a dividend."""
+        self.is_lowered, self._venue_reference = True, view.reference_price
+        self.center_on(max(price, self.tick_size))
 
     def _lower(self, fall: int) -> None:
         price = self.fair_price - fall

@@ -27,6 +27,7 @@ from oms.client.successors import missed_order
 from oms.client.terms import NO_TERMS, Terms
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS, start_timeout_s
 from oms.messages.enums import EventKind, Side
+from oms.messages.views import Directory
 from oms.testvenue.robots.audit import Fact, FactLog
 from oms.testvenue.robots.market import Market
 from oms.testvenue.robots.tally import Tally
@@ -56,6 +57,7 @@ class Robot(ABC):
     def __init__(self, name: str, surroundings: Surroundings) -> None:
         self.name = name
         self.size_factor = 1  # It multiplies the usual quantities, which are in smallest units.
+        self.on_resting_fill: Callable[[Order], None] | None = None
         self.market = surroundings.market
         self.draw = surroundings.draw
         self.seen = FactLog()
@@ -69,6 +71,7 @@ class Robot(ABC):
         self._connect: Callable[[], Awaitable[AsyncClient]] | None = None
         self._is_trading = True  # False between two trading days
         self._is_leaving = False
+        self._has_read_past = False  # A login first replays the earlier events of the day.
 
     @abstractmethod
     def act(self) -> None:
@@ -112,7 +115,7 @@ class Robot(ABC):
                 _check_over(error)
             if self._is_leaving:
                 return
-            self._is_trading = False
+            self._is_trading = self._has_read_past = False
             self._client = await self._come_back()
 
     async def _come_back(self) -> AsyncClient:
@@ -182,6 +185,12 @@ class Robot(ABC):
         """Orders without a known outcome."""
         return len(self._sent_ns)
 
+    def account_id(self, directory: Directory) -> int:
+        """Return the robot's account. The directory must have the robot's user and sessions."""
+        user = next(user for user in directory.users if user.name.strip("\0 ") == self.name)
+        sessions = (session for session in directory.sessions if session.user_id == user.user_id)
+        return next(sessions).default_account_id
+
     def note_kill(self) -> int:
         """A leader is killed now. Returns how many orders have no outcome."""
         self._in_doubt.update(self._sent_ns)
@@ -238,6 +247,8 @@ class Robot(ABC):
                     _K.ORDER_EXECUTED, order, 0, event.last_qty, event.last_price, event.match_id
                 )
                 self._tally.trades += event.liquidity == "R"
+                if self.on_resting_fill and self._has_read_past and event.liquidity == "A":
+                    self.on_resting_fill(order)
             case o.Canceled(order=order):
                 self._write(_K.ORDER_CANCELED, order, 0, event.qty, 0, ord(event.reason))
             case o.Rejected(order=order):
@@ -252,8 +263,10 @@ class Robot(ABC):
                 self._close(order.urn)
             case o.CancelRejected(order=order):
                 self._write(_K.CANCEL_REJECTED, order, 0)
-            case o.LoggedIn() if not self._is_trading:
-                self._begin_day()
+            case o.LoggedIn():
+                self._has_read_past = True
+                if not self._is_trading:
+                    self._begin_day()
                 return
             case _:
                 return
