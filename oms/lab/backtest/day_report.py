@@ -165,12 +165,12 @@ class Report(_WithRun):
         lines = [
             *(f"WARNING: {text}." for text in poor_agreement(self.agreements)),
             *self._result_lines(),
-            *([f"the backtest started at {self.start}"] if self.start else []),
             f"{gave_way} recorded shares were canceled because you took their fills",
             f"{self.not_traded:,} of {self.trades:,} recorded trades did not happen as recorded",
             f"the best prices differed from the recording {self.different:.1%} of the time",
             *map(str, self.agreements),
             *map(str, self.terms),
+            *([f"the backtest started at {self.start}"] if self.start else []),
             "Note: the recorded orders do not react to your orders.",
         ]
         return "\n".join([*lines, *(f"Warning: {text}." for text in self._own_warnings())])
