@@ -28,7 +28,7 @@ async def bar_page(
 ) -> c.Bars:
     """Return up to `limit` bars that start before a time. Raises: Refusal."""
     venue, symbol = call.venue, call.path["symbol"]
-    interval = Interval(minutes, zone=await time_zone(call) if minutes == DAY_MINUTES else UTC)
+    interval = Interval(minutes, zone=await time_zone(venue) if minutes == DAY_MINUTES else UTC)
     snapshot = await venue.history.snapshot(symbol)
     before_ns = max(1, min(before_ns, venue.requests.log_ns() + MINUTE_NS))
     length_ns = _SEARCHED_INTERVALS_PER_BAR * limit * minutes * MINUTE_NS

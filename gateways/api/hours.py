@@ -17,7 +17,9 @@ from oms.gateways.api.calls import Answer, Call, NoParameters
 from oms.gateways.api.fields import TradingDate
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import write_time
+from oms.gateways.api.venue import Venue
 from oms.messages.enums import Phase
+from oms.timetable import paper_days
 from oms.timetable.timetable import DAYS_SEEN, Plan, Timetable
 
 _ALL_DAY: Final[Plan] = ((0, Phase.CONTINUOUS), (24 * 60 * 60, None))
@@ -46,7 +48,7 @@ async def clock(call: Call) -> Answer:
     Returns the venue's time, whether any instrument is trading continuously, and the next open
     and close. The last two require a trading schedule in the gateway's data directory.
     """
-    venue, timetable = call.venue, await _timetable(call)
+    venue, timetable = call.venue, await _timetable(call.venue)
     now_ns, phases = venue.requests.log_ns(), venue.reader.phases
     now = {view.instrument_id: view.phase for view in venue.names.instruments.values()} | phases
     hours = [] if timetable is None else timetable.hours(timetable.date_at(now_ns))
@@ -67,7 +69,7 @@ async def calendar(call: Call) -> Answer:
 
     Returns the trading days and their hours. The list is empty without a trading schedule.
     """
-    wanted, timetable = call.expect(CalendarWanted), await _timetable(call)
+    wanted, timetable = call.expect(CalendarWanted), await _timetable(call.venue)
     if timetable is None:
         return Answer(c.Calendar([], None))
     first = timetable.date_at(call.venue.requests.log_ns())
@@ -83,15 +85,27 @@ async def calendar(call: Call) -> Answer:
     return Answer(c.Calendar(days, timetable.time_zone))
 
 
-async def time_zone(call: Call) -> tzinfo:
-    """The time zone of the trading schedule, or UTC without one. Raises: Refusal."""
-    timetable = await _timetable(call)
-    return UTC if timetable is None else timetable.zone
+async def time_zone(venue: Venue) -> tzinfo:
+    """The time zone in which dates and daily bars begin. Raises: Refusal."""
+    if timetable := await _timetable(venue):
+        return timetable.zone
+    return paper_days.SCHEDULE.zone if imitates_stock_broker(venue) else UTC
+
+
+def imitates_stock_broker(venue: Venue) -> bool:
+    """Whether `oms up --symbols` or `oms drill --stocks` has created the venue."""
+    drill = venue.drill()
+    return venue.paper is not None or (drill is not None and drill.has_stocks)
+
+
+async def has_paper_days(venue: Venue) -> bool:
+    """Whether this is a paper venue that follows its original schedule. Raises: Refusal."""
+    return venue.paper is not None and await _timetable(venue) == paper_days.SCHEDULE
 
 
 async def local_hours(call: Call, *, first: date, last: date) -> list[LocalHours]:
     """The trading days of a period. Without a schedule, every day is one. Raises: Refusal."""
-    return await asyncio.to_thread(_local_hours, await _timetable(call), first, last)
+    return await asyncio.to_thread(_local_hours, await _timetable(call.venue), first, last)
 
 
 def _local_hours(timetable: Timetable | None, first: date, last: date) -> list[LocalHours]:
@@ -106,8 +120,8 @@ def _local_hours(timetable: Timetable | None, first: date, last: date) -> list[L
     return found
 
 
-async def _timetable(call: Call) -> Timetable | None:
+async def _timetable(venue: Venue) -> Timetable | None:
     try:
-        return await asyncio.to_thread(call.venue.timetable)
+        return await asyncio.to_thread(venue.timetable)
     except SettingsError as error:
         raise Refusal("UNAVAILABLE", "the venue's trading schedule cannot be read") from error

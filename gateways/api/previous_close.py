@@ -12,7 +12,8 @@ from typing import NamedTuple
 from oms.gateways.api.adjusted_bars import Adjustment, adjusted_price, known_adjustments
 from oms.gateways.api.candles import Interval, amount_of, candles
 from oms.gateways.api.computed_bars import adjusted_candle, computed_past, with_past
-from oms.gateways.api.minutes import DAY_MINUTES, DAY_NS
+from oms.gateways.api.hours import time_zone
+from oms.gateways.api.minutes import DAY_MINUTES
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.trade_history import DIGITS
@@ -62,7 +63,7 @@ async def previous_close(venue: Venue, symbol: str, *, is_exact: bool = False) -
         traded := await _traded_close(venue, symbol, is_exact=is_exact)
     ):
         return traded
-    interval = Interval(DAY_MINUTES)
+    interval = Interval(DAY_MINUTES, zone=await time_zone(venue))
     starts = range(interval.start_of(venue.requests.log_ns()))
     days = await candles(venue, symbol, interval, limit=1, until_ns=starts[-1], newest_first=True)
     (day,) = with_past(venue, symbol, interval, days, starts=starts, limit=1, newest_first=True)
@@ -70,7 +71,7 @@ async def previous_close(venue: Venue, symbol: str, *, is_exact: bool = False) -
         return day.close
     if day.start_ns < venue.reset_ns():  # A reset restores the reference price, but keeps the bars.
         return None
-    since_ns = day.start_ns + DAY_NS
+    since_ns = interval.next_start(day.start_ns)
     if is_exact:
         return adjusted_candle(day, await _all_adjustments(venue, symbol, since_ns)).close
     return adjusted_candle(day, await known_adjustments(venue.history, symbol, since_ns)).close

@@ -21,9 +21,11 @@ from oms.gateways.testvenue.connection_faults import ConnectionFaults
 from oms.gateways.testvenue.control_client import ControlClient
 from oms.gateways.testvenue.control_routes import ControlRoutes
 from oms.gateways.testvenue.hooks import FaultHooks
+from oms.gateways.testvenue.midnight_hold import MidnightHold
 from oms.gateways.testvenue.request_faults import RequestFaults
 from oms.gateways.testvenue.symbol_advice import add_symbol_advice
 from oms.testvenue.controls import NULL, SOCKET, Request
+from oms.timetable import paper_days
 
 DEMO_TIMEOUT_S: Final = 2.0
 
@@ -38,7 +40,9 @@ class HttpFaultHooks(FaultHooks):
         self._connections = ConnectionFaults(self._injector, service.shared, service.streams)
         self._requests = RequestFaults(self._injector, service.shared)
         add_symbol_advice(service.venue)
-        service.venue.paper = paper_mark.read(self._data)
+        paper = service.venue.paper = paper_mark.read(self._data)
+        is_scheduled = partial(paper_days.is_followed, self._data)
+        self._hold = MidnightHold(service.venue, paper.symbols, is_scheduled) if paper else None
         if (self._data / NO_SAFEGUARDS_FILE).exists():  # No other venue can belong to a drill.
             service.venue.drill = MarkReader(self._data).read
         self._controls: ControlClient | None = None
@@ -47,11 +51,13 @@ class HttpFaultHooks(FaultHooks):
             self._controls = ControlClient(self._data / "run" / SOCKET, start)
 
     def wrap_route(self, route: Route) -> Route:
-        return self._requests.in_route(route)
+        route = self._requests.in_route(route)
+        return route if self._hold is None else self._hold.in_route(route)
 
     def wrap_dialect(self, dialect: Dialect) -> Dialect:
         has_safeguards = not (self._data / NO_SAFEGUARDS_FILE).exists()
-        return self._requests.in_dialect(dialect._replace(has_safeguards=has_safeguards))
+        dialect = self._requests.in_dialect(dialect._replace(has_safeguards=has_safeguards))
+        return dialect if self._hold is None else self._hold.in_dialect(dialect)
 
     def extra_routes(self) -> Sequence[Route]:
         return () if self._controls is None else ControlRoutes(self._controls).routes

@@ -14,7 +14,13 @@ from oms.backup.checking import Verified
 from oms.backup.kept import READ_RESTORE, SETTINGS, VENUE, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
 from oms.backup.node_settings import settings_for
-from oms.backup.selection import ADMINISTERS, LOGINS_FILE, SUSPENSION_FILE, TIMETABLE_FILE
+from oms.backup.selection import (
+    ADMINISTERS,
+    LOGINS_FILE,
+    SUSPENSION_FILE,
+    TIMETABLE_FILE,
+    has_schedule,
+)
 from oms.config import GatewaySettings, load, plain_path
 from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
 from oms.datadir.folder import (
@@ -130,7 +136,7 @@ def venue_files(
                 do="move the added file away",
                 read=READ_RESTORE,
             )
-    if options.halts and TIMETABLE_FILE in files:  # The schedule would open the market again.
+    if options.halts and has_schedule(files):  # The schedule would open the market again.
         files[SUSPENSION_FILE] = b""
     api_keys = {name: files.pop(name) for name in list(files) if name.startswith(keys.API_KEYS)}
     return files, api_keys

@@ -4,7 +4,7 @@ Only files that a restore needs are selected, by name. The sample venue's logins
 simulated traders are never selected, because they contain passwords in clear text.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
@@ -45,6 +45,11 @@ def shared_files(folder: DataFolder, gateways: Iterable[GatewaySettings]) -> lis
     tls = [one.name for one in tls_files(data, gateways) if one.parent.resolve() == data.resolve()]
     paths = {*(data / name for name in (*_NEEDED, *tls)), *folder.keys.glob(f"{keys.API_KEYS}*")}
     return sorted(path for path in paths if path.is_file())
+
+
+def has_schedule(names: Container[str]) -> bool:
+    """Whether a venue with these files follows a schedule. `oms up` gives a paper venue one."""
+    return TIMETABLE_FILE in names or PAPER_FILE in names
 
 
 def tls_files(data: Path, gateways: Iterable[GatewaySettings]) -> Iterator[Path]:

@@ -9,6 +9,7 @@ from typing import Final
 
 import typer
 
+from oms.backup import selection
 from oms.backup.changes import changes_on_hosts, changes_on_one_host
 from oms.backup.checking import Verified, verify
 from oms.backup.destination import held_for_reading
@@ -17,7 +18,6 @@ from oms.backup.node_restore import Restored, RestoreOptions
 from oms.backup.node_settings import settings_for
 from oms.backup.opening import open_backup, venue_files
 from oms.backup.rebuilding import EventsMissing
-from oms.backup.selection import TIMETABLE_FILE
 from oms.backup.to_hosts import restore_to_hosts
 from oms.cli.backup import print_warnings
 from oms.cli.progress import progress
@@ -165,7 +165,7 @@ def _describe(backup: Verified, options: RestoreOptions, restored: Restored) -> 
     if CredentialKind.BACKUP_KEY in kinds:
         print("backup keys are still valid; revoke unused ones with `oms admin user keys ADMIN`")
     if options.halts:
-        _describe_halt(restored, has_schedule=TIMETABLE_FILE in files)
+        _describe_halt(restored, has_schedule=selection.has_schedule(files))
     else:
         count = sum(session.live_orders for session in restored.before.sessions)
         print(

@@ -44,6 +44,7 @@ from oms.local.health_clocks import duration
 from oms.local.health_redundancy import loss_findings
 from oms.local.venue import LocalVenue
 from oms.manual import with_full_paths
+from oms.timetable import paper_days
 
 if TYPE_CHECKING:
     from oms.testvenue.price_paths.steps import Step
@@ -266,6 +267,8 @@ def _up(
         if moved:
             up_service.stop(venue, moved)  # they start again at the new address
         _keep_history(venue, is_wanted=keeps_history)
+        if paper_mark.read(data):  # Release 0.38.0 created paper venues without a schedule.
+            paper_days.install(data)
         if _shows_running(venue):
             return
     else:
@@ -287,6 +290,7 @@ def _up(
             venue = LocalVenue.format(data, config, **wanted)
         if symbols:
             up_symbols.mark_new(data, symbols)
+            paper_days.install(data)
         print(f"created a venue in {data}: cluster {venue.folder.venue.cluster_id}")
         pin.save(venue.folder, reservation)
         warn_if_even(node_count)

@@ -9,7 +9,9 @@ import contextlib
 import signal
 import ssl
 import sys
+import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -36,6 +38,7 @@ from oms.testvenue.price_paths import state_file as path_state
 from oms.testvenue.robots.crowd import Crowd
 from oms.testvenue.robots.directory_watch import watch_directory
 from oms.testvenue.robots.paper_crowd import PaperCrowd
+from oms.timetable import paper_days
 
 MAKER_SHARE: Final = 0.9  # more than in the demo, so that there is always a counterparty
 SETTLE_S: Final = 5.0
@@ -102,6 +105,8 @@ async def _trade(config: RobotsConfig, venue: LocalVenue, turned: Callable[[], N
     kind = PaperCrowd if paper_mark.read(venue.folder.path) else Crowd
     crowd = kind(config, seed=config.seed, rate=config.robots, on_accepted=lambda _: None)
     crowd.maker_share = MAKER_SHARE
+    if isinstance(crowd, PaperCrowd):
+        await _pause_between_days(crowd, venue)
     await crowd.connect(venue.gateway_addresses, tls=_trust_gateways(venue))
     session = AdminSession(venue.requests())
     directory = session.read(GetDirectory(), Directory)
@@ -143,9 +148,34 @@ async def _serve_paths(crowd: Crowd, venue: LocalVenue) -> None:
     await asyncio.Event().wait()
 
 
+async def _pause_between_days(crowd: Crowd, venue: LocalVenue) -> None:
+    """Wait for today's trading day, and make the robots pause before each later one.
+
+    After a stop or a sleep of the host, their trades would otherwise fill yesterday's day orders,
+    and change yesterday's closing price. Before the makers have quoted, a taker's market order
+    would trade with a bot's distant order, and trigger its stop orders.
+    """
+    change = paper_days.DayChange(partial(paper_days.is_followed, venue.folder.path))
+    session = AdminSession(venue.requests())
+
+    def is_overdue() -> bool:
+        return change.is_pending(time.time_ns(), crowd.trading_date)
+
+    for robot in crowd.robots:
+        robot.is_paused = lambda: is_overdue() or crowd.is_opening()
+    while True:
+        crowd.trading_date = session.read(GetDirectory(linearizable=True), Directory).trading_date
+        if not is_overdue():
+            return
+        await asyncio.sleep(WATCH_S)
+
+
 async def _open_and_trade(crowd: Crowd, stop: asyncio.Event) -> None:
-    await crowd.open(stop)
-    await crowd.trade(stop)
+    await crowd.open_completely(stop)
+    async with asyncio.TaskGroup() as group:
+        reopening = group.create_task(crowd.open_each_day(stop))
+        await crowd.trade(stop)
+        reopening.cancel()
 
 
 async def _drop_facts(crowd: Crowd, turned: Callable[[], None]) -> None:

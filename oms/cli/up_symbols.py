@@ -91,6 +91,7 @@ def paper_config(symbols: Sequence[str]) -> VenueConfig:
             positions_max=16_384,
         ),
         test_venue=True,
+        time_zone=paper_mark.TIME_ZONE,
         robots=max(SAMPLE_RATE, _ORDERS_PER_STOCK * len(symbols)),
     )
     config = with_logins(config)

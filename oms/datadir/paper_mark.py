@@ -17,6 +17,7 @@ from oms.datadir.folder import to_toml, write_whole
 INITIAL_PRICE: Final = 100
 QUANTITY_SCALE: Final = 2
 CREDIT: Final = 100_000  # Alpaca's API reports this many dollars of the account's cash as a loan.
+TIME_ZONE: Final = "America/New_York"
 NOTICE: Final = "all prices and past bars are simulated, and are unrelated to the real stocks"
 
 

@@ -64,7 +64,7 @@ def followed(path: Path, venue_zone: str) -> Timetable | None:
 def read_timetable(path: Path, venue_zone: str) -> Timetable:
     """Read a timetable, in `venue_zone` unless it names another one. Raises: SettingsError."""
     try:
-        return _checked_timetable(tomllib.loads(read_utf8(path)), venue_zone)
+        return parse_timetable(read_utf8(path), venue_zone)
     except OSError as error:
         why = error.strerror or str(error)
     except ValueError as error:
@@ -77,8 +77,9 @@ def read_timetable(path: Path, venue_zone: str) -> Timetable:
     )
 
 
-def _checked_timetable(data: Mapping[str, object], venue_zone: str) -> Timetable:
-    file = msgspec.convert(data, TimetableFile)
+def parse_timetable(text: str, venue_zone: str) -> Timetable:
+    """Raises: ValueError."""
+    file = msgspec.convert(tomllib.loads(text), TimetableFile)
     made = Timetable(
         time_zone=venue_zone if file.time_zone is None else file.time_zone,
         weekdays=frozenset(_weekday_number(name) for name in file.weekdays),

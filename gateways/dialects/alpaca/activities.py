@@ -7,12 +7,14 @@ from collections.abc import Iterable
 from contextlib import closing
 from typing import Final, NamedTuple
 
+from oms.gateways.api.hours import imitates_stock_broker, time_zone
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_time
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import activity_rows, parameters
 from oms.gateways.dialects.alpaca.activity_rows import FILL_TYPES, MOVEMENT_TYPES, Activity
+from oms.gateways.dialects.alpaca.market_times import read_date, read_time_ns
 from oms.gateways.dialects.alpaca.words import is_between
 from oms.gateways.dialects.table import DialectRequest, Operation, number
 from oms.messages.words import NS_PER_MS
@@ -106,15 +108,25 @@ def _read_types(request: DialectRequest) -> frozenset[str]:
     return types
 
 
-def _read_query(request: DialectRequest) -> _Query:
+async def _day_at(request: DialectRequest, date_ns: int) -> tuple[int, int]:
+    """The start of the day that the parameter `date` names, and the start of the next day."""
+    venue = request.call.venue
+    if not imitates_stock_broker(venue):
+        midnight_ns = date_ns - date_ns % _DAY_NS
+        return midnight_ns, midnight_ns + _DAY_NS
+    zone, day = await time_zone(venue), read_date("date", request.parameters["date"]).isoformat()
+    return read_time_ns("date", day, zone), read_time_ns("date", day, zone, is_end=True) + 1
+
+
+async def _read_query(request: DialectRequest) -> _Query:
     parameters.reject_combination(request, "date", "after", "until")
     after_ns, until_ns, date_ns = (
         parameters.time_ns(request, name) for name in ("after", "until", "date")
     )
     size_max = _PAGE_SIZE_MAX
     if date_ns is not None:
-        midnight_ns = date_ns - date_ns % _DAY_NS
-        after_ns, until_ns, size_max = midnight_ns - 1, midnight_ns + _DAY_NS, _UNBOUNDED
+        midnight_ns, until_ns = await _day_at(request, date_ns)
+        after_ns, size_max = midnight_ns - 1, _UNBOUNDED
     if reset_ns := request.call.venue.reset_ns():
         after_ns = max(after_ns or 0, reset_ns)
     page_size = number(request.parameters, "page_size", size_max)
@@ -144,7 +156,7 @@ def _stored_until_ns(db: sqlite3.Connection) -> int:
 
 
 async def _list_activities(request: DialectRequest) -> object:
-    query, venue = _read_query(request), request.call.venue
+    query, venue = await _read_query(request), request.call.venue
     first_ns, last_ns = query.period_ns()
     await _require_named_types(request, query, last_ns)
     content = await queries.account_content(request, queries.own_account(request))

@@ -4,13 +4,15 @@ import asyncio
 from datetime import UTC, date, datetime, timedelta
 from typing import Final
 
+from msgspec.structs import replace
+
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.hours import LocalHours, local_hours
+from oms.gateways.api.hours import LocalHours, has_paper_days, imitates_stock_broker, local_hours
 from oms.gateways.api.minutes import DAY_NS
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.steps import in_steps
-from oms.gateways.api.text import NS, write_decimal, write_time
+from oms.gateways.api.text import NS, read_time, write_decimal, write_time
 from oms.gateways.api.ticks import tick_at
 from oms.gateways.dialects.alpaca import stock_drill
 from oms.gateways.dialects.alpaca.market_times import read_date
@@ -87,7 +89,7 @@ def _describe(request: DialectRequest, view: InstrumentView) -> JsonObject:
         "name": symbol,
         "status": "inactive" if view.is_delisted else "active",
         "tradable": is_tradable,
-        "marginable": stock_drill.is_active(venue),  # No other venue lends money.
+        "marginable": imitates_stock_broker(venue),  # No other venue lends money.
         "maintenance_margin_requirement": 100 // stock_drill.multiplier(venue),
         "shortable": is_shortable,
         "easy_to_borrow": is_shortable,
@@ -100,11 +102,14 @@ def _describe(request: DialectRequest, view: InstrumentView) -> JsonObject:
 
 
 async def _clock(request: DialectRequest) -> object:
-    """Without a schedule, the next open and close are a day ahead. If they were near, a bot that
-    sells before the close would sell all day.
+    """If the market never closes, the next open and close are a day ahead.
+
+    A bot that sells before the close would otherwise stop trading in a market that stays open.
     """
     clock = await request.perform(c.Clock, "GET /v1/clock")
-    tomorrow = write_time(request.call.venue.requests.log_ns() + DAY_NS)
+    if clock.is_open and await has_paper_days(request.call.venue):
+        clock = replace(clock, next_open=None, next_close=None)
+    tomorrow = write_time((read_time(clock.time) or 0) + DAY_NS)
     return {
         "timestamp": clock.time,
         "is_open": clock.is_open,

@@ -12,16 +12,12 @@ from oms.datadir import paper_mark
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.candles import Candle, Interval, candles
 from oms.gateways.api.computed_bars import with_past
+from oms.gateways.api.hours import imitates_stock_broker
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects import history
 from oms.gateways.dialects.table import DialectRequest
 
 _SIZES: Final = ("s", "v", "as", "bs")
-
-
-def is_active(venue: Venue) -> bool:
-    drill = venue.drill()
-    return venue.paper is not None or (drill is not None and drill.has_stocks)
 
 
 def credit(venue: Venue, account_id: int) -> Decimal:
@@ -36,12 +32,12 @@ def multiplier(venue: Venue, account_id: int | None = None) -> int:
     """The initial buying power, divided by the equity. The default is the bot's account."""
     if venue.paper is not None and account_id not in {None, venue.paper.account_id}:
         return 1
-    return 2 if is_active(venue) else 1
+    return 2 if imitates_stock_broker(venue) else 1
 
 
 def with_whole_sizes(venue: Venue, row: JsonObject) -> JsonObject:
     """Round the sizes of a trade, quote or bar up, because Alpaca's Go SDK reads only integers."""
-    if not is_active(venue):
+    if not imitates_stock_broker(venue):
         return row
     return row | {
         name: math.ceil(size) for name in _SIZES if isinstance(size := row.get(name), float)

@@ -88,7 +88,7 @@ class StreamedBars:
         )
 
     async def _day(self, symbol: str, time_ns: int) -> list[Candle]:
-        day = Interval(DAY_MINUTES, zone=await time_zone(self._request.call))
+        day = Interval(DAY_MINUTES, zone=await time_zone(self._request.call.venue))
         return await latest_candles(self._request, symbol, day, limit=1, until_ns=time_ns)
 
     def _current_minute_ns(self) -> int:

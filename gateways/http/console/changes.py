@@ -12,8 +12,9 @@ from typing import Final, NamedTuple
 
 import msgspec
 
+from oms.admin.trading_day import trading_day
+from oms.datadir.paper_mark import TIME_ZONE
 from oms.gateways.api.day_routes import describe_change
-from oms.gateways.api.minutes import DAY_NS
 from oms.gateways.api.previous_close import previous_closes
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.venue import Venue
@@ -93,7 +94,7 @@ class DayChanges:
         return None
 
     def _basis(self) -> tuple[int, ...]:
-        """The calendar day counts, because a computed close is that of the day before."""
+        """New York's date counts, because a computed close is that of the day before."""
         venue = self._venue
-        day = venue.requests.log_ns() // DAY_NS
+        day, _ = trading_day(venue.requests.log_ns(), TIME_ZONE)
         return venue.reader.day_seq, venue.recovery.action_count, venue.reset_ns(), day

@@ -18,6 +18,7 @@ from oms.messages.link import GetBook, GetDirectory
 from oms.messages.views import BookView, Directory
 from oms.messages.words import MONEY_DIGITS
 from oms.testvenue.price_paths import client as path_host
+from oms.timetable import paper_days
 
 MARKET_QTY: Final = 1_000  # Each side of a book must have at least this quantity.
 _DEPTH: Final = 9
@@ -38,13 +39,19 @@ class FirstQuotes:
         self._unquoted = {one.symbol for one in load(settings, RobotsConfig).instruments}
         self._is_paper = paper_mark.read(folder.path) is not None
         self._large_until_s: float | None = None
+        has_paper_days = self._is_paper and paper_days.is_followed(folder.path)
+        self._awaits_day_until_ns = time.time_ns() + paper_days.WAIT_NS_MAX if has_paper_days else 0
 
     def are_complete(self, asks: NodeRequests, leader: str) -> bool:
         """Whether each open instrument has had both sides. A price path may keep a book empty."""
         wanted = self._unquoted - path_host.running_symbols(self._folder)
         try:
             request = GetDirectory(wanted=RowSelection(also=Also.ALL_INSTRUMENTS))
-            for view in asks.ask(leader, request, Directory, _READ_WITHIN_S).instruments:
+            directory = asks.ask(leader, request, Directory, _READ_WITHIN_S)
+            awaits_day = time.time_ns() < self._awaits_day_until_ns
+            if awaits_day and _is_day_changing(directory):
+                return False
+            for view in directory.instruments:
                 symbol = view.symbol.strip("\0 ")
                 if view.phase != Phase.CONTINUOUS or symbol not in wanted:
                     continue
@@ -67,3 +74,9 @@ class FirstQuotes:
             return False
         self._large_until_s = self._large_until_s or time.monotonic() + _LARGE_WITHIN_S
         return time.monotonic() < self._large_until_s
+
+
+def _is_day_changing(directory: Directory) -> bool:
+    """Whether a paper venue has yet to open today's market, as after a long stop."""
+    is_overdue = directory.trading_date < paper_days.due_date(time.time_ns())
+    return is_overdue or any(view.phase == Phase.PRE_OPEN for view in directory.instruments)

@@ -48,6 +48,7 @@ class Crowd:
         self._rate = rate
         self._draw = draw
         self.maker_share = MAKER_SHARE
+        self.trading_date = 0  # This is the date in the latest directory.
         self._turn = 0
         self._observed_index = 0  # This is the log index of the latest directory.
         self._passwords = {user.name: user.password for user in config.users}
@@ -113,7 +114,7 @@ class Crowd:
         """Follow the dividends and delistings that a directory shows, unless it is outdated."""
         if directory.applied_index <= self._observed_index:
             return
-        self._observed_index = directory.applied_index
+        self._observed_index, self.trading_date = directory.applied_index, directory.trading_date
         for quoted, view in self._with_views(directory.instruments):
             self._observe_instrument(quoted, view)
 
@@ -157,6 +158,25 @@ class Crowd:
                         maker.quote(quoted, side)
                     break
                 await asyncio.sleep(SETTLE_POLL_S)
+
+    async def open_completely(self, stop: asyncio.Event) -> None:
+        """Like `open`, but return only when the venue has responded to every quote."""
+        await self.open(stop)
+        while not stop.is_set() and any(one.in_flight for one in self.makers):  # noqa: ASYNC110
+            await asyncio.sleep(SETTLE_POLL_S)
+
+    async def open_each_day(self, stop: asyncio.Event) -> None:
+        """Fill the books at the start of each later trading day, until the task is canceled."""
+        while True:
+            for maker in self.makers:
+                await maker.new_day.wait()
+            await self.open_completely(stop)
+            for maker in self.makers:
+                maker.new_day.clear()
+
+    def is_opening(self) -> bool:
+        """Whether a day has ended, and `open_each_day` has not yet filled the next day's books."""
+        return any(maker.new_day.is_set() or not maker.is_trading for maker in self.makers)
 
     async def trade(self, stop: asyncio.Event) -> None:
         """Trade until `stop`. If reading ends early, the rest ends with its error."""

@@ -60,6 +60,8 @@ class Robot(ABC):
         self.on_resting_fill: Callable[[Order], None] | None = None
         self.market = surroundings.market
         self.draw = surroundings.draw
+        self.is_paused: Callable[[], bool] = lambda: False  # A paused robot sends no bursts.
+        self.new_day = asyncio.Event()  # It is set at each login to a later trading day.
         self.seen = FactLog()
         self.entered: list[int] = []  # user_ref_num of every new order sent
         self._tally = surroundings.tally
@@ -138,7 +140,7 @@ class Robot(ABC):
 
     def burst(self, size: int) -> None:
         """Send up to `size` orders at once, as far as the window allows."""
-        if not self._is_trading:
+        if not self._is_trading or self.is_paused():
             return
         with contextlib.suppress(SessionClosed):  # the day is over, and `read` has not noticed yet
             for _ in range(min(size, WINDOW - self.in_flight)):
@@ -280,6 +282,7 @@ class Robot(ABC):
             waiting.clear()
         self.forget()
         self._is_trading = True
+        self.new_day.set()
 
     def _write(
         self, kind: _K, order: Order, order_id: int, qty: int = 0, price: int = 0, detail: int = 0

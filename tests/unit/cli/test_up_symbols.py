@@ -8,6 +8,7 @@ from oms.backup.selection import shared_files
 from oms.cli import up
 from oms.cli.up_symbols import read_symbols
 from oms.local.venue import LocalVenue
+from oms.timetable import paper_days
 from tests.support.oms_command import oms_here
 
 HUNDRED = ",".join(map("".join, product("ABCDEFGHIJ", repeat=2)))
@@ -61,6 +62,16 @@ def test_a_later_start_keeps_the_stocks_and_a_backup_has_them(oms_up, tmp_path):
     assert "cannot add NVDA to" in oms_up("--symbols", "SPY,NVDA")
     assert mark.read_text() == before
     assert mark in shared_files(LocalVenue.open(mark.parent).folder, [])
+
+
+def test_a_paper_venue_gets_a_schedule_unless_it_has_its_own(oms_up, tmp_path):
+    data, own = tmp_path / "v", '[day]\n"09:30" = "CONTINUOUS"\n"16:00" = "END"\n'
+    assert not oms_up("--symbols", "SPY")
+    assert paper_days.is_followed(data)
+    (data / "timetable.toml").write_text(own)
+    assert not oms_up()
+    assert (data / "timetable.toml").read_text() == own
+    assert not paper_days.is_followed(data)
 
 
 def test_another_venue_does_not_ignore_the_option(oms_up):

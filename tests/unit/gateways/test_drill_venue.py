@@ -1,8 +1,9 @@
 """What a gateway does differently in a drill (docs/reference/drill-venue.md)."""
 
-from datetime import date
+from datetime import date, datetime
 from decimal import Decimal
 from itertools import islice, pairwise
+from zoneinfo import ZoneInfo
 
 import pytest
 
@@ -16,6 +17,8 @@ from tests.unit.gateways.served_api import play
 from tests.unit.gateways.test_alpaca_market import get, pages_of
 from tests.unit.gateways.test_binance_trading_methods import hooks_in
 from tests.unit.gateways.traded_market import with_api_key
+
+NEW_YORK = ZoneInfo("America/New_York")
 
 
 @pytest.fixture
@@ -73,6 +76,10 @@ def test_computed_and_traded_bars_form_one_history(hooks, tmp_path):
         hours = (await get(served, "/stocks/OAK/bars", timeframe="1Hour"))["bars"]
         assert (bars[-1]["o"], bars[-1]["c"]) == (hours[0]["o"], 105)
         assert bars[-1]["v"] == sum(hour["v"] for hour in hours)
+        weeks = (await get(served, "/stocks/OAK/bars", timeframe="1Week", start=start))["bars"]
+        for rows, form, expected in ((bars, "%H:%M", "00:00"), (weeks, "%u %H:%M", "1 00:00")):
+            starts = (datetime.fromisoformat(row["t"]).astimezone(NEW_YORK) for row in rows)
+            assert {one.strftime(form) for one in starts} == {expected}
 
     play(scenario, hooks=hooks)
 

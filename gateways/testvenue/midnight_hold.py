@@ -1,0 +1,93 @@
+"""Holds the requests to a paper venue while one trading day ends and the next one starts.
+
+`http_hooks.py` wraps the routes and the dialects with this class. For a moment at midnight, the
+market is closed and then has no quotes. A bot would get a rejection or a canceled market order, or
+it would read that the market is closed and sleep for a day.
+"""
+
+import asyncio
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from typing import Final
+
+import msgspec
+
+from oms.admin.trading_day import NS
+from oms.gateways.api.calls import Answer, Call, Route
+from oms.gateways.api.problems import Refusal
+from oms.gateways.api.venue import Venue
+from oms.gateways.dialects.table import Dialect, DialectRequest, Operation
+from oms.messages.directory_parts import Also, RowSelection
+from oms.messages.enums import Phase
+from oms.messages.link import GetBook, GetDirectory
+from oms.messages.views import BookView, Directory
+from oms.timetable.paper_days import QUOTED_LEVELS, WAIT_NS_MAX, DayChange, is_quoted
+
+_POLL_S: Final = 0.02
+_INSTRUMENTS: Final = GetDirectory(wanted=RowSelection(also=Also.ALL_INSTRUMENTS))
+
+
+class MidnightHold:
+    """`symbols` are the stocks that the simulated traders quote."""
+
+    def __init__(self, venue: Venue, symbols: list[str], is_scheduled: Callable[[], bool]) -> None:
+        self._venue = venue
+        self._symbols = symbols
+        self._is_scheduled = is_scheduled
+        self._change = DayChange(is_scheduled)
+        self._open_date = venue.trading_date
+        self._turn = asyncio.Lock()  # The held requests continue in the order of their arrival.
+
+    def in_route(self, route: Route) -> Route:
+        async def handle(call: Call) -> Answer:
+            await self.wait()
+            return await route.handle(call)
+
+        return route if route.is_open else msgspec.structs.replace(route, handle=handle)
+
+    def in_dialect(self, dialect: Dialect) -> Dialect:
+        def hold(operations: Mapping[str, Operation]) -> dict[str, Operation]:
+            return {name: self._in_operation(one) for name, one in operations.items()}
+
+        return dialect._replace(public=hold(dialect.public), private=hold(dialect.private))
+
+    def _in_operation(self, operation: Operation) -> Operation:
+        if not callable(respond := operation.answer):
+            return operation
+
+        async def answer(request: DialectRequest) -> object:
+            await self.wait()
+            return await respond(request)
+
+        return operation._replace(answer=answer)
+
+    async def wait(self) -> None:
+        """Return when today's market is open and quoted, or when the time limit has passed."""
+        venue, is_pending = self._venue, self._change.is_pending
+        async with self._turn:
+            while is_pending(venue.requests.log_ns(), venue.trading_date):  # noqa: ASYNC110
+                await asyncio.sleep(_POLL_S)
+            if self._open_date != venue.trading_date:
+                if self._is_scheduled():
+                    with suppress(TimeoutError, Refusal):
+                        await asyncio.wait_for(self._await_quotes(), WAIT_NS_MAX / NS)
+                self._open_date = venue.trading_date
+
+    async def _await_quotes(self) -> None:
+        questions = self._venue.questions
+        unquoted = {self._venue.instrument(symbol).instrument_id for symbol in self._symbols}
+        while True:
+            directory, _ = await questions.ask(_INSTRUMENTS, Directory)
+            for view in directory.instruments:
+                if view.instrument_id not in unquoted or view.phase == Phase.PRE_OPEN:
+                    continue
+                if view.phase == Phase.CONTINUOUS and not view.is_killed:
+                    book, _ = await questions.ask(
+                        GetBook(view.instrument_id, QUOTED_LEVELS), BookView
+                    )
+                    if not is_quoted(book, view.tick_size):
+                        break
+                unquoted.remove(view.instrument_id)
+            if not unquoted:
+                return
+            await asyncio.sleep(_POLL_S)
