@@ -1,6 +1,7 @@
 """A paper venue has New York's days (docs/reference/paper-venue.md, Trading days)."""
 
 import json
+import re
 import subprocess
 import sys
 from datetime import date, datetime, time, timedelta
@@ -10,8 +11,11 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
+from oms.admin.session import AdminSession
 from oms.cli.run_bot import own_key
 from oms.local.venue import LocalVenue
+from oms.messages.link import GetDirectory
+from oms.messages.views import Directory
 from tests.integration.test_day_roll import wait
 from tests.support.shifted_clock import ShiftedClock
 
@@ -132,15 +136,22 @@ def test_days_end_at_midnight_and_at_a_start_on_a_later_date(paper):
     assert paper.status(expiring) == "expired"
     paper.check_close(SATURDAY, SUNDAY)
 
-    # The host sleeps through the second midnight, which ends a day of 23 hours.
+    # The host sleeps through the second midnight, which ends a day of 23 hours. At one order a
+    # second, the makers have most of their 32 quotes only if they fill the new day's book at once.
+    venue = LocalVenue.open(paper.data)
+    settings = venue.settings_of("robots")
+    venue.stop(names=["robots"])
+    settings.write_text(re.sub(r"^robots = \d+", "robots = 1", settings.read_text()))
+    paper.up()
     expiring = paper.bid("day")
     paper.step_to(midnight(MONDAY) + timedelta(minutes=30))
     paper.buy(50)
     assert paper.status(expiring) == "expired"
     paper.check_close(SUNDAY, MONDAY)
+    sessions = AdminSession(venue.requests()).read(GetDirectory(), Directory).sessions
+    assert sum(one.live_orders for one in sessions) >= 24
 
     # A venue of release 0.38.0 has no schedule. The simulated traders would fill this day order.
-    venue = LocalVenue.open(paper.data)
     venue.stop(names=["robots"])
     expiring = paper.order(type="limit", limit_price="104")["id"]
     venue.stop(is_killed=True)

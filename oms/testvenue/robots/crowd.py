@@ -175,8 +175,8 @@ class Crowd:
                 maker.new_day.clear()
 
     def is_opening(self) -> bool:
-        """Whether a day has ended, and `open_each_day` has not yet filled the next day's books."""
-        return any(maker.new_day.is_set() or not maker.is_trading for maker in self.makers)
+        """Whether a maker is disconnected, or has yet to fill the books of a new day."""
+        return any(maker.new_day.is_set() or not maker.is_logged_in for maker in self.makers)
 
     async def trade(self, stop: asyncio.Event) -> None:
         """Trade until `stop`. If reading ends early, the rest ends with its error."""

@@ -183,6 +183,11 @@ class Robot(ABC):
         return self._is_trading and self.client.session.state is not SessionState.CLOSED
 
     @property
+    def is_logged_in(self) -> bool:
+        """Whether the robot's orders reach the venue now, rather than after the next login."""
+        return self._is_trading and self.client.session.state is SessionState.LIVE
+
+    @property
     def in_flight(self) -> int:
         """Orders without a known outcome."""
         return len(self._sent_ns)
@@ -265,6 +270,9 @@ class Robot(ABC):
                 self._close(order.urn)
             case o.CancelRejected(order=order):
                 self._write(_K.CANCEL_REJECTED, order, 0)
+            case o.DayBegan():  # The client has logged in again by itself.
+                self.new_day.set()
+                return
             case o.LoggedIn():
                 self._has_read_past = True
                 if not self._is_trading:
