@@ -1,8 +1,8 @@
 """Holds the requests to a paper venue while one trading day ends and the next one starts.
 
 `http_hooks.py` wraps the routes and the dialects with this class. For a moment at midnight, the
-market is closed and then has no quotes. A bot would get a rejection or a canceled market order, or
-it would read that the market is closed and sleep for a day.
+market is closed. A bot would get a rejection, or would read the clock and sleep for a day. After a
+long stop, the books are also empty until the simulated traders have started.
 """
 
 import asyncio
@@ -21,7 +21,8 @@ from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory
 from oms.messages.views import BookView, Directory
-from oms.timetable.paper_days import QUOTED_LEVELS, WAIT_NS_MAX, DayChange, is_quoted
+from oms.testvenue.large_levels import PAPER_DEPTH, has_large_quotes
+from oms.timetable.paper_days import WAIT_NS_MAX, DayChange
 
 _POLL_S: Final = 0.02
 _INSTRUMENTS: Final = GetDirectory(wanted=RowSelection(also=Also.ALL_INSTRUMENTS))
@@ -83,9 +84,9 @@ class MidnightHold:
                     continue
                 if view.phase == Phase.CONTINUOUS and not view.is_killed:
                     book, _ = await questions.ask(
-                        GetBook(view.instrument_id, QUOTED_LEVELS), BookView
+                        GetBook(view.instrument_id, PAPER_DEPTH), BookView
                     )
-                    if not is_quoted(book, view.tick_size):
+                    if not has_large_quotes(book):
                         break
                 unquoted.remove(view.instrument_id)
             if not unquoted:

@@ -152,8 +152,7 @@ async def _pause_between_days(crowd: Crowd, venue: LocalVenue) -> None:
     """Wait for today's trading day, and make the robots pause before each later one.
 
     After a stop or a sleep of the host, their trades would otherwise fill yesterday's day orders,
-    and change yesterday's closing price. Before the makers have quoted, a taker's market order
-    would trade with a bot's distant order, and trigger its stop orders.
+    and change yesterday's closing price. The takers also wait for the makers' new quotes.
     """
     change = paper_days.DayChange(partial(paper_days.is_followed, venue.folder.path))
     session = AdminSession(venue.requests())

@@ -12,16 +12,12 @@ from typing import Final
 from oms.admin.trading_day import NS, trading_day
 from oms.config import SettingsError
 from oms.datadir.folder import write_whole
-from oms.datadir.paper_mark import QUANTITY_SCALE, TIME_ZONE
+from oms.datadir.paper_mark import TIME_ZONE
 from oms.datadir.processes import TIMETABLE
-from oms.messages.views import BookView
 from oms.timetable.timetable_file import followed, parse_timetable
 
 WAIT_NS_MAX: Final = 10 * NS  # If the schedule process has stopped, trading continues after this.
 _LEAD_NS: Final = NS // 2  # An order that is sent any later might arrive after midnight.
-QUOTED_LEVELS: Final = 9  # `is_quoted` requires a book with this depth.
-_QUOTED_TICKS: Final = 20
-_QUOTED_QTY: Final = 1_000 * 10**QUANTITY_SCALE
 _TEXT: Final = f"""\
 # The market is always open, and a new trading day starts at midnight in New York.
 time_zone = "{TIME_ZONE}"
@@ -51,19 +47,6 @@ def is_followed(data: Path) -> bool:
 def due_date(now_ns: int) -> int:
     """The trading date, as yyyymmdd, to which an order that is sent now belongs."""
     return trading_day(now_ns + _LEAD_NS, TIME_ZONE)[0]
-
-
-def is_quoted(book: BookView, tick_size: int) -> bool:
-    """Whether the simulated traders have filled a book.
-
-    Two sides do not prove that, because a bot's own orders can remain from the previous day.
-    """
-    if not (book.bids and book.asks):
-        return False
-    reach = _QUOTED_TICKS * tick_size
-    bid_qty = sum(level.qty for level in book.bids if level.price >= book.asks[0].price - reach)
-    ask_qty = sum(level.qty for level in book.asks if level.price <= book.bids[0].price + reach)
-    return min(bid_qty, ask_qty) >= _QUOTED_QTY
 
 
 def _path(data: Path) -> Path:

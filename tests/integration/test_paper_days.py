@@ -4,6 +4,7 @@ import json
 import re
 import subprocess
 import sys
+from collections import Counter
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from urllib.request import Request, urlopen
@@ -11,12 +12,10 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from oms.admin.session import AdminSession
 from oms.cli.run_bot import own_key
 from oms.local.venue import LocalVenue
-from oms.messages.link import GetDirectory
-from oms.messages.views import Directory
 from tests.integration.test_day_roll import wait
+from tests.support.oms_command import oms_here
 from tests.support.shifted_clock import ShiftedClock
 
 pytestmark = [
@@ -81,6 +80,11 @@ class Paper:
         self.clock.set(moment)
         wait(lambda: self.now() >= moment, "the gateway has the new time")
 
+    def quotes_of_the_day(self):
+        """The maker and the side of each ordinary quote, in the order of the log."""
+        log = oms_here("log", "events", "--data", str(self.data), environment={}).stdout
+        return re.findall(r"(MAKE\d) +\w+ +accepted +(BUY|SELL) +[1235]00 SPY", log)
+
     def check_close(self, last_day, today):
         """Compare the venue's figures with the bot's purchases and the last public trade."""
         (trade,) = self.call(
@@ -136,22 +140,18 @@ def test_days_end_at_midnight_and_at_a_start_on_a_later_date(paper):
     assert paper.status(expiring) == "expired"
     paper.check_close(SATURDAY, SUNDAY)
 
-    # The host sleeps through the second midnight, which ends a day of 23 hours. At one order a
-    # second, the makers have most of their 32 quotes only if they fill the new day's book at once.
-    venue = LocalVenue.open(paper.data)
-    settings = venue.settings_of("robots")
-    venue.stop(names=["robots"])
-    settings.write_text(re.sub(r"^robots = \d+", "robots = 1", settings.read_text()))
-    paper.up()
+    # The host sleeps through the second midnight, which ends a day of 23 hours.
     expiring = paper.bid("day")
     paper.step_to(midnight(MONDAY) + timedelta(minutes=30))
     paper.buy(50)
     assert paper.status(expiring) == "expired"
     paper.check_close(SUNDAY, MONDAY)
-    sessions = AdminSession(venue.requests()).read(GetDirectory(), Directory).sessions
-    assert sum(one.live_orders for one in sessions) >= 24
+    # Each of the four makers starts the day with four quotes on each side.
+    wait(lambda: len(paper.quotes_of_the_day()) >= 32, "the makers have quoted")
+    assert list(Counter(paper.quotes_of_the_day()[:32]).values()) == [4] * 8
 
     # A venue of release 0.38.0 has no schedule. The simulated traders would fill this day order.
+    venue = LocalVenue.open(paper.data)
     venue.stop(names=["robots"])
     expiring = paper.order(type="limit", limit_price="104")["id"]
     venue.stop(is_killed=True)

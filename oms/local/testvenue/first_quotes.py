@@ -16,16 +16,12 @@ from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory
 from oms.messages.views import BookView, Directory
-from oms.messages.words import MONEY_DIGITS
+from oms.testvenue.large_levels import PAPER_DEPTH, has_large_quotes
 from oms.testvenue.price_paths import client as path_host
 from oms.timetable import paper_days
 
 MARKET_QTY: Final = 1_000  # Each side of a book must have at least this quantity.
 _DEPTH: Final = 9
-_PAPER_DEPTH: Final = 32
-# On a paper venue, only a large quote gives a price level this quantity or this value.
-_LARGE_QTY: Final = 20_000 * 10**paper_mark.QUANTITY_SCALE
-_LARGE_VALUE: Final = 10_000_000 * 10**MONEY_DIGITS
 # During a rolling upgrade from release 0.38.0, the running traders have no large quotes.
 _LARGE_WITHIN_S: Final = 10.0
 _READ_WITHIN_S: Final = 0.5
@@ -48,14 +44,13 @@ class FirstQuotes:
         try:
             request = GetDirectory(wanted=RowSelection(also=Also.ALL_INSTRUMENTS))
             directory = asks.ask(leader, request, Directory, _READ_WITHIN_S)
-            awaits_day = time.time_ns() < self._awaits_day_until_ns
-            if awaits_day and _is_day_changing(directory):
+            if time.time_ns() < self._awaits_day_until_ns and _is_day_changing(directory):
                 return False
             for view in directory.instruments:
                 symbol = view.symbol.strip("\0 ")
                 if view.phase != Phase.CONTINUOUS or symbol not in wanted:
                     continue
-                of_book = GetBook(view.instrument_id, _PAPER_DEPTH if self._is_paper else _DEPTH)
+                of_book = GetBook(view.instrument_id, PAPER_DEPTH if self._is_paper else _DEPTH)
                 book = asks.ask(leader, of_book, BookView, _READ_WITHIN_S)
                 if any(sum(at.qty for at in side) < MARKET_QTY for side in (book.bids, book.asks)):
                     return False
@@ -67,10 +62,7 @@ class FirstQuotes:
         return True
 
     def _awaits_large_quotes(self, book: BookView) -> bool:
-        if all(
-            any(at.qty >= _LARGE_QTY or at.qty * at.price >= _LARGE_VALUE for at in side)
-            for side in (book.bids, book.asks)
-        ):
+        if has_large_quotes(book):
             return False
         self._large_until_s = self._large_until_s or time.monotonic() + _LARGE_WITHIN_S
         return time.monotonic() < self._large_until_s

@@ -162,7 +162,7 @@ class Crowd:
     async def open_completely(self, stop: asyncio.Event) -> None:
         """Like `open`, but return only when the venue has responded to every quote."""
         await self.open(stop)
-        while not stop.is_set() and any(one.in_flight for one in self.makers):  # noqa: ASYNC110
+        while not stop.is_set() and self.in_flight:  # noqa: ASYNC110
             await asyncio.sleep(SETTLE_POLL_S)
 
     async def open_each_day(self, stop: asyncio.Event) -> None:
