@@ -15,6 +15,7 @@ from decimal import Decimal
 from itertools import islice
 from typing import Final
 
+from oms.admin.trading_day import trading_day
 from oms.datadir import paper_mark
 from oms.gateways.api.adjusted_bars import Adjustment, combined
 from oms.gateways.api.candles import Candle, Interval
@@ -90,7 +91,10 @@ class ComputedPast(Past):
             (math.tau / days * draw.uniform(0.8, 1.2), height * draw.choice((-1, 1)))
             for days, height in _HEIGHTS_BY_DAYS.items()
         ]
-        self._recent_ns = max(self._began_ns % DAY_NS // 2, _RECENT_NS_MIN)
+        # The pause must lie within today, so that it changes no daily bar of an earlier date.
+        _, midnight_ns = trading_day(self._began_ns, paper_mark.TIME_ZONE)
+        recent_ns = min(self._began_ns % DAY_NS // 2, self._began_ns - midnight_ns)
+        self._recent_ns = max(recent_ns, _RECENT_NS_MIN)
 
     def _is_omitted(self, interval: Interval, start_ns: int, end_ns: int, /) -> bool:
         """Past weekends have no daily bars."""

@@ -57,7 +57,7 @@ class Run:
     def __init__(
         self, performance: Callable[[], Performance], day: "Callable[[], RecordedDay | None]",
         report: "Report | Callable[[], Report] | None", *, warnings: tuple[str, ...], name: str,
-        parameters: Mapping[str, object], user: str, start: str,
+        parameters: Mapping[str, object], user: str, start: str = "",
     ) -> None:  # fmt: skip
         self.parameters = dict(parameters)
         self.warnings = warnings

@@ -92,7 +92,7 @@ def as_html(
 
 
 def _settings(terms: Sequence[Terms], start: str) -> list[str]:
-    return [f"started at {start}", *map(str, terms)]
+    return [*([f"started at {start}"] if start else []), *map(str, terms)]
 
 
 def chart(performance: Performance) -> str:

@@ -85,13 +85,15 @@ def test_computed_and_traded_bars_form_one_history(hooks, tmp_path):
 
 
 @pytest.mark.parametrize("later_minutes", [1, 45, 300])
-def test_a_later_scenario_has_the_same_days_and_the_same_recent_minutes(later_minutes):
-    began_ns = read_time("2026-03-04T15:00:20Z")
+@pytest.mark.parametrize(("hour", "count"), [("15", 200), ("06", 60)])
+def test_a_later_scenario_has_the_same_days_and_the_same_recent_minutes(later_minutes, hour, count):
+    began_ns = read_time(f"2026-03-04T{hour}:30:20Z")
 
     def newest(minutes, reset_ns, symbol="AAPL"):
         past = ComputedPast(symbol, Decimal(100), began_ns=began_ns, reset_ns=reset_ns)
-        bars = past.bars(Interval(minutes), range(FOREVER), newest_first=True)
-        return [bar._replace(start_ns=0) for bar in islice(bars, 200)]
+        interval = Interval(minutes, zone=ZoneInfo("America/New_York"))
+        bars = past.bars(interval, range(FOREVER), newest_first=True)
+        return [bar._replace(start_ns=0) for bar in islice(bars, count)]
 
     for minutes in (1, DAY_MINUTES):
         bars = newest(minutes, began_ns)
