@@ -1,8 +1,9 @@
-"""Collects the consecutive Enter Order messages of a link into one command.
+"""Collects the consecutive OUCH Enter Order messages of a link into one command.
 
-Called by `session.py` for one login. Pure. Nothing of a link reaches the log as an order before its
-last message has arrived, so a lost connection leaves no trace of it. The orders of an incomplete
-link are passed on only to be rejected. The caller assigns `client_seq` with `numbered`.
+A link is a group of linked orders, such as one-cancels-other. `session.py` calls this pure module
+for one login. No order of a link reaches the log before the link's last message has arrived, so a
+lost connection leaves no trace of the link. The orders of an incomplete link are passed on only to
+be rejected. The caller assigns `client_seq` with `numbered`.
 """
 
 from typing import Final, NamedTuple
@@ -14,27 +15,36 @@ from oms.messages.links import link_policy
 from oms.messages.reasons import RejectReason
 from oms.wire.link_fields import LinkFields
 
-NEXT_PART_BEFORE_NS: Final = 5_000_000_000  # from one message of a link to the next
+# This is the longest time allowed between two messages of one group of linked orders.
+NEXT_PART_BEFORE_NS: Final = 5_000_000_000
 
 
 class LinkPart(NamedTuple):
-    """An Enter Order message with link fields."""
+    """An Enter Order message, with the fields that place it in a group of linked orders."""
 
     order: NewOrder
     fields: LinkFields
 
 
 class LinkCollector:
-    """`parts` has the messages of the link that is arriving. It is always the same list object."""
+    """Buffers the Enter Order messages of linked orders until the group is complete.
+
+    `parts` has the messages that have arrived so far. It is always the same list object.
+    """
 
     def __init__(self) -> None:
         self.parts: list[LinkPart] = []
-        self._arrived_ns = 0  # when the last part arrived
+        self._arrived_ns = 0  # This is when the last entry of `parts` arrived.
 
     def take(
         self, request: OrderCommand | LinkPart, now_ns: int, *, has_links: bool
     ) -> list[OrderCommand]:
-        """The commands that are due after a request. `has_links`: the venue's rules have links."""
+        """Take a client's request, and return the commands that can now be sent to the log.
+
+        A linked order is held until its group is complete. Any request that interrupts a group
+        causes the held orders to be rejected. `has_links` is whether the venue's rule version
+        supports linked orders.
+        """
         if not isinstance(request, LinkPart):
             return [*self._reject_parts(request.not_after_ns), request]
         order, fields = request
@@ -48,7 +58,7 @@ class LinkCollector:
         return [self._take_link()] if fields.place == fields.size else commands
 
     def overdue(self, now_ns: int, *, reading_since_ns: int) -> list[OrderCommand]:
-        """Reject a link whose next message has not arrived in time."""
+        """Return commands that reject the held linked orders if the next one is overdue."""
         if not self.parts or now_ns - max(self._arrived_ns, reading_since_ns) < NEXT_PART_BEFORE_NS:
             return []
         return self._reject_parts(self.parts[-1].order.not_after_ns + now_ns - self._arrived_ns)
@@ -79,5 +89,5 @@ class LinkCollector:
 
 
 def numbered(commands: list[OrderCommand], *, first: int) -> list[OrderCommand]:
-    """The commands with consecutive values of `client_seq`."""
+    """Return copies of the commands with consecutive values of `client_seq`, from `first` on."""
     return [replace(command, client_seq=seq) for seq, command in enumerate(commands, first)]

@@ -1,8 +1,9 @@
-"""Sends the rest of the previous trading day's stream to a client that has named that session.
+"""Sends the rest of the previous trading day's messages to an OUCH client that requests them.
 
-The OUCH session passes in the pieces that a node returns. This module is pure. Such a login is not
-in the log, so it takes over no connection, and its end cancels no order. End of Session is sent
-only after the stream's last message.
+The client does so by naming that day's SoupBinTCP session in its login. The OUCH session passes in
+the batches of records that a node returns. This module is pure. Such a login is not in the log, so
+it takes over no connection, and its disconnect cancels no order. End of Session is sent only after
+the stream's last message.
 """
 
 from collections.abc import Callable
@@ -16,11 +17,12 @@ from oms.wire.event_runs import numbered
 from oms.wire.outbound import Symbols
 
 Encode = Callable[[bytes, int, Symbols, int], bytes]
-AFTER_THE_END: Final = 1 << 62  # A request from this number returns only the stream's length.
+# A replay request that starts at this sequence number returns only the stream's length.
+AFTER_THE_END: Final = 1 << 62
 
 
 class PreviousSession:
-    """The position of one connection in a stream that has ended."""
+    """The position of one connection in the previous trading day's message stream."""
 
     def __init__(self, session_id: int, request: soupbin.LoginRequest) -> None:
         self.is_over = False
@@ -33,14 +35,14 @@ class PreviousSession:
         return ReplayPreviousDay(self._session_id, from_out_seq, int(self._name[:DATE_DIGITS]))
 
     def accept(self, piece: Records) -> list[Action]:
-        """Respond to the login. `live from` marks all of the stream as older than the login."""
+        """Return Login Accepted, and a debug packet that marks the entire stream as past."""
         following = piece.last_out_seq + 1
         self._next_out_seq = min(self._next_out_seq, following)
         accepted = soupbin.login_accepted(self._name, self._next_out_seq)
         return [accepted, soupbin.live_from(following)]
 
     def send(self, piece: Records, encode: Encode, symbols: Symbols) -> list[Action]:
-        """Return a piece's messages, and then the next request or End of Session."""
+        """Return the packets for `piece`, and then the request for more or End of Session."""
         data, packets = piece.data, []
         for offset, out_seq in numbered(data, 0, len(data), self._session_id):
             assert out_seq == self._next_out_seq, "a node returns consecutive messages"

@@ -20,7 +20,8 @@ _LINK: Final = frozenset((Tag.LINK_PLACE, Tag.LINK_SIZE, Tag.LINK_OPTIONS))
 _KEEPS: Final = frozenset((Tag.KEEP_STOP, Tag.KEEP_ORDER))
 _NOTES: Final = frozenset((Tag.BBO_WEIGHT_INDICATOR, Tag.SHARES_LOCATED, Tag.LOCATE_BROKER))
 
-# At these values, a field that is otherwise rejected describes what the venue does anyway.
+# A field that is otherwise rejected is accepted with these values, because they describe what the
+# venue does anyway.
 NEUTRAL: Final[dict[int, frozenset[int | bytes]]] = {
     Tag.CUSTOMER_TYPE: frozenset(b"RN "),
     Tag.DISCRETION_PRICE: frozenset((0,)),
@@ -46,9 +47,10 @@ HONORED: Final[dict[type[m.Message], frozenset[int]]] = {
 }
 HARMLESS: Final[dict[type[m.Message], frozenset[int]]] = {
     m.EnterOrder: _NOTES | _KEEPS,
-    # A client may repeat the appendage of Accepted.
+    # A client may copy the optional fields of an Accepted message into its replace request.
     m.ReplaceRequest: _NOTES | _LINK | {Tag.LINK_ID, Tag.DORMANT},
-    # The UserRefNum identifies the order, and a description of it must not prevent its cancel.
+    # The UserRefNum identifies the order, so fields that only describe the order must not prevent
+    # its cancel.
     m.CancelRequest: _KNOWN - {*NEUTRAL, Tag.SIDE},
     m.ModifyRequest: _NOTES,
     m.MassCancelRequest: _NOTES,
@@ -60,7 +62,7 @@ _REJECTED: Final = {kind: _KNOWN - HONORED[kind] - HARMLESS[kind] for kind in HO
 
 
 def screen(kind: type[m.Message], options: Iterable[Option]) -> tuple[list[Option], bool]:
-    """The fields that this request honors, and whether another field causes its rejection."""
+    """Return the options that this kind of request honors, and whether any other rejects it."""
     honored, is_rejected = [], False
     for option in options:
         if option.tag in HONORED[kind]:

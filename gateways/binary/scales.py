@@ -33,7 +33,10 @@ def after_change(*, before: DirectoryIndex, after: DirectoryIndex) -> bytes:
 
 
 def after_read(instruments: list[InstrumentView], directory: DirectoryIndex) -> bytes:
-    """Return the newer prices. A change of scale is left to `after_change`."""
+    """Return scale packets for the instruments whose price is newer than the directory's.
+
+    An instrument whose scale has changed is skipped, because `after_change` reports it.
+    """
     rows = (
         one
         for one in instruments

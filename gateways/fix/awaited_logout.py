@@ -1,8 +1,9 @@
 """Waits for the client to confirm a Logout that the venue has sent without any error.
 
-The FIX session passes in the client's messages after the fault `logout`, or after a daily Logout
-that keeps the numbers. It is pure. A request that crosses the Logout is neither carried out nor
-counted, so the client resends it after its next Logon.
+The FIX session passes in the client's messages after the injected fault `logout`, or after a daily
+Logout that keeps the sequence numbers. The module is pure. A request that arrives after the venue's
+Logout is not carried out and its MsgSeqNum is not counted, so the client resends the request after
+its next Logon.
 """
 
 from typing import Final
@@ -12,11 +13,16 @@ from oms.gateways.fix.inbound import read_number
 from oms.gateways.tcp.actions import Action
 from oms.wire.fix import Field
 
-_COUNTED: Final = frozenset((b"0", b"1", b"2", b"5"))  # These have no effect on orders.
+# Heartbeat, TestRequest, ResendRequest and Logout have no effect on orders, so they still advance
+# the expected MsgSeqNum.
+_COUNTED: Final = frozenset((b"0", b"1", b"2", b"5"))
 
 
 class AwaitedLogout:
-    """Creating it sends the Logout. The session closes the connection after a timeout."""
+    """Sends the venue's Logout when it is created, and then waits for the client's Logout.
+
+    The session closes the connection after a timeout.
+    """
 
     def __init__(self, conversation: Conversation, actions: list[Action], text: str = "") -> None:
         self._conversation = conversation
@@ -32,7 +38,8 @@ class AwaitedLogout:
         if msg_type == b"5":
             conversation.has_client_left = True
             conversation.awaits_logout = False
-        elif msg_type == b"2":  # A client fills its gaps before it confirms.
+        elif msg_type == b"2":
+            # A client sends a ResendRequest for its gaps before it confirms the Logout.
             first, last = (read_number(message.get(tag)) for tag in (b"7", b"16"))
             if conversation.outbound.send_again(first, max(last, 0)):
                 conversation.fetch_events(actions)

@@ -38,7 +38,7 @@ NEEDS_ORIG_CL_ORD_ID: Final = Declined(
 NEEDS_CL_ORD_ID: Final = Declined(
     FIELD_MISSING, "ClOrdID (11) is required; OrderID (37) is not sufficient"
 )
-# The log has these codes, so a released text must never change.
+# The log stores these one-byte codes in place of the texts, so a released text must never change.
 _TEXTS: Final = {
     b"\x02": UNSUPPORTED_TYPE.text.encode(),
     b"\x03": OF_THE_VENUE.text.encode(),
@@ -50,8 +50,10 @@ _TEXTS: Final = {
 }
 _CODES: Final = {text: code for code, text in _TEXTS.items()}
 
-# These are the message types whose identifier has each tag. A type's first tag that is sent counts.
-# An ExecutionReport is left out, because QuickFIX's acceptance script 2r expects no 379 for it.
+# Each key is the tag that identifies a message, and the value lists the message types that use that
+# tag. If a type has several tags, the first one that the message contains is used. An
+# ExecutionReport is left out, because QuickFIX's acceptance script 2r expects no
+# BusinessRejectRefID (379) for it.
 _IDENTIFIED: Final = {
     790: "H", 11: "D F G H q r 9 AB AC CA BZ", 17: "Q BN", 66: "E K L M N m", 2: "7", 23: "6",
     70: "J P BM", 117: "S Z b i AI", 131: "R AG", 148: "B", 164: "C", 262: "V W X Y",
@@ -69,7 +71,10 @@ _ID_TAGS: Final = {
 
 
 def pack_business_reject(text: bytes, message: Mapping[bytes, bytes]) -> bytes:
-    """The text for the log. The identifier is left out if it does not fit."""
+    """Return the rejected message's identifier and `text`, packed for storage in the log.
+
+    The identifier is left out if it does not fit.
+    """
     ref_id = ref_id_of(message)
     packed = ref_id + SOH + _CODES.get(text, text)
     return packed if ref_id and len(packed) <= TEXT_BYTES_MAX else text
@@ -81,6 +86,6 @@ def ref_id_of(message: Mapping[bytes, bytes]) -> bytes:
 
 
 def unpack_business_reject(packed: bytes) -> tuple[bytes, bytes]:
-    """BusinessRejectRefID (379), which may be empty, and Text (58)."""
+    """Return BusinessRejectRefID (379), which may be empty, and Text (58)."""
     ref_id, _, text = packed.rpartition(SOH)
     return ref_id, _TEXTS.get(text, text)

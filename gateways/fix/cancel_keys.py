@@ -1,9 +1,10 @@
 """Gives a mass cancel or a list cancel the key by which the engine recognizes its resend.
 
 `translate.py` calls this module, which is pure. Clients may reuse the ClOrdID of a mass cancel, and
-a list cancel has none, so the key also covers the orders that are selected. Its low half covers
-TransactTime (60), and is 0 with PossResend (97), because an application may update it each time.
-The log stores the keys, so a change of their calculation requires a new rule version.
+a list cancel has none, so the key also covers the orders that are selected. The key's low half
+covers TransactTime (60). That half is 0 with PossResend (97), because an application may update
+TransactTime each time it resends. The log stores the keys, so a change of their calculation
+requires a new rule version.
 """
 
 import hashlib
@@ -23,8 +24,12 @@ _REPEATED: Final = b"this request has already been carried out"
 
 
 def with_cancel_key(command: Named, message: Mapping[bytes, bytes]) -> Named:
-    """Add the message's key, and mark the command as a repeat if the message has 43=Y or 97=Y."""
-    # Only a request for a whole account selects the same orders in every session.
+    """Return the cancel command with the key by which the engine recognizes a resend.
+
+    The command is also marked as a repeat if the message has PossDupFlag (43) or PossResend (97).
+    """
+    # The key includes the session unless the request has Account (1), because only a request for a
+    # whole account selects the same orders in every session.
     session = b"" if b"1" in message else b"%d" % command.session_id
     text = SOH.join([session, *(message.get(tag, b"") for tag in _IDENTIFYING)])
     high = _half_of(text)

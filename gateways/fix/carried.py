@@ -1,8 +1,9 @@
-"""Prepares the records that a session's stream has carried over from before its numbers restarted.
+"""Prepares the messages that a FIX session has carried over a reset of its sequence numbers.
 
 `pieces.py` passes in a replay that begins with the CARRIED event, and `outbound.py` reads the
-result. The module is pure. Each record gets its treatment and trading date in place of `topic_seq`,
-which no FIX message uses. Both depend only on the log, so a resend equals the first transmission.
+result. The module is pure. Each record's `topic_seq`, which no FIX message uses, is overwritten
+with its `Treatment` and its trading date. Both depend only on the log, so a resend equals the first
+transmission.
 """
 
 from enum import IntEnum, unique
@@ -25,18 +26,27 @@ _STALE_KINDS: Final = frozenset(
 
 @unique
 class Treatment(IntEnum):
-    """The values are above every real `topic_seq`, and leave the low half for the date."""
+    """How a message from before a reset of the sequence numbers is sent afterward.
+
+    The value is stored in the record's `topic_seq`. It is above every real `topic_seq`, and leaves
+    the low 32 bits for the trading date.
+    """
 
     NEW = 1 << 63  # The message was never sent.
-    REPEATED = (1 << 63) + (1 << 32)  # It may have arrived, so it has PossResend (97).
-    SKIPPED = (1 << 63) + (2 << 32)  # A gap fill replaces the message.
+    # The message may have reached the client, so it is sent with PossResend (97).
+    REPEATED = (1 << 63) + (1 << 32)
+    # The client has confirmed the message, so a gap fill replaces it.
+    SKIPPED = (1 << 63) + (2 << 32)
 
 
 _FIRST_TREATMENT: Final = int(Treatment.NEW)
 
 
 def without_stale_messages(records: bytes) -> bytes:
-    """Remove the content of session messages and status responses, which only mattered then."""
+    """Return the records with session messages and status responses turned into placeholders.
+
+    Those messages only mattered before the reset of the sequence numbers. News is kept.
+    """
     out = bytearray(records)
     for at in range(0, len(out), EVENT_BYTES):
         is_session_message = out[at] == EventKind.SESSION_MESSAGE and out[at + _MSG_TYPE_AT] != NEWS
@@ -61,7 +71,10 @@ def is_carried(data: bytes, offset: int) -> bool:
 
 
 def message_of(reporter: Reporter, data: bytes, offset: int) -> Message | None:
-    """Return the message for any numbered event, or None if a gap fill replaces it."""
+    """Return the FIX message for the event at `offset`, or None if a gap fill replaces it.
+
+    The event need not have been carried over a reset of the sequence numbers.
+    """
     word = _NUMBERS.unpack_from(data, offset)[1]
     trading_date = word & 0xFFFF_FFFF
     treatment = word - trading_date

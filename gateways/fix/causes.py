@@ -1,14 +1,16 @@
 """The exact causes for which a quantity, price or expiry of a request is invalid.
 
 `request_terms.py` finds a cause, and `objections.py` stores it in the command's echo text. Pure.
-That text has little room, so the log has a short code, from which Text (58) is generated for each
-sending. A released code or sentence must therefore never change.
+The echo text, which the engine repeats in its events, has little room. The log therefore has a
+short code, from which Text (58) is generated for each sending. A released code or sentence must
+never change.
 """
 
 from enum import Enum
 from typing import Final
 
-CAUSE_MARK: Final = b"\x02"  # No note in plain text begins with this byte.
+# This byte begins an encoded `Cause`. No rejection note in plain text begins with it.
+CAUSE_MARK: Final = b"\x02"
 
 
 class Cause(Enum):
@@ -23,7 +25,7 @@ class Cause(Enum):
     PAST_DATE = b"D"
 
     def of(self, tag: bytes, limit: bytes = b"") -> bytes:
-        """Encode this cause for a field."""
+        """Return the short code that the log stores for this cause, the field's tag and a limit."""
         return (b"%b%b%b %b" % (CAUSE_MARK, self.value, tag, limit)).rstrip()
 
 
@@ -50,6 +52,6 @@ _FIELDS: Final = {
 
 
 def sentence_of(encoded: bytes) -> str:
-    """Describe the result of `Cause.of`."""
+    """Return the sentence for Text (58) that belongs to a code from `Cause.of`."""
     tag, _, limit = encoded[2:].decode().partition(" ")
     return _SENTENCES[Cause(encoded[1:2])].format(field=f"{_FIELDS[tag]} ({tag})", limit=limit)

@@ -16,7 +16,7 @@ from oms.wire.fix_values import NS
 def logon_problem(
     fields: list[Field], dictionary: Dictionary, terms: Terms, comp_id: bytes, log_ns: int
 ) -> str:
-    """Why a Logon cannot begin a session with the venue `comp_id`; empty if it can."""
+    """Return why a Logon cannot begin a session with the venue `comp_id`, or "" if it can."""
     logon = dict(fields)
     fault = dictionary.check(b"A", fields, keeps_user_tags=terms.keeps_user_tags)
     if fault is not None:

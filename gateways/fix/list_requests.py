@@ -1,10 +1,10 @@
 """Turns the requests that concern a list of orders into commands.
 
 Called by `conversation.py`. Pure. A ListCancelRequest needs the orders of its ListID. A replace
-with Parties needs its order's ListID, because both share the echo text. The ListID of a
-replace or cancel is compared with its order's ListID. Such a request waits until `OpenLists` is up
-to date. The first one of a login also loads the lists of earlier logins: a node lists the
-session's open orders, and a status query for each linked order returns its echo text.
+with Parties needs its order's ListID, because both share the echo text. The ListID of a replace or
+cancel is compared with its order's ListID. All these requests wait until `OpenLists` is up to date.
+The first such request of a login also loads the lists of earlier logins: a node lists the session's
+open orders, and a status query for each linked order returns its echo text.
 """
 
 from typing import Final
@@ -27,7 +27,10 @@ NEEDS_RULES: Final = Declined(NOT_SUPPORTED, f"order lists require rule version 
 
 
 class ListRequests:
-    """The list requests of one login. `logon_number` is the MsgSeqNum of the venue's Logon."""
+    """Handles the NewOrderList and ListCancelRequest messages of one login.
+
+    `logon_number` is the MsgSeqNum of the venue's Logon.
+    """
 
     def __init__(
         self, translator: Translator, dictionary: Dictionary, lists: OpenLists, logon_number: int
@@ -43,7 +46,11 @@ class ListRequests:
         return self._translator.names.views.rule_version >= RULES_OF_LINKS
 
     def must_wait(self, message: Fields, actions: list[Action]) -> bool:
-        """Whether the message needs an index that is not up to date. Starts loading the index."""
+        """Return whether the message must wait until the index of open lists is up to date.
+
+        If the session's open orders are needed and not yet requested, add that request to
+        `actions`.
+        """
         msg_type = message[b"35"]
         names_list = msg_type in {b"F", b"G", b"K"} and b"66" in message
         if not (names_list or msg_type == b"G") or not self.are_offered:
@@ -57,7 +64,10 @@ class ListRequests:
         return not self._lists.is_current
 
     def look_up(self, orders: list[OrderView], not_after_ns: int, actions: list[Action]) -> None:
-        """Query the linked orders that the index lacks, among the session's open orders."""
+        """Add a status query to `actions` for each linked order that the index of lists lacks.
+
+        `orders` are the session's open orders, as a node has listed them.
+        """
         self._has_listing = True
         for order in orders:
             if order.link_id and order.order_id not in self._lists:
@@ -90,7 +100,10 @@ class ListRequests:
         return None
 
     def echo_of_replace(self, message: Fields, parties: bytes) -> bytes:
-        """The order's new echo text, or b"" if the text stays as it is."""
+        """Return the text that the replaced order's reports will repeat: its ListID and Parties.
+
+        Return b"" if the order's present text stays as it is.
+        """
         if not parties or not self.are_offered:
             return parties
         list_id = self._lists.list_id_of(message.get(b"41", b"")) or message.get(b"66", b"")

@@ -19,9 +19,10 @@ class SecurityId(NamedTuple):
 
 
 class Listing:
-    """`exchanges` has the values that are accepted in ExDestination and SecurityExchange.
+    """The exchange codes and security IDs that are configured for FIX clients.
 
-    `time_zone` is the venue's time zone, in which an ExpireDate (432) ends.
+    `exchanges` has the values that are accepted in ExDestination and SecurityExchange. `time_zone`
+    is the venue's time zone, in which an ExpireDate (432) ends.
     """
 
     def __init__(self, settings: FixSettings, time_zone: tzinfo = UTC) -> None:

@@ -14,24 +14,29 @@ from oms.messages.reasons import RejectReason, earlier
 from oms.messages.signed import ECHO_BYTES_MAX
 from oms.wire.fix import SOH
 
-Label = Callable[[bytes], str]  # It returns the name and tag of a field, such as "Symbol (55)".
+# A `Label` takes a FIX tag, and returns the field's name and tag, such as "Symbol (55)".
+Label = Callable[[bytes], str]
 
 _NOTE: Final = b"58="
 _VALUE_CHARACTERS_MAX: Final = 40
 
 
 class Objection(NamedTuple):
-    """A reject reason with the field that causes it. Without a tag, the reason's text suffices."""
+    """The gateway's reason to reject a request, with the FIX field that causes it.
+
+    `tag` is empty if the reason's standard text suffices.
+    """
 
     reason: RejectReason
     tag: bytes = b""
     value: bytes = b""
     accepted: tuple[bytes, ...] = ()
     conflicts_with: bytes = b""
-    cause: bytes = b""  # It comes from `Cause.of`, and is more exact than the reason's text.
+    # This code comes from `Cause.of`, and describes the problem more exactly than `reason`.
+    cause: bytes = b""
 
     def text(self, label: Label) -> str:
-        """A sentence with the field's name, tag and value."""
+        """Return a sentence for Text (58) with the rejected field's name, tag and value."""
         text = f"{label(self.tag)} is {_printable(self.value)}"
         if self.conflicts_with:
             return f"{text}, which conflicts with {label(self.conflicts_with)}"
@@ -41,7 +46,10 @@ class Objection(NamedTuple):
 
 
 def with_note(echo: bytes, objection: Objection, label: Label) -> bytes:
-    """Append the note to an echo text. If both do not fit, only the text's ListID is kept."""
+    """Append the objection's explanation to `echo`, the text that the engine's events repeat.
+
+    If both do not fit, only the ListID of `echo` is kept before the explanation.
+    """
     note = _beginning(objection.reason) + objection.text(label).encode()
     if len(echo) + len(SOH) + len(note) > ECHO_BYTES_MAX:
         list_id = list_id_in(echo)
@@ -50,12 +58,18 @@ def with_note(echo: bytes, objection: Objection, label: Label) -> bytes:
 
 
 def with_cause(echo: bytes, objection: Objection) -> bytes:
-    """Append the cause as a note, unless that would displace a field that the report repeats."""
+    """Append the objection's encoded cause to `echo`, the text that the engine's events repeat.
+
+    If the cause does not fit, return `echo` unchanged, so that the report loses no field.
+    """
     return with_sentence(echo, objection.reason, objection.cause)
 
 
 def with_sentence(echo: bytes, reason: RejectReason, sentence: bytes) -> bytes:
-    """Append a note that is shown if the engine rejects the request for this reason, if it fits."""
+    """Append a note to `echo` that Text (58) shows if the engine rejects for `reason`.
+
+    If the note does not fit, return `echo` unchanged.
+    """
     note = _beginning(reason) + sentence
     longer = echo + SOH + note if echo else note
     return longer if len(longer) <= ECHO_BYTES_MAX else echo
@@ -70,7 +84,10 @@ def has_note(echo: bytes) -> bool:
 
 
 def noted_text(echo: bytes, reason: int) -> bytes:
-    """Text (58) from the note, or b"" if there is none or the engine has found another reason."""
+    """Return Text (58) from the gateway's rejection note in `echo`.
+
+    Return b"" if there is no note, or if the engine has rejected the request for another reason.
+    """
     beginning = _beginning(reason)
     for part in echo.split(SOH):
         if part.startswith(beginning):
@@ -85,6 +102,6 @@ def _beginning(reason: int) -> bytes:
 
 
 def _printable(value: bytes) -> str:
-    """A data field can be long, and can contain any byte."""
+    """Return the value as short printable text, because a data field can have any bytes."""
     shown = "".join(chr(byte) if ord(" ") <= byte <= ord("~") else "?" for byte in value)
     return shown if len(shown) <= _VALUE_CHARACTERS_MAX else f"{shown[:_VALUE_CHARACTERS_MAX]}..."

@@ -25,14 +25,20 @@ class _Order(NamedTuple):
 
 
 class OpenLists:
-    """The lists of one login. The events must be passed in once each, in the stream's order."""
+    """An index of one login's open orders by ListID.
+
+    The session's events must be passed to `apply` once each, in the stream's order.
+    """
 
     def __init__(self, *, session_id: int, conn_epoch: int) -> None:
         self._session_id, self._conn_epoch = session_id, conn_epoch
         self._orders: dict[int, _Order] = {}  # The key is the order ID.
-        self._members: dict[bytes, dict[int, None]] = {}  # These are the order IDs of a ListID.
-        self._list_ids: dict[bytes, bytes] = {}  # The key is an order's current ClOrdID.
-        self._replacing: dict[bytes, bytes] = {}  # The key is the ClOrdID of a pending replace.
+        # This maps each ListID to the IDs of its open orders.
+        self._members: dict[bytes, dict[int, None]] = {}
+        # This maps an order's current ClOrdID to its ListID.
+        self._list_ids: dict[bytes, bytes] = {}
+        # This maps the new ClOrdID of a pending replace to the order's ListID.
+        self._replacing: dict[bytes, bytes] = {}
         self._awaited: tuple[int, bytes] | None = None
 
     def __contains__(self, order_id: int) -> bool:
@@ -44,7 +50,10 @@ class OpenLists:
         return self._awaited is None
 
     def expect(self, client_seq: int, name: bytes) -> None:
-        """Note such a command, whose last response has this client order ID."""
+        """Mark the index as out of date until the last response to a command has arrived.
+
+        The command adds orders to the index, and `name` is the client order ID of that response.
+        """
         self._awaited = client_seq, name.rstrip(b"\0")
 
     def list_id_of(self, cl_ord_id: bytes) -> bytes:
@@ -52,16 +61,21 @@ class OpenLists:
         return self._list_ids.get(cl_ord_id) or self._replacing.get(cl_ord_id, b"")
 
     def affects_replace(self, cl_ord_id: bytes) -> bool:
-        """Whether a replace of this order must wait for the index, or must update it."""
+        """Return whether a replace of this order must wait for the index of lists, or update it."""
         return self._awaited is not None or bool(self.list_id_of(cl_ord_id))
 
     def note_replace(self, *, old: bytes, new: bytes) -> None:
-        """A client can refer to an order by its new ClOrdID before the replace is reported."""
+        """Record that the new ClOrdID of a pending replace has the ListID of the old ClOrdID.
+
+        A client can refer to an order by its new ClOrdID before the replace is reported.
+        """
         if list_id := self.list_id_of(old):
             self._replacing[new] = list_id
 
     def legs_to_cancel(self, list_id: bytes) -> list[bytes]:
-        """The ClOrdID of one leg of each link with this ListID. Its cancel ends the whole link.
+        """Return the ClOrdID of one leg of each group of linked orders that has this ListID.
+
+        Canceling that leg cancels its entire group.
 
         A stop leg is preferred, because it stays open when it is triggered, unlike the other leg.
         """

@@ -1,7 +1,8 @@
 """Learns from a client's first messages whether it uses the same sequence numbers as the venue.
 
-The FIX session passes in the messages after a Logon. The module is pure. The engine has decided
-what the Logon's number can show (gateways/README.md, The start of a FIX day).
+The FIX session passes in the messages after a Logon. The module is pure. The engine has already
+drawn all possible conclusions from the Logon's MsgSeqNum (gateways/README.md, The start of a FIX
+day).
 """
 
 import re
@@ -12,7 +13,9 @@ from oms.gateways.fix.guessed_resets import HAS_RESET, ResetGuess
 from oms.gateways.fix.receipts import Receipts
 from oms.messages.enums import LogoutOption, Opening
 
-HOLD_NS: Final = 1_000_000_000  # A client with old numbers normally leaves within this time.
+# Reports are held for this long after a doubtful Logon, because a client that has kept its old
+# sequence numbers normally disconnects within this time.
+HOLD_NS: Final = 1_000_000_000
 OLD_NUMBERS: Final = (
     "the client has kept its old sequence numbers, but the venue's have restarted; set the engine's"
     " daily reset (StartTime, with EndTime just before it) to a time between two trading days, or"
@@ -30,7 +33,10 @@ class Ending(NamedTuple):
 
 
 class OpeningWatch:
-    """`has_first_gap` is whether the venue lacks the client's messages from number 1 on."""
+    """Watches a client's first messages after its Logon for mismatched sequence numbers.
+
+    `has_first_gap` is whether the venue lacks the client's messages from MsgSeqNum 1 on.
+    """
 
     def __init__(self, flags: int, *, has_first_gap: bool, now_ns: int) -> None:
         self.flags = Opening(flags)
@@ -44,7 +50,10 @@ class OpeningWatch:
         return self.is_tentative or self._may_refuse or self._guess.is_open
 
     def holds_reports(self, now_ns: int) -> bool:
-        """A report that is written to a client who then leaves without a word is uncertain."""
+        """Return whether reports must wait, because the client may have old sequence numbers.
+
+        If such a client disconnected silently, nobody would know whether the reports had arrived.
+        """
         is_silent = self.is_tentative and self._may_refuse and now_ns - self._since_ns < HOLD_NS
         return is_silent and Opening.HAS_CARRIED in self.flags
 
@@ -61,13 +70,20 @@ class OpeningWatch:
         return None
 
     def unanswered(self, why: str) -> Ending:
-        """Return the ending of a connection whose Logon gets no response."""
+        """Return the reason and logout options for closing a connection without a Logon
+        response.
+        """
         if self._guess.is_open:
             return Ending(HAS_RESET, LogoutOption.HAS_RESET)
         return Ending(f"Logon rejected: {why}", LogoutOption.UNUSED)
 
     def _refusal(self, text: bytes, *, has_reports: bool) -> Ending:
-        """A client that has only counted an earlier Logon and ResendRequest would skip nothing."""
+        """Return how to end the connection after a client's Logout about sequence numbers.
+
+        `text` may state the MsgSeqNum that the client expects. A low one means that the client has
+        only counted an earlier Logon and ResendRequest, and would skip no report. Otherwise, the
+        client has kept its old sequence numbers.
+        """
         expected = _EXPECTED.search(text)
         harmless = 2 if has_reports or Opening.HAS_CARRIED in self.flags else 3
         if expected is None or int(expected[1]) > harmless:

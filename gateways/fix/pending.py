@@ -1,10 +1,10 @@
-"""Sends the pending reports (ExecType A, E and 6) of the fault `pending`.
+"""Sends the pending reports (ExecType A, E and 6) of the injected fault `pending`.
 
 The log has no pending states, so an extra command before the client's request reserves a MsgSeqNum.
-For a cancel or a replace it is a status query, whose event describes the order as it is before the
-request. For a new order it is a heartbeat, which waits for the OrderID of the acceptance. A resend
-replaces either with a gap fill. If the order is rejected or is not open, the number is sent as a
-Heartbeat and the fault keeps waiting. The module is pure.
+For a cancel or a replace, that command is a status query, whose event describes the order as it is
+before the request. For a new order, the command is a heartbeat, which waits for the OrderID of the
+acceptance. A resend replaces either with a gap fill. If the order is rejected or is not open, the
+number is sent as a Heartbeat and the fault keeps waiting. The module is pure.
 """
 
 from typing import Final
@@ -20,10 +20,12 @@ from oms.messages.enums import EventKind, NameOption, NameRole
 from oms.messages.event_records import lead_of, pick, place_of
 from oms.wire.fix import Field
 
-Numbered = tuple[Message, int]  # The number is the MsgSeqNum.
+Numbered = tuple[Message, int]  # This is a message with its MsgSeqNum.
 
-_STATES: Final = {b"D": b"A", b"E": b"A", b"G": b"E", b"F": b"6"}  # FIX 150 and 39, by FIX 35
-_OPEN: Final = frozenset((b"0", b"1"))  # FIX 39
+# This maps a request's MsgType (35) to the ExecType (150) and OrdStatus (39) of its pending report.
+_STATES: Final = {b"D": b"A", b"E": b"A", b"G": b"E", b"F": b"6"}
+# These values of OrdStatus (39) are New and Partially Filled.
+_OPEN: Final = frozenset((b"0", b"1"))
 _HEARTBEAT: Final[Message] = (b"0", [])
 _COMMAND: Final = pick("session_id", "client_seq", "conn_epoch")
 _NUMBERS: Final = pick("event_seq", "out_seq")
@@ -31,19 +33,26 @@ _ROLE_AT, _NAME_AT = place_of("role"), place_of("client_order_id")
 
 
 class PendingReports:
-    """The pending reports of one login. Only the hooks of a test venue ask for any."""
+    """Generates Pending New, Pending Replace and Pending Cancel reports for one login.
+
+    They are sent only when a test venue injects the fault `pending`.
+    """
 
     def __init__(self, reporter: Reporter, *, session_id: int, conn_epoch: int) -> None:
         self.hooks = NO_HOOKS
-        self.is_active = False  # While it is set, every new event must pass through `apply`.
+        self.is_active = False  # While this flag is set, every new event must pass through `apply`.
         self._reporter = reporter
         self._session_id, self._conn_epoch = session_id, conn_epoch
-        self._requests: dict[int, Fields] = {}  # The key is the client_seq of the extra command.
-        self._reserved: tuple[int, int] | None = None  # A heartbeat's client_seq and MsgSeqNum.
+        # These requests await a pending report. The key is the `client_seq` of the extra command
+        # that reserves the report's MsgSeqNum.
+        self._requests: dict[int, Fields] = {}
+        # These are the `client_seq` and MsgSeqNum of the heartbeat that reserves a number for a
+        # Pending New report.
+        self._reserved: tuple[int, int] | None = None
 
     @property
     def is_wanted(self) -> bool:
-        """Whether a fault waits that has no request yet."""
+        """Whether an injected `pending` fault has not yet been assigned to a request."""
         return self.hooks.injects_faults and self.hooks.wants_pending_report(
             self._session_id, len(self._requests)
         )
@@ -51,7 +60,11 @@ class PendingReports:
     def reserve(
         self, request: Fields, translator: Translator, not_after_ns: int, actions: list[Action]
     ) -> None:
-        """Add the extra command, if a fault waits for this request. Its command must follow."""
+        """Add a command that reserves a MsgSeqNum for the request's pending report.
+
+        This happens only if an injected `pending` fault is waiting. The caller must add the
+        request's own command next.
+        """
         state = _STATES.get(request[b"35"])
         if state is None or not self.is_wanted or request.get(b"43") == b"Y":
             return
@@ -67,7 +80,10 @@ class PendingReports:
         self.is_active = True
 
     def apply(self, message: Message, data: bytes, offset: int) -> list[Numbered]:
-        """The messages to send for the new event at `offset`, whose own message is `message`."""
+        """Return the messages to send for the new event at `offset`, with any pending report.
+
+        `message` is the event's ordinary message.
+        """
         session_id, client_seq, conn_epoch = _COMMAND.unpack_from(data, offset)
         if (session_id, conn_epoch) != (self._session_id, self._conn_epoch):
             client_seq = 0
@@ -88,7 +104,10 @@ class PendingReports:
     def _before_acceptance(
         self, following: Message, client_seq: int, exec_id: bytes
     ) -> list[Numbered]:
-        """The message for a heartbeat's number, now that the following message is known."""
+        """Return the message for the MsgSeqNum that was reserved for a Pending New, if any.
+
+        It is a Pending New report if `following` accepts the order, and otherwise a Heartbeat.
+        """
         if self._reserved is None:
             return []
         (reserved_seq, number), self._reserved = self._reserved, None
@@ -96,12 +115,17 @@ class PendingReports:
         if client_seq != reserved_seq + 1 or report.get(b"150") != b"0" or not self._take_fault():
             return [(_HEARTBEAT, number)]
         changes = {b"17": exec_id, b"150": b"A", b"39": b"A"}
-        if request[b"35"] == b"D" and b"44" in request:  # The acceptance may have moved the price.
+        # The pending report shows the requested price, because the engine may have repriced the
+        # order on acceptance.
+        if request[b"35"] == b"D" and b"44" in request:
             changes[b"44"] = request[b"44"]
         return [(_report(following[1], changes), number)]
 
     def _of_change(self, request: Fields, data: bytes, offset: int, exec_id: bytes) -> Message:
-        """Pending Cancel or Pending Replace, from the event of the status query."""
+        """Return a Pending Cancel or Pending Replace report, built from a status query's event.
+
+        Return a Heartbeat if the order is not open, or if the fault is no longer waiting.
+        """
         status = self._reporter.report(*_as_asked_by_client(data, offset))
         fields = [] if status is None else [one for one in status[1] if one[0] != b"41"]
         order = dict(fields)
@@ -122,7 +146,7 @@ def _report(fields: list[Field], changes: dict[bytes, bytes]) -> Message:
 
 
 def _as_asked_by_client(data: bytes, offset: int) -> tuple[bytes, int]:
-    """A copy of the event and its offset, as the response to an OrderStatusRequest."""
+    """Return a copy of the event and its offset, marked as an OrderStatusRequest's response."""
     lead_bytes = lead_of(data, offset) * EVENT_BYTES
     records = bytearray(data[offset - lead_bytes : offset + EVENT_BYTES])
     for at in range(0, lead_bytes, EVENT_BYTES):

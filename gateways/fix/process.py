@@ -1,7 +1,7 @@
 """The process of any FIX gateway, which applies the venue's `fix.toml` to its own settings.
 
-The gateways for orders and for market data derive from it. `settings` has the CompID and the TLS
-certificate that are in force, and `fix` has the other keys of the file.
+The gateways for orders and for market data derive from `FixProcess`. `settings` has the CompID and
+the TLS certificate that are in force, and `fix` has the other keys of the file.
 """
 
 import functools
@@ -19,16 +19,20 @@ from oms.runtime.process_log import Log
 
 
 class FixProcess(GatewayProcess):
-    """See the module's header. Raises: SettingsError if `fix.toml` cannot be used."""
+    """The base class of the FIX gateways' processes, which applies the venue's `fix.toml`.
 
-    logged_type: ClassVar[type[LoggedConnection]] = LoggedConnection  # used with the wire log
+    Raises: SettingsError if `fix.toml` cannot be used.
+    """
+
+    # Connections have this class while the wire log is enabled.
+    logged_type: ClassVar[type[LoggedConnection]] = LoggedConnection
 
     def __init__(self, settings: GatewaySettings, log: Log) -> None:
         self.fix = read_fix_settings(Path(settings.keys).parent)
         super().__init__(with_fix_settings(settings, self.fix), log)
 
     def tcp_listener(self, make_session: MakeSession, directory: DirectoryIndex) -> TcpListener:
-        """Without the wire log, the connections have no code for it."""
+        """Create the listener, whose connections log their messages only if the wire log is on."""
         listener = super().tcp_listener(make_session, directory)
         data = Path(self.settings.keys).parent
         if has_wire_log(data, self.fix):

@@ -16,14 +16,19 @@ from oms.messages.reasons import RejectReason
 class Use(Enum):
     """What the gateway does with a field."""
 
-    SESSION = auto()  # The session layer has checked it.
-    HONORED = auto()  # It is applied, or compared with the order or the venue.
-    HARMLESS = auto()  # It cannot affect an order, and is ignored.
-    REJECTED = auto()  # It is rejected by name, unless it has one of the accepted values.
+    SESSION = auto()  # The session layer has already checked the field.
+    HONORED = auto()  # The field is applied, or compared with the order or the venue.
+    HARMLESS = auto()  # The field cannot affect an order, and is ignored.
+    # The field causes a rejection that names it, unless it has one of the accepted values.
+    REJECTED = auto()
 
 
 class Rule(NamedTuple):
-    """The use of a field. A rejected field may have values that describe what the venue does."""
+    """How the gateway treats a field of a request.
+
+    A rejected field is still allowed with the values in `accepted`, which describe what the venue
+    does anyway.
+    """
 
     use: Use
     accepted: tuple[bytes, ...] = ()
@@ -52,13 +57,20 @@ _MARKETS: Final = (100, 207, 1301, 128)
 
 
 def _other_security(tags: Sequence[int], *accepted: bytes) -> list[Row]:
-    """Rows for fields that describe something other than a common stock."""
+    """Return rules for tags that describe a security other than a common stock.
+
+    Unless their value is in `accepted`, such fields are rejected as an unknown instrument. An
+    OrderStatusRequest ignores them.
+    """
     rule = Rule(Use.REJECTED, accepted, RejectReason.UNKNOWN_INSTRUMENT)
     return [Row(rule, f"{_CHANGES} AF", tags), Row(_HARMLESS, "H", tags)]
 
 
 def _not_offered(tags: Sequence[int], *accepted: bytes) -> list[Row]:
-    """Rows for fields that request something that the venue does not do."""
+    """Return rules for tags that request something that the venue does not offer.
+
+    Unless their value is in `accepted`, such fields are rejected. Status requests ignore them.
+    """
     return [Row(Rule(Use.REJECTED, accepted), _CHANGES, tags), Row(_HARMLESS, "H AF", tags)]
 
 
@@ -85,11 +97,11 @@ HARMLESS_ROWS: Final = (
         50, 57, 89, 93, 115, 116, 129, 142, 143, 144, 145, 212, 213, 347, 369, 370, 627, 628, 629,
         630, 1129, 1156,
     )),
-    # These are notes, times, and the client's own references.
+    # These tags are notes, times, and the client's own references.
     Row(_HARMLESS, _ALL, (
         23, 58, 75, 117, 140, 229, 354, 355, 376, 494, 513, 526, 583, 586,
     )),
-    # These describe the client and how it received the order.
+    # These tags describe the client and how it received the order.
     Row(_HARMLESS, _ALL, (
         21, 76, 77, 109, 114, 204, 377, 480, 481, 529, 581, 582, 660, 1028, 1029, 1030, 1031, 1032,
         768, 769, 770, 771, 1033, 1034, 1035, 1116, 1117, 1118, 1119, 1120, 1121, 1122,
@@ -99,18 +111,19 @@ HARMLESS_ROWS: Final = (
         12, 13, 70, 78, 79, 80, 81, 427, 439, 440, 467, 479, 497, 524, 525, 538, 539, 545, 589, 590,
         591, 635, 661, 736, 804, 805,
     )),
-    # These describe the instrument without identifying it.
+    # These tags describe the instrument without identifying it.
     Row(_HARMLESS, _ALL, (
         106, 107, 255, 348, 349, 350, 351, 470, 471, 472, 543, 965, 969, 970, 971, 1018, 1019, 1050,
         1051, 1052, 1053, 1054, 1146, 1151, 1227,
     )),
-    # These only qualify another field, which is compared or rejected.
+    # These tags only qualify another field, which is itself compared or rejected.
     Row(_HARMLESS, _ALL, (
         220, 221, 222, 468, 469, 662, 663, 696, 697, 698, 699, 701, 761, 841, 842, 843, 844, 846,
         1133,
     )),
     Row(_HARMLESS, "F", (38,)),  # A cancel always applies to the entire open quantity.
-    Row(_HARMLESS, "F K q H AF", _PARTIES),  # They identify the sender of the request.
+    # In a cancel or a status request, Parties only identifies the request's sender.
+    Row(_HARMLESS, "F K q H AF", _PARTIES),
     Row(_HARMLESS, "H AF", (97,)),
     Row(_HARMLESS, "D E G F H AF", (60,)),
     Row(_HARMLESS, "H", (1, 37, 54, *_SECURITY)),
@@ -135,18 +148,19 @@ REJECTED_ROWS: Final = (
     *_not_offered((1092,), b"0", b"1"),
     *_not_offered((121,), b"N"),
     *_not_offered((893, 1091), b"Y"),
-    # These request encryption, another settlement or session, or an amount instead of a quantity.
+    # These tags request encryption, another settlement or trading session, or an amount instead of
+    # a quantity.
     *_not_offered((90, 91, 64, 152, 160, 168, 192, 193, 336, 516, 625, 640, 1300)),
-    # These belong to bonds and loans.
+    # These tags belong to bonds and loans.
     *_not_offered((218, 233, 234, 235, 236, 788, 898, *range(913, 920))),
-    # These request a strategy, discretion, another kind of display or peg, or a trigger.
+    # These tags request a strategy, discretion, another kind of display or peg, or a trigger.
     *_not_offered((
         210, 388, 389, 847, 848, 849, 958, 959, 960, 1080, 1081, 1082, *range(1085, 1091),
         *range(1096, 1115),
     )),
-    # These belong to program trading, or select orders by party.
+    # These tags belong to program trading, or select orders by party.
     *_not_offered((69, 352, 353, 390, 391, 401, 414, 415, 765, 766, 767, 1462, 1463, 1464)),
-    # These describe an underlying instrument.
+    # These tags describe an underlying instrument.
     *_not_offered((
         *range(241, 248), 256, *range(305, 314), 315, 316, 317, 318, 362, 363, 364, 365, 435, 436,
         457, 458, 459, 462, 463, 542, 592, 593, 594, 595, 763, 810, 877, 878, 879, *range(882, 890),

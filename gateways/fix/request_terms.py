@@ -36,18 +36,24 @@ TIME_OF: Final = {
 }
 _R = RejectReason
 _I64_MAX: Final = (1 << 63) - 1
-_TRAIL_MAX: Final = 0xFFFF_FFFF  # of a command; the log refuses what is above PRICE_MAX already
-_PEG_OFFSET_MAX: Final = (1 << 31) - 1  # likewise
+# This is the largest trailing distance that fits in a command. The engine itself rejects any
+# distance above PRICE_MAX.
+_TRAIL_MAX: Final = 0xFFFF_FFFF
+# This is the largest peg offset that fits in a command. The engine itself rejects any offset above
+# PRICE_MAX.
+_PEG_OFFSET_MAX: Final = (1 << 31) - 1
 _DAY_NS: Final = 86_400 * NS
 _AUCTION_TIMES: Final = (TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE)
 _WITHOUT_PRICE: Final = (OrdType.MARKET, OrdType.STOP)
 _PEGS: Final = {b"R": OrdType.PEG_PRIMARY, b"P": OrdType.PEG_MARKET, b"M": OrdType.PEG_MIDPOINT}
 _WITH_FIXED_LIMIT: Final = (OrdType.LIMIT, OrdType.STOP_LIMIT, *_PEGS.values())
 _TRAILS: Final = b"a"
-# FIX 5.0 has these values of PegPriceType (1094) in place of the instructions (18).
+# FIX 5.0 has PegPriceType (1094) in place of some values of ExecInst (18). This table maps the
+# former to the latter.
 _PEG_PRICE_TYPES: Final = {b"2": b"M", b"4": b"P", b"5": b"R", b"8": _TRAILS}
 _POST_ONLY: Final = b"6"
-# Instructions that change nothing here: work, held, not held, go along, over the day.
+# These values of ExecInst (18) have no effect at this venue: not held, work, go along, over the
+# day, and held.
 _NEUTRAL: Final = frozenset((b"1", b"2", b"3", b"4", b"5"))
 _SIDES: Final = frozenset(int(side) for side in Side)
 _SELL: Final = int(Side.SELL)
@@ -74,7 +80,8 @@ class RequestTerms:
         self.expire_date = 0  # This is the last trading date as yyyymmdd, if the order states one.
         self.expire_ns = self._expiry(time_zone)
         self.post_only = self.trail = self.peg_offset = 0
-        self._followed = b""  # the instruction (18) with the price that the order's follows
+        # This value of ExecInst (18) selects the price that a pegged or trailing order follows.
+        self._followed = b""
         self.ord_type = int(ORD_TYPE_OF.get(fields.get(b"40", b""), 0))
         self._read_type()
         for instruction in fields.get(b"18", b"").split():
@@ -96,7 +103,8 @@ class RequestTerms:
 
     def check_replace(self, *, has_rules_9: bool, has_causes: bool) -> None:
         """Reject a replace whose price or type the engine would not apply."""
-        if b"55" not in self._fields:  # The units of its numbers are unknown.
+        # Without Symbol (55), the scales of the request's prices and quantities are unknown.
+        if b"55" not in self._fields:
             self._object(Objection(_R.UNKNOWN_INSTRUMENT))
         if self.price and self.ord_type in _WITHOUT_PRICE:
             self._object(Objection(_R.TYPE_CHANGED if has_rules_9 else _R.BAD_ORDER_TYPE))
@@ -108,9 +116,10 @@ class RequestTerms:
             self._object(self._without_limit())
 
     def certain_rejection(self, trading_date: int, *, is_new: bool) -> Objection | None:
-        """Explain a value that the engine will reject, but whose field its text does not name.
+        """Return an explanation for a value that the engine is certain to reject, or None.
 
-        The request must never be acceptable, because an order would then keep the note.
+        The engine's own text would not name the field. The explanation travels with the command, so
+        the engine must never accept such a request: the order would keep the explanation.
         """
         if 0 < self.expire_date < trading_date:
             return Objection(_R.BAD_EXPIRE_TIME, cause=Cause.PAST_DATE.of(b"432"))
@@ -126,7 +135,11 @@ class RequestTerms:
         return None
 
     def _without_limit(self) -> Objection:
-        """The engine's reason is BAD_STOP if a limit of 0 is on the wrong side of a stop price."""
+        """Return the objection to a limit price that is 0 or missing.
+
+        Its reason must match the engine's, which is BAD_STOP for a stop limit order to buy, because
+        a limit of 0 is then on the wrong side of the stop price.
+        """
         is_beyond_stop = self.ord_type == OrdType.STOP_LIMIT and side_of(self._fields) < _SELL
         return self._zero_or_missing(b"44", _R.BAD_STOP if is_beyond_stop else _R.BAD_PRICE)
 
@@ -141,7 +154,9 @@ class RequestTerms:
             self._follow()
         elif letter in ON_CLOSE_42:
             self._wait_for_close()
-        if not self.ord_type:  # the log has no order without a type
+        # Every order in the log needs a type, so an order with an invalid type is logged as a limit
+        # order that must be rejected.
+        if not self.ord_type:
             self.ord_type = int(OrdType.LIMIT)
             self.refuse_value(b"18" if letter == b"P" and b"18" in fields else b"40")
         if letter == b"P":
@@ -179,7 +194,7 @@ class RequestTerms:
         return units
 
     def _display_qty(self) -> int:
-        """MaxFloor (111), or DisplayQty (1138), which replaces it in FIX 5.0."""
+        """Return MaxFloor (111), or DisplayQty (1138), which replaces it in FIX 5.0."""
         max_floor = self._quantity(b"111")
         if b"1138" not in self._fields:
             return max_floor
@@ -200,7 +215,10 @@ class RequestTerms:
         return units
 
     def _expiry(self, time_zone: tzinfo) -> int:
-        """ExpireTime (126), or else the end of ExpireDate (432). Only a GTD order may have them."""
+        """Return the expiry in ns: ExpireTime (126), or else the end of ExpireDate (432).
+
+        Return 0 unless the order is GTD. Any other order is rejected if it has either field.
+        """
         fields = self._fields
         if self.time_in_force != TimeInForce.GTD:
             for tag in (b"126", b"432"):
@@ -215,7 +233,11 @@ class RequestTerms:
         return time_ns or 0
 
     def _end_of_date(self, time_ns: int | None, time_zone: tzinfo) -> int:
-        """An ExpireTime that is also given must be on that date, either at the venue or in UTC."""
+        """Return the expiry in ns of an order with ExpireDate (432), and set `expire_date`.
+
+        The expiry is `time_ns`, which is ExpireTime (126), or else the end of the date. If both are
+        given, the time must be on that date, either at the venue or in UTC.
+        """
         date = self._fields[b"432"]
         in_utc_ns = read_time(date + b"-00:00:00")
         if in_utc_ns is None:
@@ -234,13 +256,17 @@ class RequestTerms:
         return time_ns
 
     def _follow(self) -> None:
-        """Read a peg, or a stop order whose price trails (40=P), with its distance (211). FIX adds
-        that to the price that a peg follows; the log has how much more aggressive the order is.
+        """Read a pegged order or a trailing stop (40=P), with its offset (211).
+
+        FIX adds the offset to the price that a peg follows. The log instead stores how much more
+        aggressive the order is, so the sign is reversed for a sell order.
         """
         fields = self._fields
         for instruction in fields.get(b"18", b"").split():
             if instruction == _TRAILS or instruction in _PEGS:
-                self._followed = instruction  # of two the other one is refused
+                # If ExecInst (18) has two such values, the last one is kept, and the other causes a
+                # rejection later.
+                self._followed = instruction
         if b"1094" in fields:
             stated = _PEG_PRICE_TYPES.get(fields[b"1094"], b"")
             if not stated:
@@ -267,13 +293,13 @@ class RequestTerms:
 
 
 def _why_invalid(tag: bytes, units: int | None, *, scale: int, most: int) -> bytes:
-    """The cause for a number that is out of range, or for which `read_decimal` returned None."""
+    """Return the encoded cause for a number that is too large, or too precise (`units` is None)."""
     if units is None:
         return Cause.TOO_PRECISE.of(tag, b"%d" % scale)
     return Cause.TOO_LARGE.of(tag, write_decimal(most, scale))
 
 
 def side_of(fields: Fields) -> int:
-    """FIX 54: a digit for the sides of this venue; others go to the log as their character."""
+    """Return Side (54) as a number: a digit's value, or the character code of any other side."""
     value = fields.get(b"54", b"0")
     return int(value) if value.isdigit() else value[0]

@@ -12,7 +12,8 @@ from oms.messages.views import Directory
 from oms.wire.fix import Field
 
 _NO_FILL: Final = ((b"32", b"0"), (b"31", b"0"))  # These are LastShares and LastPx.
-# TriggerPrice, TriggerSymbol, TriggerSecurityID and its source repeat these fields of the order.
+# Each key is a tag that repeats the order's field named by the value. The keys are TriggerPrice,
+# TriggerSymbol, TriggerSecurityID and TriggerSecurityIDSource.
 _TRIGGER_SOURCES: Final = {b"1102": b"99", b"1103": b"55", b"1104": b"48", b"1105": b"22"}
 
 
@@ -29,7 +30,9 @@ def with_required_fields(fields: list[Field], version: FixVersion) -> list[Field
 
 
 def _with_last_shares(fields: list[Field]) -> list[Field]:
-    """FIX 4.2 requires zeros in a report that is not a fill, and allows them in a status report.
+    """Add LastShares (32) and LastPx (31) as zeros to a FIX 4.2 report that lacks them.
+
+    FIX 4.2 requires the zeros in a report that is not a fill, and allows them in a status report.
 
     Status reports have them too, because an application may otherwise derive a fill from LeavesQty
     (151), and because `pending.py` makes other reports from them.
@@ -42,7 +45,7 @@ def _with_last_shares(fields: list[Field]) -> list[Field]:
 
 
 def _with_trigger(fields: list[Field]) -> list[Field]:
-    """TriggerAction (1101) 1 requires the price and the instrument that trigger the order."""
+    """Add the trigger's price and instrument to a report that has TriggerAction (1101)."""
     report = dict(fields)
     if b"1101" not in report:
         return fields

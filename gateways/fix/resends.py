@@ -9,22 +9,28 @@ from typing import Final
 
 from oms.wire.fix_values import read_time
 
-CLOCKS_APART_NS: Final = 120_000_000_000  # SendingTime (52) may differ so much from the log's time.
+# SendingTime (52) may differ by at most this much from the log's time.
+CLOCKS_APART_NS: Final = 120_000_000_000
 
 
 def deadline_of(message: Mapping[bytes, bytes], day_began_ns: int) -> int:
-    """Return a past time for a resend from an earlier day, which must not enter, or else 0."""
+    """Return an expired deadline in ns if the request was first sent on an earlier trading day.
+
+    Such a resend must not take effect. Return 0 for any other request.
+    """
     first_ns = _first_sent_ns(message)
     return 0 if first_ns is None or first_ns >= day_began_ns else max(first_ns, 1)
 
 
 def is_of_either_day(message: Mapping[bytes, bytes], day_began_ns: int) -> bool:
-    """Return whether only the ClOrdID can show that a resend arrived on the previous day.
+    """Return whether a resent request was first sent so soon after the day's start that it may have
+    arrived on the previous trading day.
 
-    A later resend is certainly today's, even if it equals a request of the previous day.
+    Only its ClOrdID can then decide. A request that was first sent later is certainly today's, even
+    if it equals a request of the previous day.
     """
     first_ns = _first_sent_ns(message)
-    # The start of the day is rounded down to a second.
+    # One second is added, because `day_began_ns` is rounded down to a second.
     return first_ns is not None and 0 <= first_ns - day_began_ns < CLOCKS_APART_NS + 10**9
 
 

@@ -16,7 +16,8 @@ from oms.messages.reasons import RejectReason
 
 Fields = Mapping[bytes, bytes]
 
-_NO_SYMBOL: Final = b"[N/A]"  # FIX prescribes this Symbol (55) if SecurityID (48) identifies.
+# FIX prescribes this Symbol (55) if SecurityID (48) identifies the instrument.
+_NO_SYMBOL: Final = b"[N/A]"
 _EXCHANGE_SYMBOL: Final = b"8"  # This is a value of SecurityIDSource (22).
 _COMMON_STOCK: Final = b"ES"  # This is the beginning of a CFICode (461).
 _DELIVER_TO: Final = b"128"
@@ -33,7 +34,10 @@ def with_symbol(fields: Fields, listing: Listing) -> Fields:
 
 
 def screen(msg_type: bytes, fields: Fields, listing: Listing) -> Objection | None:
-    """The objection to the first field that is rejected. Another security takes precedence."""
+    """Return the objection to the first field that is rejected, or None.
+
+    An objection to a field that describes another security takes precedence over all others.
+    """
     rules, found = RULES[msg_type], None
     for tag, value in fields.items():
         rule = rules.get(tag, UNCLASSIFIED)

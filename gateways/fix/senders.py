@@ -34,7 +34,7 @@ class Senders:
         return _text(logon, b"553" if has_user else b"49")
 
     def credentials(self, logon: Logon, directory: DirectoryIndex) -> Credentials:
-        """Return the session and its password's hash, or NOBODY."""
+        """Return the session that the Logon selects and its password's hash, or NOBODY."""
         sender = _text(logon, b"49")
         if not self.needs_password(logon, directory):
             return directory.credentials("", Protocol.FIX, sender)

@@ -24,19 +24,26 @@ from oms.messages.enums import FixVersion
 from oms.wire.fix import DATA_FIELDS, Field
 from oms.wire.fix_orders import FieldKinds, OrderReader
 
-# A ListID is compared with the session's lists. The reader cannot find the end of a data field.
+# A message with one of these tags always takes the general path. A ListID (66) must be compared
+# with the session's lists, and the compiled reader cannot find the end of a data field.
 _PREVENT_LEARNING: Final = frozenset((b"66", *DATA_FIELDS))
 _INSTRUMENT_TAGS: Final = (b"55", b"48", b"22", b"15", b"120")
-_PARTY_NAMES: Final = (b"448", b"523")  # The reader copies them to the echo text.
+# The compiled reader copies PartyID and PartySubID to the text that reports repeat.
+_PARTY_NAMES: Final = (b"448", b"523")
 _DICTIONARIES_MAX: Final = 8
-# Learning costs a tenth of the general path. After many requests in a row that no model has
-# matched, only a sample of the requests is learned.
+# Teaching the compiled reader a message's shape costs a tenth of the general path's time. After
+# this many requests in a row that matched no known shape, only a sample of the requests is learned.
 MISSES_BEFORE_SAMPLING: Final = 2 * SHAPES_MAX
-SAMPLE_EVERY: Final = 17  # A prime number, so that a short cycle of shapes is sampled completely.
+# While sampling, one in this many unmatched requests is learned. The number is prime, so that every
+# shape of a short cycle is sampled.
+SAMPLE_EVERY: Final = 17
 
 
 class Shapes:
-    """The shapes of one login. `reader` is replaced when the rule version changes."""
+    """Teaches the compiled order reader the shapes (field layouts) of one login's messages.
+
+    `reader` is replaced when the rule version changes.
+    """
 
     def __init__(
         self, translator: Translator, dictionary: Dictionary, version: FixVersion, lists: OpenLists
@@ -49,30 +56,41 @@ class Shapes:
         self._start_learning()
 
     def use_names(self, names: DirectoryIndex) -> None:
-        """Follow the translator's new directory. No model depends on an account or instrument."""
+        """Pass a new directory of accounts and instruments to the compiled reader.
+
+        The learned shapes depend on no account or instrument, so only a new rule version discards
+        them.
+        """
         if names.views.rule_version != self._rule_version:
             self._start_learning()
         self.reader.use_names(names.accounts, names.instruments, names.scales)
 
     def learn(self, fields: list[Field], message: Fields, command: Named) -> None:
-        """Let the reader translate later messages with the shape of this valid one."""
+        """Let the compiled reader translate later messages that have this valid message's
+        layout.
+        """
         self._misses = self._misses + 1 if command.client_seq == self._missed_seq + 1 else 1
         self._missed_seq = command.client_seq
         if self._misses > MISSES_BEFORE_SAMPLING and self._misses % SAMPLE_EVERY:
             return
         if not self._is_ordinary(command) or not _PREVENT_LEARNING.isdisjoint(message):
             return
-        if b"Y" in {message.get(b"43"), message.get(b"97")}:  # It may repeat an earlier message.
+        # A message with PossDupFlag or PossResend may repeat an earlier one, so it is not learned.
+        if b"Y" in {message.get(b"43"), message.get(b"97")}:
             return
-        if b"126" in message and b"432" in message:  # The time must be compared with the date.
+        # Only the general path can compare ExpireTime (126) with ExpireDate (432).
+        if b"126" in message and b"432" in message:
             return
         self.reader.learn(b"".join([b"%b=%b\x01" % field for field in fields]), command)
 
     def _is_ordinary(self, command: Named) -> bool:
-        """Whether the request passes the gateway, and compiled code can write its reports."""
+        """Return whether the gateway accepts the request, and compiled code can write its
+        reports.
+        """
         request = command.request
         if isinstance(request, NewOrder) and not request.account_id:
-            return False  # Its rejection repeats the fields as they were sent.
+            # The account is unknown, and the rejection must repeat the fields as they were sent.
+            return False
         if isinstance(request, NewOrder | ReplaceOrder):
             has_reports = (
                 request.ord_type in REPORTED_TYPES and request.time_in_force in self._times
@@ -100,7 +118,10 @@ def _identify(translator: Translator, values: tuple[bytes, ...]) -> tuple[int, b
 
 @functools.lru_cache(_DICTIONARIES_MAX)
 def _field_kinds(dictionary: Dictionary) -> FieldKinds:
-    """A field is left out of the shape if the gateway only checks the format of its value."""
+    """Classify the dictionary's fields for the compiled order reader.
+
+    A field's value is left out of a message's shape if the gateway checks only its format.
+    """
     fields = dictionary.syntax()
     formats = {
         int(tag): syntax.kind

@@ -112,5 +112,5 @@ CURRENT: Final = Wording(
 
 
 def wording_at(timestamp_ns: int, directory: Directory) -> Wording:
-    """The texts for an event with this time in the log."""
+    """Return the set of texts that was in force for an event with this log time."""
     return CURRENT if 0 < directory.rules_9_since_ns < timestamp_ns else BEFORE_RULES_9

@@ -10,7 +10,8 @@ from oms.messages.enums import FixVersion, OrdType, Side, Trigger
 
 _STOPS: Final = (OrdType.STOP, OrdType.STOP_LIMIT)
 _TRAILING: Final = (OrdType.TRAILING_STOP, OrdType.TRAILING_STOP_LIMIT)
-# The other combinations have no OrdType (40). A stop's would state the opposite direction.
+# This table has the OrdType (40) of an if-touched order. The other combinations are reported
+# without OrdType, because a stop order's type would state the opposite direction.
 _IF_TOUCHED: Final[dict[tuple[FixVersion, int], bytes]] = {
     (FixVersion.FIX44, OrdType.STOP): b"J",
     (FixVersion.FIX50SP2, OrdType.STOP): b"J",

@@ -21,15 +21,15 @@ VERSIONS: Final = {
 BEGIN_STRINGS: Final = {version: begin_string for begin_string, version in VERSIONS.items()}
 SUPPORTED: Final = "FIX.4.2, FIX.4.4 or FIXT.1.1"
 APPL_VERSION: Final = b"9"  # This value of ApplVerID (1128) means FIX 5.0 SP2.
-UNSUPPORTED_APPL_VERSION: Final = 18  # FIX 373
+UNSUPPORTED_APPL_VERSION: Final = 18  # This is a value of SessionRejectReason (373).
 WRONG_DEFAULT_VERSION: Final = "DefaultApplVerID (1137) must be 9 (FIX 5.0 SP2)"
 
 
 def has_value(version: FixVersion, tag: bytes, value: bytes) -> bool:
     """Whether a version defines this value of a field.
 
-    A report can repeat a value that was entered in another version, as in a drop copy. An engine
-    rejects the whole report if its dictionary lacks the value.
+    A report can repeat a value that was entered in another version, as in a drop copy. A client's
+    FIX engine rejects the whole report if its dictionary lacks the value.
     """
     values = _values_of(version, tag)
     return not values or value in values

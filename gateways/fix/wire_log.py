@@ -1,9 +1,9 @@
 """Writes every message of a FIX gateway's connections to its wire log, with secrets masked.
 
-Called by `process.py`, which uses `LoggedConnection` only if the log is on. It sits next to the
-socket, so it sees what injected faults have made of a message. Promises: a message is in the file
-before the client can receive it or its answer, and the reason for a close before the client can
-notice it; a line that cannot be written stops nothing.
+Called by `process.py`, which uses `LoggedConnection` only if the log is on. That class is next to
+the socket, so it logs messages as injected faults have changed them. Promises: a message is in the
+file before the client can receive it or its answer, and the reason for a close before the client
+can notice it; a line that cannot be written stops nothing.
 """
 
 import asyncio
@@ -29,7 +29,7 @@ _INTACT: Final[dict[Event, Event]] = {"in!": "in", "out!": "out"}
 
 
 class WireLog:
-    """The file of one gateway, which is rotated like the gateway's own log."""
+    """One gateway's file of FIX messages, which is rotated like the gateway's own log."""
 
     def __init__(self, path: Path, log: Log, bytes_max: int = LOG_BYTES_MAX) -> None:
         self._path = path
@@ -38,7 +38,10 @@ class WireLog:
         self._has_failed = False
 
     def append(self, lines: bytes) -> None:
-        """The file is opened for each write, so that an operator can remove it at any time."""
+        """Append lines to the file, and rotate it when it is full. Errors are only logged.
+
+        The file is opened for each write, so that an operator can remove it at any time.
+        """
         try:
             if self._write(b"\n" + lines if self._has_failed else lines) >= self._bytes_max:
                 for newer, older in reversed(list(pairwise(generations(self._path)))):
@@ -64,12 +67,12 @@ class WireLog:
 
 
 class Tap:
-    """Turns the bytes of one connection into lines."""
+    """Turns the bytes that one connection sends and receives into lines of the wire log."""
 
     def __init__(self, wire_log: WireLog, peer: str) -> None:
         self._wire_log = wire_log
         self._peer = peer.encode()
-        self._sender = b""  # of the first message that has one
+        self._sender = b""  # This is the SenderCompID (49) of the first message that has one.
         self._received, self._sent = Splitter(), Splitter()
         self._has_data = False
         self._is_logged_on = False
@@ -83,12 +86,12 @@ class Tap:
         self._write("out!", self._sent.add(data))
 
     def flush(self) -> None:
-        """Write the messages that will never be complete."""
+        """Log the buffered bytes of incomplete messages, whose rest will never arrive."""
         self._write("in!", self._received.rest())
         self._write("out!", self._sent.rest())
 
     def ended(self, reason: str, *, is_by_venue: bool) -> None:
-        """A connection without any data, such as a check of the port, leaves no line."""
+        """Log the end of the connection, unless it never received data, as in a port check."""
         if self._has_data:
             self._write("in!", self._received.rest())
             event: Event = "refused" if is_by_venue and not self._is_logged_on else "closed"
@@ -99,7 +102,9 @@ class Tap:
             self._wire_log.append(b"".join([self._line_of(garbled, piece) for piece in pieces]))
 
     def _line_of(self, garbled: Event, piece: bytes) -> bytes:
-        if not piece.startswith(b"8="):  # Another protocol may have its secrets anywhere.
+        # Bytes that are not FIX are logged only by their length, because secrets in another
+        # protocol cannot be masked.
+        if not piece.startswith(b"8="):
             return self._line("unreadable", b"%d bytes that are not a FIX message" % len(piece))
         shown = masked(piece)
         if not self._sender and (sender := _SENDER.search(shown)):
@@ -114,7 +119,8 @@ class _TappedTransport:
     def __init__(self, transport: asyncio.Transport, tap: Tap) -> None:
         self._transport = transport
         self._tap = tap
-        self.end: Callable[[], None] | None = None  # It writes the line of a close that has begun.
+        # While a close is pending, this callback writes the wire log's line about it.
+        self.end: Callable[[], None] | None = None
 
     def __getattr__(self, name: str) -> object:
         return getattr(self._transport, name)
@@ -126,7 +132,9 @@ class _TappedTransport:
         self._transport.write(data)
 
     def close(self) -> None:
-        self.write_end()  # TLS tells the client at once, not in the next turn of the loop.
+        # The close is logged first, because TLS notifies the client at once, and not in the event
+        # loop's next iteration.
+        self.write_end()
         self._transport.close()
 
     def write_end(self) -> None:
@@ -160,4 +168,6 @@ class LoggedConnection(Connection):
         is_by_venue = self._transport is not None
         self._tapped.end = partial(self._tap.ended, action.reason, is_by_venue=is_by_venue)
         super()._close(action)
-        self._tapped.write_end()  # The client has gone already, or a fault delays the close.
+        # The close has not been logged yet if the client is already gone, or if an injected fault
+        # delays the close.
+        self._tapped.write_end()

@@ -1,4 +1,4 @@
-"""The shape of one complete set of the texts that are generated for FIX Text (58).
+"""Defines the structure of one complete set of the texts that are generated for FIX Text (58).
 
 These texts are not stored in the log. They are generated again for a ResendRequest and for
 `oms fix log`, so a set never changes once it has been released. `texts.py` selects the set for an
@@ -15,35 +15,44 @@ from oms.messages.refusals import Meaning
 class LogonTexts(NamedTuple):
     """The reasons for which a Logon receives a Logout, as format strings."""
 
-    wrong_version: str  # {right}, {wrong}
+    wrong_version: str  # The placeholders are {right} and {wrong}.
     encrypted: str
-    wrong_heartbeat: str  # {most}
+    wrong_heartbeat: str  # The placeholder {most} is the maximum HeartBtInt.
     reset_with_number: str
     reset_with_next_expected: str
-    number_too_low: str  # {expected}, {number}
-    next_expected_too_high: str  # {next_number}
-    number_too_high: str  # {expected}, {number}
+    number_too_low: str  # The placeholders are {expected} and {number}.
+    next_expected_too_high: str  # The placeholder is {next_number}.
+    number_too_high: str  # The placeholders are {expected} and {number}.
 
 
 class Wording(NamedTuple):
-    """All generated texts. The tables of FIX's own wording are keyed by the reason's name."""
+    """One complete set of the texts that are generated for Text (58).
+
+    `rejects` and `rejected_changes` are keyed by the name of the reject reason.
+    """
 
     meanings: Mapping[int, Meaning]  # The reject texts that all protocols share.
-    rejects: Mapping[str, str]  # For rejections without figures; {price} and {qty} are the maxima.
-    rejected_changes: Mapping[str, str]  # For a replace or cancel that does not match its order.
-    unknown_maximum: str  # Stands for {price} and {qty} if the instrument is unknown.
+    # These texts are for rejections that carry no figures, such as a limit. The placeholders
+    # {price} and {qty} are the largest valid price and quantity.
+    rejects: Mapping[str, str]
+    # These texts are for a replace or cancel that does not match its order.
+    rejected_changes: Mapping[str, str]
+    unknown_maximum: str  # This text replaces {price} and {qty} if the instrument is unknown.
     ouch_order: str
-    other_cl_ord_id: str  # {cl_ord_id}
-    canceled: dict[int, bytes]  # By CancelReason. A cancel by the order's owner has no text.
+    other_cl_ord_id: str  # The placeholder {cl_ord_id} is the order's current ClOrdID.
+    # The key is a CancelReason. A cancel by the order's owner has no text.
+    canceled: dict[int, bytes]
     disconnected: bytes
     split: bytes
     triggered: bytes
     protected: bytes
     dormant: bytes
     released: bytes
-    busted: bytes  # The ExecID, OrderID, quantity, symbol and price.
+    # The placeholders are the busted trade's ExecID, OrderID, quantity, symbol and price.
+    busted: bytes
     logon: LogonTexts
-    still_open: str = ""  # Replaces `other_cl_ord_id` if the request used the current ClOrdID.
+    # This text replaces `other_cl_ord_id` if the request used the order's current ClOrdID.
+    still_open: str = ""
     dividend: bytes = b""
 
 

@@ -16,8 +16,9 @@ from oms.gateways.certificate import Certificate
 from oms.runtime.process_log import Log
 from oms.transport import own_addresses
 
-HANDSHAKE_WITHIN_S: Final = 10.0  # the same as for a login
-_PAUSE_S: Final = 0.1  # after a failed accept, for example for lack of file descriptors
+HANDSHAKE_WITHIN_S: Final = 10.0  # A TLS handshake has the same time limit as a login.
+# Accepting pauses for this long after a failure, such as a lack of file descriptors.
+_PAUSE_S: Final = 0.1
 
 MakeProtocol = Callable[[], asyncio.BaseProtocol]
 
@@ -103,7 +104,9 @@ class Acceptor:
             self._loop.add_reader(listening.fileno(), self._accept, listening)
 
     def _accept(self, listening: socket.socket) -> None:
-        """Accept one connection per turn of the loop, so that a flood does not delay orders."""
+        """Accept one connection per iteration of the event loop, so that a flood delays no
+        order.
+        """
         try:
             client, peer = listening.accept()
         except (BlockingIOError, ConnectionAbortedError):
@@ -124,7 +127,8 @@ class Acceptor:
     async def _shake_hands(self, client: socket.socket) -> None:
         """Hand the socket to the loop, which closes it if the handshake fails or times out."""
         assert self._certificate is not None, "only TLS connections are accepted here"
-        with contextlib.suppress(OSError):  # the certificate's context logs TLS errors
+        # A failed handshake is ignored here, because the certificate's context logs TLS errors.
+        with contextlib.suppress(OSError):
             await self._loop.connect_accepted_socket(
                 self._make_protocol,
                 client,
@@ -134,7 +138,10 @@ class Acceptor:
 
 
 def _is_supported(family: socket.AddressFamily) -> bool:
-    """A name such as `localhost` may have an IPv6 address on a host without IPv6."""
+    """Return whether this host can create sockets of this address family.
+
+    A name such as `localhost` may have an IPv6 address on a host without IPv6.
+    """
     try:
         socket.socket(family).close()
     except OSError:

@@ -1,4 +1,4 @@
-"""Reads an account from the nodes, and finds its place in a session's stream.
+"""Reads an account from the nodes, and finds the last message of a session that it reflects.
 
 Called by `connection.py`. The node that responds can be ahead of the gateway or behind it, so the
 messages that were sent by then do not show which fills the account includes. The reader therefore
@@ -22,7 +22,11 @@ _EVENT_SEQ: Final = pick("event_seq")
 
 
 class AccountReader:
-    """One request. `done` receives the account and the out_seq of its last message."""
+    """One request to read an account's state from the nodes.
+
+    `done` receives the account, and the `out_seq` of the session's last message that the account
+    reflects. That number is None if it is not needed or not known.
+    """
 
     def __init__(
         self,

@@ -1,8 +1,9 @@
 """Fetches the past events that a session requests, and passes them to the session in small parts.
 
-`connection.py` has one replayer for each client. A session takes a part like a short response of a
-node, and requests the next number. That request is served from the rest of the response, so the
-parts cost no round trips. Nothing is fetched or passed on while the client does not read.
+`connection.py` has one replayer for each client. A session treats each part as a node's complete
+response, and requests the next sequence number. That request is served from the rest of the
+response, so the parts cost no round trips. Nothing is fetched or passed on while the client does
+not read.
 """
 
 from collections.abc import Callable
@@ -19,7 +20,8 @@ from oms.link.events import Clock
 from oms.link.steps import STEP_NS, Job
 from oms.messages.link import Records, ReplaySession
 
-# Some messages cost far more than others, so the size of a part follows its measured time.
+# A replay is passed to the session in parts. Some messages cost far more than others, so the number
+# of records in a part adapts to the measured time, within these limits.
 PART_RECORDS_MIN: Final = 4
 PART_RECORDS_MAX: Final = 64
 
@@ -28,7 +30,10 @@ Take = Callable[[bytes], list[Action]]
 
 
 class Replayer:
-    """`run` calls the session and carries out its actions. It raises no exception."""
+    """Fetches past events for one session, and passes them to it in small parts.
+
+    `run` calls the session and carries out the resulting actions. `run` raises no exception.
+    """
 
     def __init__(
         self,
@@ -41,7 +46,8 @@ class Replayer:
         self._link = link
         self._clock = clock
         self._run = run
-        self._wanted: Wanted | None = None  # This request has not been started.
+        # This is the replay request that waits to be started, if any.
+        self._wanted: Wanted | None = None
         self._question: Question | None = None
         self._job: Job | None = None
         self._is_paused = False
@@ -114,7 +120,10 @@ class Replayer:
             self._link.steps.add(job)
 
     def _pass_on(self, wanted: Wanted, records: bytes, take: Take) -> Job:
-        """Pass on parts for as long as the session requests the number that follows them."""
+        """Pass `records` to `take` in parts, and yield after each part.
+
+        Stop early unless the session requests the sequence number that follows the last part.
+        """
         start, count = 0, PART_RECORDS_MIN
         while True:
             began_ns = self._clock.monotonic_ns()

@@ -38,15 +38,19 @@ class TlsTransport:
         asyncio.get_running_loop().call_later(CHECK_EVERY_S, self._end_if_drained, earlier_bytes)
 
     def _end_if_drained(self, earlier_bytes: int | None) -> None:
-        """The TLS transport does not report the output that waits in the TCP transport below it.
+        """Shut down the socket's sending side if all output is acknowledged, or check again later.
+
+        The TLS transport does not report the output that waits in the TCP transport below it.
 
         That output is known to be empty if the loop has added nothing to an empty socket between
-        two checks. Both must be timers, so that the loop has polled the socket in between.
+        two checks. Both checks must run from timers, so that the loop has polled the socket in
+        between.
         """
         connection = self._transport.get_extra_info("socket")
         if connection is None:
             return
-        with contextlib.suppress(OSError, struct.error):  # The loop's timeout still applies.
+        # Errors are ignored, because the event loop's own timeout still closes the connection.
+        with contextlib.suppress(OSError, struct.error):
             delivered_bytes = _delivered_bytes(connection)
             if delivered_bytes is None or delivered_bytes != earlier_bytes:
                 self._check_later(delivered_bytes)
