@@ -12,12 +12,14 @@ import msgspec
 from oms.link.asker import Wires
 from oms.messages.link import AnnounceGateway
 
-PERIOD_NS: Final = 950_000_000  # With the wait for the next tick, this is a second.
-REQUEST_ID: Final = bytes(8)  # Requests that expect a response are numbered from 1.
+# With the wait for the next tick, announcements are about one second apart.
+PERIOD_NS: Final = 950_000_000
+# Announcements use request ID 0, because ordinary requests are numbered from 1.
+REQUEST_ID: Final = bytes(8)
 
 
 class Announcer:
-    """Repeats one announcement every PERIOD_NS, and sends it as soon as a connection changes."""
+    """Announces the gateway to each node every PERIOD_NS, and when their connection changes."""
 
     def __init__(
         self,
@@ -30,10 +32,12 @@ class Announcer:
         self._is_connected = is_connected
         self._is_history_failing = is_history_failing
         self._announcement = announcement
-        self._bodies: dict[bool, bytes] = {}  # The keys are the values of `is_connected`.
+        # These are the encoded announcements, one for each value of `is_connected`.
+        self._bodies: dict[bool, bytes] = {}
         self._encode_at_ns = 0
-        self._due_ns: dict[str, int] = {}  # by node
-        self._was_connected: dict[str, bool] = {}  # As the last announcement had it, by node.
+        self._due_ns: dict[str, int] = {}  # This is when each node's next announcement is due.
+        # This is the value of `is_connected` in the last announcement to each node.
+        self._was_connected: dict[str, bool] = {}
 
     def tick(self, node_ids: Iterable[str], now_ns: int) -> None:
         if now_ns >= self._encode_at_ns:

@@ -31,7 +31,10 @@ class ConnectionWatch:
         self.lease_ns = 0  # The gateway lease that the node has reported, if any.
 
     def tick(self, latest: Status | None, now_ns: int) -> None:
-        """Expect the node's next status, and its response to the next announcement."""
+        """Record whether the node has sent a new status, and arm the SUB and DEALER watchdogs.
+
+        They expect the node's next status, and its response to the next announcement.
+        """
         if latest is not self._status:
             self._status, self._heard_ns = latest, now_ns
             self.subscriber.received()
@@ -40,7 +43,11 @@ class ConnectionWatch:
         self.dealer.expect(now_ns)
 
     def note_reply(self, frames: list[bytes], now_ns: int) -> None:
-        """A PUSH socket receives nothing, so its state is in the response to an announcement."""
+        """Record a reply on the DEALER socket, and update the PUSH socket's watchdog from it.
+
+        A PUSH socket receives nothing, so the node reports in its response to an announcement
+        whether the gateway's pushed messages arrive.
+        """
         self.dealer.received()
         reply = parse(frames)
         if reply is None or reply.request_id != REQUEST_ID or reply.code != ANSWER:

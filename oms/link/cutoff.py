@@ -1,8 +1,8 @@
-"""Decides when a gateway has been without a leader for so long that its clients must leave.
+"""Decides when a gateway has been without a leader for so long that it disconnects its clients.
 
-`commands.py` calls it at each tick, and the servers read `reason`. Time in which the gateway did
-not run hardly counts, because the leader's statuses may be waiting unread in its sockets. The time
-is an argument.
+`commands.py` calls `Cutoff` at each tick, and the servers read `reason`. Time in which the gateway
+did not run hardly counts, because the leader's statuses may be waiting unread in its sockets. The
+time is an argument.
 """
 
 from typing import Final
@@ -17,7 +17,7 @@ OTHER_HISTORY: Final = (
 
 
 class Cutoff:
-    """The state of one gateway. `reason` is empty unless the gateway is cut off."""
+    """Tracks whether a gateway is cut off from the cluster. `reason` is empty unless it is."""
 
     def __init__(self, log: Log, now_ns: int) -> None:
         self.reason = ""
@@ -27,7 +27,10 @@ class Cutoff:
         self._leaderless_ns = 0
 
     def use_lease(self, lease_ns: int) -> None:
-        """Wait at least for the gateway lease, which is longer than two elections."""
+        """Set how long the gateway may be without a leader to at least the gateway lease.
+
+        The lease is longer than two elections.
+        """
         self._limit_ns = max(CUT_OFF_MIN_NS, lease_ns)
 
     def tick(self, now_ns: int, *, leader_heard_ns: int, has_other_history: bool) -> None:

@@ -1,8 +1,8 @@
-"""Tracks which followers are likely to serve a read promptly.
+"""Tracks which Raft followers are likely to serve a gateway's read promptly.
 
-`events.py` passes every status to it, and `asker.py` chooses nodes with it. The choice affects only
-a read's latency, never its freshness. Time is counted in the leader's statuses, so a pause of the
-gateway makes no follower look silent. This module is pure.
+`events.py` passes every node status to `Followers`, and `asker.py` uses that class to choose nodes.
+The choice affects only a read's latency, never its freshness. Time is counted in the leader's
+statuses, so a pause of the gateway makes no follower look silent. This module is pure.
 """
 
 from collections import deque
@@ -18,11 +18,12 @@ AVOID_STATUSES: Final = 50
 
 
 class Followers:
-    """The followers as one gateway sees them."""
+    """Tracks, for one gateway, which Raft followers are current enough to serve its reads."""
 
     def __init__(self, view: LeaderView) -> None:
         self._view = view
-        self._now = 0  # The number of statuses received from leaders.
+        # This counts the statuses received from leaders, and serves as this class's clock.
+        self._now = 0
         self._leader_indexes: deque[int] = deque([0], maxlen=BEHIND_STATUSES_MAX)
         self._received_at: dict[str, int] = {}
         self._avoided_until: dict[str, int] = {}
@@ -33,14 +34,16 @@ class Followers:
         return self._view.statuses.get(self._view.leader_id or "")
 
     def observe(self, status: Status) -> None:
-        """Call this after the view has observed the status."""
+        """Record a node's status. Call this after the `LeaderView` has observed that status."""
         if status.node_id == self._view.leader_id:
             self._now += 1
             self._leader_indexes.append(status.applied_index)
         self._received_at[status.node_id] = self._now
 
     def avoid(self, node_id: str) -> None:
-        """Record that a node has not responded in time."""
+        """Treat a node that has not responded in time as unavailable for AVOID_STATUSES
+        statuses.
+        """
         self._avoided_until[node_id] = self._now + AVOID_STATUSES
 
     def is_available(self, node_id: str) -> bool:

@@ -1,7 +1,8 @@
 """Decides from a response's own position in the log whether it is recent enough for its read.
 
-`events.py` checks every read of the state with it. A node's last status proves nothing about its
-next response, because the node may have restarted and be replaying its log. This module is pure.
+`events.py` checks every read of the venue's state with `Freshness`. A node's last status proves
+nothing about its next response, because the node may have restarted and be replaying its log. This
+module is pure.
 """
 
 from collections import deque
@@ -9,11 +10,12 @@ from typing import Final, Protocol
 
 from oms.messages.link import Status
 
-POSITIONS_MAX: Final = 2_048  # So many statuses cover the minute that a large response may take.
+# This many node statuses are remembered, which covers the minute that a large response may take.
+POSITIONS_MAX: Final = 2_048
 
 
 class State(Protocol):
-    """A response to a read of the state."""
+    """A node's response to a read of the venue's state, with its position in the log."""
 
     @property
     def applied_index(self) -> int:
@@ -25,7 +27,7 @@ class State(Protocol):
 
 
 class Freshness:
-    """Remembers the newest state that this process has accepted, so that no read goes back."""
+    """Remembers the newest state that this process has accepted, so that reads are monotonic."""
 
     def __init__(self) -> None:
         self._positions: deque[tuple[int, int]] = deque(maxlen=POSITIONS_MAX)
@@ -33,11 +35,16 @@ class Freshness:
         self.log_index = self.event_seq = 0
 
     def observe(self, status: Status) -> None:
-        """Remember which event belongs to a log index, for the responses of older releases."""
+        """Record a status's log index and event number, to date responses that have no
+        `event_seq`.
+        """
         self._positions.append((status.applied_index, status.event_seq))
 
     def accept(self, state: State, *, min_index: int, min_seq: int) -> int | None:
-        """Return the last event that the state includes, or None if the state is too old."""
+        """Return the number of the state's last event, or None if the state is too old.
+
+        The state must include log entry `min_index` and event `min_seq`.
+        """
         event_seq = state.event_seq or self._proven_seq(state)
         if state.applied_index < min_index or event_seq < min_seq:
             return None
@@ -46,6 +53,10 @@ class Freshness:
         return event_seq
 
     def _proven_seq(self, state: State) -> int:
-        """Return the last event that a status proves the state to include."""
+        """Return the highest event number that a node's status has shown at or before the state's
+        log index.
+
+        The state certainly includes that event.
+        """
         earlier = (seq for index, seq in self._positions if index <= state.applied_index)
         return max(earlier, default=0)

@@ -6,21 +6,23 @@ gateways agree on the expiry of a token or a request.
 
 
 class LogClock:
-    """The last time that a leader has reported, plus the time since that report arrived."""
+    """Estimates the log's time as the leader's last reported time plus the time since then."""
 
     def __init__(self) -> None:
         self._reported_ns = 0
-        self._arrived_ns = 0  # on the monotonic clock
+        self._arrived_ns = 0  # This is the monotonic time at which `_reported_ns` arrived.
         self._has_heard_leader = False
-        self.ahead_ns = 0  # How far the log's time is ahead of the leader's clock.
+        self.ahead_ns = 0  # This is how far the log's time is ahead of the leader's clock.
 
     def hear(
         self, clock_ns: int, monotonic_ns: int, *, is_leader: bool, ahead_ns: int | None = None
     ) -> None:
-        """Take a node's time. Another node's time counts only until a leader has been heard.
+        """Update the estimate of the log's time from the clock in a node's status.
+
+        A follower's time is used only until the first status of a leader has arrived.
 
         `ahead_ns` is None for a node of release 0.35.0. If that node's clock is set back, its log
-        may be ahead, so the earlier time is ignored.
+        may be ahead, so a time that is earlier than the last one is ignored.
         """
         reported_ns = clock_ns + (ahead_ns or 0)
         is_reliable = ahead_ns is not None or reported_ns > self._reported_ns

@@ -2,8 +2,9 @@
 
 An alert gateway ticks every TICK_NS, and receives every status of every node. A relaxed gateway
 ticks once after each status of the leader, and receives only the sparse statuses of the followers.
-While it has neither commands nor events, it ticks only after every fourth status. Any doubt makes
-it alert, so that no failure is detected later. The I/O is in the wires, the clock and `schedule`.
+While the gateway has neither commands nor events, it ticks only after every fourth status. Any sign
+of trouble makes the gateway alert, so that relaxing never delays the detection of a failure. The
+I/O is in the wires, the clock and `schedule`.
 """
 
 from collections.abc import Callable
@@ -16,7 +17,8 @@ from oms.transport import topics
 
 TICK_NS: Final = 50_000_000
 DELAYS_NS: Final = range(5_000_000, TICK_NS, 1_000_000)
-ALERT_NS: Final = 1_000_000_000  # A gateway relaxes after this time without a reason to be alert.
+# A gateway slows its periodic work after this long without a reason to tick at the full rate.
+ALERT_NS: Final = 1_000_000_000
 LEADER_OVERDUE_NS: Final = STATUS_PERIOD_NS + 10_000_000
 IDLE_TICK_NS: Final = 4 * STATUS_PERIOD_NS
 
@@ -24,7 +26,11 @@ assert IDLE_TICK_NS * 5 <= GATEWAY_LEASE_NS, "an idle gateway's lease survives f
 
 
 class Pace:
-    """The owner sets `schedule`, which moves its next tick to the given number of nanoseconds."""
+    """Decides how often a gateway ticks, and which node statuses it subscribes to.
+
+    The owner sets the callback `schedule`, which moves the next tick to the given number of
+    nanoseconds from now.
+    """
 
     def __init__(
         self,
@@ -34,21 +40,28 @@ class Pace:
         gateway_id: int,
         has_commands: Callable[[], bool],
     ) -> None:
-        """`has_commands` returns whether anything was pushed since the last heartbeat."""
+        """`has_commands` returns whether the gateway has sent a command since its last
+        heartbeat.
+        """
         self.schedule: Callable[[int], None] = lambda _wait_ns: None
         self.is_relaxed = False
         self._events = events
         self._wires = wires
         self._clock = clock
-        # The leader's status wakes all gateways at once, so each ticks at its own time after it.
+        # The leader's status wakes all gateways at once, so each gateway ticks after a delay of its
+        # own.
         self._delay_ns = DELAYS_NS[gateway_id % len(DELAYS_NS)]
         self._alert_until_ns = clock.monotonic_ns() + ALERT_NS
         self._has_commands = has_commands
-        self._event_seq = 0  # The last event at the leader's previous status.
+        # This is the number of the last event, as of the leader's previous status.
+        self._event_seq = 0
         self._idle_from_ns = 0
         self._ticked_ns = 0
-        self._sparse_heard_ns: dict[str, int] = {}  # An older node sends no sparse status.
-        self._sparse_ids: set[str] = set()  # The nodes whose other statuses are not subscribed.
+        # This is when each node's last sparse (low-rate) status arrived. A node of an older release
+        # sends none.
+        self._sparse_heard_ns: dict[str, int] = {}
+        # The gateway subscribes to only the sparse (low-rate) statuses of these nodes.
+        self._sparse_ids: set[str] = set()
         events.on_status = self._note_status
         events.asker.on_asked = self.alert
 

@@ -1,8 +1,9 @@
-"""Chooses the node's status after which a new gateway reads events.
+"""Chooses the position in the event log at which a new gateway starts, from a node's status.
 
-`events.py` calls it until it returns a status. A gateway must read every later event before it can
-serve a client. If it started at a node that is empty or far behind, it would read the venue's whole
-history, or wait forever for days that the nodes have deleted. This module does no I/O.
+`events.py` calls `choose` until a status is returned. A gateway must read every later event before
+it can serve a client. If the gateway started at a node that is empty or far behind, it would read
+the venue's whole history, or wait forever for days that the nodes have deleted. This module does no
+I/O.
 """
 
 from typing import Final
@@ -10,14 +11,18 @@ from typing import Final
 from oms.link.leader_view import LeaderView
 from oms.messages.link import Status
 
-WAIT_MAX_NS: Final = 1_000_000_000  # After this time, the status of any voting node is enough.
+# After waiting this long for a leader or a majority, a new gateway starts from the status of any
+# voting node.
+WAIT_MAX_NS: Final = 1_000_000_000
 FOLLOWER_WAIT_NS: Final = 150_000_000  # A running follower sends a status within this time.
-FIRST_WARNING_NS: Final = 3_000_000_000  # The nodes of a new venue are admitted before this time.
+# A gateway first warns of having no voting node after this time, by which the nodes of a new venue
+# have been admitted.
+FIRST_WARNING_NS: Final = 3_000_000_000
 WARNING_EVERY_NS: Final = 60_000_000_000
 
 
 class StartingPoint:
-    """The choice of one gateway."""
+    """Chooses the node status from whose last event a new gateway starts to read."""
 
     def __init__(self, view: LeaderView, node_ids: list[str]) -> None:
         self._view = view
@@ -35,7 +40,9 @@ class StartingPoint:
             self._first_voter_ns = now_ns
         waited_ns = now_ns - self._first_voter_ns
         if len(self._view.statuses) == 1 < len(self._node_ids) and waited_ns < FOLLOWER_WAIT_NS:
-            return None  # The gateway's first read is large, so it should go to a follower.
+            # Wait for a second node's status, because the gateway's first read is large and should
+            # go to a follower.
+            return None
         statuses = self._view.statuses
         misses_leader = any(one.leader_id and one.leader_id not in statuses for one in voters)
         has_majority = len(voters) >= self._majority and not misses_leader
@@ -45,7 +52,7 @@ class StartingPoint:
         return None
 
     def due_warning(self, now_ns: int) -> str:
-        """Return why no status can be chosen, if it is time to log that, or an empty string."""
+        """Return a warning that the gateway has reached no voting node, or "" if none is due."""
         if self._warn_at_ns is None:
             self._warn_at_ns = now_ns + FIRST_WARNING_NS
         statuses = self._view.statuses

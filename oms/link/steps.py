@@ -9,15 +9,21 @@ from collections import OrderedDict, deque
 from collections.abc import Callable, Iterator
 from typing import Final
 
-STEP_NS: Final = 400_000  # An order can wait for one step when it arrives, and for one at its end.
+# This is the normal length of a step of background work. An order can wait for one step when it
+# arrives, and for another before its response.
+STEP_NS: Final = 400_000
 BUSY_STEP_NS_MAX: Final = 5_000_000
-BUSY_TURNS: Final = 3  # A loop is busy if its other work was long in so many consecutive turns.
+# The event loop counts as busy if its other work took long in this many consecutive iterations.
+BUSY_TURNS: Final = 3
 
 Job = Iterator[None]
 
 
 class Steps:
-    """`flush` writes the output of a step. Jobs and calls must handle their own exceptions."""
+    """Runs background jobs on the event loop in short steps, so that orders are not delayed.
+
+    `flush` writes the output of a step. Jobs and calls must handle their own exceptions.
+    """
 
     def __init__(
         self,
@@ -31,7 +37,8 @@ class Steps:
         self._flush = flush
         self._jobs: OrderedDict[Job, None] = OrderedDict()
         self._calls: deque[Callable[[], None]] = deque()
-        self._called_ns = 0  # Immediate calls have taken this time since the last step.
+        # This is the time that `call` has spent on immediate calls since the last step.
+        self._called_ns = 0
         self._is_scheduled = False
         self._paused_at_ns = 0
         self._pauses_ns = deque([0], maxlen=BUSY_TURNS)
@@ -46,7 +53,10 @@ class Steps:
         self._jobs.pop(job, None)
 
     def call(self, call: Callable[[], None]) -> None:
-        """Run a short call now, or in order in later steps if this turn has had many of them."""
+        """Run a short callback now, or queue it if such callbacks have used up a step's time.
+
+        Queued callbacks run in later steps, in their original order.
+        """
         if self._calls or self._called_ns >= STEP_NS:
             if not self._calls:
                 self.add(self._run_calls())
