@@ -21,20 +21,24 @@ class Cursor(NamedTuple):
     """A position in the feed of one account."""
 
     account_id: int
-    history: int  # It differs between venues, and changes with each restore.
+    # This value identifies the log. It differs between venues, and changes with each restore from a
+    # backup.
+    history: int
     topic_seq: int
     event_seq: int
-    checked_seq: int  # The last event when a node compared the checksum with the engine's state.
-    checked_ns: int  # The log's time at that comparison.
+    # This was the last event's number when a node last compared `checksum` with the engine's state.
+    checked_seq: int
+    # This is the log's time when a node last compared `checksum` with the engine's state.
+    checked_ns: int
     trading_date: int
-    checksum: int  # It covers the holdings that the subscriber has.
+    checksum: int  # This is the checksum of the cash and positions as the subscriber knows them.
 
     def pack(self) -> bytes:
         return _LAYOUT.pack(*self)
 
     @classmethod
     def unpack(cls, data: bytes, account_id: int) -> Self:
-        """Raises: CannotAnswer."""
+        """Decode a subscriber's cursor. Raises: CannotAnswer if it is not valid for the account."""
         if len(data) != _LAYOUT.size or _LAYOUT.unpack(data)[0] != account_id:
             raise CannotAnswer(
                 f"the cursor is not valid for account {account_id}; omit it to get a snapshot"
@@ -43,7 +47,10 @@ class Cursor(NamedTuple):
 
 
 def checksum_of(holdings: Holdings) -> int:
-    """The checksum is a weighted sum, so a fill can be added without the holdings."""
+    """Return a checksum of an account's cash, positions and quantity scales.
+
+    The checksum is a weighted sum, so a fill can be added to it without knowing the holdings.
+    """
     parts = {"cash": holdings.cash, "qty": holdings.positions, "scale": holdings.quantity_scales}
     terms = (_weight(part, name) * one for part in parts for name, one in parts[part].items())
     return sum(terms) % _PRIME

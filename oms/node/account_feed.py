@@ -1,8 +1,9 @@
 """Builds the responses of the account feed from the event log and the engine's views.
 
-login_requests.py calls it after checking the permission. A subscriber that applies a response with
-`is_end` has the engine's cash, positions and open orders. Fills are derived from their events.
-Other changes have no event with an amount, so the holdings are restated (README.md explains why).
+login_requests.py calls this module after checking the permission. A subscriber that applies a
+response with `is_end` has the engine's cash, positions and open orders. Fills are derived from
+their events. Other changes have no event with an amount, so the holdings are restated (README.md
+explains why).
 """
 
 from collections.abc import Iterator
@@ -27,11 +28,11 @@ _DIRECTIONS: Final = {"ORDER_EXECUTED": 1, "TRADE_BUSTED": -1}
 
 
 class SnapshotMustWait(Exception):
-    """The response is a snapshot, which the caller does not allow now."""
+    """The response would be a snapshot of the account, which the caller does not allow now."""
 
 
 class _Venue:
-    """The parts of the directory that the feed uses."""
+    """The parts of the venue's reference data that the account feed uses."""
 
     def __init__(self) -> None:
         self.history = self.trading_date = 0
@@ -54,7 +55,7 @@ class _Venue:
 
 
 class AccountFeed:
-    """The feeds of all accounts. Each public method raises CannotAnswer."""
+    """Builds the feed responses for all accounts. Each public method can raise CannotAnswer."""
 
     def __init__(self, queries: Queries) -> None:
         self._queries = queries
@@ -62,7 +63,9 @@ class AccountFeed:
         self._marks = queries.index.admin_marks
         self._venue = _Venue()
         self._read_at, self._read_seq = (-1, -1), -1
-        self.state_reads = 0  # These are slow, so the caller limits them.
+        # This counts the reads of an account from the engine. They are slow, so the caller limits
+        # them.
+        self.state_reads = 0
 
     def has_news(self, request: link.FollowAccount) -> bool:
         """Return whether `update` may have something to report, apart from fee income."""
@@ -80,7 +83,10 @@ class AccountFeed:
     def update(
         self, request: link.FollowAccount, events_max: int, *, may_snapshot: bool = True
     ) -> AccountUpdate:
-        """Return the response. Raises: SnapshotMustWait."""
+        """Return the account's changes since the request's cursor, or else a snapshot.
+
+        Raises: SnapshotMustWait if a snapshot is needed and `may_snapshot` is false.
+        """
         self._refresh()
         reason = "START"
         if request.cursor:
@@ -127,7 +133,8 @@ class AccountFeed:
         causes = self._causes(cursor)
         if cursor.account_id in self._venue.fee_accounts:
             causes.add("FEES")
-        # An open order keeps its fee account when the schedule changes, so any account may be one.
+        # An open order keeps its fee account when the fee schedule changes, so any account may
+        # receive fees. Holdings are therefore also compared periodically.
         is_old = not events or self._engine.last_timestamp_ns - cursor.checked_ns >= FEE_CHECK_NS
         if not (found.is_end and (causes or (is_old and self._venue.fee_accounts))):
             return self._response(cursor, events, is_end=found.is_end)
@@ -180,7 +187,10 @@ class AccountFeed:
         return Holdings(causes, venue.trading_date, cash, positions, venue.scales.copy())
 
     def _orders(self, account: AccountView) -> list[OpenOrder]:
-        """The engine lists orders by session, so the likely sessions are searched first."""
+        """Return the account's open orders, sorted by order ID.
+
+        The engine lists orders only by session, so the likeliest sessions are searched first.
+        """
         if not account.live_orders:
             return []
         found: list[OrderView] = []
@@ -192,7 +202,11 @@ class AccountFeed:
         return [self._order(view) for view in sorted(found, key=lambda view: view.order_id)]
 
     def _active_sessions(self, account_id: int) -> Iterator[int]:
-        """Other users' sessions come last, because an order can outlive its user's grant."""
+        """Yield the IDs of the sessions with open orders, those of the account's users first.
+
+        Other users' sessions follow, because an order can outlive its user's permission on the
+        account.
+        """
         granted = RowSelection(account_ids=(account_id,), also=Also.GRANTEES | Also.SESSIONS)
         seen: set[int] = set()
         for wanted in (granted, RowSelection(also=Also.ACTIVE_SESSIONS)):

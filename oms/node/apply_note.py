@@ -1,8 +1,11 @@
-"""The file `applying`: which entry a node is applying, and how far the node has ever come.
+"""Maintains the file `applying`, which records the log entry that a node is applying.
 
-The node maps the file, so its content outlives the process. It is not synced, and can be older
-after a power failure. `oms log skip` reads it. Words are only appended, and an earlier release
-leaves the words that it lacks unchanged, or zero in a new file.
+The file also has the highest log index that the node has ever applied.
+
+The node maps the file, so its content outlives the process. The file is not synced, and can be
+older after a power failure. `oms log skip` reads it. The file consists of 64-bit words, and a new
+release may only append words. An earlier release leaves the words that it does not know unchanged,
+or zero in a new file.
 """
 
 import contextlib
@@ -19,27 +22,35 @@ from oms.runtime import system
 
 FILE_NAME: Final = "applying"
 _FILE_BYTES: Final = 4_096
-_MAGIC: Final = 0x31_45_54_4F_4E_51_4F_51  # the file's first word; the version is in it
-_KIND, _NOTED, _SUSPECT, _DEATHS, _APPLIED, _EVENT_NS, _CONFIRMED = range(7)  # words of the file
+# This is the file's first word, which includes the format's version.
+_MAGIC: Final = 0x31_45_54_4F_4E_51_4F_51
+# These are the positions of the file's 64-bit words.
+_KIND, _NOTED, _SUSPECT, _DEATHS, _APPLIED, _EVENT_NS, _CONFIRMED = range(7)
 _WORDS: Final = struct.Struct("=7Q")
-_COUNT_LIMIT: Final = 1 << 48  # No log index or number of deaths reaches this.
+# No log index or crash count reaches this limit, so a larger value shows a damaged file.
+_COUNT_LIMIT: Final = 1 << 48
 _TIME_LIMIT_NS: Final = 1 << 63
 _TIMESTAMP: Final = pick("timestamp_ns")
 
 
 class ApplyNote(ApplyNoteBase):
-    """Which entry is being applied, and which one killed how many processes before.
+    """Records which log entry is being applied, and how often an entry has crashed the node.
 
-    Words are 8 bytes, aligned and in the machine's order: a process that dies leaves each of them
-    old or new. After the death of the machine the file may be older; then one death too many or
-    too few is counted, and the count begins anew with the entry that is applied.
+    The file's words have 8 bytes, and are aligned and in native byte order, so a crash leaves each
+    word either old or new. After a failure of the host, the file may be outdated. One crash too
+    many or too few is then counted, and the count restarts with the entry that is applied.
     """
 
     def __init__(self, path: Path) -> None:
-        """Open or make the file, and count the death it tells of. Raises: OSError."""
-        # Where the file system lacks fallocate(2), glibc's substitute rejects O_APPEND.
+        """Open or create the file, and count a crash if an entry was being applied.
+
+        Raises: OSError.
+        """
+        # The file is opened without O_APPEND, which glibc's substitute for fallocate(2) rejects on
+        # file systems that lack that call.
         with os.fdopen(os.open(path, os.O_RDWR | os.O_CREAT, 0o666), "r+b") as file:
-            # On a full disk a write to a hole in a mapped file kills the process.
+            # The space is allocated first, because on a full disk, a write to a hole in a mapped
+            # file kills the process.
             system.allocate(file.fileno(), _FILE_BYTES)
             self._map = mmap.mmap(file.fileno(), _FILE_BYTES)
         words = self._words = memoryview(self._map).cast("Q")
@@ -53,24 +64,27 @@ class ApplyNote(ApplyNoteBase):
             words[_DEATHS] = words[_DEATHS] + 1 if noted == words[_SUSPECT] else 1
             words[_SUSPECT] = noted
             words[_NOTED] = 0
-        self.suspect = words[_SUSPECT]  # 0: none
+        # This is the index of the entry that was being applied at the last crash, or 0.
+        self.suspect = words[_SUSPECT]
         self.applied_index = words[_APPLIED]
 
     @property
     def deaths(self) -> int:
-        """Processes that died while they applied the suspect, one after the other."""
+        """The number of consecutive processes that crashed while applying the entry `suspect`."""
         return self._words[_DEATHS]
 
     def clear(self) -> None:
-        """Suspect no entry any more."""
+        """Forget the log entry that was suspected of crashing the node, and its crash count."""
         self._words[_SUSPECT] = self._words[_DEATHS] = self.suspect = 0
 
     def confirm(self) -> None:
-        """Record that the suspect has also crashed a trial."""
+        """Record that the suspected log entry has also crashed a trial replay in a child
+        process.
+        """
         self._words[_CONFIRMED] = self.suspect
 
     def keep_event_time(self, event_ns: int) -> None:
-        """Record the end of the event log, which a start is about to truncate."""
+        """Record the time of the event log's last event, before a start truncates that log."""
         self._words[_EVENT_NS] = max(self._words[_EVENT_NS], event_ns)
 
     def close(self) -> None:
@@ -81,12 +95,15 @@ class ApplyNote(ApplyNoteBase):
 
 
 class Progress(NamedTuple):
-    """What a stopped node's files prove. The node may have come further."""
+    """How far a stopped node's files prove that it has applied the log. It may be further."""
 
     applied_index: int
     event_ns: int  # The time of the latest event that the node has written.
-    unverified_index: int  # An entry that only a release without `applied_index` has blamed.
-    is_damaged: bool = False  # The node creates the file again when it starts.
+    # This is the index of an entry that is suspected of a crash, if only a release that records no
+    # `applied_index` has suspected it. Otherwise it is 0.
+    unverified_index: int
+    # If the file `applying` is damaged, the node creates it again when it starts.
+    is_damaged: bool = False
 
 
 def read_progress(data: Path) -> Progress:
@@ -107,7 +124,10 @@ def read_progress(data: Path) -> Progress:
 
 
 def _intact_words(content: bytes) -> tuple[int, ...] | None:
-    """The file has no checksum, because a process can die between any two of its writes."""
+    """Return the file's words, or None if their values are implausible.
+
+    The file has no checksum, because a process can die between any two of its writes.
+    """
     if len(content) < _WORDS.size:
         return None
     words = _WORDS.unpack_from(content)

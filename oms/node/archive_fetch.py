@@ -1,8 +1,9 @@
 """Runs the process that fetches the history which a node has skipped by installing a snapshot.
 
 The file `fetch-archive` in the node's directory exists until that work is done, so the work resumes
-after a crash. It contains the first trading date to fetch, and is empty for all days. The work is
-done by oms/backup/fetching.py, because a thread would compete with orders for the interpreter.
+after a crash. The file contains the first trading date to fetch, and is empty for all days. The
+work is done by oms/backup/fetching.py, because a thread would compete with orders for the
+interpreter.
 """
 
 import subprocess
@@ -21,21 +22,29 @@ from oms.runtime import children
 from oms.runtime.process_log import Log
 
 MARKER: Final = "fetch-archive"
-EXIT_UNSUPPORTED: Final = 3  # Only older releases, or nodes with unknown keys, may have the rest.
+# The fetching process exits with this code if the remaining days can only be on nodes that run an
+# older release or have unknown keys.
+EXIT_UNSUPPORTED: Final = 3
 _MODULE: Final = "oms.backup.fetching"
 _POLL_S: Final = 0.1
 _RETRY_MAX_S: Final = 30.0
 
 
 class Task(msgspec.Struct, frozen=True):
-    """The line of JSON that the process reads. It exits when its standard input is closed."""
+    """The input of the fetching process, which reads it as one line of JSON.
+
+    The process exits when its standard input is closed.
+    """
 
     settings: NodeSettings
     status: Status
 
 
 class ArchiveFetch:
-    """`is_pending` is true while other nodes may have history that this node still has to fetch."""
+    """Runs the child process that fetches missing archived days from other nodes.
+
+    `is_pending` is true while other nodes may have history that this node still has to fetch.
+    """
 
     def __init__(self, settings: NodeSettings, log: Log) -> None:
         self._settings = settings
@@ -44,7 +53,10 @@ class ArchiveFetch:
         self.is_pending = self._marker.exists()
 
     def request(self, from_date: int) -> None:
-        """Record the work for `start`. Earlier days may have been moved away deliberately."""
+        """Record on disk that `start` must fetch the archived days from `from_date` on.
+
+        Earlier days are not fetched, because an operator may have moved them away deliberately.
+        """
         if self._marker.exists():
             return
         try:
@@ -56,7 +68,10 @@ class ArchiveFetch:
             self.is_pending = True
 
     def start(self, status: Callable[[], Status | None]) -> None:
-        """`status` is called on another thread, and returns the node's latest status."""
+        """Start a thread that fetches the missing days, if any are pending.
+
+        `status` is called on that thread, and returns the node's latest status.
+        """
         if self.is_pending:
             threading.Thread(target=self._run, args=(status,), name="archive", daemon=True).start()
 
@@ -64,11 +79,14 @@ class ArchiveFetch:
         retry_s = 1.0
         while self._marker.exists():
             status = latest_status()
-            # A day that ends while its events are missing must be fetched too.
+            # Wait for a leader and for a complete event log, because a day that ends while its
+            # events are missing must be fetched too.
             if status is None or status.outputs_missing or status.leader_id is None:
                 time.sleep(_POLL_S)
             elif exit_code := self._fetch(status):
-                self.is_pending = exit_code != EXIT_UNSUPPORTED  # An upgrade waits for health.
+                # A fetch that other nodes do not support is not reported as pending, because the
+                # upgrade that would fix it waits for a healthy cluster.
+                self.is_pending = exit_code != EXIT_UNSUPPORTED
                 time.sleep(retry_s)
                 retry_s = min(2 * retry_s, _RETRY_MAX_S)
         self.is_pending = False

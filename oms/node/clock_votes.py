@@ -1,4 +1,4 @@
-"""Finds the time that a majority supports, while no running node has the venue's time.
+"""Finds the time that a majority of nodes' clocks support, while no node has a confirmed time.
 
 Called by `venue_clock.py`. Pure. Each node votes with one clock, which is given as an offset (see
 `step_guard.py`). A late status makes a vote earlier, so delay never moves the result forward.
@@ -8,11 +8,12 @@ from oms.node.peer_clock import FRAME_AGE_MAX_NS
 
 
 class ClockVotes:
-    """The last vote of each peer."""
+    """Keeps the last clock reading, or vote, of each peer, to find a majority's time."""
 
     def __init__(self, node_count: int) -> None:
         self._majority = node_count // 2 + 1
-        self._votes: dict[str, tuple[int, int]] = {}  # The time of arrival, and the offset.
+        # Each peer has the arrival time of its last vote, and its clock offset.
+        self._votes: dict[str, tuple[int, int]] = {}
 
     def add(self, peer: str, offset_ns: int, *, now_ns: int) -> None:
         self._votes[peer] = now_ns, offset_ns
@@ -26,7 +27,7 @@ class ClockVotes:
         return votes[self._majority - 1] if len(votes) >= self._majority else None
 
     def confirms(self, offset_ns: int, *, own_vote_ns: int, limit_ns: int, now_ns: int) -> bool:
-        """Whether the votes of a majority are within `limit_ns` of this time."""
+        """Return whether a majority of the nodes' clocks are within `limit_ns` of `offset_ns`."""
         if self._majority == 1:
             return True
         votes = [own_vote_ns, *self._recent(now_ns)]

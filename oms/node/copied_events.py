@@ -1,7 +1,8 @@
 """Replaces the COPIES events in a drop copy's replay with the events that they stand for.
 
 `queries.py` calls this pure module. A gateway that did the same would have to fetch the events of
-all accounts. It still does so for carried messages, for very large entries and with older nodes.
+all accounts. A gateway still does this work for messages that were carried over a sequence reset,
+for very large log entries, and with nodes of older releases.
 """
 
 from collections.abc import Callable
@@ -19,9 +20,10 @@ _OWN_AND_FIRST_SEQ: Final = pick("event_seq", "price")
 
 
 def with_copied_events(records: bytes, read: Callable[[int, int], bytes]) -> tuple[bytes, bool]:
-    """Return at least one numbered event, and whether the result covers all of `records`.
+    """Return `records` with each COPIES event replaced by the drop copy events it stands for.
 
-    `read` returns a number of records of the event log, from a sequence number on.
+    The result may be cut short, but has at least one numbered event. The second value is whether it
+    covers all of `records`. `read(first_seq, count)` returns records of the event log.
     """
     kinds, result = records[::EVENT_BYTES], bytearray()
     start, allowance = 0, READ_RECORDS_MAX

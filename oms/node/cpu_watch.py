@@ -10,14 +10,18 @@ from collections import deque
 from collections.abc import Callable
 from typing import Final
 
-# A CPU quota stops a process at a fixed phase of its period, which is usually 100 ms. The status
-# period would always meet the same phase. This period visits all phases evenly.
+# This is the time between samples. A CPU quota stops a process at a fixed phase of the quota's
+# period, which is usually 100 ms. Sampling at the status period would always meet the same phase,
+# whereas this period visits all phases evenly.
 PERIOD_NS: Final = 261_803_000
 SAMPLES: Final = 24  # The samples span about six seconds.
 
 
 class CpuWatch:
-    """`delay_ns` is the median of the last SAMPLES delays, or 0 until there are that many."""
+    """Measures how late the leader's loop wakes up for lack of CPU time.
+
+    `delay_ns` is the median of the last SAMPLES delays, or 0 until there are that many.
+    """
 
     def __init__(self, thread_time_ns: Callable[[], int]) -> None:
         self._thread_time_ns = thread_time_ns
@@ -27,7 +31,10 @@ class CpuWatch:
         self.delay_ns = 0
 
     def sample(self, now_ns: int, *, is_leading: bool) -> None:
-        """Call this at `due_ns`, and when the node begins to lead."""
+        """Record how late the loop has woken up, and set the next `due_ns`.
+
+        Call this at `due_ns`, and when the node becomes the leader.
+        """
         used_ns = self._thread_time_ns()
         if not is_leading:
             self._delays.clear()

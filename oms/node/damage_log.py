@@ -13,7 +13,7 @@ LOG_EVERY_NS: Final = 60_000_000_000
 
 
 class DamageLog:
-    """Writes at most one line in LOG_EVERY_NS."""
+    """Logs that the event log is damaged, at most once every LOG_EVERY_NS."""
 
     def __init__(self, monotonic_ns: Callable[[], int], log: Log) -> None:
         self._monotonic_ns = monotonic_ns

@@ -1,4 +1,4 @@
-"""Measures this node's syncs, and finds the node to which a leader with a slow disk hands over.
+"""Measures this node's disk syncs, and chooses a new leader if the leader's disk is slow.
 
 Called by the loop in each status period. The time is an argument. Evidence is counted in periods
 with syncs, not in seconds. All nodes sync the same entries, so the figures of a shared disk rise
@@ -16,13 +16,19 @@ from oms.replication.port import ROOM_AMPLE
 from oms.replication.sync_times import is_much_slower
 
 SAMPLES_KEPT: Final = 5
-SLOW_SAMPLES_MIN: Final = 10  # These must be consecutive,
-SLOW_FOR_NS: Final = 2_000_000_000  # and span at least this time.
-PAUSE_NS: Final = 30_000_000_000  # A node hands over for its disk at most once in this time.
+# A leader hands over only after this many consecutive samples in which its disk was slow.
+SLOW_SAMPLES_MIN: Final = 10
+# The consecutive slow samples must also span at least this time.
+SLOW_FOR_NS: Final = 2_000_000_000
+# A node hands over leadership because of a slow disk at most once in this time.
+PAUSE_NS: Final = 30_000_000_000
 
 
 class DiskWatch:
-    """`sync_ns` is the median of the last periods' mean sync times, or 0 before the first sync."""
+    """Measures this node's disk syncs, and compares them with those of its followers.
+
+    `sync_ns` is the median of the last periods' mean sync times, or 0 before the first sync.
+    """
 
     def __init__(self, syncs: Histogram) -> None:
         self._syncs = syncs
@@ -34,7 +40,10 @@ class DiskWatch:
         self.sync_ns = 0
 
     def sample(self) -> bool:
-        """Take the syncs since the last call, and return whether there were any."""
+        """Update `sync_ns` from the disk syncs since the last call.
+
+        Return whether there were any.
+        """
         sum_ns = self._syncs.sum_ns
         if sum_ns == self._sum_ns:
             return False
@@ -45,7 +54,11 @@ class DiskWatch:
         return True
 
     def successor(self, followers: Iterable[Status], now_ns: int) -> Status | None:
-        """Judge the new sample. `followers` are the current statuses of this node's followers."""
+        """Return the follower that should take over because this disk stays slower, or None.
+
+        Call this once for each new sample. `followers` are the current statuses of this node's
+        followers.
+        """
         able = [one for one in followers if one.sync_ns and one.may_lead and one.room == ROOM_AMPLE]
         fastest = min(able, key=lambda one: one.sync_ns or 0, default=None)
         if fastest is None or not is_much_slower(self.sync_ns, fastest.sync_ns or 0):

@@ -1,8 +1,9 @@
 """Decides whether this node is too far behind, or too slow, to serve subscribers with a feed key.
 
-login_requests.py calls it in each status period. It has no IO, and the time is an argument. A node
-that has lost its leader continues to serve, because its status and its responses report that loss.
-A leader is never too slow, so that one node remains for the subscribers.
+login_requests.py calls `FeedWatch` in each status period. This module does no I/O, and the time is
+an argument. A node that has lost its leader continues to serve, because its status and its
+responses report that loss. A leader is never too slow, so that one node remains for the
+subscribers.
 """
 
 from collections.abc import Sequence
@@ -13,9 +14,11 @@ from oms.node.status import FENCED
 from oms.replication.port import ROOM_AMPLE, ROOM_LOW
 from oms.replication.sync_times import is_much_slower
 
-LAG_MAX_NS: Final = 1_000_000_000  # A node has this time to apply what the leader has applied.
-SLOW_PERIODS_MIN: Final = 5  # A disk is slow after this many periods with new entries,
-SLOW_FOR_NS: Final = 2_000_000_000  # which must span at least this time.
+# A node counts as behind if it takes longer than this to apply what the leader has applied.
+LAG_MAX_NS: Final = 1_000_000_000
+# A disk counts as slow after it was slow in this many status periods with new entries.
+SLOW_PERIODS_MIN: Final = 5
+SLOW_FOR_NS: Final = 2_000_000_000  # The slow periods must also span at least this time.
 
 IS_FENCED: Final = "this node is fenced; use another node"
 IS_FULL: Final = "this node's disk is full; use another node"
@@ -25,13 +28,14 @@ IS_SLOW: Final = "this node's disk is much slower than another follower's; use a
 
 
 class FeedWatch:
-    """Compares this node's statuses with those of its peers."""
+    """Decides from its own and its peers' statuses whether a node may serve feed subscribers."""
 
     def __init__(self) -> None:
         self._is_starting = True
         self._is_behind = True
-        self._target_index = 0  # An applied index of the leader,
-        self._target_due_ns = -1  # and the time by which this node must reach it.
+        # This is an index that the leader has applied, and that this node must reach.
+        self._target_index = 0
+        self._target_due_ns = -1  # This is the time by which this node must reach `_target_index`.
         self._applied_index = 0
         self._slow_periods = 0
         self._slow_since_ns = 0
@@ -56,7 +60,11 @@ class FeedWatch:
         return IS_SLOW if self._is_slow else ""
 
     def _check_lag(self, own: Status, leader_index: int, now_ns: int) -> None:
-        """A node that is behind remains so until it reaches a target in time."""
+        """Update `_is_behind`, which shows whether this node lags behind the leader.
+
+        A node that is behind remains so until it reaches one of the leader's indexes within
+        LAG_MAX_NS.
+        """
         is_late = now_ns > self._target_due_ns
         if own.applied_index < min(self._target_index, leader_index):
             self._is_behind |= is_late
@@ -66,7 +74,10 @@ class FeedWatch:
         self._target_index, self._target_due_ns = leader_index, now_ns + LAG_MAX_NS
 
     def _check_disk(self, own: Status, peers: Sequence[Status], now_ns: int) -> None:
-        """Only periods with new entries count, because an idle node repeats its last sync time."""
+        """Update `_is_slow`, which shows whether another follower's disk stays much faster.
+
+        Only periods with new entries count, because an idle node repeats its last sync time.
+        """
         has_new_entries = own.applied_index > self._applied_index
         self._applied_index = own.applied_index
         has_faster_peer = _is_following(own) and any(

@@ -13,17 +13,20 @@ from oms.bounds import GATEWAY_LEASE_NS, GATEWAYS_MAX
 from oms.messages.link import AnnounceGateway, Gateways
 from oms.node.leases import Leases
 
-CONNECTED_NS: Final = 3_000_000_000  # A gateway announces itself once a second.
+# A gateway counts as connected for this long after an announcement, which it sends once a second.
+CONNECTED_NS: Final = 3_000_000_000
 DISTRUST_NS: Final = 600_000_000_000
 
 
 class GatewayList:
-    """Records announcements, and compares them with the leader's leases."""
+    """Records the gateways' announcements, and compares them with the leader's gateway leases."""
 
     def __init__(self, leases: Leases) -> None:
         self._leases = leases
-        self._latest: dict[int, tuple[int, AnnounceGateway]] = {}  # by gateway_id, oldest first
-        self._distrusted_until_ns: dict[int, int] = {}  # by gateway_id
+        # This maps a gateway ID to its last announcement and arrival time, with the oldest first.
+        self._latest: dict[int, tuple[int, AnnounceGateway]] = {}
+        # This maps a gateway ID to the time until which its reported connection is not counted.
+        self._distrusted_until_ns: dict[int, int] = {}
 
     def add(self, gateway: AnnounceGateway, now_ns: int) -> None:
         self._latest.pop(gateway.gateway_id, None)
@@ -34,7 +37,7 @@ class GatewayList:
             self._distrusted_until_ns.pop(gateway.gateway_id, None)
 
     def pushing_count(self, now_ns: int) -> int:
-        """Count the order gateways that push to this leader, and receive what it publishes."""
+        """Count the order gateways that send commands to this leader and receive its events."""
         count = 0
         for gateway_id in self._leases.heard_since(now_ns - CONNECTED_NS):
             _, one = self._latest.get(gateway_id, (0, None))
@@ -42,20 +45,21 @@ class GatewayList:
         return count
 
     def connected_count(self, now_ns: int) -> int:
-        """Count the order gateways that could push to this node if it were the leader."""
+        """Count the order gateways that could send commands to this node if it were the leader."""
         connected, until_ns = self._connected(now_ns), self._distrusted_until_ns
         return len({one.name for one in connected if now_ns >= until_ns.get(one.gateway_id, 0)})
 
     def distrust_connected(self, now_ns: int) -> None:
-        """Stop counting the gateways that report a connection, but whose pushes did not arrive.
+        """Stop counting the gateways that report a connection, but whose commands did not arrive.
 
-        Leadership would otherwise circle among the nodes. A reconnection ends the distrust.
+        Leadership would otherwise circle among the nodes. A gateway counts again after it
+        reconnects, or after DISTRUST_NS.
         """
         gateway_ids = [one.gateway_id for one in self._connected(now_ns)]
         self._distrusted_until_ns = dict.fromkeys(gateway_ids, now_ns + DISTRUST_NS)
 
     def trust_pushing(self, now_ns: int) -> None:
-        """End the distrust of the gateways whose pushes reach this leader again."""
+        """Count gateways as connected again once their messages reach this leader."""
         for gateway_id in list(self._distrusted_until_ns):
             if not self._leases.is_silent(gateway_id, now_ns):
                 del self._distrusted_until_ns[gateway_id]
@@ -68,14 +72,18 @@ class GatewayList:
         ]
 
     def failed(self, signaled: Collection[str]) -> set[int]:
-        """Return the IDs of the gateways that were signaled, or that a new process has replaced."""
+        """Return the IDs of the gateways named in `signaled`, or replaced by a new process."""
         newest = {one.name: one.gateway_id for _, one in self._latest.values()}
         running = {gateway_id for name, gateway_id in newest.items() if name not in signaled}
         return self._latest.keys() - running
 
     def current(self, now_ns: int, *, is_leader: bool) -> Gateways:
-        """Return the valid announcements. Only the leader's leases are up to date."""
-        # An announcement outlasts the lease, so a gateway that has exited is never unannounced.
+        """Return the gateways with unexpired announcements, and how many others hold a lease.
+
+        That number is 0 on a follower, because only the leader's leases are up to date.
+        """
+        # An announcement stays valid for longer than the lease, so that a gateway that has exited
+        # is never counted as holding a lease without an announcement.
         valid_ns = self._leases.lease_ns + GATEWAY_LEASE_NS
         valid = [
             one if now_ns - at_ns <= CONNECTED_NS else replace(one, is_connected=False)

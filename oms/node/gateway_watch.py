@@ -1,8 +1,8 @@
-"""Finds the nodes to which a leader that no order gateway reaches hands over.
+"""Chooses a new leader when no order gateway can reach the current one.
 
-Called by `succession.py` in each status period. Pure: the time is an argument. A leader that even
-one order gateway reaches stays, and a successor must have one. Leadership therefore comes to rest
-wherever the links are broken, and does not move if the gateways are down.
+Called by `succession.py` in each status period. Pure: the time is an argument. A leader stays if
+even one order gateway reaches it, and a successor must be reached by one. Leadership therefore
+settles whichever network links are broken, and does not move if the gateways are down.
 """
 
 from collections.abc import Iterable
@@ -12,20 +12,26 @@ from oms.messages.link import Status
 from oms.node.disk_watch import PAUSE_NS
 from oms.replication.port import ROOM_AMPLE
 
-# The nodes notice the start or the end of a gateway at different times, but within this time.
+# A leader without gateways waits at least this long before it hands over, because the nodes notice
+# a gateway's start or exit at different times within this span.
 WAIT_MIN_NS: Final = 2_000_000_000
 
 
 class GatewayWatch:
-    """Measures for how long only followers have had order gateways."""
+    """Measures for how long order gateways have reached only followers, and not the leader."""
 
     def __init__(self, lease_ns: int) -> None:
-        self._wait_ns = max(WAIT_MIN_NS, lease_ns * 2 // 5)  # This is two election timeouts.
+        # Two fifths of the gateway lease are two election timeouts.
+        self._wait_ns = max(WAIT_MIN_NS, lease_ns * 2 // 5)
         self._since_ns: int | None = None
         self._paused_until_ns = 0
 
     def successors(self, own_count: int, followers: Iterable[Status], now_ns: int) -> list[Status]:
-        """Return the nodes to hand over to now, with the best one first."""
+        """Return the followers that should take over leadership now, with the best one first.
+
+        The list is empty if `own_count`, the number of order gateways that reach this node, is not
+        0.
+        """
         able = [] if own_count else with_gateways(followers)
         if not able:
             self._since_ns = None

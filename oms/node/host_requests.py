@@ -15,7 +15,10 @@ HostRequest = link.AcceptClock | link.MeasureSync | link.GetResources
 
 @dataclass(frozen=True, slots=True)
 class HostRequests:
-    """`measure_sync` writes to the journal's disk, and returns the nanoseconds of the sync."""
+    """Serves an administrator's requests about the host's clock, disk and memory.
+
+    `measure_sync` writes to the journal's disk, and returns the nanoseconds that the sync took.
+    """
 
     status: StatusReader
     measure_sync: Callable[[], int]

@@ -1,7 +1,8 @@
-"""Passes a refused clock step on to the next process of a venue's only node.
+"""Preserves a single node's time across a restart, after it has ignored a jump of the host clock.
 
 With several nodes, a restarted node learns the venue's time from the others. For a single node,
-`oms cluster restart` writes this file instead. The node reads it once, and only in the same boot.
+`oms cluster restart` writes this file instead. The node reads the file once, and only if the host
+has not rebooted.
 """
 
 from pathlib import Path
@@ -25,7 +26,10 @@ def encode(now_ns: int) -> bytes:
 
 
 def take(folder: Path) -> int | None:
-    """Remove the file, and return its offset if that is still valid."""
+    """Remove the file, and return its clock offset in ns, or None if it is missing or invalid.
+
+    The offset is the venue's time minus the time since the host's boot, so a reboot invalidates it.
+    """
     path = folder / FILE_NAME
     if not path.exists():
         return None

@@ -14,7 +14,7 @@ from oms.transport.published_keys import CLUSTER_FILE, published, read_revision
 
 
 class KeyListReader:
-    """Follows the file, which an operator can replace while the node runs."""
+    """Reads the public keys in `cluster.toml`, which an operator can replace at run time."""
 
     def __init__(self, key_folder: Path) -> None:
         self._key_folder = key_folder
@@ -28,7 +28,8 @@ class KeyListReader:
             status = (host / CLUSTER_FILE).stat()
             version = (status.st_ctime_ns, status.st_size)
             if version != self._read_version:
-                # A replacement changes the nodes' keys through the log instead.
+                # The nodes' own keys are left out, because replacing a node changes them through
+                # the log instead.
                 listed = published(self._key_folder).items()
                 others = [key for name, key in listed if not name.startswith(keys.node_name(""))]
                 self._found, self._read_version = KeyList(read_revision(host), others), version

@@ -20,10 +20,12 @@ class Peer:
     node_id: str
     socket: Socket
     watchdog: Watchdog = field(default_factory=Watchdog)
-    is_sparse: bool = False  # The socket is subscribed only to the sparse statuses.
-    sparse_heard_ns: int | None = None  # The monotonic time of the last sparse status.
-    status: Status | None = None  # The last status,
-    heard_ns: int = 0  # and the monotonic time of its arrival.
+    # If this is true, the socket is subscribed only to the peer's sparse (low-rate) statuses.
+    is_sparse: bool = False
+    # This is the monotonic time at which the peer's last sparse (low-rate) status arrived.
+    sparse_heard_ns: int | None = None
+    status: Status | None = None  # This is the peer's last status.
+    heard_ns: int = 0  # This is the monotonic time at which `status` arrived.
 
     def must_reconnect(self, now_ns: int) -> bool:
         return dialing.must_replace(self.socket, self.watchdog, now_ns)

@@ -1,4 +1,4 @@
-"""Decides whether a node receives every status of a peer, or only the sparse ones.
+"""Decides whether a node receives every status of a peer, or only the sparse (low-rate) ones.
 
 Called by the loop. Pure: the time is an argument. While no entry is applied and no clock is set, a
 status repeats the previous one, so an idle node needs few of them. A peer publishes the end of its
@@ -31,7 +31,10 @@ class PeerPace:
         return now_ns >= self._idle_from_ns
 
     def is_sparse_enough(self, peer: Peer, now_ns: int) -> bool:
-        """An older release publishes no sparse statuses."""
+        """Return whether this node is idle, and can do with the peer's sparse (low-rate) statuses.
+
+        The peer must have sent one recently, because an older release publishes none.
+        """
         heard_ns = peer.sparse_heard_ns
         has_sparse = heard_ns is not None and now_ns - heard_ns < SPARSE_OVERDUE_NS
         return has_sparse and self.is_idle(now_ns)

@@ -1,8 +1,8 @@
 """Provides the index of the previous trading day's file: its topics and its sessions' streams.
 
-A process that has ended that day already has the index. Any other process builds it after it has
-rejoined the cluster, or when a client needs it. The file may still have to be fetched from another
-node. A large file is indexed on a thread, which releases the interpreter after every chunk.
+A process that has ended that day already has the index. Any other process builds the index after
+rejoining the cluster, or when a client needs the index. The file may still have to be fetched from
+another node. A large file is indexed on a thread, which releases the GIL after every chunk.
 """
 
 import contextlib
@@ -26,19 +26,24 @@ from oms.replication.errors import SCARCE
 from oms.runtime import affinity
 from oms.wire.event_positions import add_positions
 
-CHUNK_RECORDS: Final = 1_024  # They are indexed in about 0.1 ms.
-INLINE_RECORDS_MAX: Final = 1 << 15  # The node's loop indexes so many in a few milliseconds.
+CHUNK_RECORDS: Final = 1_024  # A chunk of this many records is indexed in about 0.1 ms.
+# A file with at most this many records is indexed without a thread, which blocks the node's loop
+# for a few milliseconds.
+INLINE_RECORDS_MAX: Final = 1 << 15
 RECHECK_NS: Final = 1_000_000_000
 _WHERE: Final = "in the last day of the archive"
 
 
 class StillIndexingError(Exception):
-    """The request can be answered later."""
+    """The previous day's file is still being indexed, so the request must be repeated later."""
 
 
 @dataclass
 class DayIndex:
-    """The positions in one day's file, which is `streams.file`."""
+    """The index of one day's event file, which is `streams.file`.
+
+    It has the positions of each session's, account's and instrument's events.
+    """
 
     streams: FileStreams
     accounts: Table = field(default_factory=dict)
@@ -47,7 +52,10 @@ class DayIndex:
 
 
 def index_day(file: EventFile) -> DayIndex | None:
-    """Return None if a power cut has torn the file, because records are found by position."""
+    """Build the index of one day's event file, or return None if a power cut has torn the file.
+
+    A torn file cannot be used, because records are found by their position.
+    """
     streams, position = FileStreams(file), 0
     day = DayIndex(streams)
     tables = day.accounts, day.instruments, streams.current
@@ -63,12 +71,15 @@ def index_day(file: EventFile) -> DayIndex | None:
 
 
 class _Indexing:
-    """Indexes one file, which it owns. A file that does not end at `end_seq` is only checked."""
+    """Indexes one event file, on a thread if it is large, and closes the file in the end.
+
+    A file whose last event is not `end_seq` is only checked for damage.
+    """
 
     def __init__(self, file: EventFile, node: Path, end_seq: int) -> None:
         self.day: DayIndex | None = None
         self.is_done = False
-        self.is_damaged = True  # This value is valid once the work is done.
+        self.is_damaged = True  # `is_damaged` is meaningful only once `is_done` is true.
         self._file = file
         self._node = node
         self._end_seq = end_seq
@@ -101,7 +112,10 @@ class _Indexing:
         return saved is not None and saved.base < self._file.event_seq < self._end_seq
 
     def _take_checksums(self) -> bool:
-        """Take each record's checksum for later reads. Return False if the file has changed."""
+        """Compute each record's checksum for later reads, and return whether the file is unchanged.
+
+        The file is compared with the CRC that was saved when the day ended, if there is one.
+        """
         file, crc = self._file, 0
         file.checksums = EventChecksums(file.base)
         for first_seq in range(file.base + 1, file.event_seq + 1, CHUNK_RECORDS):
@@ -110,18 +124,25 @@ class _Indexing:
         return saved is None or saved.base != file.base or saved.crc == crc
 
     def __del__(self) -> None:
-        """The thread can outlive the day, so the last user closes the file."""
+        """Close the file only when its last user is gone, because the thread can outlive the
+        day.
+        """
         self._file.close()
 
 
 class PreviousDay:
-    """`known` is the index, if this process has built it while that day's events were written."""
+    """Provides the index of the previous trading day's event file, and builds it if necessary.
+
+    `known` is that index, if this process built it while the day's events were written.
+    """
 
     def __init__(self, log: EventLog, known: DayIndex | None = None) -> None:
         self._log = log
         self._known = known
         self._indexing: _Indexing | None = None
-        self._tried = (0, 0)  # A damaged file is read again only after it has been replaced.
+        # This identifies the version of the file that was last indexed, so that a damaged file is
+        # read again only after it has been replaced.
+        self._tried = (0, 0)
         self._is_prepared = False
         self._is_unreadable = False
         self._recheck_ns = 0
@@ -135,12 +156,12 @@ class PreviousDay:
 
     @property
     def ready(self) -> DayIndex | None:
-        """The index, if it is complete."""
+        """The previous day's index, or None until it is complete."""
         return self._known if self._indexing is None else self._indexing.day
 
     @property
     def file(self) -> EventFile | None:
-        """The file of the complete index."""
+        """The previous day's event file, or None until its index is complete."""
         file = self.ready and self.ready.streams.file
         return file if isinstance(file, EventFile) else None
 
@@ -172,7 +193,10 @@ class PreviousDay:
         return is_missing and (self._log.folder / archive_fetch.MARKER).exists()
 
     def get(self) -> DayIndex | None:
-        """Return None if this node lacks the file. Raises: StillIndexingError, EventsDamaged."""
+        """Return the previous day's index, or None if this node lacks that day's file.
+
+        Raises: StillIndexingError, EventsDamaged.
+        """
         if self._known is not None or not self._log.base:
             return self._known
         if self._indexing is None or (self._indexing.is_done and self._indexing.day is None):
@@ -189,7 +213,8 @@ class PreviousDay:
             return None
         if not self._indexing.is_done:
             raise StillIndexingError
-        if self._indexing.is_damaged:  # Its messages have not expired, because others have them.
+        # Report damage rather than expired messages, because other nodes still have the messages.
+        if self._indexing.is_damaged:
             raise EventsDamaged(_WHERE)
         return self._indexing.day
 

@@ -1,7 +1,8 @@
 """Keeps the latest frames of followed market data topics, so that each frame is built once.
 
-login_requests.py reads through it. The subscribers of a busy topic are all at different positions,
-so they cannot share whole responses. The result always equals that of `Queries.replay_topic`.
+login_requests.py reads through `RecentFrames`. The subscribers of a busy topic are all at different
+positions, so they cannot share whole responses. The result always equals that of
+`Queries.replay_topic`.
 """
 
 from dataclasses import dataclass
@@ -10,13 +11,16 @@ from typing import Final
 from oms.messages import link
 from oms.node.queries import Queries
 
-FRAMES_MAX: Final = 512  # For each topic, about 100 KiB.
+FRAMES_MAX: Final = 512  # This many frames are kept for each topic, which takes about 100 KiB.
 TOPICS_MAX: Final = 64
 
 
 @dataclass(slots=True)
 class _Tail:
-    """Consecutive frames up to `last_seq`, which was the topic's end at `event_seq`."""
+    """A topic's latest frames, up to its message `last_seq`.
+
+    That was the topic's last message when the venue's last event was `event_seq`.
+    """
 
     frames: list[bytes]
     last_seq: int
@@ -24,15 +28,20 @@ class _Tail:
 
 
 class RecentFrames:
-    """The caller has brought the event index up to date."""
+    """A cache of the latest frames of market data topics.
+
+    The caller must bring the event index up to date before each read.
+    """
 
     def __init__(self, queries: Queries) -> None:
         self._queries = queries
         self._tails: dict[str, _Tail] = {}
-        self._reader_changes = -1  # It also changes when messages expire.
+        # The cache is cleared when the index's counter differs from this copy. That counter also
+        # changes when messages expire.
+        self._reader_changes = -1
 
     def read(self, topic: str, from_seq: int, count: int) -> link.Frames:
-        """Raises: CannotAnswer."""
+        """Return up to `count` frames of the topic, from `from_seq` on. Raises: CannotAnswer."""
         if self._reader_changes != self._queries.index.reader_changes:
             self._reader_changes = self._queries.index.reader_changes
             self._tails.clear()
@@ -50,7 +59,7 @@ class RecentFrames:
         return found
 
     def _extend(self, topic: str, tail: _Tail, count: int) -> bool:
-        """Add at most `count` frames. Return False if they do not reach the topic's end."""
+        """Add up to `count` new frames to `tail`. Return False if the topic has more than that."""
         if tail.event_seq == self._queries.event_seq:
             return True
         found = self._queries.replay_topic(topic, tail.last_seq + 1, count)

@@ -1,8 +1,8 @@
-"""Tries a raise of capacities in a forked process, before the command enters the log.
+"""Rehearses a command that raises the engine's capacities in a forked process, before it is logged.
 
-A failed allocation would abort every node at the same entry. The child process rebuilds its copy
-of the state with the new sizes, so only that process aborts. The loop waits for the fork alone, and
-the administrator repeats the request until the rehearsal is done.
+A failed allocation would abort every node at the same entry. The child process rebuilds its copy of
+the state with the new sizes, so only that process aborts. The node's loop waits only for the fork
+itself, and the administrator repeats the request until the rehearsal is done.
 """
 
 import os
@@ -20,24 +20,31 @@ from oms.node.engine import Engine
 from oms.runtime import affinity, memory
 from oms.runtime.process_log import Log
 
-FURTHER_STATES: Final = 2  # Beside the old state, a rebuild holds a snapshot and the new state.
+# Besides the old state, a rebuild needs memory for two more copies: a snapshot and the new state.
+FURTHER_STATES: Final = 2
 _MB: Final = 1_000_000
 _RUNNING: Final = link.Rehearsal(is_done=False)
 
 
 @runtime_checkable
 class RehearsingEngine(Protocol):
-    """The compiled engine. The reference engine allocates nothing for a capacity."""
+    """An engine that can try a capacity increase in a child process.
+
+    Only the compiled engine can. The reference engine allocates nothing for a capacity.
+    """
 
     def rehearse_beside(self, command: bytes, file: int) -> int:
-        """Start a process that applies the record to its copy of the state. Raises: OSError."""
+        """Fork a process that applies `command` to its copy of the state, and return its ID.
+
+        The process writes its result to the descriptor `file`. Raises: OSError.
+        """
 
     def join_pages(self) -> None:
-        """Join the memory pages that the fork has split, once that process has ended."""
+        """Merge the huge memory pages that the fork has split, once the child has exited."""
 
 
 class Rehearsals:
-    """The latest rehearsal of one engine. Only one runs at a time."""
+    """Runs trials of capacity increases, one at a time, and keeps the latest result."""
 
     def __init__(
         self,
@@ -50,7 +57,8 @@ class Rehearsals:
         self._log = log
         self._state_bytes = state_bytes
         self._request: link.RehearseCapacity | None = None
-        self._result = link.Rehearsal(is_done=True)  # The waiting thread replaces it.
+        # The thread that waits for the child process replaces this result.
+        self._result = link.Rehearsal(is_done=True)
         self._is_logged = True
 
     def answer(self, request: link.RehearseCapacity) -> link.Rehearsal:
@@ -113,7 +121,9 @@ class Rehearsals:
         elif (reason := RejectReason(written[0])) and self._rebuilds():
             self._end(f"would reject the command with {reason.name}")
         else:
-            self._end("")  # The engine explains a wrong number of client order IDs itself.
+            # The rehearsal passes. If only the number of client order IDs is invalid, the engine
+            # explains that itself when it rejects the real command.
+            self._end("")
 
     def _rebuilds(self) -> bool:
         assert self._request is not None
@@ -124,7 +134,10 @@ class Rehearsals:
 
 
 def _fork(engine: RehearsingEngine, record: bytes) -> tuple[int, int]:
-    """Return the child's ID, and the pipe with its result. The child writes no core dump."""
+    """Fork the rehearsal, and return the child's process ID and the pipe for its result.
+
+    The child writes no core dump.
+    """
     reader, writer = os.pipe()
     core_limits = resource.getrlimit(resource.RLIMIT_CORE)
     resource.setrlimit(resource.RLIMIT_CORE, (0, core_limits[1]))

@@ -5,7 +5,7 @@
 
 
 class CannotAnswer(Exception):
-    """The request is understood and rejected. The response contains the text."""
+    """The node has understood a request, but rejects it. The response has the exception's text."""
 
 
 class EventsDamaged(CannotAnswer):

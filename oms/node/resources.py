@@ -8,7 +8,9 @@ from oms.runtime import memory
 
 
 def measure_resources(data: Path) -> Resources:
-    """The memory limit excludes what other processes use, because the node cannot get that.
+    """Return the free and total disk space, and the node's memory use and limit.
+
+    The memory limit excludes what other processes use, because the node cannot get that memory.
 
     Raises: OSError.
     """

@@ -1,8 +1,9 @@
-"""Finds the records of sessions' streams that have ended, in the files of today and yesterday.
+"""Finds the records of sessions' ended message streams, in today's and yesterday's event files.
 
-The event index and `oms fix log` use it to read the previous day's stream, and the messages that a
-CARRIED event stands for. A stream consists of runs, because its last records can be in the next
-day's file. One call reads at most EVENTS_MAX events.
+The event index and `oms fix log` use this module to read the previous day's stream, and the
+messages that a CARRIED event has carried over a reset of sequence numbers. A stream consists of
+runs, each within one file, because its last records can be in the next day's file. One call reads
+at most EVENTS_MAX events.
 """
 
 import contextlib
@@ -19,7 +20,8 @@ from oms.node.event_file import EventFile
 from oms.node.event_log import EventLog
 from oms.node.rejections import EventsDamaged
 
-EVENTS_MAX: Final = 256  # Each needs a system call or two.
+# One call reads at most this many events, because each needs a system call or two.
+EVENTS_MAX: Final = 256
 _STAND_INS_MAX: Final = 4_096
 _OUT_SEQ: Final = pick_within("out_seq", "out_seq")
 _TRADING_DATE: Final = pick_within("trading_date", "trading_date")
@@ -30,23 +32,23 @@ Table = dict[int, "array[int]"]
 
 
 def read_at(file: EventFile | EventLog, position: int, count: int = 1) -> bytes:
-    """Raises: EventsDamaged."""
+    """Read `count` records from a zero-based position in the file. Raises: EventsDamaged."""
     return file.read_checked(file.base + 1 + position, count)
 
 
 def read_led(file: EventFile | EventLog, position: int) -> bytes:
-    """Read a record together with the records that lead it."""
+    """Read an event's record, together with the preceding records that belong to that event."""
     record = read_at(file, position)
     lead = lead_of(record, 0)
     return read_at(file, position - lead, lead) + record if lead else record
 
 
 class Run(NamedTuple):
-    """A session's records with consecutive numbers. Shape: a file, and the positions in it."""
+    """A session's events with consecutive sequence numbers. Shape: a file, and positions in it."""
 
     file: EventFile | EventLog
     positions: "array[int]"
-    trading_date: int = 0  # It is 0 if unknown.
+    trading_date: int = 0  # The trading date is 0 if it is unknown.
 
     def event(self, place: int) -> Event:
         return unpack_event(read_at(self.file, self.positions[place]))
@@ -58,7 +60,10 @@ class Run(NamedTuple):
 
     @property
     def first_original(self) -> int:
-        """The first number after a login that has carried messages over, and after those."""
+        """The run's first sequence number after the messages that its login has carried over.
+
+        If the login has carried none over a sequence reset, this is `first_number`.
+        """
         if len(self.positions) > 1 and (second := self.event(1)).kind == EventKind.CARRIED:
             return second.out_seq + 1
         return self.first_number
@@ -74,7 +79,9 @@ class Run(NamedTuple):
 
 
 class DayStart(NamedTuple):
-    """Shape: a trading date, its midnight, and the position at which its streams begin."""
+    """Shape: a trading date, its midnight, and the file position where its sessions' streams
+    begin.
+    """
 
     trading_date: int
     midnight_ns: int
@@ -82,7 +89,10 @@ class DayStart(NamedTuple):
 
 
 class FileStreams:
-    """The runs in one file. `add_positions` extends `current` and `ended`."""
+    """The runs (consecutively numbered events) of each session in one event file.
+
+    `add_positions` extends `current` and `ended`.
+    """
 
     def __init__(self, file: EventFile | EventLog) -> None:
         self.file = file
@@ -91,7 +101,10 @@ class FileStreams:
         self.days: list[DayStart] = []
 
     def start_day(self, position: int) -> None:
-        """End the earlier runs. `position` is that of DAY_STARTED, and later ones may be known."""
+        """Record the start of a trading day, and end each session's run of events from before it.
+
+        `position` is that of the DAY_STARTED event. Later events may already have been indexed.
+        """
         started = unpack_event(read_at(self.file, position))
         while position and _starts_stream(unpack_event(read_at(self.file, position - 1))):
             position -= 1
@@ -105,26 +118,31 @@ class FileStreams:
             self.ended.setdefault(session_id, []).append(run)
             if rest := _cut_off(run, position):
                 self.current[session_id] = rest
-        if len(self.days) > 1:  # The file has several days, as in the lab.
+        # The file has several trading days, as in the lab, so runs from before the previous day are
+        # dropped.
+        if len(self.days) > 1:
             for runs in self.ended.values():
                 runs[:] = [run for run in runs if run[0] >= self.days[0].position]
 
     def runs(self, session_id: int, *, begin: int = 0, end: int | None = None) -> Iterator[Run]:
-        """Yield the runs that start between two positions, the newest first."""
+        """Yield the session's runs of events that start between two positions, the newest first."""
         for run in (self.current.get(session_id), *reversed(self.ended.get(session_id, ()))):
             if run and begin <= run[0] and (end is None or run[0] < end):
                 dates = [day.trading_date for day in self.days if day.position <= run[0]]
                 yield Run(self.file, run, dates[-1] if dates else 0)
 
     def drop_empty_run(self, carried: bytes, offset: int) -> None:
-        """Forget the run before a CARRIED event's own, if it has only carried messages.
+        """Forget the session's previous run of events if it has only carried-over messages.
 
-        A client with old numbers leaves one at each attempt, and every replay would read them all.
+        `carried` has the CARRIED event of the new run at `offset`. A client with old sequence
+        numbers leaves such a run at each logon attempt, and every replay would otherwise read them
+        all.
         """
         runs = self.ended.get(unpack_event(carried, offset).session_id, [])
         end = unpack_event(carried, offset).event_seq - 2 - self.file.base
         place = bisect_left(runs, end, key=lambda run: run[0]) - 1
-        with contextlib.suppress(EventsDamaged):  # The run stays, and its replay is rejected.
+        # If the record is damaged, the run is kept, and a replay of it is rejected.
+        with contextlib.suppress(EventsDamaged):
             if place >= 0 and Run(self.file, runs[place]).event(-1).kind == EventKind.CARRIED:
                 del runs[place]
 
@@ -132,7 +150,10 @@ class FileStreams:
 def runs_before(
     session_id: int, end: int, today: FileStreams, previous: Callable[[], FileStreams | None]
 ) -> Iterator[Run]:
-    """Yield the runs of both files that start before a position of today's, the newest first."""
+    """Yield the session's runs of events that start before `end`, the newest first.
+
+    `end` is a position in today's file. The runs in the previous day's file follow today's.
+    """
     for run in today.runs(session_id, end=end):
         earlier = None if run.trading_date else previous()
         if earlier is not None and earlier.days:
@@ -144,7 +165,7 @@ def runs_before(
 
 
 def _cut_off(run: "array[int]", position: int) -> "array[int]":
-    """Remove and return the new day's part of a stream that continues."""
+    """Remove the positions from `position` on, which belong to the new day, and return them."""
     place = bisect_left(run, position)
     rest = run[place:]
     del run[place:]
@@ -157,7 +178,10 @@ def _starts_stream(event: Event) -> bool:
 
 
 def read_last_stream(runs: Iterable[Run], from_number: int) -> tuple[bytes, bool]:
-    """Read the newest stream among `runs`. Also return whether these are its last records."""
+    """Read a session's newest stream from `from_number` on.
+
+    Return the records, and whether they reach the end of the stream.
+    """
     for age, run in enumerate(runs):
         if run.first_number <= from_number:
             events = run.read(from_number)
@@ -167,11 +191,12 @@ def read_last_stream(runs: Iterable[Run], from_number: int) -> tuple[bytes, bool
 
 
 def read_carried(carried: bytes, earlier: Iterable[Run], from_number: int) -> tuple[bytes, int]:
-    """Read the records that a CARRIED event stands for, with their new numbers.
+    """Read the messages that a CARRIED event has carried over a reset, with their new numbers.
 
-    `earlier` are the runs before the event's own, the newest first. The event itself precedes the
-    records, with their trading date and no number. If the runs end too soon, the records are
-    stand-ins, and the second result is the last missing number. Otherwise it is 0.
+    `earlier` are the runs before the event's own, the newest first. In the result, the CARRIED
+    event precedes the records, with their trading date and no sequence number. If the runs lack the
+    messages, the records are placeholders, and the second result is the last missing number.
+    Otherwise the second result is 0.
     """
     head, last = _with_number(carried, 0), _number_of(carried)
     for run in earlier:
@@ -184,7 +209,10 @@ def read_carried(carried: bytes, earlier: Iterable[Run], from_number: int) -> tu
 
 
 def read_continued(today: Run, earlier: Iterator[Run], from_number: int) -> tuple[bytes, int]:
-    """Like `read_carried`, for the previous day's part of a stream that has continued."""
+    """Read the previous day's part of a stream whose sequence numbers continue today.
+
+    The result has the same form as that of `read_carried`.
+    """
     head, last = _STAND_IN.pack(EventKind.CARRIED, 0, 0, 0, 0), today.first_number - 1
     for run in earlier:
         if run.first_number < from_number < run.first_original:
@@ -203,7 +231,10 @@ def _with_date(head: bytes, run: Run) -> bytes:
 
 
 def _stand_ins(model: Event, first: int, last: int, *, news: int) -> bytes:
-    """The number `news` states that reports are missing. The others are heartbeats."""
+    """Return placeholder records for the lost messages from `first` to `last`.
+
+    The message numbered `news` is a News that reports the loss. The others are heartbeats.
+    """
     kind, records = EventKind.SESSION_MESSAGE, []
     for number in range(first, last + 1)[:_STAND_INS_MAX]:
         msg_type = NEWS if number == news else ord("0")

@@ -14,7 +14,9 @@ from oms.messages.enums import CommandKind, LaterKind
 from oms.runtime.process_log import Log, Value
 
 LOG_EVERY_NS: Final = 10_000_000_000
-LOG_ENTRY: Final = "LogEntry"  # Orders and administrative commands run when their entry is applied.
+# Orders and administrative commands are counted under this kind of request, because they run when
+# their log entry is applied.
+LOG_ENTRY: Final = "LogEntry"
 INVALID: Final = "Invalid"
 _KINDS: Final = (*(kind.__name__ for kind in get_args(link.Request)), LOG_ENTRY, INVALID)
 _COMMAND_NAMES: Final = {int(kind): kind.name for kind in (*CommandKind, *LaterKind)}
@@ -22,7 +24,10 @@ _NS_PER_MS: Final = 1_000_000
 
 
 class SlowRequests:
-    """`counts` has every kind from the start, so another thread may read it."""
+    """Counts and logs the requests that block the node's loop for too long.
+
+    `counts` has a key for every kind from the start, so another thread may read it.
+    """
 
     def __init__(self, monotonic_ns: Callable[[], int], say: Log) -> None:
         self.monotonic_ns = monotonic_ns
@@ -32,7 +37,7 @@ class SlowRequests:
         self._unlogged: Counter[str] = Counter()
 
     def finished(self, kind: str, began_ns: int) -> None:
-        """Report that the loop has worked on a request from `began_ns` until now."""
+        """Count and log a request that has run from `began_ns` until now, if that was too long."""
         took_ns = self.monotonic_ns() - began_ns
         if took_ns > SLOW_REQUEST_NS and self._count(kind):
             self._log(kind, took_ns)
@@ -45,7 +50,7 @@ class SlowRequests:
             self._log(LOG_ENTRY, took_ns, log_index=log_index, commands=commands)
 
     def _count(self, kind: str) -> bool:
-        """Return whether a line is due."""
+        """Count a slow request, and return whether the rate limit allows logging it."""
         self.counts[kind] += 1
         now_ns, logged_ns = self.monotonic_ns(), self._logged_ns.get(kind)
         if logged_ns is not None and now_ns - logged_ns < LOG_EVERY_NS:

@@ -14,7 +14,10 @@ _NS_PER_MS: Final = 1_000_000
 
 
 class SlowSyncs:
-    """`take_longest_ns` returns the duration of the longest sync since its last call."""
+    """Logs a warning when a sync of the journal has taken too long.
+
+    `take_longest_ns` returns the duration of the longest sync since its last call.
+    """
 
     def __init__(
         self, take_longest_ns: Callable[[], int], election_timeout_ms: int, log: Log

@@ -1,4 +1,4 @@
-"""The loop's periodic work on snapshots: it completes one, and starts or refuses the next."""
+"""The node's periodic work on snapshots: completing one, and starting or rejecting the next."""
 
 from oms.messages.link import CreateSnapshot
 from oms.node.parts import NodeParts

@@ -12,12 +12,13 @@ from oms.node.venue_clock import VenueClock
 from oms.plane.node import HeldEvents
 from oms.transport import topics
 
-# After a release, the gateway's own topic carries every event until its subscription has arrived.
+# After a gateway leaves standby, the leader keeps publishing every event on that gateway's own
+# topic for this long, until the gateway's normal subscription has arrived.
 OVERLAP_NS: Final = 200_000_000
 
 
 class StandbyGateways:
-    """Adds gateways to `Egress.held`, and removes them."""
+    """Manages `Egress.held`, the gateways on standby for which the leader holds events back."""
 
     def __init__(self, egress: Egress, leases: Leases, clock: VenueClock) -> None:
         self._egress = egress
@@ -25,7 +26,10 @@ class StandbyGateways:
         self._clock = clock
 
     def hold(self, request: HoldEvents, now_ns: int) -> bool:
-        """Return False if the gateway has no current lease, which also limits their number."""
+        """Begin to hold back a gateway's events, or return False if it has no current lease.
+
+        Requiring a lease also limits the number of gateways on standby.
+        """
         gateway_id = request.gateway_id
         if self._leases.is_silent(gateway_id, now_ns):
             return False
@@ -40,7 +44,7 @@ class StandbyGateways:
             self._egress.publish_held(held, self._clock.log_ns())
 
     def expire(self, now_ns: int) -> None:
-        """Release the gateways that have become silent, and remove those whose overlap is over."""
+        """End the standby of silent gateways, and remove those released over OVERLAP_NS ago."""
         for gateway_id, held in list(self._egress.held.items()):
             if 0 < held.ends_ns <= now_ns:
                 del self._egress.held[gateway_id]

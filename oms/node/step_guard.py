@@ -7,23 +7,31 @@ and changes only when the clock is set.
 
 from typing import Final
 
-# A log that is ahead loses one part in this many of the elapsed time, so the clock catches up.
+# While the log's time is ahead of the clock, it runs slower by one part in this many, so that the
+# clock catches up.
 CATCH_UP_PARTS: Final = 10
 
 
 class StepGuard:
-    """The offsets of the host's clock, of the node's clock, and of the log's time."""
+    """Keeps a node's clock from following a large forward jump of its host's clock.
+
+    The host's clock, the node's clock and the log's time are each kept as an offset from boot time.
+    """
 
     def __init__(self, host_ns: int, step_limit_ns: int | None) -> None:
         """With a `step_limit_ns` of None, the node's clock is always the host's."""
         self._step_limit_ns = step_limit_ns
         self._host_ns = self._own_ns = host_ns
-        self._highest_ns = host_ns  # A step that only undoes a backward step is not refused.
+        # This is the highest offset reached so far. It lets the node accept a forward step that
+        # only undoes a backward step.
+        self._highest_ns = host_ns
         self._log_ns: int | None = None
-        # The latest time that other nodes support. The host's clock is never followed further than
-        # the limit beyond it, so the small steps of one host cannot add up.
+        # This is the latest time that other nodes support. The node never follows its host's clock
+        # further than the step limit beyond this time, so one host's small steps cannot add up.
         self._supported_ns: int | None = None
-        self.has_venue_time = False  # A majority, a running node or the operator has confirmed it.
+        # This becomes true once a majority, a running node or the operator confirms the node's
+        # time.
+        self.has_venue_time = False
 
     @property
     def host_ns(self) -> int:
@@ -35,7 +43,7 @@ class StepGuard:
 
     @property
     def is_time_source(self) -> bool:
-        """Whether other nodes may take this node's time. It must not have fallen far behind."""
+        """Whether other nodes may adopt this node's time: it is confirmed, and not far behind."""
         limit_ns = self._step_limit_ns
         is_behind = limit_ns is not None and self._highest_ns - self._own_ns > limit_ns
         return self.has_venue_time and not is_behind
@@ -59,7 +67,11 @@ class StepGuard:
             self._follow_host()
 
     def observe_majority(self, reached_ns: int) -> None:
-        """Take the latest time that a majority has reached, while the venue's time is unknown."""
+        """Set the node's clock from the latest time that a majority has reached.
+
+        This applies only until the node's time is confirmed. The host's clock is still used unless
+        it is ahead of the majority's time by more than the step limit.
+        """
         limit_ns = self._step_limit_ns
         if limit_ns is None or not self._is_large_step(reached_ns):
             self._own_ns = self._host_ns
@@ -69,7 +81,7 @@ class StepGuard:
         self._highest_ns = max(self._own_ns, reached_ns)
 
     def observe_peer(self, peer_ns: int) -> None:
-        """Take the clock of any other node, once the venue's time is known."""
+        """Raise the time that peers support to `peer_ns`. Call this once the time is confirmed."""
         if self._supported_ns is None or peer_ns > self._supported_ns:
             self._supported_ns = peer_ns
 
@@ -80,10 +92,10 @@ class StepGuard:
         self.observe_host(self._host_ns)
 
     def observe_venue(self, peer_ns: int) -> None:
-        """Take the clock of a node that has the venue's time.
+        """Update this node's clock from that of a peer whose time is confirmed.
 
-        A late status makes that clock seem earlier. Only a node that has just started therefore
-        goes back to it, whereas every node goes forward.
+        A late status makes the peer's clock seem earlier. Only a node that has just started
+        therefore goes back to the peer's time, whereas every node goes forward to it.
         """
         if not self.has_venue_time:
             self._own_ns = peer_ns if self._is_large_step(peer_ns) else self._host_ns
@@ -95,9 +107,9 @@ class StepGuard:
             self.observe_host(self._host_ns)
 
     def is_credible(self, peer_ns: int) -> bool:
-        """Whether to compare clocks with a node that does not claim to have the venue's time.
+        """Return whether to compare clocks with a peer whose time is not confirmed yet.
 
-        If that node is far ahead, it has just started and is about to take this node's time.
+        If that peer is far ahead, it has just started and is about to adopt this node's time.
         """
         limit_ns = self._step_limit_ns
         return limit_ns is None or not self.is_time_source or peer_ns - self._own_ns <= limit_ns

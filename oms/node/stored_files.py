@@ -32,7 +32,7 @@ def is_stored(name: str) -> bool:
 
 
 def node_files(node: Path) -> list[Path]:
-    """Return the files that a copy of a node needs. Symbolic links are followed."""
+    """Return the files that a backup of a node needs. Symbolic links are followed."""
     files = LocalFiles(node)
     directories = [".", "journal", "snapshots", *(f"archive/{day}" for day in days_of(files))]
     names = (Path(directory, name) for directory in directories for name in files.names(directory))
@@ -42,7 +42,10 @@ def node_files(node: Path) -> list[Path]:
 def answer(
     node: Path, request: link.ListStored | link.ReadStored
 ) -> link.StoredNames | link.StoredPiece:
-    """Raises: OSError, or ValueError for a name that is not served."""
+    """List a directory of the node's history, or read a piece of one of its files.
+
+    Raises: OSError, or ValueError for a name that is not served.
+    """
     if isinstance(request, link.ListStored):
         if not _DIRECTORY.fullmatch(request.directory):
             raise ValueError(f"{request.directory!r} is not a directory of the node's history")

@@ -27,22 +27,28 @@ from oms.replication.snapshot_file import SnapshotDamaged
 # loading the state took. The multiple allows for an entry that visits all of a large state.
 ENTRY_CPU_S: Final = 20.0
 _LOAD_TIMES: Final = 10
-_MEMORY_SIGNALS: Final = (signal.SIGKILL, signal.SIGTERM)  # earlyoom sends SIGTERM first.
+# These signals count as a kill for lack of memory. earlyoom sends SIGTERM before SIGKILL.
+_MEMORY_SIGNALS: Final = (signal.SIGKILL, signal.SIGTERM)
 
 
 class Outcome(Enum):
-    """The result of a trial."""
+    """The result of applying a suspected log entry in a child process."""
 
     APPLIED = auto()
-    NO_MEMORY = auto()  # This includes every kill from outside, which comes without a reason.
-    CRASHED = auto()  # This includes an endless loop.
-    NOT_REACHED = auto()  # An earlier step failed, and the node's own start will report it.
+    # This outcome includes every kill from outside, because a signal does not state its reason.
+    NO_MEMORY = auto()
+    CRASHED = auto()  # This outcome includes an endless loop.
+    # The child failed before it reached the entry. The node's own start will report that failure.
+    NOT_REACHED = auto()
 
 
 def try_entry(
     data: Path, log_index: int, *, engine: Engine, cluster_id: int, node_id: str
 ) -> Outcome:
-    """Replay the log up to and including the entry. `engine` is new, and stays unchanged."""
+    """Replay the log up to and including `log_index` in a child process, and return the outcome.
+
+    `engine` must be new. Only the child's copy of it changes.
+    """
     parent = os.getpid()
     reading, writing = os.pipe()
     with mmap.mmap(-1, 1) as reached, os.fdopen(reading, errors="replace") as errors:
@@ -75,13 +81,17 @@ def try_entry(
 
 def _detach(*, error_fd: int) -> None:
     """Close the node's files, so that a child that outlives the node does not hold its lock."""
-    gc.freeze()  # A collected file object would close a descriptor that has been reused.
+    # Garbage collection of a file object would close a descriptor that has since been reused.
+    gc.freeze()
     os.dup2(error_fd, 2)
     os.closerange(3, os.sysconf("SC_OPEN_MAX"))
 
 
 def _limit_cpu_time() -> None:
-    """This timer counts only user time, so a host that is swapping does not run it down."""
+    """Start a timer that kills this process if the suspected entry uses too much CPU time.
+
+    The timer counts only user time, so it does not expire merely because the host is swapping.
+    """
     signal.signal(signal.SIGVTALRM, signal.SIG_DFL)
     signal.setitimer(signal.ITIMER_VIRTUAL, ENTRY_CPU_S + _LOAD_TIMES * time.process_time())
 
@@ -95,7 +105,7 @@ def _restore_before(data: Path, log_index: int, engine: Engine, *, cluster_id: i
 
 
 def _replay(data: Path, log_index: int, engine: Engine, reader: JournalReader) -> Iterator[int]:
-    """Yield the index of each entry just before it is applied."""
+    """Apply the journal up to `log_index`, and yield each entry's index just before applying it."""
     if engine.applied_index < reader.base_index:
         return
     skips = skip_orders.load(data)

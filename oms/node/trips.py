@@ -1,4 +1,4 @@
-"""Logs and counts the trips of accounts by their daily limits.
+"""Logs and counts trips, in which a daily risk limit puts an account into close-only mode.
 
 The replica's tally calls `note` for each trip since the start of the process. The thread of the
 metrics calls `describe`. The metrics name no account, and the log line has the account's ID.
@@ -16,7 +16,7 @@ _MONEY: Final = 10**MONEY_DIGITS
 
 
 class Trips:
-    """The number of trips by each limit, and the latest of them."""
+    """Counts how often each daily limit has made an account close-only, and keeps the last case."""
 
     def __init__(self, log: Log) -> None:
         self._log = log

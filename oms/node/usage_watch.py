@@ -14,11 +14,12 @@ from oms.metrics.sheet import Sheet
 from oms.node.engine import Engine
 
 SAMPLE_PERIOD_NS: Final = 10_000_000_000
-REJECTING_NS: Final = 300_000_000_000  # The alert NoCapacity looks back as far.
+# A rejected order is reported for this long, which equals the window of the alert NoCapacity.
+REJECTING_NS: Final = 300_000_000_000
 
 
 class UsageWatch:
-    """The last sample of the tables' usage, and whether orders were recently rejected."""
+    """Keeps the last sample of the engine's table usage, and whether orders were just rejected."""
 
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
@@ -33,7 +34,10 @@ class UsageWatch:
         self._is_rate_limiting = False
 
     def run(self, now_ns: int, *, reject_count: int, rate_limit_count: int = 0) -> None:
-        """The counts are the orders that were rejected with CAPACITY and RATE_LIMIT so far."""
+        """Note new rejections, and sample the usage of the engine's tables if a sample is due.
+
+        The two counts are the totals of orders rejected with CAPACITY and with RATE_LIMIT.
+        """
         if rate_limit_count != self._rate_limit_count:
             self._rate_limit_count = rate_limit_count
             self._rate_limiting_until_ns = now_ns + REJECTING_NS
@@ -47,7 +51,7 @@ class UsageWatch:
             self.read()
 
     def read(self) -> link.Usage:
-        """Take a sample now."""
+        """Sample the usage of the engine's tables now, and return it."""
         self._sample, self._sampled_index = self._engine.usage(), self._engine.applied_index
         return link.Usage(
             self._sampled_index,

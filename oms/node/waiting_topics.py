@@ -1,8 +1,8 @@
 """Decides when a node serves each pending request of a subscriber with a feed key.
 
-login_requests.py calls it. A request without news is parked, and costs nothing until its topic has
-an event. It is then served at once, unless the topic is busy. Requests for busy topics and for past
-messages are served in rounds, so that orders go first.
+login_requests.py calls this module. A request for which there is no new message is parked, and
+costs nothing until its topic has an event. The request is then served at once, unless the topic is
+busy. Requests for busy topics and for past messages are served in rounds, so that orders go first.
 """
 
 from collections import deque
@@ -14,31 +14,40 @@ from oms.messages import link
 from oms.node.replies import Asker
 from oms.plane.node import TopicWatch
 
-NEWS_PERIOD_NS: Final = 5_000_000  # The time between two rounds.
-PROMPT_BURST: Final = 4  # A quiet topic is served at once this often, and regains one per period.
+# Requests for busy topics and past messages are served in rounds that are this far apart.
+NEWS_PERIOD_NS: Final = 5_000_000
+# A quiet topic's requests are served at once up to this many times in a row. The topic regains one
+# such time in each NEWS_PERIOD_NS.
+PROMPT_BURST: Final = 4
 
 
 @dataclass(slots=True, eq=False)
 class Pending:
-    """A request that has no response yet."""
+    """A feed subscriber's long-poll request that has no response yet."""
 
     asker: Asker
     key: bytes
-    name: str  # A connection has one pending request with each name.
+    name: str  # A connection has at most one pending request with each name.
     request: link.FollowTopic | link.FollowAccount
     until_ns: int
-    owner: int = 0  # While it is parked, the account's ID or the instrument's negated ID.
+    # While the request is parked, this is its account's ID or its instrument's negated ID.
+    # Otherwise it is 0.
+    owner: int = 0
 
 
 class WaitingTopics:
-    """Each pending request is parked, or waits for the next round, or is due."""
+    """Schedules the pending requests of feed subscribers.
+
+    Each request is parked until its topic has an event, or waits for the next round, or is due.
+    """
 
     def __init__(self) -> None:
         self._parked: dict[int, list[Pending]] = {}
         self._next_round: list[Pending] = []
         self.due: deque[Pending] = deque()
         self.watch = TopicWatch(self._parked)
-        self._quiet_at_ns: dict[int, int] = {}  # When each topic has its complete burst again.
+        # This is when each topic has regained all PROMPT_BURST of its immediate responses.
+        self._quiet_at_ns: dict[int, int] = {}
         self._round_due_ns = 0
         self._sweep_due_ns = 0
 
@@ -91,7 +100,8 @@ class WaitingTopics:
             else:
                 self._next_round += self._take(owner)
         self.watch.news.clear()
-        if self.watch.has_admin_news:  # Permissions or holdings may have changed.
+        # After an administrative command, permissions or holdings may have changed.
+        if self.watch.has_admin_news:
             self.watch.has_admin_news = False
             self.unpark_all()
 
