@@ -1,6 +1,6 @@
 """Decides an ACT: administrative commands that a gateway sends for a user.
 
-The dispatcher calls it for an admitted ACT. oms/reference/acts.py has the rule.
+The dispatcher calls `perform_act` for an admitted ACT. oms/reference/acts.py has the rule.
 """
 
 from libc.string cimport memset
@@ -64,7 +64,10 @@ cdef inline bint is_privileged(const State* state, uint32_t user_id) noexcept no
 
 
 cdef inline bint is_act_whole(const State* state, const ActRecord* act) noexcept nogil:
-    """Whether so many administrative commands without a session precede the ACT."""
+    """Return whether the `act.command_count` records before the ACT are valid as its commands.
+
+    Each must be an administrative command without a session.
+    """
     cdef const OrderRecord* record = <const OrderRecord*>act
     cdef uint32_t i
     if act.command_count > ACT_COMMANDS_MAX or act.command_count > record - state.first_command:
@@ -89,7 +92,11 @@ cdef inline bint find_act(
 cdef inline uint32_t places_needed(
     const State* state, const ActRecord* act, uint32_t user_id
 ) noexcept nogil:
-    """Return how many lasting keys the act can add, with its own. It is 0 unless the act pays."""
+    """Return how many entries the ACT can add to the table of payment idempotency keys.
+
+    The count includes the ACT's own key. It is 0 unless an administrator's ACT has a key and
+    contains a payment that is not a repeat.
+    """
     cdef const CommandRecord* commands = <const CommandRecord*>act - act.command_count
     cdef bint pays = False
     cdef uint32_t count = 1
@@ -100,7 +107,8 @@ cdef inline uint32_t places_needed(
             if is_payment(commands[i].kind):
                 key = key_of_payment(&commands[i])
                 pays |= keyed_find(state, key) == NULL
-                # An earlier payment of this act can push out a key that is no longer recent.
+                # An earlier payment of this ACT can evict an idempotency key that is no longer
+                # recent, so such a key counts as new.
                 count += key != 0 and not is_key_recent(state, key)
     return count if pays else 0
 
@@ -108,7 +116,7 @@ cdef inline uint32_t places_needed(
 cdef inline void decide_act(
     State* state, const ActRecord* act, uint32_t user_id, ActOutcome* outcome
 ) noexcept nogil:
-    """Decide an act whose key is new."""
+    """Reject or apply an ACT (a user's batch of admin commands) with a new idempotency key."""
     cdef uint32_t places = places_needed(state, act, user_id)
     if act.command_count == 0:
         outcome.reason = REJECT_UNKNOWN_ID
@@ -128,7 +136,8 @@ cdef inline void decide_act(
     if places and outcome.applied:
         add_paying_act(state, outcome)
         return
-    # A user without a role must not be able to push the keys of others out.
+    # Only an administrator's or a risk officer's idempotency key is stored, so that other users
+    # cannot evict keys from the ring.
     if act.key and is_privileged(state, user_id):
         state.acts[state.acts_taken % ACT_KEYS_MAX] = outcome[0]
         state.acts_taken += 1
@@ -137,7 +146,7 @@ cdef inline void decide_act(
 cdef inline CommandRecord signed_command(
     const State* state, const ActRecord* act, uint32_t place
 ) noexcept nogil:
-    """The act's command at that place, as a command of the user's own session."""
+    """Return a copy of the ACT's command at index `place`, attributed to the user's session."""
     cdef const CommandRecord* sent = <const CommandRecord*>act - act.command_count + place
     cdef CommandRecord command = sent[0]
     command.session_id = acting_session_id(state, act)
@@ -172,7 +181,11 @@ cdef inline void carry_out_act(
 cdef inline uint8_t apply_for_user(
     State* state, uint32_t user_id, const CommandRecord* command
 ) noexcept nogil:
-    """Apply one command. A risk officer's limit does not stop following the default."""
+    """Apply one administrative command for a user, and return its reject reason or NONE.
+
+    If a risk officer changes a limit that the account inherits from the default limits, the limit
+    stays marked as inherited.
+    """
     cdef uint32_t account_id
     cdef uint64_t own_day_limits, following
     cdef uint16_t own_limits

@@ -1,7 +1,7 @@
-"""Finds the IDs of the rows that a reader wants, and builds a directory from given rows.
+"""Finds the directory rows that a request selects, and builds a `Directory` from given rows.
 
-engine.pyx includes this file. `select` in oms/messages/directory_parts.py defines the selection.
-A search scans one table in C, and creates Python objects only for the rows that it finds.
+engine.pyx includes this file. `select` in oms/messages/directory_parts.py defines the selection. A
+search scans one table in C, and creates Python objects only for the rows that it finds.
 """
 
 from libc.string cimport memcmp
@@ -178,7 +178,11 @@ cdef set _existing(ids, count, is_all):
 cdef int _add_named(
     set found, names, const void* column, size_t width, size_t stride, uint32_t count
 ) except -1:
-    """Add the rows with one of these names. `column` is the name of row 0."""
+    """Add to `found` the IDs of a table's rows whose name is one of `names`.
+
+    `column` points to the name field of row 0. The field has `width` bytes, and the rows are
+    `stride` bytes apart.
+    """
     cdef bytes key
     cdef const uint8_t* text
     cdef size_t length
@@ -197,7 +201,10 @@ cdef int _add_named(
 cdef inline bint _is_named(
     const uint8_t* name, size_t width, const uint8_t* key, size_t length
 ) noexcept nogil:
-    """Compare from the key's end, because numbered names begin alike."""
+    """Return whether the padded field `name` equals the uppercase `key`, ignoring case.
+
+    The comparison starts at the end, because numbered names have the same beginning.
+    """
     cdef size_t start = 0
     cdef size_t i = length
     cdef uint8_t letter

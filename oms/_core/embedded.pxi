@@ -1,8 +1,8 @@
-"""The calls of the engine that take memory, and what happens if there is none.
+"""Wraps the engine's operations that allocate memory, and handles a failed allocation.
 
 Included by engine.pyx. A node's engine aborts, because the other nodes can repair a dead node. An
 embedded engine runs in a user's interpreter, and raises MemoryError. If the memory runs out within
-an entry, that entry is half applied, so the engine releases its state and refuses further use.
+a log entry, that entry is half applied, so the engine releases its state and refuses further use.
 """
 
 from oms._core.image.rebuild cimport rebuild, wanted_room
@@ -25,7 +25,8 @@ cdef struct Reading:
     uint64_t size
     bint is_read
 
-cdef struct Walking:  # Nothing in the state changes.
+# The arguments and result of a read-only pass over the state: a snapshot, a digest or a check.
+cdef struct Walking:
     State* state
     Writer writer
     uint64_t result
@@ -60,7 +61,8 @@ cdef inline int apply_embedded(
     State* state, uint64_t log_index, const uint8_t* data, uint64_t size
 ) except -1:
     cdef Applying job = Applying(state, log_index, data, size)
-    cdef uint32_t commands = <uint16_t>(size // COMMAND_BYTES)  # A longer entry has no effect.
+    # The cast can truncate the count only for an oversized log entry, which has no effect anyway.
+    cdef uint32_t commands = <uint16_t>(size // COMMAND_BYTES)
     if UNLIKELY(
         orders_needed(state.pool.highest, commands) > state.pool.orders_max
         or names_needed(state.order_names.highest, commands) > state.order_names.counted_max
@@ -73,7 +75,10 @@ cdef inline int apply_embedded(
 
 
 cdef int make_room(State* state, uint32_t commands) except -1:
-    """Enlarge the tables that so many commands could fill, unless they have their capacities."""
+    """Enlarge an embedded engine's tables of orders and ClOrdIDs before it applies `commands`.
+
+    A table that already has its full capacity is not enlarged.
+    """
     cdef uint32_t orders = min(
         orders_needed(state.pool.highest, commands), state.capacities.orders_max
     )
@@ -85,7 +90,9 @@ cdef int make_room(State* state, uint32_t commands) except -1:
         state.room = wanted_room(state, commands)
     elif orders > state.pool.orders_max or names > state.order_names.counted_max:
         if not rebuild(state, NULL, commands):
-            _gc.collect()  # Markets that are no longer used may still hold their engines.
+            # The allocation failed. Collect unreachable `Market` objects, which may still hold
+            # their engines' memory, and try again.
+            _gc.collect()
             if not rebuild(state, NULL, commands):
                 fail_for_memory(state)
     return 0

@@ -20,7 +20,8 @@ static sigjmp_buf *quorate_guard;
 static void *quorate_scratch[QUORATE_SCRATCH_MAX];
 static unsigned quorate_scratch_count;
 
-/* oms/datadir/last_words.py recognizes the message. */
+/* Handle a failed allocation: jump to the innermost guard, or else print a message and abort.
+ * oms/datadir/last_words.py recognizes that message. */
 __attribute__((noreturn, noinline, cold, unused)) static void quorate_lack_memory(void)
 {
     if (quorate_guard != NULL)

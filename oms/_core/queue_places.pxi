@@ -1,7 +1,7 @@
 """Computes the quantity that has priority over each of a session's orders.
 
-`engine.pyx` includes this file. It only reads, and walks only the queues in which the session has
-an order. oms/messages/queue_places.py defines the quantity.
+`engine.pyx` includes this file. It only reads the state, and visits only the price levels in which
+the session has an order. oms/messages/queue_places.py defines the quantity.
 """
 
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
@@ -49,7 +49,10 @@ cdef bint _is_in_queue(const State* state, uint32_t slot) noexcept nogil:
 
 
 cdef int _walk_queue(State* state, const Order* own, dict ahead) except -1:
-    """Add the quantities of the session's orders in the level of `own` to `ahead`, by slot."""
+    """Store the quantity ahead of each of a session's orders in the price level of `own`.
+
+    `own` is one of the session's orders, and `ahead` is keyed by order slot.
+    """
     cdef uint64_t total = _displayed_at(state, own) if own.flags & ORDER_HIDDEN else 0
     cdef uint32_t slot = state.levels.levels[own.level].head
     cdef const Order* order

@@ -96,7 +96,11 @@ cdef uint32_t _most_recent_orders(const State* state) noexcept nogil:
 
 
 cdef int64_t _used_ids(State* state) except? -1:
-    """Estimate the IDs that have not expired, because expired ones are only removed gradually."""
+    """Estimate from a sample how much of the table of client order IDs is in use.
+
+    Only IDs that have not expired count, because expired ones are removed gradually. The result is
+    at least twice the count of the largest owner, and at most the table's capacity.
+    """
     cdef uint32_t stride = state.order_names.highest // USAGE_SAMPLE + 1
     cdef uint32_t* by_owner = <uint32_t*>calloc(state.numbers.user_count + 1, sizeof(uint32_t))
     cdef uint64_t total = 0

@@ -1,6 +1,7 @@
-"""Checks the capacities of the tables, and notes those that SET_CAPACITY raises.
+"""Checks the capacities of the tables, and records the new sizes that SET_CAPACITY requests.
 
-image/rebuild.pxd applies them at the end of the entry. oms/reference/growth.py has the rule.
+image/rebuild.pxd applies the new sizes at the end of the log entry. oms/reference/growth.py has the
+rule.
 """
 
 from oms._core.layout.types cimport *
@@ -42,14 +43,17 @@ cdef inline bint are_capacities_good(
 
 
 cdef inline uint32_t table_at(uint32_t field) noexcept nogil:
-    """Return the table of a field of SET_CAPACITY. That of the client order IDs comes first."""
+    """Return the table whose capacity is the size field number `field` of SET_CAPACITY.
+
+    Field 0 is for the table of client order IDs, and the other tables follow in their order.
+    """
     if field == 0:
         return TABLE_CLIENT_ORDER_IDS
     return field if field < TABLE_CLIENT_ORDER_IDS else field + 1
 
 
 cdef inline uint32_t* raised_size(State* state, uint32_t table) noexcept nogil:
-    """Return the place for a size that does not apply yet."""
+    """Return a pointer to a table's requested capacity, which has not taken effect yet."""
     if table == TABLE_TRADES:
         return &state.next_trades_max
     if table == TABLE_CURRENCIES:
@@ -58,7 +62,10 @@ cdef inline uint32_t* raised_size(State* state, uint32_t table) noexcept nogil:
 
 
 cdef inline uint8_t apply_set_capacity(State* state, const CapacityRecord* record) noexcept nogil:
-    """Apply SET_CAPACITY. No capacity is lowered, or raised above its ceiling."""
+    """Raise the table capacities in a SET_CAPACITY command, and return the reject reason or NONE.
+
+    The command is rejected if it would lower a capacity or exceed the maximum for a table.
+    """
     cdef const uint32_t* asked = &record.client_order_ids_max
     cdef uint32_t version = state.numbers.rule_version
     cdef uint32_t fields = TABLE_CURRENCIES if version >= RULES_GROWTH else 1

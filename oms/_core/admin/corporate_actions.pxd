@@ -1,4 +1,4 @@
-"""Pays a cash dividend or delists an instrument, and checks the key of a split.
+"""Pays a cash dividend or delists an instrument, and checks the idempotency key of a split.
 
 oms/reference/corporate_actions.py has the rule. The work of a command grows with the number of
 accounts and with the instrument's orders, but not with the positions in other instruments.
@@ -34,7 +34,7 @@ from oms._core.trading.removal cimport remove_order
 cdef inline uint8_t apply_corporate_action(
     State* state, const CorporateRecord* record
 ) noexcept nogil:
-    """Apply PAY_DIVIDEND or DELIST, once for each key."""
+    """Apply PAY_DIVIDEND or DELIST at most once for each idempotency key."""
     cdef const KeyedPosting* known = keyed_find(state, record.key)
     cdef KeyedPosting action
     cdef uint8_t reason
@@ -56,7 +56,7 @@ cdef inline uint8_t apply_corporate_action(
 
 
 cdef inline uint8_t apply_split(State* state, const SplitRecord* record) noexcept nogil:
-    """Apply SPLIT_SHARES, once for each key from rule version 11 on."""
+    """Apply SPLIT_SHARES. From rule version 11 on, a repeated idempotency key has no effect."""
     cdef const KeyedPosting* known = keyed_find(state, record.key)
     cdef KeyedPosting action
     cdef uint8_t reason
@@ -79,7 +79,7 @@ cdef inline uint8_t apply_split(State* state, const SplitRecord* record) noexcep
 
 
 cdef inline uint8_t apply_relist(State* state, const CorporateRecord* record) noexcept nogil:
-    """Let an instrument leave the phase CLOSED again."""
+    """Clear an instrument's delisted flag, so that it can leave the phase CLOSED again."""
     if not has_instrument(state, record.instrument_id):
         return REJECT_UNKNOWN_ID
     state.instruments[record.instrument_id].is_delisted = 0
@@ -95,14 +95,15 @@ cdef inline int64_t power_of_ten(uint32_t exponent) noexcept nogil:
 
 
 cdef inline int64_t price_unit(const Instrument* instrument) noexcept nogil:
-    """Return the amount per share that equals one price unit."""
+    """Return one price unit of the instrument as an amount per share, in 10^-6 of its currency."""
     return power_of_ten(PER_SHARE_SCALE - instrument.price_scale)
 
 
 cdef inline wide payment_for(int64_t position, int64_t per_share, int64_t unit) noexcept nogil:
-    """Return what a position receives, rounded toward zero.
+    """Return the cash that a position receives at `per_share`, rounded toward zero.
 
-    The two scales add up to that of money, so the price unit is also the divisor.
+    The instrument's price scale and quantity scale add up to the scale of money, so the price unit
+    `unit` is also the divisor that converts the product into money.
     """
     cdef wide size = <wide>max(position, -position) * per_share // unit
     return size if position >= 0 else -size
@@ -113,7 +114,7 @@ cdef inline bint is_beyond_money(wide amount) noexcept nogil:
 
 
 cdef inline uint8_t check_action(State* state, const CorporateRecord* record) noexcept nogil:
-    """Return why the command does not suit the instrument now, or NONE."""
+    """Return the reject reason if a dividend or delisting is invalid for the instrument now."""
     cdef bint is_dividend = record.kind == LATER_PAY_DIVIDEND
     cdef const Instrument* instrument
     if not has_instrument(state, record.instrument_id):
@@ -162,7 +163,7 @@ cdef inline uint8_t carry_out_action(State* state, const CorporateRecord* record
     elif is_too_much(state, record):
         reason = bad(state, &record.amount)
     else:
-        # This prevents busts.
+        # Trades up to this match ID can no longer be busted.
         state.instruments[record.instrument_id].scaled_match_id = state.numbers.match_id
         if record.kind == LATER_PAY_DIVIDEND:
             pay_dividend(state, record, listed, count)
@@ -190,7 +191,7 @@ cdef inline void pay_dividend(
 
 
 cdef inline int64_t fallen(int64_t price, int64_t fall) noexcept nogil:
-    """Lower a recorded price. A price of 0 means none, and every other stays positive."""
+    """Return `price` lowered by `fall`, but at least 1. A price of 0 means none and stays 0."""
     return max(price - fall, 1) if price else 0
 
 
@@ -217,7 +218,8 @@ cdef inline void delist(
     instrument.shares_issued = 0
     instrument.is_delisted = 1
     change_phase(state, record.instrument_id, PHASE_CLOSED)
-    if instrument.is_crossable:  # It was closed already, with orders for an auction.
+    # The flag is still set if the instrument was already closed and had orders for an auction.
+    if instrument.is_crossable:
         instrument.is_crossable = 0
         book_top(state, instrument, record.instrument_id)
 
@@ -225,7 +227,10 @@ cdef inline void delist(
 cdef inline void cancel_listed(
     State* state, uint32_t instrument_id, const Listed* listed, uint32_t count
 ) noexcept nogil:
-    """Cancel every order before any link is settled, so that all have the same reason."""
+    """Cancel the listed orders of a delisted instrument.
+
+    Linked orders are settled only after all are canceled, so that all have the reason DELISTED.
+    """
     cdef Instrument* instrument = &state.instruments[instrument_id]
     cdef const Order* order
     cdef uint32_t qty, i

@@ -1,7 +1,7 @@
-"""Lowers the orders that wait for a lower price by a cash dividend.
+"""Adjusts open buy orders and stop orders for a cash dividend by lowering their prices.
 
-It runs while the instrument still has its old prices. oms/reference/dividend_orders.py has the
-rule.
+`lower_orders` runs while the instrument still has its old prices. oms/reference/dividend_orders.py
+has the rule.
 """
 
 from oms._core.admin.order_list cimport Listed, put_back, restate, take_out
@@ -28,15 +28,17 @@ from oms._core.trading.reserve cimport peak_of, shown_of
 cdef struct Dividend:
     Instrument* instrument
     uint32_t instrument_id
-    int64_t fall  # This is the amount in price units.
+    int64_t fall  # The dividend per share in price units, rounded up.
     bint is_small
 
-# The plan for one order. If one of its new prices is 0, the order is canceled.
+# One order's new prices after a dividend. If one of them is 0, the order is canceled.
 cdef struct Lowered:
     uint32_t slot
-    uint32_t limit  # It may be a protection price.
+    uint32_t limit  # The new limit price, or the new protection price of an order without a limit.
     uint32_t stop
-    uint32_t peak  # This and `shown` are 0 if the order has no reserve.
+    # `peak` and `shown` are an iceberg order's display size and the quantity displayed now. Both
+    # are 0 for other orders.
+    uint32_t peak
     uint32_t shown
     uint8_t is_changed
     uint8_t has_stop
@@ -76,7 +78,7 @@ cdef inline bint has_no_price(const Lowered* plan) noexcept nogil:
 cdef inline uint32_t lowered(
     const State* state, const Dividend* dividend, int64_t price
 ) noexcept nogil:
-    """Return the valid price that is at least the dividend lower, or 0 if there is none."""
+    """Return `price` minus the dividend, rounded down to a valid price, or 0 if there is none."""
     return <uint32_t>price_floor(state, dividend.instrument, max(price - dividend.fall, 0))
 
 
@@ -108,7 +110,8 @@ cdef inline void plan_order(
     elif not plan.has_stop:
         plan.is_changed = 1
         plan.limit = lowered(state, dividend, order.price)
-    elif stop.is_elected and has_limit(ord_type):  # It is a limit order from now on.
+    # A stop-limit order that has been triggered is treated as a limit order.
+    elif stop.is_elected and has_limit(ord_type):
         plan.is_changed = 1
         plan.limit = lowered(state, dividend, present_limit(state, dividend, plan.slot))
         plan.stop = stop.price
@@ -117,7 +120,11 @@ cdef inline void plan_order(
 cdef inline void plan_market_order(
     const State* state, const Dividend* dividend, Lowered* plan
 ) noexcept nogil:
-    """Lower a protection price. A dormant order gets a new one when its auction begins."""
+    """Plan to lower a market order's protection price by the dividend.
+
+    An order that waits for a later auction is skipped, because it gets a new protection price when
+    that auction begins.
+    """
     cdef const Order* order = &state.pool.orders[plan.slot]
     if dividend.is_small or order.flags & ORDER_DORMANT:
         return
@@ -130,7 +137,10 @@ cdef inline void plan_market_order(
 cdef inline void plan_reached_stop(
     const State* state, const Dividend* dividend, Lowered* plan
 ) noexcept nogil:
-    """Lower a stop order that waits for a rise if the rise has happened, so that it triggers."""
+    """Plan to lower a stop order that triggers on a rise, if its stop price has been reached.
+
+    The order then still triggers after the dividend has lowered the market price.
+    """
     cdef const Order* order = &state.pool.orders[plan.slot]
     cdef const Stop* stop = &state.triggers.stops[plan.slot]
     cdef bint is_buy = order.side == SIDE_BUY
@@ -146,7 +156,8 @@ cdef inline void plan_reached_stop(
         return
     plan.is_changed = 1
     plan.stop = lowered(state, dividend, stop.price)
-    if not is_buy and has_limit(stop.ord_type):  # Its limit waits for a rise, too.
+    # A sell order keeps its limit price, because a sell limit also waits for the price to rise.
+    if not is_buy and has_limit(stop.ord_type):
         plan.limit = order.price
     elif plan.stop:
         plan.limit = new_limit(state, dividend, plan.slot, plan.stop)
@@ -164,7 +175,7 @@ cdef inline bint waits_for_entry(const State* state, uint32_t slot) noexcept nog
 cdef inline void plan_stop_order(
     const State* state, const Dividend* dividend, Lowered* plan
 ) noexcept nogil:
-    """Lower a stop order that waits for a fall. The dividend must not trigger it."""
+    """Plan to lower a stop order that triggers on a fall, so the dividend cannot trigger it."""
     cdef const Instrument* instrument = dividend.instrument
     cdef const Stop* stop = &state.triggers.stops[plan.slot]
     cdef bint is_buy = state.pool.orders[plan.slot].side == SIDE_BUY
@@ -182,7 +193,8 @@ cdef inline void plan_stop_order(
     is_in_reach = is_waiting and not is_on_best and market - dividend.fall <= present
     if dividend.is_small and not is_in_reach:
         return
-    if is_waiting and is_on_best:  # A tick table can round it onto the lowered best bid.
+    # Keep the stop price below the lowered best bid. A tick table could round both to one price.
+    if is_waiting and is_on_best:
         bid = lowered(state, dividend, market)
         price = min(price, price_floor(state, instrument, max(bid - 1, 0)))
     elif market and not is_waiting and present > dividend.fall:
@@ -202,7 +214,9 @@ cdef inline uint32_t new_limit(
     cdef int64_t limit = lowered(state, dividend, present)
     if has_limit(stop.ord_type):
         pass
-    elif stop.is_elected and not is_buy:  # It is measured from the trigger's price.
+    # A triggered sell stop's protection price was derived from the price that triggered it, so it
+    # is lowered by the dividend and not recomputed from the stop price.
+    elif stop.is_elected and not is_buy:
         limit = limit if limit else price_ceil(state, dividend.instrument, 1)
     else:
         limit = min(collar_price(state, dividend.instrument, is_buy, stop_price), present)
@@ -210,7 +224,10 @@ cdef inline uint32_t new_limit(
 
 
 cdef inline void lift_order(State* state, Lowered* plan) noexcept nogil:
-    """Take an order out. Hidden and stop orders always are, so that a level stays sorted by ID."""
+    """Remove an order from its book or list if the dividend changes it, to be put back later.
+
+    Hidden and stop orders are removed even if unchanged, so that a level stays sorted by order ID.
+    """
     cdef const Order* order = &state.pool.orders[plan.slot]
     if order.leaves == 0 or not (plan.is_changed or order.flags & (ORDER_STOP | ORDER_HIDDEN)):
         return
@@ -226,7 +243,7 @@ cdef inline bint is_market_in_book(const Order* order) noexcept nogil:
 
 
 cdef inline void count_market(State* state, const Order* order, int64_t qty) noexcept nogil:
-    """Change the quantity of market orders in an order's level."""
+    """For a resting market order, add `qty` to its price level's quantity of market orders."""
     if is_market_in_book(order):
         state.levels.market[order.level] += qty
 
@@ -247,7 +264,9 @@ cdef inline void place_order(
     if plan.is_changed:
         event = restate(state, plan.slot, RESTATED_DIVIDEND)
         event.time_in_force = order.time_in_force
-        if is_market_in_book(order):  # It is never published, and its price is not a limit.
+        # A resting market order is never published, and its price is not a limit, so its event
+        # shows no quantity and has the type MARKET.
+        if is_market_in_book(order):
             event.qty = 0
             event.ord_type = TYPE_MARKET
 
@@ -255,7 +274,10 @@ cdef inline void place_order(
 cdef inline void set_stop_price(
     State* state, const Dividend* dividend, uint32_t slot, uint32_t price
 ) noexcept nogil:
-    """Change a stop order that is in no list. A trailing stop starts again from its new price."""
+    """Set the stop price of an order that has been removed from its list of stop orders.
+
+    A trailing stop starts trailing again from the new price.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     cdef Stop* stop = &state.triggers.stops[slot]
     cdef uint32_t* given
@@ -272,7 +294,10 @@ cdef inline void set_stop_price(
 
 
 cdef inline void follow_link(State* state, const Dividend* dividend, uint32_t slot) noexcept nogil:
-    """Update a link for its first leg, so that it is done once."""
+    """Correct the holds and the entry price of a group of linked orders after a dividend.
+
+    The function acts only if `slot` is the group's first leg, so that each group is updated once.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     cdef uint32_t slots[LINK_ORDERS_MAX]
     cdef Link* link

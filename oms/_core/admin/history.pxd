@@ -1,8 +1,8 @@
 """Begins a new history of the venue, after its log has been restored from a backup.
 
-Called by the dispatcher before any other work of an entry whose first command is RESTORE. Only
-`oms/backup` writes that command, while no node runs, so its work is not limited by WORK_STEPS_MAX.
-The rule is explained in oms/reference/history.py.
+The dispatcher calls `apply_restore` before any other work of an entry whose first command is
+RESTORE. Only `oms/backup` writes that command, while no node runs, so its work is not limited by
+WORK_STEPS_MAX. The rule is explained in oms/reference/history.py.
 """
 
 from oms._core.admin.admin cimport begin_rules
@@ -15,7 +15,11 @@ from oms._core.trading.phase_change cimport move_phase, move_step
 
 
 cdef inline void apply_restore(State* state, const RestoreRecord* record) noexcept nogil:
-    """Apply RESTORE. An invalid record has no effect."""
+    """Apply RESTORE, which marks that the venue was restored from a backup.
+
+    Order IDs and match IDs continue above the record's `last_id`, and all sessions are logged out.
+    An invalid record has no effect.
+    """
     cdef EventRecord* event
     rare()
     if (

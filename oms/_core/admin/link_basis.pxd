@@ -1,6 +1,7 @@
-"""Derives what a link knows about its entry, when rule version 10 begins and after a split.
+"""Derives a link's `opened`, `entry_price` and given stop prices, which are called its basis.
 
-oms/reference/link_basis.py has the rule.
+A link is a group of linked orders. Its basis is derived when rule version 10 begins, and converted
+after a split. oms/reference/link_basis.py has the rule.
 """
 
 from oms._core.admin.split_ratio cimport Split, price_in, valid_in
@@ -14,7 +15,10 @@ from oms._core.state.state cimport State
 
 
 cdef inline void derive_link_bases(State* state) noexcept nogil:
-    """Give the links of rule version 9 a basis, while that version is still in force."""
+    """Derive `opened` and the given stop prices for linked orders from rule version 9.
+
+    The function runs just before the upgrade to version 10, while version 9 is still in force.
+    """
     cdef uint32_t slots[LINK_ORDERS_MAX]
     cdef uint32_t index, entry, i
     cdef Link* link
@@ -41,7 +45,10 @@ cdef inline void derive_given_stop(State* state, uint32_t slot, uint32_t entry) 
 
 
 cdef inline void convert_link_basis(State* state, const Split* split, uint32_t slot) noexcept nogil:
-    """Convert a linked order's part of the basis. The first leg converts the common part."""
+    """Convert a linked order's originally given stop price for a stock split.
+
+    For the link's first leg, also update the link's `opened` quantity and `entry_price`.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     cdef Link* link = link_of(&state.links, &state.pool, order)
     cdef uint32_t* given = given_stop_of(&state.links, slot)

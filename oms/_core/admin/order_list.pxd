@@ -1,7 +1,7 @@
 """Lists the live orders of an instrument, and moves them to new prices.
 
-It serves the commands that change all orders of an instrument that does not trade. The list has the
-sequence of oms/reference/order_list.py.
+Commands that change all orders of an instrument while it is not trading, such as a split, use this
+file. The orders are listed in the same sequence as by oms/reference/order_list.py.
 """
 
 from libc.stdlib cimport qsort
@@ -20,7 +20,9 @@ from oms._core.state.state cimport State, balance_of
 from oms._core.trading.reserve cimport shown_of, start_reserve, stop_reserve
 
 cdef struct Listed:
-    uint64_t turn  # The orders are sorted by it, and then by their place in the walk.
+    # The sort key. Orders with equal keys are sorted by `place`, the order in which they were
+    # found.
+    uint64_t turn
     uint32_t place
     uint32_t slot
 
@@ -28,7 +30,10 @@ cdef struct Listed:
 cdef inline Listed* list_orders(
     const State* state, uint32_t instrument_id, uint32_t* count
 ) noexcept nogil:
-    """Return at most MATCHES_MAX + 1 orders. The caller releases the scratch array."""
+    """Return a sorted array of an instrument's open orders, and store its length in `count`.
+
+    The array has at most MATCHES_MAX + 1 orders. The caller must free it with `release_scratch`.
+    """
     cdef Listed* listed = <Listed*>take_scratch(MATCHES_MAX + 1, sizeof(Listed))
     count[0] = find_orders(state, instrument_id, listed)
     return listed
@@ -46,8 +51,10 @@ cdef inline int compare_turns(const void* left, const void* right) noexcept nogi
 cdef inline uint32_t find_orders(
     const State* state, uint32_t instrument_id, Listed* found
 ) noexcept nogil:
-    """Find the instrument's live orders, one more than allowed at most, sorted as they will be put
-    back. Returns their number.
+    """Write an instrument's open orders to `found`, and return their number.
+
+    The search stops at MATCHES_MAX + 1 orders, which is one more than a command may change. The
+    orders are sorted in the sequence in which they will be put back into the book.
     """
     cdef OrderWalk walk
     cdef uint32_t count = 0
@@ -61,7 +68,9 @@ cdef inline uint32_t find_orders(
             found[count].place = count
             if state.pool.orders[slot].flags & ORDER_HIDDEN:
                 found[count].turn = state.pool.orders[slot].order_id | <uint64_t>1 << 60
-                if part == IN_BOOK and state.pool.orders[slot].prev:  # It stays behind that order.
+                # A hidden order must stay behind the order before it in its price level, even if
+                # its own order ID is lower.
+                if part == IN_BOOK and state.pool.orders[slot].prev:
                     found[count].turn = max(found[count].turn, found[count - 1].turn)
             elif part == WAITING and not state.triggers.stops[slot].is_elected:
                 found[count].turn = state.pool.orders[slot].order_id | <uint64_t>1 << 61
@@ -72,7 +81,10 @@ cdef inline uint32_t find_orders(
 
 
 cdef inline void take_out(State* state, uint32_t slot) noexcept nogil:
-    """Release an order's holds and remove it from its level; other lists keep it."""
+    """Release an order's holds, and remove it from its price level or list of stop prices.
+
+    A dormant order, a pegged order and a triggered stop order stay in their lists.
+    """
     cdef Order* order = &state.pool.orders[slot]
     ledger_hold(
         &state.positions, balance_of(state, order), &state.positions.positions[order.position],
@@ -92,7 +104,10 @@ cdef inline void take_out(State* state, uint32_t slot) noexcept nogil:
 
 
 cdef inline void put_back(State* state, uint32_t slot, uint32_t shown) noexcept nogil:
-    """Undo `take_out` at the order's present prices. An order without a reserve has `shown` 0."""
+    """Restore an order's holds and put it back at its present prices, undoing `take_out`.
+
+    `shown` is the displayed quantity of an iceberg order, and 0 for any other order.
+    """
     cdef Order* order = &state.pool.orders[slot]
     cdef Instrument* instrument = &state.instruments[order.instrument_id]
     cdef const Stop* stop = &state.triggers.stops[slot]
@@ -102,7 +117,7 @@ cdef inline void put_back(State* state, uint32_t slot, uint32_t shown) noexcept 
     )
     hold_fees(state, order, order.leaves)
     if order.flags & ORDER_DORMANT:
-        pass  # It has stayed in its list.
+        pass  # `take_out` has left the dormant order in its list.
     elif order.flags & ORDER_STOP:
         if stop.trail and not stop.is_elected:
             trailing_add(&state.triggers, state.pool.orders, slot)
@@ -120,7 +135,7 @@ cdef inline void put_back(State* state, uint32_t slot, uint32_t shown) noexcept 
 
 
 cdef inline EventRecord* restate(State* state, uint32_t slot, uint8_t reason) noexcept nogil:
-    """Write ORDER_RESTATED. A displayed order gets a new public number."""
+    """Write an order's ORDER_RESTATED event. A displayed order gets a new public order ID."""
     if state.pool.orders[slot].flags & (ORDER_DORMANT | ORDER_STOP | ORDER_HIDDEN | ORDER_PEG):
         return order_restated(state, slot, 0, 0, reason)
     state.numbers.order_id += 1

@@ -1,4 +1,4 @@
-"""Applies a command that moves cash or shares at most once for each key.
+"""Applies a command that moves cash or shares at most once for each idempotency key.
 
 Up to rule version 10, the keys are in the ring `state.keyed`. From version 11 on, they are in
 `state.payment_keys`, and the ring is empty. oms/reference/payment_keys.py has the rule.
@@ -19,7 +19,7 @@ cdef inline bint are_keys_lasting(const State* state) noexcept nogil:
 
 
 cdef inline const KeyedPosting* keyed_find(const State* state, uint64_t key) noexcept nogil:
-    """Return the command with that key, or NULL if there is none or the key is 0."""
+    """Return the stored payment command with this idempotency key, or NULL. Key 0 finds nothing."""
     cdef uint32_t i
     if key == 0:
         return NULL
@@ -30,7 +30,7 @@ cdef inline const KeyedPosting* keyed_find(const State* state, uint64_t key) noe
 
 
 cdef inline bint is_key_recent(const State* state, uint64_t key) noexcept nogil:
-    """Return whether the table has a command with that key, and must still keep it."""
+    """Return whether a payment's idempotency key is stored and too recent to be evicted."""
     cdef const KeptKey* kept = <const KeptKey*>key_find(&state.payment_keys, key, 0)
     return kept != NULL and state.numbers.last_timestamp - kept.time_ns < PAYMENT_KEY_NS
 
@@ -46,7 +46,7 @@ cdef inline uint64_t key_of_payment(const CommandRecord* command) noexcept nogil
 cdef inline uint8_t answer_repeat(
     State* state, const KeyedPosting* known, const KeyedPosting* posting
 ) noexcept nogil:
-    """Accept a command that equals the first one with its key, and reject any other."""
+    """Return NONE if `posting` repeats the `known` command with its key, or else WRONG_KEY."""
     if memcmp(known, posting, sizeof(KeyedPosting)):
         return REJECT_WRONG_KEY
     state.is_repeat = state.numbers.rule_version >= RULES_REPEATED_KEYS
@@ -83,7 +83,10 @@ cdef inline bint find_paying_act(
 
 
 cdef inline void add_paying_act(State* state, const ActOutcome* outcome) noexcept nogil:
-    """Keep an act's outcome in the fields of a posting."""
+    """Store the outcome of an ACT that made a payment in the table of idempotency keys.
+
+    The table's entries are `KeyedPosting` structs, so the outcome is packed into their fields.
+    """
     cdef KeyedPosting kept
     kept.key = outcome.key
     kept.amount = <int64_t>outcome.fingerprint
@@ -97,9 +100,12 @@ cdef inline void add_paying_act(State* state, const ActOutcome* outcome) noexcep
 
 
 cdef inline void begin_lasting_keys(State* state) noexcept nogil:
-    """Move the ring of rule version 10 into the table. Its keys count as new.
+    """Move the payment idempotency keys from the ring of rule version 10 into the key table.
 
-    The ring of acts does not show which of them have paid, so every applied one is copied.
+    The keys get the present time, so their retention period starts now.
+
+    The ring of ACT outcomes does not record which ACTs made a payment, so every ACT that applied a
+    command is copied too.
     """
     cdef uint64_t nth
     state.capacities.payment_keys_max = PAYMENT_KEYS_MAX

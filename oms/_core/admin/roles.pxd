@@ -1,6 +1,6 @@
 """Decides which administrative commands a user's role allows in an ACT.
 
-It changes nothing. oms/reference/roles.py has the rule.
+This file changes no state. oms/reference/roles.py has the rule.
 """
 
 from oms._core.layout.types cimport *
@@ -16,7 +16,7 @@ from oms._core.trading.mass_cancel cimport order_known_as
 cdef inline uint8_t check_role(
     State* state, uint32_t user_id, const CommandRecord* command
 ) noexcept nogil:
-    """Why the user may not send this command, or NONE."""
+    """Return why the user's role does not allow this administrative command, or NONE."""
     cdef uint8_t role = grant_of(state, user_id, 0)[0]
     cdef uint32_t account_id = 0
     if state.users[user_id].is_disabled:
@@ -50,7 +50,7 @@ cdef inline bint sets_own_password(
 cdef inline bint is_reserved(
     State* state, uint32_t user_id, const CommandRecord* command
 ) noexcept nogil:
-    """Whether only the owner may send it."""
+    """Return whether the command is reserved for the venue's owner, even against administrators."""
     cdef const CredentialRecord* credential = <const CredentialRecord*>command
     cdef const SessionRecord* record = <const SessionRecord*>command
     cdef const Session* session
@@ -117,7 +117,7 @@ cdef inline uint32_t account_concerned(
 cdef inline bint tightens(
     const State* state, uint32_t account_id, const CommandRecord* command
 ) noexcept nogil:
-    """Whether the command leaves no control of the account looser than it is."""
+    """Return whether the command loosens none of the account's risk controls."""
     cdef const Account* account = &state.accounts[account_id]
     cdef const SelfTradeRecord* self_trade = <const SelfTradeRecord*>command
     if command.kind == COMMAND_SET_KILL:
@@ -140,7 +140,7 @@ cdef inline bint tightens(
 
 
 cdef inline bint is_no_looser(int64_t limit, int64_t present) noexcept nogil:
-    """Whether a limit for which 0 means none is at least as tight as the present one."""
+    """Return whether `limit` is at least as tight as `present`, where 0 means no limit."""
     return present == 0 or (limit != 0 and limit <= present)
 
 
@@ -156,7 +156,11 @@ cdef inline bint tightens_restriction(
 cdef inline bint tightens_basics(
     const Account* account, const int64_t* values, uint32_t fields
 ) noexcept nogil:
-    """The four limits of SET_LIMITS are neighbors, in an account as in the records."""
+    """Return whether none of the four size limits that `fields` selects would be raised.
+
+    The four limits of SET_LIMITS are adjacent in an account and in the records, so both are read as
+    arrays.
+    """
     cdef const int64_t* present = &account.max_order_qty
     cdef uint32_t i
     for i in range(4):
@@ -176,7 +180,8 @@ cdef inline bint tightens_risk(const State* state, const RiskRecord* risk) noexc
         looser |= RISK_SHORT_SALE
     if risk.short_collateral < limits.short_collateral:
         looser |= RISK_SHORT_COLLATERAL
-    # These two must become tighter, because setting them clears their usage in version 9.
+    # The duplicate window and the order rate must become strictly tighter, because in rule version
+    # 9 setting them clears their usage.
     if limits.duplicate_window_ns and risk.duplicate_window_ns <= limits.duplicate_window_ns:
         looser |= RISK_DUPLICATES
     if limits.order_rate and not lowers_rate(risk, limits):
@@ -206,7 +211,9 @@ cdef inline bint tightens_day_limits(
     if state.numbers.rule_version >= RULES_GUARANTEES and (
         record.fields & DAY_SETTING_LOSS_FROM_CLOSE
     ):
-        return False  # Either way of measuring a loss can be the looser one.
+        # A risk officer must not switch `day_loss_from_close`, because either setting can be the
+        # looser one.
+        return False
     for i in range(<uint32_t>DAY_LIMITS):
         if record.fields >> i & 1 and not is_no_looser(
             values[i], state.day_usage.limits[record.account_id].most[i]

@@ -1,7 +1,7 @@
 """Converts a waiting stop order for a split, so that it keeps its meaning.
 
-Called by split.pxd from rule version 9 on, while the market still has its old prices. It changes
-nothing. oms/reference/split_stops.py has the rule.
+split.pxd calls this file from rule version 9 on, while the market still has its old prices. It
+changes no state. oms/reference/split_stops.py has the rule.
 """
 
 from oms._core.admin.split_ratio cimport Split, shares_in, valid_in
@@ -17,10 +17,10 @@ from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.state cimport State
 
-# A stop order's prices in the new shares. They may be out of range.
+# A stop order's prices after a stock split. They may be outside the valid range.
 cdef struct StopPrices:
     int64_t stop
-    int64_t limit  # or its protection price
+    int64_t limit  # The limit price, or the protection price of an order without a limit.
 
 
 cdef inline StopPrices stop_prices_in(
@@ -63,7 +63,11 @@ cdef inline StopPrices stop_prices_in(
 cdef inline uint32_t leaves_after(
     const State* state, const Split* its, uint32_t slot
 ) noexcept nogil:
-    """An order's new open quantity. A dormant leg rounds its entry's shares separately."""
+    """Return an order's open quantity after a stock split, rounded down to whole lots.
+
+    For a leg that waits for its entry order, the shares which that order has yet to trade are
+    rounded separately from the rest.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     cdef uint32_t entry = 0
     cdef uint32_t to_come
@@ -85,7 +89,7 @@ cdef inline int64_t added_for_link(
 cdef inline int64_t added_hold(
     const State* state, const Split* its, uint32_t slot, int64_t limit
 ) noexcept nogil:
-    """How much more cash a purchase needs at this valid limit than it holds now."""
+    """Return how much more cash a buy order must hold after a split at the valid price `limit`."""
     cdef const Order* order = &state.pool.orders[slot]
     cdef const FeeTerms* fees = &state.pool.fees[slot]
     cdef int64_t value = limit * shares_in(its, order.leaves)

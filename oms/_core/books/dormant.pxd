@@ -1,8 +1,8 @@
-"""An instrument's dormant orders, and the queue of its links whose legs are to be released.
+"""Lists an instrument's dormant orders, and queues its linked legs that are due for release.
 
-A dormant order is live and has its holds, but it neither trades nor is triggered. It is a leg that
-waits for its entry, or an order that waits for its call. The lists are in order of acceptance, and
-use the fields `next` and `prev`, which an order in the book uses for its level.
+A dormant order is open and holds its cash or shares, but it neither trades nor is triggered. It is
+a leg that waits for its entry order, or an order that waits for its auction. The lists are in order
+of acceptance, and use the fields `next` and `prev`, which an order in the book uses for its level.
 """
 
 from oms._core.books.link_table cimport Link, Links, link_index
@@ -17,12 +17,15 @@ cdef enum:
     DORMANT_LISTS = 3
 
 cdef struct Dormant:
-    uint32_t first[DORMANT_LISTS]  # Slots, or 0.
+    uint32_t first[DORMANT_LISTS]  # The slot of the first order in each list, or 0 if it is empty.
     uint32_t last[DORMANT_LISTS]
     uint32_t count
-    uint32_t stops  # The stop orders among the legs, which have their places in the Watch already.
-    uint32_t trailing  # The trailing ones among those.
-    uint32_t first_released  # Indexes of links, or 0.
+    # The number of dormant stop legs. They already count toward the instrument's capacity for stop
+    # orders (see `Watch`).
+    uint32_t stops
+    uint32_t trailing  # The number of dormant legs that are trailing stop orders.
+    # The table index of the first link in the queue of links whose legs are due for release, or 0.
+    uint32_t first_released
     uint32_t last_released
     uint32_t released
 
@@ -34,7 +37,7 @@ cdef inline uint32_t dormant_list(uint8_t time_in_force) noexcept nogil:
 
 
 cdef inline uint32_t due_in(const Dormant* dormant, uint8_t phase) noexcept nogil:
-    """The slot of the oldest order that waits for the call of this phase, or 0."""
+    """Return the slot of the oldest order that waits for the auction of this phase, or 0."""
     if phase == PHASE_PRE_OPEN or phase == PHASE_OPENING_AUCTION:
         return dormant.first[DORMANT_FOR_OPEN]
     return dormant.first[DORMANT_FOR_CLOSE] if phase == PHASE_CLOSING_AUCTION else 0
@@ -62,7 +65,7 @@ cdef inline void dormant_add(
 cdef inline void dormant_remove(
     Dormant* dormant, Order* orders, const Stop* stops, uint32_t slot
 ) noexcept nogil:
-    """Remove an order from its list. It keeps its flags for its last event."""
+    """Remove an order from its list of dormant orders, but leave its flags for its last event."""
     cdef const Order* order = &orders[slot]
     cdef uint32_t which = dormant_list(order.time_in_force)
     if order.prev:

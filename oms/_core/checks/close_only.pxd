@@ -1,7 +1,8 @@
-"""The one rule for close-only positions. oms/reference/close_only.py has the rule.
+"""Decides which orders may only reduce a position. oms/reference/close_only.py has the rule.
 
-While nobody is tripped or killed and nothing is restricted, one flag keeps all orders away from
-this code. Like a gate word, the flag may be set unnecessarily, and it is cleared on the next day.
+While no daily limit is tripped, no kill switch is on and nothing is restricted, the flag
+`close_only.is_possible` is clear and orders skip these checks. Like the `gate` of an account, the
+flag may be set unnecessarily, and it is recomputed on the next day.
 """
 
 from oms._core.books.link_table cimport is_leg
@@ -16,13 +17,13 @@ from oms._core.state.state cimport State
 
 
 cdef inline void expect_close_only(State* state) noexcept nogil:
-    """Set the flag, because of a trip, a restriction, or the kill of an account or a session."""
+    """Enable the close-only checks, after a tripped daily limit, a restriction or a kill switch."""
     state.close_only.is_possible = state.numbers.rule_version >= RULES_GUARANTEES
     state.close_only.events_seen = state.buffer.count
 
 
 cdef inline void review_close_only(State* state) noexcept nogil:
-    """Compute the flag from the gate words and the kill switches."""
+    """Recompute `close_only.is_possible` from the GATE_RESTRICTED bits and the kill switches."""
     cdef bint has_kill = False
     cdef uint32_t gates = 0
     cdef uint32_t i
@@ -39,7 +40,7 @@ cdef inline void review_close_only(State* state) noexcept nogil:
 
 
 cdef inline uint8_t close_only_cause(const State* state, uint32_t position_slot) noexcept nogil:
-    """The reject reason that makes a position close-only, or NONE."""
+    """Return why a position is close-only (reject reason CLOSE_ONLY or DAY_LIMIT), or NONE."""
     cdef const Position* position = &state.positions.positions[position_slot]
     if LIKELY(not state.close_only.is_possible):
         return REJECT_NONE
@@ -58,20 +59,26 @@ cdef inline void mark_if_close_only(const State* state, Order* order) noexcept n
 
 
 cdef inline int64_t closable_by(const State* state, const Order* order) noexcept nogil:
-    """The quantity that orders on this order's side can trade before they open a position."""
+    """Return how much the orders on this order's side can trade before they open a position."""
     cdef int64_t held = state.positions.positions[order.position].qty
     return max(-held if order.side == SIDE_BUY else held, 0)
 
 
 cdef inline int64_t accepted_stop(const State* state, const Order* order) noexcept nogil:
-    """The stop price in an order's terms, or 0. A trailing stop updates it only when it enters."""
+    """Return the stop price stored in an order's attributes, or 0 if it has none.
+
+    For a trailing stop, this price is updated only when the order is triggered and enters.
+    """
     if not order.flags & ORDER_HAS_TERMS:
         return 0
     return state.pool.terms[slot_of_any(&state.pool, order)].stop_price
 
 
 cdef inline bint is_protective(const State* state, const Order* order) noexcept nogil:
-    """Whether the order is a leg or a stop order. Earlier rules leave out a triggered one."""
+    """Return whether the order is a leg of linked orders or a stop order.
+
+    Before rule version 10, a stop order no longer counts once it has been triggered.
+    """
     cdef size_t slot = slot_of_any(&state.pool, order)
     return (
         is_leg(&state.links, &state.pool, order)
@@ -91,7 +98,11 @@ cdef inline bint is_killed_stop(const State* state, const Order* resting) noexce
 
 
 cdef inline bint is_bound(const State* state, const Order* resting) noexcept nogil:
-    """Whether the rule applies to an order in the book. A restriction spares older plain orders."""
+    """Return whether a resting order may only trade as much as closes its position.
+
+    A close-only restriction exempts the plain orders that were accepted before it. A tripped daily
+    limit exempts no order.
+    """
     if close_only_cause(state, resting.position) == 0:
         return state.close_only.is_possible != 0 and is_killed_stop(state, resting)
     return (
@@ -101,7 +112,7 @@ cdef inline bint is_bound(const State* state, const Order* resting) noexcept nog
 
 
 cdef inline bint has_excess(const State* state, uint32_t position_slot, bint is_buy) noexcept nogil:
-    """Whether a close-only position has more open on that side than it can close."""
+    """Return whether a close-only position's open orders on one side exceed what would close it."""
     cdef const Position* position = &state.positions.positions[position_slot]
     return close_only_cause(state, position_slot) != 0 and (
         position.open_qty[not is_buy] > max(-position.qty if is_buy else position.qty, 0)
@@ -109,7 +120,11 @@ cdef inline bint has_excess(const State* state, uint32_t position_slot, bint is_
 
 
 cdef inline uint64_t tradable_of(State* state, const Order* resting, uint32_t qty) noexcept nogil:
-    """How much `qty` of a resting order adds to what the present search is certain to trade."""
+    """Return how much `qty` of a resting order adds to the quantity that is certain to trade.
+
+    The caller is scanning one side of the book. Within one scan, an account's close-only orders
+    count only up to the quantity that closes its position.
+    """
     cdef Offered* offered = &state.close_only.offered[resting.account_id]
     cdef int64_t closable, before
     if state.close_only.is_possible == 0:

@@ -16,7 +16,11 @@ from oms._core.state.state cimport State, ring_of
 cdef inline uint8_t check_duplicate(
     State* state, const OrderRecord* request, uint32_t count
 ) noexcept nogil:
-    """Forget the requests that have left the window, and compare this one with the others."""
+    """Return DUPLICATE_ORDER if the request repeats one within the account's duplicate window.
+
+    Requests that have left the window are dropped first. The result is RATE_LIMIT if the ring of
+    recent requests is full, and otherwise NONE.
+    """
     cdef Limits* limits = &state.account_limits[request.account_id]
     cdef Recent* ring = ring_of(state, request.account_id)
     cdef uint32_t size = state.capacities.duplicates_max
@@ -33,7 +37,10 @@ cdef inline uint8_t check_duplicate(
 cdef inline void remember_request(
     State* state, const OrderRecord* request, uint32_t count
 ) noexcept nogil:
-    """Add a request that has passed `check_duplicate`, which ensures that there is room."""
+    """Add a request to the account's ring of recent requests, for detecting duplicates.
+
+    The request must have passed `check_duplicate`, which ensures that the ring is not full.
+    """
     cdef Limits* limits = &state.account_limits[request.account_id]
     cdef Recent* ring = ring_of(state, request.account_id)
     cdef uint32_t size = state.capacities.duplicates_max

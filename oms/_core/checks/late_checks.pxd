@@ -1,6 +1,7 @@
 """Decides the price and quantity of an order that enters the book later than its command.
 
-The order still has its holds. Nothing changes here. oms/reference/late_checks.py has the rule.
+The order still holds its cash or shares. The functions in this file change no state.
+oms/reference/late_checks.py has the rule.
 """
 
 from oms._core.books.link_table cimport is_leg, link_of
@@ -25,14 +26,15 @@ from oms._core.state.directory cimport Instrument, reference_of
 from oms._core.state.ledger cimport Account
 from oms._core.state.state cimport State, balance_of
 
-# The quantity that may enter, and the reject reason for the remainder.
+# `qty` is how much of a waiting order may enter the book. `reason` is the reject reason for the
+# rest.
 cdef struct Allowance:
     uint32_t qty
     uint8_t reason
 
 
 cdef inline uint32_t entering_price(const State* state, uint32_t slot) noexcept nogil:
-    """The limit with which a waiting order enters now."""
+    """Return the limit price with which a waiting order, such as a stop order, enters the book."""
     cdef const Order* order = &state.pool.orders[slot]
     cdef const Stop* stop = &state.triggers.stops[slot]
     cdef const Instrument* instrument = &state.instruments[order.instrument_id]
@@ -64,7 +66,11 @@ cdef inline uint32_t trailing_price(
 
 
 cdef inline uint32_t auction_price(const State* state, const Order* order) noexcept nogil:
-    """The present collar, unless that is more than a purchase may spend."""
+    """Return the protection price with which a waiting market order enters its auction.
+
+    The price is the edge of the current market collar. The order keeps its old price if there is no
+    reference price, or if it is a purchase that cannot pay the new price or would break a limit.
+    """
     cdef const Instrument* instrument = &state.instruments[order.instrument_id]
     cdef uint32_t price
     if reference_of(instrument) == 0:
@@ -90,7 +96,11 @@ cdef inline bint can_pay(const State* state, const Order* order, int64_t price) 
 
 
 cdef inline bint has_power(const State* state, const Order* order, int64_t added) noexcept nogil:
-    """Whether the buying power allows a higher price. A stop-loss needs none."""
+    """Return whether the account's buying power covers `added` more cash for a buy order.
+
+    An account without short-sale collateral, a stop-loss and a purchase that only closes a position
+    always pass.
+    """
     return (
         not state.accounts[order.account_id].has_collateral
         or exempt_qty(state, <uint32_t>slot_of_any(&state.pool, order)) >= order.leaves
@@ -102,7 +112,7 @@ cdef inline bint has_power(const State* state, const Order* order, int64_t added
 cdef inline uint32_t within_collar(
     const State* state, const Order* order, uint32_t collar, int64_t reference
 ) noexcept nogil:
-    """The order's price, or the edge of the collar around `reference` if it is beyond that."""
+    """Return the order's price, capped at the edge of the price collar around `reference`."""
     cdef const Instrument* instrument = &state.instruments[order.instrument_id]
     cdef int64_t edge = order.price
     cdef int64_t distance
@@ -117,7 +127,7 @@ cdef inline uint32_t within_collar(
 
 
 cdef inline Allowance allowance_of(const State* state, uint32_t slot, int64_t price) noexcept nogil:
-    """How much of the order may enter at that price."""
+    """Return how much of a waiting order may enter the book at `price`, and why no more may."""
     cdef const Order* order = &state.pool.orders[slot]
     cdef Allowance allowed = Allowance(order.leaves, close_only_cause(state, order.position))
     cdef int64_t exempt = exempt_qty(state, slot)
@@ -139,7 +149,11 @@ cdef inline Allowance allowance_of(const State* state, uint32_t slot, int64_t pr
 
 
 cdef inline int64_t exempt_qty(const State* state, uint32_t slot) noexcept nogil:
-    """The quantity for which the order is a stop-loss, or all of the rest of a sliced order."""
+    """Return the quantity of a stop order that is exempt from value and exposure limits at entry.
+
+    The exempt quantity is the part that acts as a stop-loss by closing a position. The rest of an
+    order that is executed in slices is exempt in full.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     cdef const Stop* stop = &state.triggers.stops[slot]
     if not order.flags & ORDER_STOP or stop.trigger == TRIGGER_IF_TOUCHED:
@@ -155,7 +169,10 @@ cdef inline int64_t exempt_qty(const State* state, uint32_t slot) noexcept nogil
 cdef inline uint8_t broken_limit(
     const State* state, const Order* order, int64_t price, int64_t qty
 ) noexcept nogil:
-    """The limit that `qty` of the order breaks because of its new price, or NONE."""
+    """Return the reject reason if `qty` of the order at its new `price` breaks a limit, or NONE.
+
+    The limits are the account's maximum order value and maximum exposure.
+    """
     cdef size_t slot = slot_of_any(&state.pool, order)
     cdef const Stop* stop = &state.triggers.stops[slot]
     cdef int64_t most = state.account_limits[order.account_id].max_exposure

@@ -42,7 +42,7 @@ cdef inline bint only_lowers(
 
 
 cdef inline void swap_limits(State* state, uint32_t account_id, SizeLimits* other) noexcept nogil:
-    """Exchange an account's limits for the duration of a check. A second call restores them."""
+    """Swap an account's size limits with `other` for one check. A second call restores them."""
     cdef Account* account = &state.accounts[account_id]
     cdef int64_t* max_exposure = &state.account_limits[account_id].max_exposure
     account.max_order_qty, other.max_order_qty = other.max_order_qty, account.max_order_qty

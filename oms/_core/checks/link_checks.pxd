@@ -1,9 +1,9 @@
-"""Checks the orders of a new link together, and the replace of a linked order.
+"""Checks a new group of linked orders (a link) as a whole, and the replace of a linked order.
 
-Whatever the legs may need is reserved at acceptance, so no leg is rejected later for lack of money,
-shares or room. Nothing changes here but used order rates, recent orders and the price of an
-accepted sale. Unlike the checks of a single order, these compute the figures of a rejection at once
-(oms/reference/link_checks.py).
+Whatever the legs may need is reserved at acceptance, so no leg is rejected later for lack of cash,
+shares or table capacity. The checks change only the used order rates, the list of recent orders and
+the price of an accepted sale. Unlike the checks of a single order, they compute the figures of a
+rejection at once (oms/reference/link_checks.py).
 """
 
 from oms._core.books.link_table cimport (
@@ -35,19 +35,23 @@ from oms._core.state.state cimport State, size_of_table, table_code
 cdef struct NewLink:
     OrderRecord records[LINK_ORDERS_MAX]
     Terms terms[LINK_ORDERS_MAX]
-    int64_t valued[LINK_ORDERS_MAX]  # The prices that count for cash and exposure.
+    # The price at which each order is valued for the checks of cash and exposure.
+    int64_t valued[LINK_ORDERS_MAX]
     uint32_t count
     uint32_t policy
-    uint32_t refused  # The place of the order that is rejected, if one is.
+    # The index in `records` of the order that failed a check, if the link is rejected.
+    uint32_t refused
     Refusal refusal
 
-# What a link, or the replace of a leg, means for the collateral.
+# What a new group of linked orders, or the replace of a leg, adds to the open sales that need
+# short-sale collateral. `is_closing` is true if the request can only reduce the position.
 cdef struct Addition:
     int64_t open_sell_qty
     int64_t sale_price
     bint is_closing
 
-# The fields of an instrument that are changed while the terms of a dormant leg are checked.
+# An instrument's last price and phase. They are swapped in temporarily, so that a leg that waits
+# for its entry order is checked against the market in which that order is expected to fill.
 cdef struct Market:
     int64_t last_price
     uint8_t phase
@@ -56,7 +60,7 @@ cdef struct Market:
 cdef inline bint refuses(
     Refusal* refusal, uint8_t reason, int64_t needed, int64_t had, int64_t limit
 ) noexcept nogil:
-    """Store a rejection with its figures. Returns True."""
+    """Store a reject reason and its numeric details in `refusal`, and always return True."""
     refusal[0] = Refusal(needed, had, limit, reason)
     return True
 
@@ -69,9 +73,12 @@ cdef inline Market market_at_release(
     const State* state, const Instrument* instrument, uint8_t ord_type, uint8_t time_in_force,
     bint is_buy, int64_t price,
 ) noexcept nogil:
-    """The market at the price at which an entry will trade, without best prices or a call.
+    """Return the last price and phase against which the legs of an entry order are checked.
 
-    `price` is the entry's stop price if it has one, and otherwise its limit.
+    The last price is the price at which the entry order is expected to trade. The phase is one in
+    which the checks use neither best prices nor an auction.
+
+    `price` is the entry order's stop price if it has one, and otherwise its limit price.
     """
     cdef int64_t last = reference_of(instrument)
     cdef int64_t best = best_to_trade_with(state, instrument, is_buy)
@@ -95,7 +102,7 @@ cdef inline void swap_market(Instrument* instrument, Market* market) noexcept no
 
 
 cdef inline uint8_t leg_fault(const OrderRecord* record, uint8_t ord_type) noexcept nogil:
-    """Why an order with these terms cannot be a leg, or 0."""
+    """Return the LINK_FAULT_* reason why this order cannot be a leg of linked orders, or 0."""
     cdef uint8_t time = record.time_in_force
     if ord_type != TYPE_LIMIT and not is_stop(ord_type):
         return LINK_FAULT_LEG_TYPE
@@ -104,13 +111,16 @@ cdef inline uint8_t leg_fault(const OrderRecord* record, uint8_t ord_type) noexc
     return LINK_FAULT_LEG_ATTRIBUTE if record.min_qty or is_hiding(record) else 0
 
 
-# ---- a new link
+# ---- checking a new group of linked orders
 
 
 cdef inline bint is_link_refused(
     State* state, const Session* session, NewLink* link
 ) noexcept nogil:
-    """Check all orders of a link. Leaves their terms, or the rejection, in `link`."""
+    """Check all orders of a new group of linked orders, and return whether it is rejected.
+
+    The checked attributes of each order, or the rejection, are stored in `link`.
+    """
     cdef uint32_t place
     if is_shape_refused(link):
         return True
@@ -140,7 +150,10 @@ cdef inline int64_t highest_sale(const NewLink* link) noexcept nogil:
 
 
 cdef inline bint is_shape_refused(NewLink* link) noexcept nogil:
-    """Find the first order that cannot be in such a link."""
+    """Return whether the orders cannot be linked because of their count, types, sides or accounts.
+
+    The first offending order's index and the rejection are stored in `link`.
+    """
     cdef const OrderRecord* records = link.records
     cdef uint32_t first = first_leg(link.policy)
     cdef uint32_t last = link.count - 1
@@ -175,13 +188,19 @@ cdef inline bint is_shape_refused(NewLink* link) noexcept nogil:
 cdef inline bint is_member_refused(
     State* state, const Session* session, NewLink* link, uint32_t place
 ) noexcept nogil:
-    """Check an entry completely, and a leg up to its funds."""
+    """Return whether the order at index `place` of a new group of linked orders is rejected.
+
+    An entry order gets all checks. A leg gets all but those of funds, which `lacks_funds` makes for
+    the whole group.
+    """
     cdef const OrderRecord* record = &link.records[place]
     cdef const OrderRecord* entry = &link.records[0]
     cdef Terms* terms = &link.terms[place]
     cdef bint has_entry = first_leg(link.policy)
     cdef bint is_entry = has_entry and place == 0
-    cdef Instrument* instrument = &state.instruments[0]  # Scratch, unless the leg is dormant.
+    # Instrument 0 is a dummy for `swap_market`. Only a leg that waits for an entry order is checked
+    # against a changed market, and then gets its real instrument below.
+    cdef Instrument* instrument = &state.instruments[0]
     cdef Market market = Market(0, 0)
     cdef uint32_t gate = 0
     cdef uint8_t reason = check_admission(state, session, record, terms, &gate)
@@ -211,7 +230,10 @@ cdef inline bint is_member_refused(
 
 
 cdef inline bint are_legs_swapped(const NewLink* link) noexcept nogil:
-    """Whether a limit leg is not beyond the stop leg of its side."""
+    """Return whether the prices of a limit leg and a stop leg on the same side are swapped.
+
+    A buy limit must be below the stop price, and a sell limit must be above it.
+    """
     cdef uint32_t limit = first_leg(link.policy)
     cdef uint32_t stop = link.count - 1
     cdef bint is_buy = link.records[limit].side == SIDE_BUY
@@ -237,7 +259,7 @@ cdef inline bint is_above_open_orders(
 cdef inline bint is_table_full(
     const State* state, Refusal* refusal, uint32_t table, uint32_t count
 ) noexcept nogil:
-    """`count` is the number of entries that the table would have."""
+    """Store a CAPACITY rejection and return True if `table` cannot hold `count` entries."""
     cdef uint32_t capacity = size_of_table(state, table)
     return count > capacity and refuses(
         refusal, REJECT_CAPACITY, table_code(state, table), 0, capacity
@@ -247,7 +269,7 @@ cdef inline bint is_table_full(
 cdef inline bint lacks_room(
     const State* state, const Session* session, NewLink* link
 ) noexcept nogil:
-    """Check the limits on open orders and the venue's tables for all orders together."""
+    """Return whether the linked orders together exceed an open-order limit or table capacity."""
     cdef const OrderRecord* first = &link.records[0]
     cdef Refusal* refusal = &link.refusal
     cdef bint has_position = position_find(&state.positions, first.account_id, first.instrument_id)
@@ -280,14 +302,18 @@ cdef inline bint lacks_room(
 
 
 cdef inline bint closes_entry(const NewLink* link) noexcept nogil:
-    """Whether the legs are on the other side than the entry."""
+    """Return whether the link has an entry order, and its legs are on the opposite side."""
     return first_leg(link.policy) and (
         (link.records[0].side == SIDE_BUY) != (link.records[1].side == SIDE_BUY)
     )
 
 
 cdef inline bint lacks_funds(const State* state, NewLink* link) noexcept nogil:
-    """Check each leg's side for the entry and the legs together."""
+    """Return whether the account lacks the shares, cash or limits for all linked orders together.
+
+    The checks run once for each leg's side, with the combined needs of the entry order and the
+    legs.
+    """
     cdef const OrderRecord* leg = &link.records[0]
     cdef const Position* position = &state.positions.positions[
         position_find(&state.positions, leg.account_id, leg.instrument_id)
@@ -338,7 +364,7 @@ cdef inline bint is_beyond_position(
     const State* state, Refusal* refusal, const OrderRecord* leg, const Position* position,
     int64_t added,
 ) noexcept nogil:
-    """Check the position limit for `added` more on the leg's side."""
+    """Return whether `added` more open shares on the leg's side exceed the position limit."""
     cdef const Account* account = &state.accounts[leg.account_id]
     cdef const Instrument* instrument = &state.instruments[leg.instrument_id]
     cdef int64_t needed = position.qty + position.open_qty[BOOK_BIDS] + added
@@ -355,7 +381,7 @@ cdef inline bint lacks_money(
     const State* state, Refusal* refusal, uint32_t account_id, uint32_t instrument_id, uint8_t side,
     int64_t added_exposure, wide cash, int64_t freed_cash, const Addition* addition,
 ) noexcept nogil:
-    """Check exposure, short sale, collateral and cash for a leg on that side."""
+    """Return whether a leg fails the check of exposure, short sale, collateral or cash."""
     cdef const Instrument* instrument = &state.instruments[instrument_id]
     cdef const Account* balance = &instrument.balances[account_id]
     cdef int64_t limit = state.account_limits[account_id].max_exposure
@@ -378,14 +404,14 @@ cdef inline bint lacks_money(
     )
 
 
-# ---- a replace
+# ---- checking the replace of a linked order
 
 
 cdef inline bint is_linked_replace_refused(
     State* state, const Session* session, const Order* order, const OrderRecord* record,
     Terms* terms, Refusal* refusal,
 ) noexcept nogil:
-    """Check the replace of a linked order. Its open quantity cannot rise."""
+    """Return whether the replace of a linked order is rejected. The open quantity must not rise."""
     if record.refuse_reason:
         return refuses(refusal, record.refuse_reason, 0, 0, 0)
     if record.order_qty > order.cum + order.leaves:
@@ -399,7 +425,7 @@ cdef inline bint is_linked_replace_refused(
 
 
 cdef inline Market market_of_entry(const State* state, uint32_t slot) noexcept nogil:
-    """The market by which the terms of a live entry's legs are measured."""
+    """Return the market against which the legs of the open entry order at `slot` are checked."""
     cdef const Order* entry = &state.pool.orders[slot]
     cdef uint8_t ord_type = TYPE_MARKET if entry.flags & ORDER_MARKET else TYPE_LIMIT
     if entry.flags & ORDER_STOP:
@@ -455,7 +481,10 @@ cdef inline bint is_leg_replace_refused(
 cdef inline bint lacks_money_for_leg(
     const State* state, const Order* leg, const OrderRecord* record, int64_t price, Refusal* refusal
 ) noexcept nogil:
-    """Check what the link needs with the new leg against what it holds now."""
+    """Return whether the account lacks the funds for replacing one leg of linked orders.
+
+    The check compares what the legs would need after the replace with what they hold now.
+    """
     cdef const Link* link = link_of(&state.links, &state.pool, leg)
     cdef Holds held = needs_of(state, link)
     cdef uint32_t slots[LINK_ORDERS_MAX]

@@ -1,7 +1,7 @@
-"""Computes what the legs of a link reserve together: the larger leg, and not both.
+"""Computes the cash and shares that linked legs reserve: those of the larger leg, not of both.
 
-Each leg holds like any other order, and the link adds a correction, so that nothing else has to
-know whether an order is linked. oms/reference/link_holds.py has the rule.
+Each leg has holds like any other order, and the link adds a correction to them, so that no other
+code depends on whether an order is linked. oms/reference/link_holds.py has the rule.
 """
 
 from oms._core.books.link_table cimport Holds, Link, entry_slot, leg_slots
@@ -13,18 +13,19 @@ from oms._core.state.ledger cimport Account, Position, position_find, update_col
 from oms._core.state.state cimport State
 from oms._core.state.state_parts cimport FeeSchedule
 
-# What the holds of an order depend on. The order is live, or is being checked.
+# The fields of an order that determine how much cash and how many shares it reserves. The order is
+# open, or is still being checked.
 cdef struct Claim:
     int64_t price
     int64_t leaves
-    int32_t fee_rate  # The higher of its two rates.
+    int32_t fee_rate  # The higher of the order's maker and taker fee rates.
     uint8_t side
 
 
 cdef inline Claim new_claim(
     const State* state, uint32_t account_id, uint8_t side, int64_t price, int64_t leaves
 ) noexcept nogil:
-    """The claim of an order that gets its account's present fees."""
+    """Return the `Claim` of a new or replaced order, with its account's present fee rates."""
     cdef const FeeSchedule* schedule = &state.fees[state.accounts[account_id].fee_schedule]
     return Claim(price, leaves, max(schedule.maker_rate, schedule.taker_rate), side)
 
@@ -40,7 +41,10 @@ cdef inline Claim claim_at(const State* state, uint32_t slot) noexcept nogil:
 cdef inline uint32_t leg_claims(
     const State* state, const Link* link, Claim* claims
 ) noexcept nogil:
-    """Store the claims of the live legs in an array of LINK_ORDERS_MAX. Returns their number."""
+    """Write the `Claim` of each open leg of a link to `claims`, and return their number.
+
+    `claims` must have space for LINK_ORDERS_MAX entries.
+    """
     cdef uint32_t slots[LINK_ORDERS_MAX]
     cdef uint32_t count = leg_slots(&state.links, &state.pool, link, slots)
     cdef uint32_t i
@@ -59,7 +63,7 @@ cdef inline int64_t largest_buy(const Claim* claims, uint32_t count) noexcept no
 
 
 cdef inline int64_t cash_for(const Claim* claims, uint32_t count, int64_t value) noexcept nogil:
-    """The cash that the purchases need for a total value, with their highest possible fees."""
+    """Return the cash to reserve for buy legs with the total `value`, with the highest fee."""
     cdef int64_t fee = 0
     cdef uint32_t buys = 0
     cdef uint32_t i
@@ -67,11 +71,15 @@ cdef inline int64_t cash_for(const Claim* claims, uint32_t count, int64_t value)
         if claims[i].side == SIDE_BUY:
             buys += 1
             fee = max(fee, fee_at_most(claims[i].fee_rate, claims[i].fee_rate, value, 0))
-    return value + fee + (buys > 1 and fee > 0)  # Each of two orders rounds its fee up.
+    # If there are two buy orders, each rounds its fee up, which can cost one more unit of money.
+    return value + fee + (buys > 1 and fee > 0)
 
 
 cdef inline Holds needs(const Claim* claims, uint32_t count, int64_t to_come) noexcept nogil:
-    """What these legs reserve. `to_come` is the open quantity of the entry that they close."""
+    """Return the cash, exposure and shares that these linked legs reserve together.
+
+    `to_come` is the open quantity of the entry order whose position the legs close, or 0.
+    """
     cdef int64_t bought = largest_buy(claims, count)
     cdef int64_t sold = 0
     cdef int64_t delivered = 0
@@ -100,7 +108,7 @@ cdef inline Holds needs_of(const State* state, const Link* link) noexcept nogil:
 
 
 cdef inline Holds correction_of(const State* state, const Link* link) noexcept nogil:
-    """What the legs need, less what they hold by themselves."""
+    """Return what a link's legs must reserve together, minus the sum of their own holds."""
     cdef uint32_t slots[LINK_ORDERS_MAX]
     cdef Holds correction = needs_of(state, link)
     cdef const Order* leg
@@ -129,7 +137,10 @@ cdef inline void add_quantities(
 
 
 cdef inline void correct_holds(State* state, Link* link) noexcept nogil:
-    """Make the link and its legs together hold what the legs need."""
+    """Update a link's correction, so that the account reserves what the legs need together.
+
+    The correction is added to the holds that each leg has like any other order.
+    """
     cdef Holds correction = correction_of(state, link)
     cdef Account* balance = &state.instruments[link.instrument_id].balances[link.account_id]
     cdef Position* position = &state.positions.positions[

@@ -1,6 +1,6 @@
-"""Keeps a risk officer's limits apart from the defaults, from rule version 10 on.
+"""Stores the limits that a risk officer has set for an account, from rule version 10 on.
 
-oms/reference/officer_limits.py has the rule.
+They are kept apart from the default limits. oms/reference/officer_limits.py has the rule.
 """
 
 from libc.string cimport memcpy
@@ -16,7 +16,10 @@ from oms._core.state.state cimport State
 cdef inline int64_t default_for(
     const OfficerValues* officer, uint32_t place, int64_t value
 ) noexcept nogil:
-    """Return a default, tightened by the officer's value."""
+    """Return the tighter of the default limit `value` and the risk officer's value, if any.
+
+    `place` is the limit's index in `officer.values`.
+    """
     if officer.mask & bit_of_value(place):
         return tighter_value(place, value, officer.values[place])
     return value
@@ -25,7 +28,10 @@ cdef inline int64_t default_for(
 cdef inline void defaults_for(
     const State* state, uint32_t account_id, Limits* limits, Account* sizes
 ) noexcept nogil:
-    """Store the defaults of SET_RISK, tightened by the officer's values for this account."""
+    """Write an account's default risk limits to `limits` and `sizes`.
+
+    Where a risk officer has set a tighter value for the account, that value replaces the default.
+    """
     cdef int64_t values[LIMIT_VALUES]
     cdef uint32_t i
     present_values(state, 0, values)
@@ -46,7 +52,7 @@ cdef inline void defaults_for(
 
 
 cdef inline void remember_officer(State* state, uint32_t account_id, uint64_t mask) noexcept nogil:
-    """Record the present values of these limits as the officer's."""
+    """Store the account's present values of the limits in `mask` as set by a risk officer."""
     cdef int64_t values[LIMIT_VALUES]
     cdef uint32_t i
     if mask == 0:
@@ -63,7 +69,10 @@ cdef inline void forget_officer(State* state, uint32_t account_id, uint64_t mask
 
 
 cdef inline void adopt_officer_limits(State* state) noexcept nogil:
-    """Record the limits that officers have set under rule version 9."""
+    """Store the limits that risk officers set under rule version 9, on the upgrade to version 10.
+
+    Such a limit is recognized by being marked as inherited and yet differing from the default.
+    """
     cdef uint32_t i
     for i in range(1, state.numbers.account_count + 1):
         remember_officer(state, i, deviating_mask(state, i))
@@ -74,14 +83,14 @@ cdef inline uint64_t own_mask(const State* state, uint32_t id) noexcept nogil:
 
 
 cdef inline uint64_t officer_mask(const State* state, uint32_t account_id) noexcept nogil:
-    """Return the limits that have an officer's value, under any rule version."""
+    """Return the mask of an account's limits that a risk officer has set, in any rule version."""
     if state.numbers.rule_version < RULES_GUARANTEES:
         return deviating_mask(state, account_id)
     return state.officers[account_id].mask
 
 
 cdef inline uint64_t deviating_mask(const State* state, uint32_t account_id) noexcept nogil:
-    """Return the limits that follow a default and yet differ from it."""
+    """Return the mask of an account's limits that are inherited but differ from the defaults."""
     cdef int64_t present[LIMIT_VALUES]
     cdef int64_t defaults[LIMIT_VALUES]
     cdef uint64_t mask = 0

@@ -1,6 +1,6 @@
-"""The price at which an order is valued for the limits on order value and exposure.
+"""Computes the price at which an order is valued for the limits on order value and exposure.
 
-oms/reference/order_value.py has the rule. Nothing changes here.
+oms/reference/order_value.py has the rule. This file changes no state of the venue.
 """
 
 from oms._core.books.order_book cimport BOOK_BIDS
@@ -20,7 +20,11 @@ cdef inline bint is_unpriced(const State* state, const Instrument* instrument) n
 
 
 cdef inline uint32_t valuation_of(const State* state, int64_t valued, int64_t limit) noexcept nogil:
-    """What an order keeps of the price at which it is valued. It needs no branch."""
+    """Return the price `valued` if the order must store it as its valuation, and otherwise 0.
+
+    From rule version 13 on, it is stored if it is above the order's limit. The code avoids a
+    branch.
+    """
     cdef uint32_t is_kept = (valued > limit) & (state.numbers.rule_version >= RULES_SALE_VALUES)
     return <uint32_t>valued * is_kept
 
@@ -28,14 +32,22 @@ cdef inline uint32_t valuation_of(const State* state, int64_t valued, int64_t li
 cdef inline uint32_t resting_valuation(
     const State* state, const Instrument* instrument, uint8_t side, int64_t limit
 ) noexcept nogil:
-    """The valuation of a limit order that reaches no opposite order."""
+    """Return the valuation to store for a limit order that rests without trading, or 0.
+
+    Only a sale gets one, which is the last or reference price if that is above its limit.
+    """
     return valuation_of(state, reference_of(instrument) * (side != SIDE_BUY), limit)
 
 
 cdef inline int64_t price_against_bid(
     const State* state, uint32_t instrument_id, int64_t limit, bint is_post_only
 ) noexcept nogil:
-    """The best bid if a sale reaches it, or the next price for a post-only order."""
+    """Return the price that a sale with this `limit` would get from the book.
+
+    This is the best bid if the sale reaches it, the next valid price above that bid for a post-only
+    order, and otherwise the limit. Outside continuous trading, the bid counts only if the
+    instrument has no last or reference price.
+    """
     cdef const Instrument* instrument = &state.instruments[instrument_id]
     cdef int64_t bid = state.levels.levels[instrument.book.ladders[BOOK_BIDS].best].price
     if UNLIKELY(instrument.gate & GATE_HIDDEN):
@@ -50,7 +62,10 @@ cdef inline int64_t price_against_bid(
 cdef inline int64_t sale_price(
     const State* state, uint32_t instrument_id, int64_t limit, bint is_post_only
 ) noexcept nogil:
-    """The highest of the limit, the last price and the price that the sale gets from the book."""
+    """Return the price at which a sale is valued for the limits on order value and exposure.
+
+    This is the highest of its limit, the last price and the price that it would get from the book.
+    """
     cdef int64_t price = price_against_bid(state, instrument_id, limit, is_post_only)
     return max(price, reference_of(&state.instruments[instrument_id]))
 
@@ -70,7 +85,11 @@ cdef inline uint8_t check_order_value(
     const State* state, const Account* account, uint32_t instrument_id, bint is_buy,
     uint8_t ord_type, const OrderRecord* record, Terms* terms,
 ) noexcept nogil:
-    """Check the value of an order whose other terms are valid, and add it to its terms."""
+    """Return VALUE_ABOVE_MAX if the order's value exceeds the account's maximum, or else NONE.
+
+    The order's other attributes must be valid. The price at which it is valued is stored in
+    `terms`.
+    """
     cdef int64_t price = valued_at(state, instrument_id, is_buy, ord_type, record, terms)
     terms.valued = price
     terms.valuation = valuation_of(state, price, terms.worst)
@@ -82,15 +101,21 @@ cdef inline uint8_t check_order_value(
 cdef inline bint is_resting_value_safe(
     const Account* account, const Instrument* instrument, const OrderRecord* record
 ) noexcept nogil:
-    """Whether a limit order that does not trade is within the maximum value, on either side."""
+    """Return whether a limit order that rests without trading is within the maximum order value.
+
+    The result holds for a purchase and for a sale.
+    """
     return max(record.price, reference_of(instrument)) * record.order_qty <= account.max_order_value
 
 
 cdef inline bint is_entry_value_safe(
     const Account* account, const Instrument* instrument, const OrderRecord* record
 ) noexcept nogil:
-    """The same test in a form that needs fewer instructions for a new order, but not a replace."""
-    # The union of the prices' bits is at least the highest of them.
+    """Return the result of `is_resting_value_safe`, usually with fewer instructions.
+
+    This form of the maximum order value check is faster for a new order, but not for a replace.
+    """
+    # The bitwise OR of the three prices is a cheap upper bound of the highest of them.
     cdef int64_t bound = record.price | instrument.last_price | instrument.reference_price
     if LIKELY(bound * record.order_qty <= account.max_order_value):
         return True

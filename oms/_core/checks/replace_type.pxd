@@ -9,7 +9,7 @@ from oms._core.state.state cimport State
 cdef inline uint8_t type_after(
     const State* state, const Order* order, const OrderRecord* record
 ) noexcept nogil:
-    """The replacement's order type, or 0 if it cannot be the one that the replace states."""
+    """Return the order's type after a replace, or 0 if the replace states a different type."""
     cdef size_t slot = <size_t>(order - <const Order*>state.pool.orders)
     cdef uint8_t kept = TYPE_LIMIT
     if order.flags & ORDER_STOP:
@@ -40,7 +40,7 @@ cdef inline bint stays_market(
 
 
 cdef inline uint8_t same_as(uint8_t ord_type) noexcept nogil:
-    """Some protocols use one code for both types of a pair."""
+    """Map an order type to the type that shares its code in some protocols, for comparison."""
     if ord_type == TYPE_TRAILING_STOP:
         return TYPE_STOP
     if ord_type == TYPE_TRAILING_STOP_LIMIT:

@@ -1,8 +1,9 @@
 """Adds the state of the order that already has a client order ID to the rejection of a duplicate.
 
-Requests with a client order ID call this after they have written ORDER_REJECTED and its names. The
-record is only written if the user has a right for the order's account. It changes no order.
-oms/messages/first_orders.py has the layout, and oms/reference/first_orders.py has the rule.
+The handlers of requests with a client order ID call this file after they have written
+ORDER_REJECTED and its ORDER_NAME records. The extra record is only written if the user has a
+permission for the existing order's account. No order changes. oms/messages/first_orders.py has the
+layout, and oms/reference/first_orders.py has the rule.
 """
 
 from libc.string cimport memcpy, memset
@@ -15,7 +16,8 @@ from oms._core.state.order_names cimport NAME_SAYS_TERMS, Standing
 from oms._core.state.scale_marks cimport scale_mark_of
 from oms._core.state.state cimport State, grant_of
 
-# These are the 64 bytes that the record has instead of a client order ID.
+# Describes the existing order when a duplicate client order ID is rejected. An ORDER_NAME record
+# with the role FIRST_ORDER has these 64 bytes in its field `client_order_id`.
 cdef struct FirstOrder:
     uint32_t account_id
     uint32_t instrument_id
@@ -28,7 +30,11 @@ cdef struct FirstOrder:
 
 
 cdef inline void lead_by_first_order(State* state, uint32_t user_id, uint32_t place) noexcept nogil:
-    """Insert the order whose ID is at `place` before the last event and that event's terms."""
+    """Insert a record of the existing order before the rejection of a duplicate client order ID.
+
+    `place` is the ID's index in the table of client order IDs. The rejection must be the last event
+    in the buffer, and the record goes before its ORDER_TERMS record if it has one.
+    """
     cdef uint64_t at = state.buffer.count - 1
     cdef uint32_t has_terms = state.buffer.events[at].flags & FLAG_HAS_TERMS != 0
     cdef OrderNameEvent* name
@@ -58,7 +64,10 @@ cdef inline void lead_by_first_order(State* state, uint32_t user_id, uint32_t pl
 cdef inline void describe_first_order(
     FirstOrder* first, const State* state, const Standing* standing, uint32_t slot
 ) noexcept nogil:
-    """`slot` is 0 if the order has ended."""
+    """Fill `first` with the description of the order that already has a client order ID.
+
+    `slot` is the order's slot in the pool, or 0 if the order is no longer open.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     memset(first, 0, sizeof(FirstOrder))
     first.account_id = standing.account_id

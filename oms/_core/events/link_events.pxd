@@ -1,6 +1,7 @@
-"""Notes what the events of a linked order mean for its link.
+"""Records the fills, cancels and replaces of a linked order as pending changes of its link.
 
-order_events.pxd calls it only for orders with the flag. trading/links.pxd acts on the notes.
+order_events.pxd calls this file only for orders with the flag ORDER_LINKED. trading/links.pxd later
+applies the changes to the link's other orders.
 """
 
 from oms._core.books.link_table cimport (
@@ -15,7 +16,10 @@ from oms._core.state.trades cimport side_place
 
 
 cdef inline void join_link(State* state, Order* order) noexcept nogil:
-    """Give a new order the order_id that its link has reserved, and return the one that it took."""
+    """Give a new linked order the order ID that its link has reserved for it.
+
+    The order ID that the order has just taken from the venue's counter is given back.
+    """
     cdef const Member* member = &state.links.members[0]
     cdef uint32_t slot = <uint32_t>slot_of_any(&state.pool, order)
     order.order_id = member.link_id + link_place(member.bits)
@@ -53,7 +57,11 @@ cdef inline void note_link_event(
 cdef inline void note_replace(
     State* state, uint32_t slot, const OrderRecord* record
 ) noexcept nogil:
-    """Note what an accepted replace takes from a linked order, and a stop price that it gives."""
+    """Record an accepted replace of a linked order as a pending change of its link.
+
+    The change is the quantity that the replace removes. A new stop price for a waiting trailing leg
+    is stored as the one that its owner specified.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     cdef const Stop* stop = &state.triggers.stops[slot]
     cdef uint32_t left = record.order_qty - order.cum if record.order_qty > order.cum else 0

@@ -1,7 +1,8 @@
 """Puts the ListID of a linked order into the rejection of a FIX session's cancel or replace.
 
-Requests with an ID call this file once they are rejected, because it overwrites the request's echo
-text. It writes no event. oms/reference/list_ids.py has the rule.
+The handlers of requests with a client order ID call `add_list_id` only after the request is
+rejected, because it overwrites the request's echo text. It writes no event.
+oms/reference/list_ids.py has the rule.
 """
 
 from libc.string cimport memcmp, memcpy, memset
@@ -13,11 +14,15 @@ from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State
 
 cdef enum:
-    FIELD_SEPARATOR = 1  # This is SOH.
+    FIELD_SEPARATOR = 1  # SOH, the byte that separates FIX fields.
 
 
 cdef inline void add_list_id(State* state, const Session* asker, uint32_t root) noexcept nogil:
-    """Make the request's text the ListID of the order at `root`, and the text's last field."""
+    """Rewrite a rejected FIX request's echo text to begin with its order's ListID (66).
+
+    Only the last field of the old text is kept, after the ListID. `root` is the table index of the
+    order's first client order ID. Nothing changes if the order has no ListID.
+    """
     cdef const OrderName* name = &state.order_names.names[root]
     cdef const Echo* kept = NULL
     cdef Echo asked

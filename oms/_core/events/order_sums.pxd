@@ -1,8 +1,9 @@
-"""Keeps the traded sums of orders without a client order ID, so that drop copies can report them.
+"""Sums the traded quantity and value of orders without a client order ID, for drop copies.
 
 An order gets the flag ORDER_HAS_SUMS with its first fill, and only while the venue has a drop copy
 session, so other orders stay on the fast paths. The ORDER_SUMS records wait in their own buffer
-until the end of the entry (copies.pxd). The sums decide nothing.
+until the end of the log entry (copies.pxd). The sums are only reported, and affect no decision of
+the engine.
 """
 
 from oms._core.books.order_index cimport index_find
@@ -16,7 +17,11 @@ from oms._core.state.trades cimport first_trade, side_place
 
 
 cdef inline void start_sums(State* state) noexcept nogil:
-    """Begin to keep sums. Earlier fills count at their order's price, because theirs is unknown."""
+    """Start summing each order's traded quantity and value, for drop copy reports.
+
+    Earlier fills of open orders are valued at the order's price, because their own prices are
+    unknown.
+    """
     cdef uint32_t slot
     rare()
     state.copies.keeps_sums = True
@@ -26,7 +31,10 @@ cdef inline void start_sums(State* state) noexcept nogil:
 
 
 cdef inline void begin_sums(State* state, Order* order) noexcept nogil:
-    """Give sums to an order whose `cum` is about to rise, if it needs them and has none."""
+    """Start summing the traded quantity and value of an order that is about to be filled.
+
+    Nothing happens if the venue keeps no sums, or the order has sums or a client order ID already.
+    """
     cdef OrderSums* sums
     if LIKELY(not state.copies.keeps_sums) or order.flags & (ORDER_NAMED | ORDER_HAS_SUMS):
         return
@@ -40,7 +48,10 @@ cdef inline void begin_sums(State* state, Order* order) noexcept nogil:
 cdef inline void sum_event(
     State* state, const EventRecord* event, const Order* order
 ) noexcept nogil:
-    """Apply an event to the sums of an order with the flag. Report them if it had traded before."""
+    """Update the traded quantity, value and status of an order with ORDER_HAS_SUMS for an event.
+
+    If the order had traded before this event, an ORDER_SUMS record reports the result.
+    """
     cdef OrderSums* sums = &state.pool.sums[slot_of_any(&state.pool, order)]
     cdef bint had_traded = sums.traded != 0
     cdef OrderSums* previous
@@ -63,7 +74,7 @@ cdef inline void sum_event(
 
 
 cdef inline void sum_bust(State* state, const EventRecord* event) noexcept nogil:
-    """Take the trade of a TRADE_BUSTED out of its order's sums, if the order has any."""
+    """Subtract a busted trade from its order's traded quantity and value, if they are kept."""
     cdef uint32_t which = event.side != SIDE_BUY
     cdef OrderSums* sums = sums_at_fill(state, event.cl_ord_id[0], which)
     cdef uint32_t slot = 0
@@ -85,9 +96,10 @@ cdef inline void sum_bust(State* state, const EventRecord* event) noexcept nogil
 cdef inline uint32_t summed_order(
     State* state, const EventRecord* bust, const OrderSums* last
 ) noexcept nogil:
-    """Return the slot of a bust's order if it is live and has sums, and otherwise 0.
+    """Return the slot of the busted trade's order if it is open and has traded sums, or else 0.
 
-    An order of an earlier day can have lost its number, and is then searched in all slots.
+    An order from an earlier day may no longer be found by its UserRefNum, and is then searched for
+    in all slots.
     """
     cdef uint64_t order_id = bust.order_id if last == NULL else last.order_id
     cdef uint32_t number = bust.user_ref_num if last == NULL else last.user_ref_num
@@ -103,7 +115,7 @@ cdef inline uint32_t summed_order(
 
 
 cdef inline void list_sums(const State* state, uint32_t slot, Standing* standing) noexcept nogil:
-    """Correct the state of a live order for a list of open orders."""
+    """Update an open order's status in `standing` from its traded sums, for an order list."""
     cdef const OrderSums* sums = &state.pool.sums[slot]
     if state.pool.orders[slot].flags & ORDER_HAS_SUMS:
         standing.traded = sums.traded
@@ -115,7 +127,10 @@ cdef inline void list_sums(const State* state, uint32_t slot, Standing* standing
 cdef inline OrderSums* sums_at_fill(
     const State* state, uint64_t match_id, uint32_t which
 ) noexcept nogil:
-    """Return the sums that are stored with one side of a trade that can still be busted."""
+    """Return the order's traded sums that are stored with one side of a trade, or NULL.
+
+    `which` is 0 for the buyer and 1 for the seller. Only trades that can still be busted have sums.
+    """
     cdef OrderSums* sums
     if state.trades_max == 0 or match_id < first_trade(state):
         return NULL
@@ -124,7 +139,10 @@ cdef inline OrderSums* sums_at_fill(
 
 
 cdef inline void store_sums(State* state, const OrderSums* sums, const Order* order) noexcept nogil:
-    """Copy an order's sums to its last fill, where a bust finds them after the order has ended."""
+    """Store a copy of an order's traded sums with its last fill.
+
+    A bust finds them there even after the order is no longer open.
+    """
     if state.trades_max and sums.match_id >= first_trade(state):
         state.fill_sums[side_place(state, sums.match_id, order.side != SIDE_BUY)] = sums[0]
 

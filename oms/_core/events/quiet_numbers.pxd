@@ -1,4 +1,4 @@
-"""Notes the numbers of a FIX session that have no report (oms/reference/delivery.py)."""
+"""Tracks which messages of a FIX session are not reports (oms/reference/delivery.py)."""
 
 from oms._core.layout.types cimport *
 from oms._core.state.delivery cimport Absence, earlier_positions, last_report
@@ -7,7 +7,7 @@ from oms._core.state.state cimport State
 
 
 cdef inline Absence* fix_days_of(State* state, uint32_t session_id) noexcept nogil:
-    """Return NULL unless this is a FIX session under rule version 13."""
+    """Return a FIX session's delivery state from rule version 13 on, and otherwise NULL."""
     cdef const Session* session = &state.sessions[session_id]
     if (
         session.protocol == PROTOCOL_FIX and session.options & OPTION_NUMBERS_LOGINS
@@ -18,7 +18,7 @@ cdef inline Absence* fix_days_of(State* state, uint32_t session_id) noexcept nog
 
 
 cdef inline void note_quiet(State* state, uint32_t session_id, uint32_t count) noexcept nogil:
-    """The session's last `count` numbers have no report."""
+    """Record that the last `count` messages of a FIX session's stream are not reports."""
     cdef Absence* absence = fix_days_of(state, session_id)
     cdef uint64_t end
     if absence != NULL:

@@ -1,7 +1,7 @@
 """Finds and frees the client order IDs of the previous trading day, which only FIX sessions see.
 
-Requests with an ID call it after the usual look-up has found nothing. It writes no event.
-oms/reference/client_order_ids.py has the rule.
+The handlers of requests with a client order ID call this file after the usual lookup has found
+nothing. It writes no event. oms/reference/client_order_ids.py has the rule.
 """
 
 from oms._core.layout.types cimport *
@@ -11,7 +11,10 @@ from oms._core.state.state cimport State, date_of_names
 
 
 cdef inline void keep_ids_for(State* state, uint32_t trading_date) noexcept nogil:
-    """Make the present IDs yesterday's. The new trading date must not be set yet."""
+    """Mark the present client order IDs as the previous day's, when a trading day starts.
+
+    Call this function before the state's trading date is set to `trading_date`.
+    """
     if state.numbers.rule_version >= RULES_YESTERDAYS_IDS:
         state.order_names.previous_date = date_of_names(state)
         names_count_anew(&state.order_names, trading_date)
@@ -20,14 +23,21 @@ cdef inline void keep_ids_for(State* state, uint32_t trading_date) noexcept nogi
 cdef inline uint32_t find_yesterdays(
     const State* state, const Session* asker, uint32_t owner, const uint64_t* key
 ) noexcept nogil:
-    """Return the place of an ID that `find_key` has just looked up and has not removed, or 0."""
+    """Return the table index of a previous day's client order ID for a FIX session, or 0.
+
+    The caller must just have looked up `key` with `find_key`, which removes any older expired ID.
+    """
     return name_link(&state.order_names, owner, key)[0] if asker.protocol == PROTOCOL_FIX else 0
 
 
 cdef inline void free_for_reuse(
     OrderNames* names, uint32_t owner, const uint64_t* key
 ) noexcept nogil:
-    """Give yesterday's use of an ID another key. Its order's other IDs still need the entry."""
+    """Change the key of a previous day's client order ID, so that the ID can be used again.
+
+    The entry is not removed, because the other IDs of its order still need it.
+    """
     cdef uint32_t place = name_link(names, owner, key)[0] if names.previous_date else 0
     if place:
-        names.names[place].key[1] ^= place  # The chain depends only on the first half.
+        # The entry stays in its hash chain, because the hash uses only `key[0]`.
+        names.names[place].key[1] ^= place

@@ -1,4 +1,4 @@
-"""Hashes, writes and reads what the venue keeps for absent clients (state/delivery.pxd)."""
+"""Hashes, writes and reads the state kept for disconnected clients (state/delivery.pxd)."""
 
 from libc.stdint cimport UINT64_MAX
 

@@ -1,4 +1,4 @@
-"""Writes and reads the prices of open sales, and derives the rest of the collateral again."""
+"""Writes and reads the snapshot's prices of open sales, and recomputes short-sale collateral."""
 
 from oms._core.books.order_pool cimport ORDER_HAS_FEES, Order
 from oms._core.checks.collateral cimport follow_collateral_setting
@@ -27,7 +27,10 @@ cdef inline void read_sale_prices(State* state, Reader* reader) noexcept nogil:
 
 
 cdef inline void derive_collateral(State* state) noexcept nogil:
-    """Call this after the orders and limits are read, and before links add their corrections."""
+    """Recompute the short-sale collateral of all positions while a snapshot is restored.
+
+    Call this after the orders and limits are read, and before links add their corrections.
+    """
     cdef const Order* order
     cdef const Position* position
     cdef uint32_t i

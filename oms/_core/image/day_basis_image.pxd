@@ -1,4 +1,7 @@
-"""Writes and reads what trading/day_basis.pxd needs to measure from the previous close."""
+"""Writes and reads the snapshot's data for measuring daily losses from the previous close.
+
+trading/day_basis.pxd uses this data.
+"""
 
 from oms._core.image.digest_parties cimport PositionKey, sorted_positions
 from oms._core.image.reader cimport Reader, get, get_money, get_up_to
@@ -70,7 +73,10 @@ cdef inline void read_day_basis(State* state, Reader* reader) noexcept nogil:
 cdef inline PositionBefore* day_before(
     const State* state, uint64_t match_id, uint32_t which
 ) noexcept nogil:
-    """Return the position in which a side of a trade was measured, or NULL if it was not."""
+    """Return the cost basis for the daily loss as it was before one side of a trade, or NULL.
+
+    The result is NULL if the trade is not kept, or its loss was not measured from the close.
+    """
     cdef const TradeRecord* trade = trade_find(state, match_id)
     if trade == NULL or not has_measured(state, trade, which):
         return NULL

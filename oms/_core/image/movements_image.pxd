@@ -1,7 +1,8 @@
-"""Writes, reads and hashes what a bust needs from rule version 11 on.
+"""Writes, reads and hashes the extra state that a bust needs from rule version 11 on.
 
-That is the movements, and the measured positions before trades. The latter are needed even after
-the account's measurement has ended, when day_basis_image.pxd no longer writes them.
+That state is the movements (such as transfers), and each position's cost basis for the daily loss
+before a trade. Those bases are needed even after the account has stopped measuring its loss from
+the close, when day_basis_image.pxd no longer writes them.
 """
 
 from oms._core.image.reader cimport Reader, expect, get, get_money, get_up_to
@@ -48,7 +49,10 @@ cdef inline void read_movements(State* state, Reader* reader) noexcept nogil:
 
 
 cdef inline uint64_t read_movement(State* state, Reader* reader, uint64_t earliest) noexcept nogil:
-    """Add the next movement, and return its match ID."""
+    """Read one movement from a snapshot into the ring, and return its match ID.
+
+    The match ID must be at least `earliest`.
+    """
     cdef Movement* movement = movements_add(&state.movements)
     movement.match_id = get_up_to(reader, state.numbers.match_id)
     expect(reader, movement.match_id >= earliest)
@@ -82,7 +86,7 @@ cdef inline PositionBefore* measured_before(
 cdef inline void hash_movements(
     Hash* hash_, const State* state, uint32_t first, uint32_t last
 ) noexcept nogil:
-    """Hash the movements `first` to `last`, of which the oldest one is 1."""
+    """Hash the recorded movements numbered `first` to `last`, where the oldest is number 1."""
     cdef const uint64_t* words
     cdef uint32_t number, i
     if state.movements.recorded_from:

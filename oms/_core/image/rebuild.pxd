@@ -1,8 +1,10 @@
-"""Applies raised capacities, or more room (state/room.pxd), between two entries.
+"""Rebuilds the state with larger tables, between two log entries.
 
-A snapshot has IDs instead of addresses, so the state is written and read again with the new sizes.
-That takes time in proportion to the state, and is the stated exception to bounded work. A failed
-allocation would abort every node at the same entry, so each node rehearses it first.
+This applies raised capacities, or enlarges an embedded engine's tables (state/room.pxd). A snapshot
+has IDs instead of addresses, so the state is written and read again with the new sizes. That takes
+time in proportion to the state, and is the documented exception to bounded work per entry. A failed
+allocation would abort every node at the same entry, so each node first tries the rebuild in a
+forked process.
 """
 
 from libc.stdlib cimport free
@@ -35,7 +37,9 @@ cdef inline void apply_raised(State* state) noexcept nogil:
     for table in range(<uint32_t>TABLE_ORDERS, <uint32_t>TABLE_PAYMENT_KEYS + 1):
         if raised[table - 1]:
             (<uint32_t*>&sizes)[table - 1] = raised[table - 1]
-            needs_memory |= not TABLE_STOPS <= table <= TABLE_SHOWN_PEGS  # Those are only counts.
+            # The capacities for stop orders and pegged orders only limit counts, so raising them
+            # needs no memory.
+            needs_memory |= not TABLE_STOPS <= table <= TABLE_SHOWN_PEGS
     state.currencies_max = max(state.currencies_max, state.raised_currencies_max)
     memset(&state.raised, 0, sizeof(Capacities))
     state.raised_currencies_max = 0
@@ -47,9 +51,13 @@ cdef inline void apply_raised(State* state) noexcept nogil:
 
 
 cdef inline bint rebuild(State* state, const Capacities* sizes, uint32_t commands) noexcept nogil:
-    """Replace the state by an equal one with those sizes, and with room for so many commands.
+    """Replace the state by an equal copy whose tables have the capacities `sizes`.
 
-    The entry's events stay. Returns False, and changes nothing, if there is not enough memory.
+    If `sizes` is NULL, the capacities stay. An embedded engine's tables also get space for
+    `commands` more commands.
+
+    The events of the current log entry are kept. Returns False, and changes nothing, if there is
+    not enough memory.
     """
     cdef Rebuilding job
     cdef bint is_built
@@ -81,7 +89,7 @@ cdef inline void build_copy(void* rebuilding) noexcept nogil:
 
 
 cdef inline Room wanted_room(const State* state, uint32_t commands) noexcept nogil:
-    """The room for twice the state's orders and IDs after so many commands."""
+    """Return the table sizes for twice the orders and ClOrdIDs needed after `commands` commands."""
     cdef Room room = state.room
     room.orders = room_for(orders_needed(state.pool.highest, commands))
     room.names = room_for(names_needed(state.order_names.highest, commands))
@@ -91,9 +99,12 @@ cdef inline Room wanted_room(const State* state, uint32_t commands) noexcept nog
 cdef inline int rehearse_beside(
     State* state, const CapacityRecord* record, int file
 ) noexcept nogil:
-    """Fork a process that applies the command to its copy of the state. Returns its ID, or -1.
+    """Fork a process that tries a SET_CAPACITY command on its copy of the state.
 
-    The process writes one byte, the command's RejectReason, if it has got all the memory.
+    Returns the process ID, or -1 if the fork failed.
+
+    If all its allocations succeed, the process writes one byte to `file`, which is the command's
+    RejectReason.
     """
     cdef int process = fork_aside(file)
     cdef uint8_t reason

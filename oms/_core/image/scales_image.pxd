@@ -1,4 +1,4 @@
-"""Hashes, writes and reads the instruments' earlier scales (state/earlier_scales.pxd)."""
+"""Hashes, writes and reads instruments' earlier decimal places (state/earlier_scales.pxd)."""
 
 from oms._core.image.reader cimport Reader, get_up_to
 from oms._core.image.writer cimport Writer, put

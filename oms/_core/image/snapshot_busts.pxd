@@ -1,4 +1,4 @@
-"""Writes and reads the positions in which the trades that can be busted were booked."""
+"""Writes and reads the snapshot's record of both positions before each bustable trade."""
 
 from oms._core.image.reader cimport Reader, get, get_money
 from oms._core.image.writer cimport Writer, put
@@ -9,7 +9,10 @@ from oms._core.state.trades cimport first_trade, side_place, trade_find
 
 
 cdef inline PositionBefore* before_trade(const State* state, uint64_t match_id) noexcept nogil:
-    """The positions of both sides, or NULL if the trade is not kept or predates rule version 9."""
+    """Return the buyer's and the seller's positions just before a trade, as an array of two.
+
+    The result is NULL if the trade is no longer kept or predates rule version 9.
+    """
     cdef const TradeRecord* trade = trade_find(state, match_id)
     if trade == NULL or not trade.has_price_before:
         return NULL

@@ -1,7 +1,8 @@
-"""Writes and reads the parts of a snapshot that rule version 9 has for links and daily limits.
+"""Writes and reads a snapshot's sections for linked orders and daily limits (rule version 9).
 
-They follow the orders and the trades. A link is written with the slots of its live orders, and
-later parts refer to it by the slot of one of its orders. Its holds are computed again.
+These sections follow the orders and the trades. A link is written with the slots of its open
+orders, and later parts refer to the link by the slot of one of its orders. A link's holds are not
+stored, but computed again.
 """
 
 from oms._core.books.dormant cimport released_add
@@ -22,7 +23,8 @@ from oms._core.state.trades cimport first_trade, link_of_fill, side_place, trade
 from oms._core.trading.day_limits cimport count_from_now, known_day_fields
 
 cdef enum:
-    DAY_AMOUNTS_BYTES = 32  # Those of `day_loss` and `day_value`, which are neighbors.
+    # The combined size of a balance's adjacent fields `day_loss` and `day_value`.
+    DAY_AMOUNTS_BYTES = 32
 
 
 cdef inline uint32_t leg_of(const State* state, const Link* link) noexcept nogil:
@@ -33,7 +35,11 @@ cdef inline uint32_t leg_of(const State* state, const Link* link) noexcept nogil
 
 
 cdef inline void write_links(Writer* writer, const State* state) noexcept nogil:
-    """Write the links, then the released ones, then the fills of their entries."""
+    """Write the groups of linked orders to a snapshot.
+
+    The queue of links whose legs are due for release follows, and then the bustable fills of the
+    links' entry orders.
+    """
     cdef const Order* order
     cdef const Link* link
     cdef uint32_t slot, place, index, i
@@ -106,7 +112,10 @@ cdef inline void read_links(State* state, Reader* reader) noexcept nogil:
 
 
 cdef inline Link* get_link(State* state, Reader* reader) noexcept nogil:
-    """The link of the order whose slot is the next word. NULL ends a list."""
+    """Read an order slot from a snapshot, and return that order's link.
+
+    Returns NULL for the 0 that ends a list, or if the snapshot is invalid.
+    """
     cdef uint32_t slot = <uint32_t>get_up_to(reader, state.pool.highest)
     expect(reader, slot == 0 or state.links.members[slot].link != 0)
     return &state.links.links[state.links.members[slot].link] if slot and reader.is_sound else NULL
@@ -136,7 +145,10 @@ cdef inline void read_link(State* state, Reader* reader) noexcept nogil:
 cdef inline void read_member(
     State* state, Reader* reader, Link* link, uint32_t place, uint32_t slot
 ) noexcept nogil:
-    """Add a live order to its link. Its terms have its place and the link's shape."""
+    """Attach the restored order at `slot` to its link as order `place`, and validate it.
+
+    The order's `link_bits` must agree with that index and with the link's policy.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     cdef uint8_t bits = state.pool.terms[slot].link_bits
     if link.account_id == 0:
@@ -160,7 +172,10 @@ cdef inline void read_member(
 
 
 cdef inline void write_day_limits(Writer* writer, const State* state) noexcept nogil:
-    """Write the accounts that have any such state, each after its id plus 1, and then 0."""
+    """Write the daily limits and usage of each account that has any to a snapshot.
+
+    Each account's data follows its ID plus 1, and a 0 ends the list.
+    """
     cdef uint32_t currency, i
     for i in range(state.numbers.account_count + 1):
         if has_day_state(&state.day_usage.limits[i]):

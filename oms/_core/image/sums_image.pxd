@@ -1,7 +1,8 @@
-"""Writes, reads and hashes the sums of orders without a client order ID (events/order_sums.pxd).
+"""Writes, reads and hashes the traded sums of orders without a client order ID.
 
-A snapshot has the sums of live orders by slot, and then those that are stored with trades, each
-after a word that is 1 for a purchase and 2 for a sale. A 0 ends them.
+events/order_sums.pxd maintains the sums. A snapshot has the sums of open orders by slot, and then
+the sums that are stored with trades. Each of the latter follows a word that is 1 for a purchase and
+2 for a sale, and a 0 ends the list.
 """
 
 from oms._core.books.order_pool cimport ORDER_HAS_SUMS, ORDER_NAMED, OrderSums

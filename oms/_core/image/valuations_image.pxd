@@ -1,6 +1,7 @@
 """Writes and reads the prices at which open sales were valued above their limits.
 
-Each such sale has one word, with its slot in the upper half. The slots ascend, and a 0 ends them.
+In a snapshot, each such sale has one 64-bit word, with its slot in the upper half and the price in
+the lower half. The slots ascend, and a 0 ends the list.
 """
 
 from oms._core.image.reader cimport Reader, expect, get
@@ -19,7 +20,7 @@ cdef inline void write_valuations(Writer* writer, const State* state) noexcept n
 
 
 cdef inline void read_valuations(State* state, Reader* reader) noexcept nogil:
-    """Call this after the orders and links are read."""
+    """Read a snapshot's valuations of open sales. Call this after reading orders and links."""
     cdef uint64_t word = get(reader)
     cdef uint32_t previous = 0
     cdef uint32_t slot

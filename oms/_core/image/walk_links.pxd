@@ -1,7 +1,7 @@
-"""Checks the dormant orders and the links.
+"""Checks the invariants of the dormant orders and of the groups of linked orders.
 
-Like the other parts of the walk, it changes only the sums, and returns 0 or the number of the first
-broken invariant.
+Like the other parts of the state's consistency check, these functions change only the running
+totals in `Sums`, and return 0 or the number of the first broken invariant.
 """
 
 from libc.string cimport memcmp
@@ -44,7 +44,11 @@ cdef inline int broken_links(State* state, Sums* sums) noexcept nogil:
 cdef inline int broken_link(
     const State* state, Sums* sums, const Link* link, uint64_t* members
 ) noexcept nogil:
-    """Check that legs are dormant until they are released, and add the link's holds to the sums."""
+    """Check one group of linked orders, and return 0 or the number of the broken invariant.
+
+    Its legs must be dormant exactly until they are released. Its correction of the holds is added
+    to `sums`, and its number of open orders to `members`.
+    """
     cdef uint32_t slots[LINK_ORDERS_MAX]
     cdef uint32_t legs = leg_slots(&state.links, &state.pool, link, slots)
     cdef Holds correction = correction_of(state, link)
@@ -106,7 +110,7 @@ cdef inline int broken_dormant(State* state, Sums* sums, uint32_t instrument_id)
 
 
 cdef inline bint is_dormant_good(const State* state, const Order* order) noexcept nogil:
-    """Whether the flags are those of a dormant leg, or of an order that waits for its call."""
+    """Return whether a dormant order has valid flags for a waiting leg or an auction order."""
     cdef uint32_t flags = order.flags & ~<uint32_t>ORDER_COLD
     if dormant_list(order.time_in_force) == DORMANT_LEGS:
         return flags & ~<uint32_t>ORDER_STOP == ORDER_DORMANT and is_leg(

@@ -1,22 +1,25 @@
 """Working data for the rule on close-only positions (checks/close_only.pxd).
 
-All of it is derived, so it is in neither the digest nor a snapshot.
+All of this data is derived, so it is in neither the digest nor a snapshot.
 """
 
 from oms._core.layout.types cimport *
 
-# What one account offers in the part of a book that a search has visited.
+# The quantity of one account's resting orders that the current scan of a book has visited.
 cdef struct Offered:
-    uint64_t search  # The sums are valid only for the search with this number.
+    # `qty` and `unbound` are valid only while this number equals `CloseOnly.search`, the number of
+    # the current scan of a book.
+    uint64_t search
     int64_t qty
-    int64_t unbound  # The part to which the rule does not apply.
+    int64_t unbound  # The part of `qty` to which the close-only rule does not apply.
 
 cdef struct CloseOnly:
     Offered* offered  # By account id.
     uint64_t search
-    uint64_t events_seen  # The number of this entry's events that were examined for fills.
+    uint64_t events_seen  # How many events of the current log entry have been examined for fills.
     size_t accounts
-    uint32_t is_possible  # A position may be close-only. It is 0 before rule version 10.
+    # Nonzero if any position may be close-only. It is always 0 before rule version 10.
+    uint32_t is_possible
 
 
 cdef inline void close_only_open(CloseOnly* data, uint32_t accounts_max) noexcept nogil:

@@ -1,33 +1,42 @@
 """The data with which trading/day_basis.pxd measures daily losses from the previous close.
 
-A new day visits no position. It gives each instrument a new mark, and a position that has an older
-mark is worth its quantity at the mark's price. Only the resulting cost is part of the state.
+The start of a day visits no position. It gives each instrument a new `Mark`, which is a numbered
+closing price. The cost basis of a position that has an older mark is its quantity times the new
+mark's price. Only the resulting cost is part of the replicated state.
 """
 
 from oms._core.layout.types cimport *
 
 cdef struct DayBasis:
-    uint64_t switched_at  # The last match ID before `is_active` changed.
-    uint64_t counted_from  # Trades up to this match ID were made without any daily limit.
-    uint64_t change  # The table's `changes` at that moment. It is not part of the state.
+    # The last match ID before the account last switched `day_loss_from_close` on or off.
+    uint64_t switched_at
+    # The account had no daily limit when the trades up to this match ID were made.
+    uint64_t counted_from
+    # The value of `DayBasisTable.changes` when `is_active` last changed. It is not part of the
+    # replicated state.
+    uint64_t change
     uint8_t is_from_close
-    uint8_t is_active  # The measurement has begun. The defaults are never measured.
+    # Whether the daily loss is now measured from the previous close. The flag is never set for
+    # account 0, which has the defaults.
+    uint8_t is_active
 
 cdef struct Mark:
     uint64_t number
     int64_t price
 
-# A position as of the last fill that was counted.
+# A position's quantity and its cost basis for the daily loss, as of the last counted fill.
 cdef struct DayPosition:
     int64_t qty
     int64_t cost
-    uint64_t mark  # The cost is valid while the instrument's mark has this number.
+    # `cost` is valid only while the instrument's `Mark`, its closing price, has this number.
+    uint64_t mark
 
 cdef struct DayBasisTable:
-    DayBasis* accounts  # By account id. Account 0 has the default.
+    DayBasis* accounts  # By account ID. Account 0 has the default setting.
     Mark* marks  # By instrument id.
-    DayPosition* positions  # By slot. Only those of active accounts are valid.
-    uint64_t changes  # The number of SET_DAY_LIMITS commands.
+    # By position slot. An entry is valid only if its account measures its loss from the close.
+    DayPosition* positions
+    uint64_t changes  # The number of SET_DAY_LIMITS commands that have been applied.
     size_t accounts_bytes
     size_t marks_bytes
     size_t positions_bytes

@@ -1,34 +1,47 @@
 """The daily limits of accounts, and the data with which trading/day_limits.pxd counts their usage.
 
-Fills are counted from the events after each command, so that matching does not pay for it. An event
-does not have the profit that its fill has realized. That is the change in the position's realized
-profit since it was last counted.
+Fills are counted from the events after each command, so that matching is not slowed down. An event
+does not contain the profit that its fill has realized. That profit is the change in the position's
+realized profit since it was last counted.
 """
 
 from oms._core.layout.types cimport *
 from oms._core.state.ledger cimport Position, PositionPool, position_slots
 
 cdef enum:
-    DAY_LIMITS = 3  # The limit with the index i has the bit 1 << i of DayLimit.
+    # There are three daily limits: loss, value and fills. Limit i has the bit 1 << i of `DayLimit`.
+    DAY_LIMITS = 3
     DAY_LIMITS_WORDS = 8
 
-# An account's limits, where 0 is none, and its trip. Its balances count the money.
+# An account's daily limits, its count of fills, and the limit that it has reached, if any. A limit
+# of 0 means no limit. The day's loss and traded value are counted in the account's balances.
 cdef struct DayLimits:
     int64_t most[DAY_LIMITS]
-    uint64_t own  # The DayLimit bits that do not follow the default.
+    # The `DayLimit` bits of the limits that are set for this account, instead of inherited from the
+    # defaults.
+    uint64_t own
     int64_t fills
-    uint64_t tripped_by  # A DayLimit, or 0. The next two are the figures at that moment.
+    # The `DayLimit` that the account has reached, or 0. `tripped_used` and `tripped_limit` are the
+    # usage and the limit at that moment.
+    uint64_t tripped_by
     int64_t tripped_used
     int64_t tripped_limit
 
 cdef struct DayUsage:
-    DayLimits* limits  # By account id. Account 0 has the defaults. All else is derived.
-    int64_t* counted  # By the slot of a position: its realized profit when it was last counted.
-    uint32_t* due  # The accounts whose usage or limits have changed since the last check.
-    uint8_t* is_due  # By account id.
-    uint64_t events_seen  # The number of this entry's events that have been counted.
+    # The daily limits by account ID, with the defaults at index 0. The other fields of this struct
+    # are derived.
+    DayLimits* limits
+    # Each position's realized profit when it was last counted toward the daily loss, by slot.
+    int64_t* counted
+    # The IDs of the accounts whose daily usage or limits have changed since the last check.
+    uint32_t* due
+    uint8_t* is_due  # By account ID, whether the account is listed in `due`.
+    # How many events of the current log entry have been counted toward the daily limits.
+    uint64_t events_seen
     uint32_t due_count
-    uint32_t limited  # The number of accounts with any limit, plus those measured from the close.
+    # The number of accounts with a daily limit, plus the number of accounts that measure their
+    # daily loss from the previous close.
+    uint32_t limited
     size_t accounts
     size_t positions
 
@@ -57,7 +70,7 @@ cdef inline bint has_day_limit(const DayLimits* limits) noexcept nogil:
 
 
 cdef inline bint has_day_state(const DayLimits* limits) noexcept nogil:
-    """Whether any field is not 0."""
+    """Return whether an account has any daily limit, own setting or tripped limit to store."""
     return has_day_limit(limits) or (limits.own | limits.tripped_by) != 0
 
 
@@ -77,6 +90,9 @@ cdef inline void set_day_due(DayUsage* usage, uint32_t account_id) noexcept nogi
 cdef inline void skip_realised(
     DayUsage* usage, const PositionPool* pool, const Position* position
 ) noexcept nogil:
-    """Do not count what a position has realized so far. Called for every change but a trade."""
+    """Exclude the profit that a position has realized so far from its account's daily loss.
+
+    This function is called for every change of a position other than a trade.
+    """
     if has_day_limit(&usage.limits[position.account_id]):
         usage.counted[position - <const Position*>pool.positions] = position.realised

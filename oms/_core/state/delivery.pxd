@@ -1,14 +1,15 @@
 """Keeps a FIX session's undelivered reports when its sequence numbers restart.
 
-The logins, the day and the snapshot use it from rule version 12 on, and no order does. The rule and
-the fields are explained in oms/reference/delivery.py.
+Logins, the start of a day and the snapshot use this file from rule version 12 on, and order
+handling does not. oms/reference/delivery.py explains the rule and the fields.
 """
 
 from oms._core.layout.types cimport *
 from oms._core.state.fix_numbers cimport FixNumbers
 
 cdef enum:
-    DELIVERY_POSITIONS = 7  # The first words of a Delivery.
+    # The first seven fields of a `Delivery` are positions in the session's message stream.
+    DELIVERY_POSITIONS = 7
     DELIVERY_WORDS = 10
 
 cdef struct Delivery:
@@ -29,13 +30,16 @@ cdef struct LastReports:
     uint64_t before_today
     uint64_t expired
 
-# What the venue keeps for a client that is away.
+# The state that the venue keeps for a session while its client is disconnected.
 cdef struct Absence:
     Delivery delivery
-    int64_t grace_until_ns  # Cancel on disconnect waits until then. It is 0 if nothing waits.
-    LastReports reports  # This and the next field are 0 before rule version 13.
+    # Cancel on disconnect is postponed until this time. The value is 0 if no such cancel is
+    # pending.
+    int64_t grace_until_ns
+    LastReports reports  # `reports` and `numbers` are all zeros before rule version 13.
     FixNumbers numbers
-    uint64_t rejected_nonce  # The last LOGON_REJECTED had this nonce, from rule version 14 on.
+    # The nonce of the session's last LOGON_REJECTED, kept from rule version 14 on.
+    uint64_t rejected_nonce
 
 cdef struct Carry:
     uint64_t count
@@ -57,7 +61,11 @@ cdef inline void take_marks(
     Delivery* delivery, uint64_t confirmed, uint64_t sent, uint64_t gap_after, uint64_t gap_last,
     uint64_t out_seq,
 ) noexcept nogil:
-    """Store a gateway's marks. A login receives nothing from a later day."""
+    """Store a gateway's record of which messages were sent to the client and confirmed by it.
+
+    The values are capped at the end of the login's own trading day, because a login receives
+    nothing from a later day.
+    """
     delivery.sent = min(sent, delivery.day_start if delivery.is_new_day else out_seq)
     delivery.confirmed = min(confirmed, delivery.sent)
     delivery.gap_last = min(gap_last, delivery.sent)
@@ -66,7 +74,10 @@ cdef inline void take_marks(
 
 
 cdef inline void assume_sent(Delivery* delivery, uint64_t out_seq) noexcept nogil:
-    """The login has ended without marks, so each of its messages may have arrived."""
+    """Treat all of a login's messages as possibly delivered.
+
+    This applies when the login has ended without the gateway's record of what it sent.
+    """
     if delivery.gap_after < delivery.gap_last:
         delivery.confirmed = min(delivery.confirmed, delivery.gap_after)
     delivery.sent = delivery.day_start if delivery.is_new_day else out_seq
@@ -76,14 +87,21 @@ cdef inline void assume_sent(Delivery* delivery, uint64_t out_seq) noexcept nogi
 
 
 cdef inline uint64_t delivered(const Delivery* delivery, bint repeats) noexcept nogil:
-    """The position after which messages must be carried."""
+    """Return the stream position up to which the session's messages count as delivered.
+
+    Later messages must be carried over to the next login. With `repeats`, messages that were sent
+    but not confirmed count as undelivered.
+    """
     if delivery.gap_after < delivery.gap_last:
         return min(delivery.gap_after, delivery.confirmed) if repeats else delivery.gap_after
     return delivery.confirmed if repeats else delivery.sent
 
 
 cdef inline void renumber(Delivery* delivery, uint64_t position, uint64_t number) noexcept nogil:
-    """Give `position` and all earlier positions that number in the stream of a new login."""
+    """Shift the stored stream positions so that `position` becomes sequence number `number`.
+
+    This converts them to the numbering of a new login. Earlier positions also become `number`.
+    """
     cdef uint64_t* positions = <uint64_t*>delivery
     cdef uint32_t i
     for i in range(<uint32_t>DELIVERY_POSITIONS):
@@ -94,7 +112,11 @@ cdef inline void renumber(Delivery* delivery, uint64_t position, uint64_t number
 cdef inline void decide_carry(
     Carry* carry, Delivery* delivery, uint64_t out_seq, bint repeats
 ) noexcept nogil:
-    """Decide what a login carries over. At first, `carry.restarts` is whether the client resets."""
+    """Decide which undelivered messages a login gets under new numbers, in rule version 12.
+
+    On entry, `carry.restarts` is whether the client resets its sequence numbers. The result is
+    stored in `carry`.
+    """
     cdef bint is_first = delivery.is_new_day != 0
     cdef uint64_t earlier = earlier_positions(delivery)
     cdef uint64_t end = earlier + out_seq
@@ -139,7 +161,11 @@ cdef inline void renumber_reports(
 cdef inline void carry_over(
     Carry* carry, Absence* absence, uint64_t out_seq, uint32_t settings
 ) noexcept nogil:
-    """This replaces `decide_carry` from rule version 13 on."""
+    """Decide which undelivered messages a login gets under new numbers, from rule version 13 on.
+
+    On entry, `carry.restarts` is whether the client resets its sequence numbers. The result is
+    stored in `carry`.
+    """
     cdef Delivery* marks = &absence.delivery
     cdef LastReports* reports = &absence.reports
     cdef bint repeats = settings & SETTING_COMPLETE_REPORTS != 0

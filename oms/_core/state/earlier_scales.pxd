@@ -1,14 +1,16 @@
 """The latest changes of an instrument's decimal places, which rule version 10 records.
 
-An event has integers in the scales of its time. A gateway needs these records to report it later.
+An event has integers in the decimal places that applied when it was written. A gateway needs these
+records to report the event later.
 """
 
 from oms._core.layout.types cimport *
 
-cdef struct EarlierScales:  # The oldest change is first.
+cdef struct EarlierScales:  # An instrument's latest changes of decimal places, oldest first.
     uint64_t count
     int64_t end_ns[SCALE_CHANGES_MAX]
-    uint64_t quantity_scale[SCALE_CHANGES_MAX]  # It applied until just before `end_ns`.
+    # The decimal places of quantities that applied until just before `end_ns` of the same index.
+    uint64_t quantity_scale[SCALE_CHANGES_MAX]
 
 
 cdef inline void note_scale(

@@ -1,13 +1,13 @@
 """Decides when a FIX session's sequence numbers restart, from rule version 13 on.
 
-The logins and the day use it. The rule and the fields are explained in
-oms/reference/fix_numbers.py.
+Logins and the start of a day use this file. oms/reference/fix_numbers.py explains the rule and the
+fields.
 """
 
 from oms._core.layout.types cimport *
 
 cdef enum:
-    FIX_NUMBERS_FLAGS = 4  # The last words of FixNumbers are 0 or 1.
+    FIX_NUMBERS_FLAGS = 4  # The last four fields of `FixNumbers` are flags, which must be 0 or 1.
 
 cdef struct FixNumbers:
     uint64_t day_ns
@@ -49,7 +49,10 @@ cdef inline void end_fix_stream(FixNumbers* numbers, uint64_t heard) noexcept no
 
 
 cdef inline bint start_fix_day(FixNumbers* numbers, uint64_t heard, bint may_guess) noexcept nogil:
-    """Return whether the stream continues."""
+    """Start a trading day, and return whether the session's sequence numbers continue into it.
+
+    `heard` is the last sequence number received from the client.
+    """
     numbers.has_continued = numbers.continues
     numbers.continues = 0
     if not numbers.has_continued:
@@ -85,7 +88,10 @@ cdef inline bint is_reset_expected(const FixNumbers* numbers, const Logon* logon
 
 
 cdef inline bint needs_warning(const FixNumbers* numbers, const Logon* logon) noexcept nogil:
-    """Whether an accepted Logon gets REPORTS_MISSING, whatever the venue has delivered."""
+    """Return whether an accepted Logon gets the warning REPORTS_MISSING for its numbers alone.
+
+    The warning is then sent even if the venue has delivered every report.
+    """
     if logon.options & LOGIN_BEGINS_ANEW:
         return False
     if is_low_logon(logon):
@@ -97,7 +103,10 @@ cdef inline bint needs_warning(const FixNumbers* numbers, const Logon* logon) no
 
 
 cdef inline uint8_t judge_logon(FixNumbers* numbers, const Logon* logon) noexcept nogil:
-    """Return the Opening of a Logon that is rejected without a login, or 0 for any other."""
+    """Decide whether a FIX Logon is rejected before the session is logged in.
+
+    Returns the OPENING_* flags of the rejection, or 0 if the Logon proceeds to a login.
+    """
     cdef uint64_t next_expected = logon.options >> 32
     cdef bint is_stated = numbers.has_reset != 0 or is_reset_expected(numbers, logon)
     cdef bint may_restart = is_low_logon(logon) and is_stated and next_expected <= 1
@@ -160,7 +169,10 @@ cdef inline bint infer_reset(FixNumbers* numbers, const Logon* logon, bint is_st
 cdef inline bint decide_opening(
     FixNumbers* numbers, const Logon* logon, bint may_guess
 ) noexcept nogil:
-    """Set `opening`, and return whether the numbers restart."""
+    """Process a FIX Logon, and return whether the session's sequence numbers restart.
+
+    The flags that describe the decision are stored in `numbers.opening`.
+    """
     cdef bint is_used = numbers.is_begun != 0 or logon.heard > 0
     cdef bint is_aged = numbers.has_continued != 0 or is_long_after(logon, numbers.began_ns)
     cdef bint is_stale = is_aged or not logon.is_day_open

@@ -1,7 +1,8 @@
-"""The keys of payments from rule version 11 on: a queue, oldest first, with a hash index.
+"""Stores payments' idempotency keys from rule version 11 on, in a queue with a hash index.
 
-The key of a command and the key of a user's ACT are in separate spaces. An entry of the kind ACT
-has the act's outcome in the fields of a posting (oms/reference/payment_keys.py).
+The queue has the oldest key first. The keys of commands and the keys of each user's ACTs are in
+separate namespaces. An entry of the kind ACT has the ACT's outcome in the fields of a
+`KeyedPosting` (oms/reference/payment_keys.py).
 """
 
 from libc.string cimport memset
@@ -14,8 +15,10 @@ cdef struct KeptKey:
     int64_t time_ns
 
 cdef struct KeyTable:
-    KeptKey* keys  # This is a ring.
-    uint32_t* heads  # These and the links are derived data. Each is a place plus 1, or 0.
+    KeptKey* keys  # A ring buffer of `capacity` entries, which starts at `oldest`.
+    # `heads` and `links` are the hash index's buckets and chains, and are derived data. Each value
+    # is an index in `keys` plus 1, or 0 for none.
+    uint32_t* heads
     uint32_t* links
     uint32_t capacity
     uint32_t head_bits
@@ -24,7 +27,7 @@ cdef struct KeyTable:
 
 
 cdef inline void key_table_open(KeyTable* table, uint32_t capacity) noexcept nogil:
-    """Take the memory. A capacity of 0 leaves the table closed."""
+    """Allocate the table of idempotency keys. A capacity of 0 allocates nothing."""
     if capacity == 0:
         return
     table.capacity = capacity
@@ -50,12 +53,12 @@ cdef inline void key_table_clear(KeyTable* table) noexcept nogil:
 
 
 cdef inline KeptKey* key_at(const KeyTable* table, uint32_t number) noexcept nogil:
-    """Return an entry. The oldest one has the number 0."""
+    """Return the table's entry with this `number`, counting from 0 for the oldest key."""
     return &table.keys[(table.oldest + number) % table.capacity]
 
 
 cdef inline uint32_t owner_of_key(const KeyedPosting* posting) noexcept nogil:
-    """Return the user whose act has the key, or 0 for the key of a command."""
+    """Return the ID of the user whose ACT has this idempotency key, or 0 for a command's key."""
     return posting.account_id if posting.kind == LATER_ACT else 0
 
 
@@ -81,7 +84,7 @@ cdef inline const KeyedPosting* key_find(
 cdef inline void key_add(
     KeyTable* table, const KeyedPosting* posting, int64_t time_ns
 ) noexcept nogil:
-    """Append an entry. In a full table, it replaces the oldest one."""
+    """Append an idempotency key with its command. In a full table, it replaces the oldest key."""
     cdef uint32_t* head = key_head(table, posting.key, owner_of_key(posting))
     cdef uint32_t place
     if table.count == table.capacity:
@@ -111,7 +114,7 @@ cdef inline bint is_key_old(const KeyTable* table, uint32_t number, int64_t now_
 cdef inline bint has_room_for_keys(
     const KeyTable* table, uint32_t count, int64_t now_ns
 ) noexcept nogil:
-    """Return whether that many keys can be added without forgetting a recent one."""
+    """Return whether `count` idempotency keys can be added without evicting a recent one."""
     if table.count + count <= table.capacity:
         return True
     return count <= table.capacity and is_key_old(
@@ -120,7 +123,7 @@ cdef inline bint has_room_for_keys(
 
 
 cdef inline uint32_t recent_keys(const KeyTable* table, int64_t now_ns) noexcept nogil:
-    """Return the number of keys that must still be kept."""
+    """Return the number of idempotency keys that are too recent to be evicted."""
     cdef uint32_t low = 0
     cdef uint32_t high = table.count
     cdef uint32_t middle

@@ -1,7 +1,8 @@
-"""The movements that a bust books again, in a ring.
+"""Stores recent movements in a ring buffer, so that a bust can replay them with the trades.
 
-trading/movement_notes.pxd adds them, and oms/reference/movements.py has the rule. A movement
-consists of words only, so the digest and the snapshot take it as it is.
+A movement changes a position or its valuation without a trade, as a transfer does.
+trading/movement_notes.pxd adds movements, and oms/reference/movements.py has the rule. A movement
+consists only of 64-bit words, so the digest and the snapshot copy it unchanged.
 """
 
 from oms._core.layout.types cimport *
@@ -9,14 +10,15 @@ from oms._core.layout.types cimport *
 cdef enum:
     MOVEMENT_WORDS = 14
 
-# The position in which one side of a movement was booked.
+# The sender's or the recipient's position just before a movement of shares was booked.
 cdef struct MovementSide:
-    uint64_t account_id  # It is 0 if the movement does not have this side.
+    uint64_t account_id  # 0 if this side is absent, as the sender of a deposit is.
     uint64_t is_measured
     int64_t qty
     int64_t cost
     int64_t day_cost
 
+# A change of a position or of its valuation that is not a trade, such as a transfer of shares.
 # oms/reference/money.py describes the kinds of movement.
 cdef struct Movement:
     uint64_t match_id
@@ -28,13 +30,17 @@ cdef struct Movement:
 
 cdef struct Movements:
     Movement* ring
-    uint32_t oldest  # This place in the ring is not part of the state.
+    # The index of the oldest movement in `ring`. It is not part of the replicated state.
+    uint32_t oldest
     uint32_t count
     uint64_t recorded_from  # The last match ID before the venue was raised to rule version 11.
 
 
 cdef inline uint32_t movements_max() noexcept nogil:
-    """One more than the bound shows that the bound is exceeded."""
+    """Return the ring's capacity, which is one more than the movements that a bust may replay.
+
+    The extra entry lets a bust detect that BUST_REPLAY_MAX is exceeded.
+    """
     return BUST_REPLAY_MAX + 1
 
 
@@ -48,12 +54,12 @@ cdef inline void movements_close(Movements* movements) noexcept nogil:
 
 
 cdef inline Movement* movement_at(const Movements* movements, uint32_t number) noexcept nogil:
-    """Return a movement. The oldest one has the number 0."""
+    """Return the ring's entry with this `number`, counting from 0 for the oldest movement."""
     return &movements.ring[(movements.oldest + number) % movements_max()]
 
 
 cdef inline Movement* movements_add(Movements* movements) noexcept nogil:
-    """Return the place for a new movement, which replaces the oldest one if the ring is full."""
+    """Return the ring's entry for a new movement. In a full ring, it replaces the oldest one."""
     if movements.count == movements_max():
         movements.oldest = (movements.oldest + 1) % movements_max()
     else:
@@ -62,7 +68,7 @@ cdef inline Movement* movements_add(Movements* movements) noexcept nogil:
 
 
 cdef inline uint32_t movements_before(const Movements* movements, uint64_t match_id) noexcept nogil:
-    """Count the movements that precede a trade."""
+    """Count the recorded movements, such as transfers, that precede the trade `match_id`."""
     cdef uint32_t count = movements.count
     while count and movement_at(movements, count - 1).match_id >= match_id:
         count -= 1

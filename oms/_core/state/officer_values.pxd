@@ -1,14 +1,15 @@
-"""The values that a risk officer has set for an account, where it follows the defaults.
+"""Stores the values that a risk officer has set for the limits that an account inherits.
 
-checks/officer_limits.pxd maintains them. A mask has the RiskField bits, and then the DayLimit bits.
+checks/officer_limits.pxd maintains the values. A mask has the RiskField bits, and the DayLimit bits
+from DAY_SHIFT on.
 """
 
 from oms._core.layout.types cimport *
 
-# The places of the values. The four limits of SET_LIMITS come first.
+# The index of each limit in `OfficerValues.values`. The four limits of SET_LIMITS are 0 to 3.
 cdef enum:
     AT_ORDER_RATE = 4
-    AT_RATE_FOR_ORDERS = 5  # The rate without its reserve for cancels.
+    AT_RATE_FOR_ORDERS = 5  # The order rate limit minus its reserve for cancels.
     AT_RATE_WINDOW = 6
     AT_DUPLICATE_WINDOW = 7
     AT_OPEN_ORDERS = 8
@@ -23,12 +24,16 @@ cdef enum:
     OFFICER_MASK_ALL = 12287
 
 cdef struct OfficerValues:
-    uint64_t mask  # Only the values of these limits are valid.
+    # The bits of the limits that a risk officer has set. Only their `values` are valid.
+    uint64_t mask
     int64_t values[LIMIT_VALUES]
 
 
 cdef inline uint64_t bit_of_value(uint32_t place) noexcept nogil:
-    """Return the bit of the limit to which a value belongs. The rate has three values."""
+    """Return the mask bit of the limit whose value has the index `place` in `OfficerValues`.
+
+    The three values of the order rate share one bit.
+    """
     if AT_ORDER_RATE <= place <= AT_RATE_WINDOW:
         return RISK_ORDER_RATE
     if place == AT_SHORT_COLLATERAL:

@@ -14,7 +14,10 @@ cdef inline uint8_t scale_mark_of(const OrderName* name) noexcept nogil:
 cdef inline void mark_scale(
     OrderNames* names, uint32_t instrument_id, uint8_t quantity_scale
 ) noexcept nogil:
-    """Mark the orders of an instrument that has no live order. This reads every ID."""
+    """Record the old `quantity_scale` in the ClOrdID entries of an instrument's finished orders.
+
+    The instrument must have no open order. Entries with a mark keep it. This scans every entry.
+    """
     cdef OrderName* name
     cdef uint32_t place
     for place in range(1, names.highest + 1):
@@ -24,5 +27,8 @@ cdef inline void mark_scale(
 
 
 cdef inline bint has_other_units(const OrderName* name, uint32_t instrument_id) noexcept nogil:
-    """Return whether a new order of this instrument cannot be compared with the ID's order."""
+    """Return whether a ClOrdID's order is in this instrument and predates a change of its scales.
+
+    A new order's quantity and price then cannot be compared with that order's.
+    """
     return scale_mark_of(name) != 0 and name.instrument_id == instrument_id

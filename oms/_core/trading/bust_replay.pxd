@@ -1,7 +1,8 @@
 """Books an instrument's later trades and movements again without a busted trade.
 
-One pass corrects all accounts, so the work depends on the number of steps and not on the number of
-recipients. oms/reference/bust_replay.py has the rule, which applies from version 11 on.
+One pass corrects all accounts, so the work depends on the number of replayed trades and movements,
+and not on the number of accounts that received shares. oms/reference/bust_replay.py has the rule,
+which applies from version 11 on.
 """
 
 from oms._core.checks.collateral cimport review_collateral
@@ -21,13 +22,19 @@ cdef enum:
     UNCORRECTED_CHANGE = 2
     UNCORRECTED_SETTING = 4
 
-# One account's position with and without the trade. `day_...` has the cost of day_basis.pxd.
+# One account's position during the replay: `was` includes the busted trade, and `now` omits it.
+# `day_was` and `day_now` are the same positions at the cost from which the daily loss is measured
+# (day_basis.pxd).
 cdef struct Replayed:
-    wide loss  # The correction of the daily loss.
-    int64_t mark  # The market price at which a measurement has begun since its last step.
+    wide loss  # The amount to add to the account's daily loss when the replay ends.
+    # If `has_mark` is set, the measurement of the account's daily loss has restarted at this market
+    # price since the account's last replayed trade or transfer.
+    int64_t mark
     uint8_t has_mark
     uint8_t has_begun
-    uint8_t is_measured  # The daily loss of its last step was measured from `day_...`.
+    # Whether the daily loss of the account's last replayed trade or transfer was measured from the
+    # cost in `day_was` and `day_now`, instead of the position's own cost.
+    uint8_t is_measured
     Position was
     Position now
     Position day_was
@@ -36,13 +43,17 @@ cdef struct Replayed:
 cdef struct Replay:
     const TradeRecord* busted
     Replayed* accounts  # By account id.
-    int64_t last_price  # At each step, without the busted trade.
+    # The last trade price at the current point of the replay, ignoring the busted trade.
+    int64_t last_price
     int64_t reference_price
     uint8_t uncorrected
 
 
 cdef inline uint8_t replay_without(State* state, const TradeRecord* busted) noexcept nogil:
-    """Correct all positions and daily losses. Returns the UNCORRECTED bits."""
+    """Correct all positions and daily losses as if the busted trade had not happened.
+
+    Returns the UNCORRECTED_* bits, which report what could not be corrected.
+    """
     cdef uint32_t number = movements_before(&state.movements, busted.match_id)
     cdef size_t place = busted.match_id % state.trades_max
     cdef uint64_t match_id
@@ -187,7 +198,7 @@ cdef inline void follow_posting(const Replay* replay, Replayed* account) noexcep
         follow(&account.day_now, &account.now, replayed_price(replay))
 
 
-# ---- from one step to the next
+# ---- from one trade or movement to the next
 
 
 cdef inline void finish_replay(State* state, Replay* replay, uint32_t account_id) noexcept nogil:
@@ -196,7 +207,9 @@ cdef inline void finish_replay(State* state, Replay* replay, uint32_t account_id
     cdef Position* position = &state.positions.positions[slot]
     cdef Replayed* account = &replay.accounts[account_id]
     cdef PositionBefore held, day
-    if slot == 0:  # Only its measurement has begun.
+    # The account has no position. It is in the replay only because the measurement of its daily
+    # loss restarted.
+    if slot == 0:
         return
     held = PositionBefore(position.qty, position.cost)
     day = PositionBefore(position.qty, day_cost_of(state, position))
@@ -218,7 +231,11 @@ cdef inline void finish_replay(State* state, Replay* replay, uint32_t account_id
 cdef inline void meet_step(
     Replay* replay, Replayed* account, const PositionBefore* recorded, const PositionBefore* day
 ) noexcept nogil:
-    """Bring an account to the start of a step. `day` is NULL if the step was not measured."""
+    """Align an account's replayed positions with those recorded before a trade or transfer.
+
+    `day` is the recorded position at the cost from which the daily loss is measured. It is NULL if
+    the daily loss was not measured from such a cost.
+    """
     cdef bint has_gap = False
     if not account.has_begun:
         account.has_begun = True
@@ -253,7 +270,11 @@ cdef inline void meet_day(
 cdef inline void bridge_gap(
     Replay* replay, Position* was, Position* now, const PositionBefore* recorded
 ) noexcept nogil:
-    """Let a change without a record keep its own effect, as before rule version 11."""
+    """Apply a position change that has no record to both replayed positions, `was` and `now`.
+
+    The change keeps its original effect, as before rule version 11. If the two positions differ,
+    the bust is flagged as not fully corrected.
+    """
     if was.qty != now.qty or was.cost != now.cost:
         replay.uncorrected |= UNCORRECTED_CHANGE
     catch_up(was, now, recorded.qty, recorded.cost)

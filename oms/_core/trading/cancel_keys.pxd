@@ -1,7 +1,8 @@
 """Recognizes a resent mass cancel or list cancel, because neither has a unique client order ID.
 
-naming.pxd calls this file before and after it decides on such a request. It writes no event, and a
-full table never blocks an unmarked request. oms/reference/cancel_keys.py has the rule.
+naming.pxd calls these functions before and after it decides on such a request. They write no event,
+and a full table of client order IDs never blocks a request that is not marked as a resend.
+oms/reference/cancel_keys.py has the rule.
 """
 
 from oms._core.events.known_names cimport find_key, make_room_for, new_name
@@ -20,7 +21,10 @@ cdef inline bint has_cancel_key(const State* state, const Request* request) noex
 
 
 cdef inline uint8_t why_repeated(State* state, const Request* request) noexcept nogil:
-    """Return the reason for rejecting a repeat, or NONE. A first rejection keeps its reason."""
+    """Return the reason for rejecting a resent mass cancel or list cancel, or NONE to apply it.
+
+    If the original request was rejected, the resend gets the same reason.
+    """
     cdef uint32_t owner = owner_of(state, request)
     cdef uint32_t lost_on = state.order_names.lost_key_dates[owner]
     cdef const OrderName* name
@@ -29,7 +33,8 @@ cdef inline uint8_t why_repeated(State* state, const Request* request) noexcept 
     if not request.own.options & NAME_OPTION_ANSWERS_REPEAT:
         return REJECT_NONE
     read_cancel_key(key, request.meant)
-    find_key(state, owner, key)  # This removes an expired key, unless it is yesterday's.
+    # The lookup removes the key if it has expired, unless it is from the previous trading day.
+    find_key(state, owner, key)
     name = &state.order_names.names[name_link(&state.order_names, owner, key)[0]]
     if name == state.order_names.names:
         if lost_on and lost_on in (date_of_names(state), state.order_names.previous_date):
@@ -39,7 +44,10 @@ cdef inline uint8_t why_repeated(State* state, const Request* request) noexcept 
 
 
 cdef inline void keep_cancel_key(State* state, const Request* request) noexcept nogil:
-    """Store the outcome after the request's last command, which has the message's number."""
+    """Store a mass or list cancel's key with its outcome, so that a resend is recognized.
+
+    Only the request's last command does so, which is the one with a message sequence number.
+    """
     cdef uint64_t key[2]
     rare()
     if request.own.msg_seq == 0:
@@ -59,7 +67,8 @@ cdef inline void store_cancel_key(
         free_for_reuse(&state.order_names, owner, key)
         place = new_name(state, owner, request.own, key, 0)
     if place:
-        state.order_names.names[place].status = ORD_STATUS_REJECTED  # A key names no order.
+        # The entry is stored as rejected, because a cancel key refers to no order.
+        state.order_names.names[place].status = ORD_STATUS_REJECTED
         state.order_names.names[place].reason = request.reason
     else:
         state.order_names.lost_key_dates[owner] = date_of_names(state)

@@ -32,7 +32,11 @@ cdef inline void take_side_out(
     State* state, const TradeRecord* trade, uint32_t which, Position* position,
     PositionBefore* recorded,
 ) noexcept nogil:
-    """Reverse the purchase (0) or the sale (1). `recorded` has the positions before each trade."""
+    """Remove one side of a busted trade from a position.
+
+    `which` is 0 for the purchase and 1 for the sale. `recorded` has the positions before each
+    trade.
+    """
     if not is_replayable(state, trade):
         position_move(position, <int64_t>trade.qty if which else -<int64_t>trade.qty, trade.price)
     elif which == 0 or position.account_id != trade.sides[0].account_id:
@@ -65,7 +69,10 @@ cdef inline void book_again(
     const TradeRecord* trade, PositionBefore* before, uint32_t account_id, Position* was,
     Position* now,
 ) noexcept nogil:
-    """Book the account's sides of a trade in their first order, and unless it is busted, twice."""
+    """Replay one account's sides of a trade, in the order in which they were first booked.
+
+    Each side is booked in `was`, and also in `now` unless the trade is busted.
+    """
     cdef uint32_t i, which
     cdef int64_t shares
     for i in range(2):
@@ -81,7 +88,10 @@ cdef inline void book_again(
 
 
 cdef inline void catch_up(Position* was, Position* now, int64_t qty, int64_t cost) noexcept nogil:
-    """Bring `was` to a recorded position, and change `now` by as much."""
+    """Set `was` to a recorded quantity and cost, and change `now` by the same amounts.
+
+    `was` is the replayed position with the busted trade, and `now` is the one without it.
+    """
     now.qty = qty + (now.qty - was.qty)
     now.cost = cut_to_money(<wide>now.cost + cost - was.cost)
     was.qty = qty

@@ -1,6 +1,6 @@
 """Measures an account's daily loss from the previous close, from rule version 10 on.
 
-Fills are booked from their events (day_limits.pxd), so that matching does not pay for it.
+Fills are booked afterward from their events (day_limits.pxd), so that matching is not slowed down.
 oms/reference/day_basis.py has the rule.
 """
 
@@ -19,7 +19,10 @@ from oms._core.trading.movement_notes cimport note_measurement
 
 
 cdef inline void update_basis(State* state, uint32_t account_id) noexcept nogil:
-    """Begin or end the measurement. The caller then passes each position to `begin_position`."""
+    """Start or stop measuring an account's daily loss from the close, as its setting requires.
+
+    The caller then passes each of the account's positions to `begin_position`.
+    """
     cdef DayBasis* basis = &state.day_basis.accounts[account_id]
     if basis.is_active != basis.is_from_close:
         state.day_usage.limited += basis.is_from_close - basis.is_active
@@ -31,7 +34,10 @@ cdef inline void update_basis(State* state, uint32_t account_id) noexcept nogil:
 
 
 cdef inline void begin_position(State* state, const Position* position) noexcept nogil:
-    """Value a position at the market price, if this command has begun its measurement."""
+    """Set a position's cost basis for the daily loss to the market price, if measuring starts.
+
+    This happens only if the current command has switched the account to `day_loss_from_close`.
+    """
     cdef const DayBasis* basis = &state.day_basis.accounts[position.account_id]
     if basis.is_active and basis.change == state.day_basis.changes:
         store_day(state, position, 0, 0)
@@ -39,7 +45,10 @@ cdef inline void begin_position(State* state, const Position* position) noexcept
 
 
 cdef inline void mark_all(State* state) noexcept nogil:
-    """Value the measured positions at the market price, if there is one."""
+    """Reset each position's cost basis for the daily loss to the market price, if there is one.
+
+    Only accounts that measure their daily loss from the previous close are affected.
+    """
     cdef uint32_t i
     for i in range(1, state.numbers.instrument_count + 1):
         if reference_of(&state.instruments[i]):
@@ -50,7 +59,7 @@ cdef inline void mark_all(State* state) noexcept nogil:
 cdef inline int64_t book_day_fill(
     State* state, const Position* position, const EventRecord* fill
 ) noexcept nogil:
-    """Book a fill of a measured position, and return its loss."""
+    """Book a fill against the position's cost basis for the daily loss, and return the loss."""
     cdef Position day = day_position(state, position)
     cdef bint is_sale = fill.side != SIDE_BUY
     cdef TradeRecord* trade = trade_find(state, fill.cl_ord_id[0])
@@ -67,11 +76,12 @@ cdef inline int64_t book_day_fill(
 cdef inline void book_day_bust(
     State* state, const Position* position, const TradeRecord* trade, uint32_t which
 ) noexcept nogil:
-    """Follow a position out of which one side of a trade has been taken."""
+    """Update the daily loss and its cost basis after a bust has removed one side of a trade."""
     cdef uint32_t account_id = position.account_id
     cdef Position day
     if trade.match_id <= state.day_basis.accounts[account_id].switched_at:
-        # The trade was not measured in the present way.
+        # The trade is older than the account's last switch of `day_loss_from_close`, so its loss
+        # was measured from another cost basis.
         skip_realised(&state.day_usage, &state.positions, position)
         follow_quantity(state, position)
     elif is_measured(state, position):
@@ -85,7 +95,10 @@ cdef inline void book_day_bust(
 
 
 cdef inline void follow_quantity(State* state, const Position* position) noexcept nogil:
-    """Follow a change of a position that was not a trade. It realizes nothing."""
+    """Update a position's cost basis for the daily loss after a change that was not a trade.
+
+    Such a change, for example a deposit or a transfer, realizes no profit or loss.
+    """
     cdef Position day
     if is_measured(state, position):
         day = day_position(state, position)
@@ -94,7 +107,11 @@ cdef inline void follow_quantity(State* state, const Position* position) noexcep
 
 
 cdef inline void follow(Position* day, const Position* position, int64_t price) noexcept nogil:
-    """Bring a measured position to the real quantity at the market price, or else at cost."""
+    """Adjust `day`, the copy of a position for the daily loss, to the real position's quantity.
+
+    Removed shares take their part of the cost, and added shares are valued at `price`. If `price`
+    is 0, `day` gets the real position's cost.
+    """
     cdef int64_t held = day.qty
     cdef int64_t cost = day.cost
     cdef wide shares = <wide>position.qty - held
@@ -111,7 +128,10 @@ cdef inline void follow(Position* day, const Position* position, int64_t price) 
 cdef inline void follow_units(
     State* state, const Position* position, int64_t part, int64_t whole
 ) noexcept nogil:
-    """Follow a position into new units. The fraction `part / whole` of it has been paid out."""
+    """Update a position's cost basis for the daily loss after a split or a change of scale.
+
+    The fraction `part / whole` of the position has been paid out, and its cost is removed.
+    """
     cdef int64_t cost = day_cost_of(state, position)
     if is_measured(state, position):
         store_day(state, position, position.qty, cost - share_of(cost, part, whole))
@@ -124,7 +144,10 @@ cdef inline bint is_measured(const State* state, const Position* position) noexc
 cdef inline bint has_measured(
     const State* state, const TradeRecord* trade, uint32_t which
 ) noexcept nogil:
-    """Return whether `days_before` has the position in which one side of a trade was measured."""
+    """Return whether one side of a trade was booked against the cost basis for the daily loss.
+
+    If so, `state.days_before` has that basis as it was before the trade.
+    """
     cdef const DayBasis* basis = &state.day_basis.accounts[trade.sides[which].account_id]
     if trade.sides[which].is_measured:
         return True

@@ -1,7 +1,8 @@
 """Daily limits on an account's loss, traded value and number of fills.
 
-After a command and all that follows from it, the new fills and busts are counted, and an account
-that has reached a limit is tripped. oms/reference/day_limits.py has the rule.
+After a command and all the work that it causes, the new fills and busts are counted. An account
+that has reached a limit is *tripped*, which makes it close-only. oms/reference/day_limits.py has
+the rule.
 """
 
 from libc.stdlib cimport qsort
@@ -21,13 +22,14 @@ from oms._core.trading.auction cimport compare_ids
 from oms._core.trading.day_basis cimport begin_position, book_day_fill, mark_all, update_basis
 from oms._core.trading.mass_cancel cimport search_all
 
-# ---- setting them
+# ---- setting the limits
 
 
 cdef inline uint8_t apply_set_day_limits(
     State* state, const DayLimitsRecord* record
 ) noexcept nogil:
-    cdef const int64_t* values = &record.max_day_loss  # The three limits are neighbors.
+    # The record's three limits (loss, value and fills) are adjacent, so they are read as an array.
+    cdef const int64_t* values = &record.max_day_loss
     cdef uint32_t id = record.account_id
     cdef uint32_t known = known_day_fields(state)
     cdef DayLimits* limits
@@ -66,7 +68,11 @@ cdef inline uint8_t apply_set_day_limits(
 
 
 cdef inline void pass_on_defaults(State* state, uint64_t fields) noexcept nogil:
-    """Apply changed defaults. The positions are visited only if an account begins to count."""
+    """Copy changed default daily limits to the accounts that inherit them.
+
+    The positions are visited only if an account gets its first daily limit or changes how its loss
+    is measured.
+    """
     cdef bint has_begun = False
     cdef bint had_limit, was_active
     cdef uint32_t i
@@ -100,7 +106,11 @@ cdef inline void copy_day_limits(
 cdef inline void follow_day_defaults(
     State* state, uint32_t account_id, uint64_t fields
 ) noexcept nogil:
-    """Take these limits from the defaults, and check the account."""
+    """Set the account's daily limits in the bit mask `fields` to their default values.
+
+    If the account then has a daily limit, it is queued for a check against its usage. Otherwise,
+    its usage is cleared.
+    """
     cdef DayUsage* usage = &state.day_usage
     cdef DayLimits* limits = &usage.limits[account_id]
     cdef uint32_t i
@@ -116,7 +126,8 @@ cdef inline void follow_day_defaults(
             state.day_basis.accounts[0].is_from_close
         )
     update_basis(state, account_id)
-    usage.events_seen = state.buffer.count  # Earlier fills have been counted, if they had to be.
+    # The fills among the earlier events have already been counted, where a limit required it.
+    usage.events_seen = state.buffer.count
     if has_day_limit(limits):
         set_day_due(usage, account_id)
     else:
@@ -149,7 +160,7 @@ cdef inline void clear_counts(State* state, uint32_t account_id) noexcept nogil:
 
 
 cdef inline void clear_day_usage(State* state) noexcept nogil:
-    """Clear the counts and the trips of all accounts."""
+    """Reset every account's daily usage, and lift the close-only state of tripped daily limits."""
     cdef uint32_t i
     if state.day_usage.limited:
         mark_all(state)
@@ -160,7 +171,7 @@ cdef inline void clear_day_usage(State* state) noexcept nogil:
             state.accounts[i].gate = account_gate(state, i)
 
 
-# ---- counting
+# ---- counting fills and busts
 
 
 cdef inline void count_fills(State* state) noexcept nogil:
@@ -177,7 +188,9 @@ cdef inline void count_fills(State* state) noexcept nogil:
             count_fill(state, event, 1 if event.kind == EVENT_ORDER_EXECUTED else -1)
         elif event.kind == EVENT_ORDER_EXECUTED and (
             state.day_basis.accounts[event.account_id].is_active
-        ):  # A limit that is set later in the day needs the position's basis.
+        ):
+            # The account has no daily limit, but one that is set later in the day will need the
+            # position's cost basis.
             slot = position_find(&state.positions, event.account_id, event.instrument_id)
             book_day_fill(state, &state.positions.positions[slot], event)
 
@@ -188,9 +201,12 @@ cdef inline void count_fill(State* state, const EventRecord* event, int64_t sign
     cdef Account* balance = &state.instruments[event.instrument_id].balances[event.account_id]
     cdef uint32_t slot = position_find(&state.positions, event.account_id, event.instrument_id)
     cdef int64_t realised = state.positions.positions[slot].realised
-    cdef int64_t fee = <int64_t>event.cl_ord_id[1]  # A bust has the refund as a negative fee.
+    # In a bust's event, the fee is negative because it is refunded.
+    cdef int64_t fee = <int64_t>event.cl_ord_id[1]
     if sign < 0 and event.cl_ord_id[0] <= state.day_basis.accounts[event.account_id].counted_from:
-        # Earlier versions thereby also skip the profit of a fill that the bust has triggered.
+        # The busted trade is older than the account's daily limits. Before RULES_BUST_REPLAY, all
+        # realized profit so far is marked as counted, which also skips the profit of a fill that
+        # the bust has triggered.
         if state.numbers.rule_version < RULES_BUST_REPLAY:
             usage.counted[slot] = realised
         return
@@ -198,17 +214,22 @@ cdef inline void count_fill(State* state, const EventRecord* event, int64_t sign
         balance.day_loss += <wide>usage.counted[slot] - realised + fee
     else:
         balance.day_loss += fee
-        if sign > 0:  # A bust has already corrected the loss.
+        # Only a fill is booked here, because a bust has already corrected the daily loss.
+        if sign > 0:
             balance.day_loss += book_day_fill(state, &state.positions.positions[slot], event)
     usage.counted[slot] = realised
-    # Before rule version 10, counting may have begun after a trade that is busted now.
+    # The usage is kept at 0 or above, because before rule version 10 a bust can subtract a trade
+    # that was made before counting began.
     balance.day_value = max(balance.day_value + sign * event.price * event.qty, <wide>0)
     limits.fills = max(limits.fills + sign, 0)
     set_day_due(usage, event.account_id)
 
 
 cdef inline void day_used(const State* state, uint32_t account_id, int64_t* used) noexcept nogil:
-    """Store the usage of each limit. Money is converted to the first currency."""
+    """Write the account's daily loss, traded value and number of fills to `used[0..2]`.
+
+    Money is converted to the venue's first currency.
+    """
     cdef wide loss = 0
     cdef wide value = 0
     cdef uint32_t i
@@ -227,16 +248,19 @@ cdef inline int64_t within_64_bits(wide amount) noexcept nogil:
 
 
 cdef inline wide in_first_currency(wide amount, int64_t rate) noexcept nogil:
-    """Convert an amount, rounded away from zero."""
+    """Convert an amount to the venue's first currency at `rate`, rounded away from zero."""
     cdef int64_t bounded = within_64_bits(amount)
     return converted(bounded, rate) if bounded >= 0 else -converted(-bounded, rate)
 
 
-# ---- tripping
+# ---- making accounts close-only when they reach a limit
 
 
 cdef inline bint trip_accounts(State* state) noexcept nogil:
-    """Trip the accounts that have reached a limit since the last call. Returns whether any has."""
+    """Make each account close-only that has reached a daily limit since the last call.
+
+    Returns whether any account was tripped in this way.
+    """
     cdef DayUsage* usage = &state.day_usage
     cdef bint has_tripped = False
     cdef uint32_t i

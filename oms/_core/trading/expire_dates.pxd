@@ -1,7 +1,8 @@
 """Ends an order with the trading day of its ExpireDate, even if its expiry time is still ahead.
 
-Requests with client order IDs and the change of day call it. The date is the `number` of a live
-order's first ID. oms/reference/expire_dates.py has the rule.
+The handlers of requests with client order IDs and of the change of day call this file. The date is
+stored in the field `number` of the entry for an open order's first client order ID.
+oms/reference/expire_dates.py has the rule.
 """
 
 from oms._core.books.order_pool cimport ORDER_NAMED, Order
@@ -28,7 +29,10 @@ cdef inline uint32_t stated_date(
 cdef inline uint64_t fingerprint_without_date(
     const OrderRecord* record, const OrderNameRecord* meant, uint32_t date
 ) noexcept nogil:
-    """Hash a request. Its first copy may be from a rule version without the date."""
+    """Return the hash by which a resend of this request is recognized, ignoring the ExpireDate.
+
+    The original request may have arrived under a rule version that did not carry the date.
+    """
     cdef OrderRecord undated
     if UNLIKELY(date != 0):
         undated = record[0]
@@ -47,14 +51,18 @@ cdef inline void refuse_if_past(
 cdef inline bint ends_by(
     const State* state, const Order* order, uint32_t trading_date
 ) noexcept nogil:
-    """Return whether a live order must not trade after that date."""
+    """Return whether an open GTD order has an ExpireDate on or before `trading_date`."""
     if order.time_in_force != TIF_GTD or not order.flags & ORDER_NAMED:
         return False
     return 0 < root_of(state, order).number <= trading_date
 
 
 cdef inline bint expire_before(State* state, uint32_t trading_date) noexcept nogil:
-    """Expire the orders whose date has had no trading day. Returns False if some are left."""
+    """Cancel the GTD orders whose ExpireDate is before `trading_date`.
+
+    Such orders remain if no trading day had their date. One call cancels at most MATCHES_MAX
+    orders, and returns False if more are left.
+    """
     cdef uint32_t count = 0
     cdef uint32_t slot
     if state.timers.count == 0:

@@ -1,4 +1,4 @@
-"""Continues the work that a command has queued, and tests whether anything follows the market."""
+"""Continues the work that a command has queued, and tests whether contingent work is pending."""
 
 from oms._core.state.state cimport State
 from oms._core.trading.auction cimport settle_calls
@@ -15,7 +15,10 @@ cdef inline bint has_followers(const State* state) noexcept nogil:
 
 
 cdef inline void go_on(State* state) noexcept nogil:
-    """Continue queued uncrosses and mass cancels, as far as this entry's steps go."""
+    """Settle linked orders, and continue queued auction uncrosses and mass cancels.
+
+    The work stops when the current log entry's budget of steps is used up.
+    """
     settle_links(state)
     settle_calls(state)
     work_on(state)

@@ -1,7 +1,8 @@
 """Corrects an instrument's last price, for an operator or because a trade was busted.
 
-Called by the administration and by the bust; oms/reference/last_price.py has the rule. A correction
-triggers no stop order. A bust searches at most TRADES_MAX instrument ids, which lie side by side.
+The administrative commands and the bust call this file. oms/reference/last_price.py has the rule. A
+correction triggers no stop order. A bust searches at most TRADES_MAX instrument IDs, which are
+adjacent in memory.
 """
 
 from oms._core.books.calls cimport Call
@@ -15,7 +16,10 @@ from oms._core.state.trades cimport trade_find
 cdef inline void correct_last_price(
     State* state, uint32_t instrument_id, uint32_t price, bint is_pending
 ) noexcept nogil:
-    """Set the last price. `is_pending`: stop orders have yet to be compared with a trade at it."""
+    """Set an instrument's last price without a trade.
+
+    `is_pending` is true if the stop orders have yet to be compared with a trade at that price.
+    """
     cdef Watch* watch = &state.triggers.watches[instrument_id]
     state.instruments[instrument_id].last_price = price
     watch.seen = price
@@ -27,7 +31,10 @@ cdef inline void correct_last_price(
 
 
 cdef inline bint take_price_back(State* state, const TradeRecord* trade) noexcept nogil:
-    """Undo what a busted trade did to the prices. Returns whether the last price has changed."""
+    """Undo a busted trade's effect on the last price and on the price band's reference.
+
+    Returns whether the last price has changed.
+    """
     cdef Call* call = &state.calls.calls[trade.instrument_id]
     cdef const Watch* watch = &state.triggers.watches[trade.instrument_id]
     cdef uint32_t before = trade.price_before
@@ -56,7 +63,7 @@ cdef inline bint take_price_back(State* state, const TradeRecord* trade) noexcep
 
 
 cdef inline TradeRecord* next_trade(const State* state, const TradeRecord* trade) noexcept nogil:
-    """The instrument's next trade that has not been busted; NULL: there is none."""
+    """Return the instrument's first trade after `trade` that has not been busted, or NULL."""
     cdef size_t place = trade.match_id % state.trades_max
     cdef TradeRecord* later
     cdef uint64_t match_id

@@ -1,6 +1,6 @@
 """Enters an order later than its command: a triggered stop order, or a released dormant order.
 
-Such an order is checked again (checks/late_checks.pxd). It keeps its slot.
+Such an order is checked again (checks/late_checks.pxd). It keeps its slot in the order pool.
 """
 
 from libc.string cimport memset
@@ -53,9 +53,10 @@ cdef inline void protect_sale(State* state, uint32_t slot, uint32_t triggered_by
 
 
 cdef inline bint take_for_entry(State* state, uint32_t slot, OrderRecord* record) noexcept nogil:
-    """Take an order from where it waits, and start the record with which it enters.
+    """Remove a waiting order from its list, and fill in the record with which it enters the book.
 
-    The record has the order's new price. Returns False if a limit has canceled the order.
+    The order is checked again first, and `record` gets its new price and its time in force. Returns
+    False if a limit has canceled the order.
     """
     cdef const Order* order = &state.pool.orders[slot]
     cdef uint32_t price = entering_price(state, slot)
@@ -80,7 +81,10 @@ cdef inline bint take_for_entry(State* state, uint32_t slot, OrderRecord* record
 
 
 cdef inline uint8_t why_stopped(const State* state, const Order* order) noexcept nogil:
-    """Why an order whose holds are released may not enter any more, or NONE."""
+    """Return why a kill switch or restriction forbids a waiting order to enter now, or NONE.
+
+    The order's holds must already be released.
+    """
     cdef uint32_t gate = gate_of(
         state, &state.sessions[order.session_id], &state.accounts[order.account_id],
         &state.instruments[order.instrument_id], order.account_id,
@@ -91,7 +95,7 @@ cdef inline uint8_t why_stopped(const State* state, const Order* order) noexcept
 
 
 cdef inline EventRecord* cancel_taken(State* state, uint32_t slot, uint8_t reason) noexcept nogil:
-    """Cancel an order after `take_for_entry`."""
+    """Cancel an order that `take_for_entry` has removed from its list, and return the event."""
     cdef const Order* order = &state.pool.orders[slot]
     cdef uint32_t qty = order.leaves
     order_freed(state, slot)
@@ -99,7 +103,11 @@ cdef inline EventRecord* cancel_taken(State* state, uint32_t slot, uint8_t reaso
 
 
 cdef inline bint cancel_if_stopped(State* state, uint32_t slot) noexcept nogil:
-    """Cancel an order after `take_for_entry`, if such orders are stopped now."""
+    """Cancel an order about to enter the book if a kill switch or restriction now forbids it.
+
+    `take_for_entry` must already have removed the order from its list. Returns whether the order
+    was canceled.
+    """
     cdef uint8_t reason = why_stopped(state, &state.pool.orders[slot])
     if reason:
         cancel_taken(state, slot, CANCELED_SYSTEM).reject_reason = reason
@@ -109,9 +117,10 @@ cdef inline bint cancel_if_stopped(State* state, uint32_t slot) noexcept nogil:
 cdef inline void enter_late(
     State* state, uint32_t slot, OrderRecord* record, bint is_limit, bint was_here
 ) noexcept nogil:
-    """Trade an order up to its price, and let the rest stay in the book.
+    """Match a triggered or released order up to its price, and rest or cancel the remainder.
 
-    `was_here`: the order has traded before, and has waited for its next slice.
+    `was_here` is true if the order has traded before, and has waited for a later log entry to
+    continue matching.
     """
     cdef Order* order = &state.pool.orders[slot]
     cdef uint32_t instrument_id = order.instrument_id

@@ -1,6 +1,6 @@
-"""Reduces or cancels a live order that a limit does not allow to trade in full.
+"""Reduces or cancels an open order that a risk limit does not allow to trade in full.
 
-The callers publish the best prices and settle the order's link.
+The callers must publish the new best prices, and update any orders that are linked to it.
 """
 
 from oms._core.books.link_table cimport count_as_reduction, is_leg
@@ -16,7 +16,10 @@ from oms._core.trading.removal cimport reduce_in_place, remove_order
 cdef inline void cut_for_limit(
     State* state, uint32_t slot, uint32_t kept, uint8_t reason
 ) noexcept nogil:
-    """Reduce a live order to `kept`, which may be 0, because of that reject reason."""
+    """Reduce an open order to `kept` shares because of a risk limit, and write the cancel event.
+
+    `kept` may be 0, which cancels the order. `reason` is the reject reason that the event reports.
+    """
     cdef Order* order = &state.pool.orders[slot]
     cdef uint32_t cut = order.leaves - kept
     cdef EventRecord* event
@@ -30,7 +33,10 @@ cdef inline void cut_for_limit(
 
 
 cdef inline bint cut_to_position(State* state, uint32_t slot) noexcept nogil:
-    """Reduce an order that is about to trade to its close-only position. Returns whether it did."""
+    """Reduce a close-only order that is about to trade to the quantity that closes its position.
+
+    Returns whether the order was reduced or canceled.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     cdef uint8_t cause
     if not is_bound(state, order) or order.leaves <= closable_by(state, order):
@@ -43,7 +49,10 @@ cdef inline bint cut_to_position(State* state, uint32_t slot) noexcept nogil:
 
 
 cdef inline bint check_again(State* state, uint32_t slot, uint32_t price) noexcept nogil:
-    """Reduce a live order to the quantity that may enter at that price. Returns whether it did."""
+    """Reduce a waiting order to the quantity that the risk limits let enter the book at `price`.
+
+    Returns whether the order was reduced or canceled.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     cdef Allowance allowed
     if state.numbers.rule_version < RULES_GUARANTEES:
@@ -55,5 +64,7 @@ cdef inline bint check_again(State* state, uint32_t slot, uint32_t price) noexce
     if is_leg(&state.links, &state.pool, order) and (
         allowed.reason != close_only_cause(state, order.position)
     ):
-        count_as_reduction(&state.links, &state.pool, order)  # Protection wins.
+        # A leg that a limit has removed counts as reduced and not as canceled, so that the other
+        # leg continues to protect the position.
+        count_as_reduction(&state.links, &state.pool, order)
     return True

@@ -1,7 +1,7 @@
-"""Accepts or rejects the orders of a link, one at a time.
+"""Accepts or rejects the orders of a link (a group of linked orders), one at a time.
 
-named_links.pxd calls it after the checks, so that it can set each order's client order id first.
-oms/reference/link_entry.py has the rule.
+named_links.pxd calls these functions for each order after the checks, so that it can set the
+order's client order ID first. oms/reference/link_entry.py has the rule.
 """
 
 from oms._core.books.link_table cimport (
@@ -25,7 +25,7 @@ from oms._core.trading.phase_change cimport pause_trading
 
 
 cdef inline Link* add_link(State* state, const NewLink* asked) noexcept nogil:
-    """Add a link that has passed every check, and reserve the order_ids of its orders."""
+    """Create the record of linked orders that have passed every check, and reserve their IDs."""
     cdef Link* link = link_take(&state.links)
     cdef uint32_t place
     link.link_id = state.numbers.order_id + 1
@@ -47,7 +47,10 @@ cdef inline Link* add_link(State* state, const NewLink* asked) noexcept nogil:
 cdef inline void accept_member(
     State* state, Session* session, NewLink* asked, const Link* link, uint32_t place
 ) noexcept nogil:
-    """Accept the order at that place. An entry trades at once, before its legs are accepted."""
+    """Accept the order at index `place` of a new group of linked orders.
+
+    An entry order trades at once, before its legs are accepted.
+    """
     cdef const OrderRecord* record = &asked.records[place]
     cdef Terms* terms = &asked.terms[place]
     state.links.members[0] = Member(
@@ -66,19 +69,28 @@ cdef inline void accept_member(
     state.naming.flags = 0
     if state.stopped_id:
         pause_trading(state)
-    if state.instruments[link.instrument_id].followers:  # An earlier leg may have moved the market.
+    # An earlier leg may have moved the market, so the orders that track the market are checked
+    # again.
+    if state.instruments[link.instrument_id].followers:
         market_moved(&state.triggers, link.instrument_id)
 
 
 cdef inline uint8_t reason_at(const NewLink* asked, uint32_t place) noexcept nogil:
-    """Why the order at that place of a rejected link is rejected."""
+    """Return the reject reason of the order at index `place` of a rejected group of linked orders.
+
+    The order that failed has its own reason, and the others have LINK_REFUSED.
+    """
     return asked.refusal.reason if place == asked.refused else REJECT_LINK_REFUSED
 
 
 cdef inline void reject_member(
     State* state, Session* session, const NewLink* asked, uint32_t place
 ) noexcept nogil:
-    """Reject an order for its own reason, or with a reference to the order that has one."""
+    """Write the rejection of the order at index `place` of a rejected group of linked orders.
+
+    The order that failed gets its own reason. The others get LINK_REFUSED, with that order's number
+    and reason as figures.
+    """
     cdef const OrderRecord* record = &asked.records[place]
     cdef Refusal refusal = asked.refusal
     if place != asked.refused:

@@ -1,7 +1,8 @@
-"""Keeps the orders of a link in step: what one of them trades or loses changes the others.
+"""Keeps linked orders consistent: a fill or cancel of one reduces or cancels the others.
 
-Links are settled after each command, each step of an uncross, each triggered or released order,
-each peg that moves and each cancel by the venue. oms/reference/links.py has the rule.
+To *settle* a link is to apply those effects. Links are settled after each command, each step of an
+uncross, each order that is triggered or released into the book, each repriced pegged order and each
+cancel by the venue. oms/reference/links.py has the rule.
 """
 
 from libc.string cimport memset
@@ -20,11 +21,14 @@ from oms._core.state.state cimport State
 from oms._core.trading.removal cimport reduce_in_place, remove_order
 
 cdef enum:
-    WHOLE = ORDER_QTY_MAX  # No order has more to cancel.
+    WHOLE = ORDER_QTY_MAX  # Passed as the quantity to cancel, this value cancels all of any order.
 
 
 cdef inline void settle_links(State* state) noexcept nogil:
-    """Settle the links of which an order has changed, in the order of their first change."""
+    """Apply the pending fills and cancels of linked orders to the other orders of their groups.
+
+    The groups are processed in the order of their first change.
+    """
     while UNLIKELY(state.links.first_changed != 0):
         settle_link(state, &state.links.links[state.links.first_changed])
 
@@ -54,7 +58,11 @@ cdef inline void settle_link(State* state, Link* link) noexcept nogil:
 
 
 cdef inline void pass_on_losses(State* state, Link* link) noexcept nogil:
-    """The legs follow the entry's losses, and an entry does not go on without one of its legs."""
+    """Propagate cancels and busts between a link's entry order and its legs.
+
+    The legs are reduced or canceled if the entry order has lost quantity. An open entry order is
+    canceled if one of its legs was canceled.
+    """
     cdef LinkChange* change = &link.change
     cdef uint32_t entry = entry_slot(&state.links, &state.pool, link)
     cdef bint protects = link.shape & POLICY_LINK_PROTECTS
@@ -78,18 +86,27 @@ cdef inline void pass_on_losses(State* state, Link* link) noexcept nogil:
 cdef inline int64_t excess_of_leg(
     const State* state, const Link* link, uint32_t entry, uint32_t leg
 ) noexcept nogil:
-    """The quantity by which a leg exceeds what its entry has filled or can still fill."""
+    """Return how much of a leg must be canceled because its entry order has lost quantity.
+
+    This is the quantity by which the leg exceeds what the entry order has filled or can still fill.
+    """
     cdef int64_t most = link.opened + (state.pool.orders[entry].leaves if entry else 0)
     cdef int64_t excess = max(state.pool.orders[leg].leaves - most, 0)
     if state.numbers.rule_version < RULES_GUARANTEES:
         return link.change.entry_lost + link.change.busted
     if link.closes or link.change.is_entry_canceled or (link.has_entry and most == 0):
         return excess
-    return min(excess, link.change.entry_lost)  # A leg on the entry's own side may be larger.
+    # A leg on the same side as the entry order may be larger than that order, so it is reduced by
+    # no more than the entry order has lost.
+    return min(excess, link.change.entry_lost)
 
 
 cdef inline void pass_on_fills(State* state, Link* link) noexcept nogil:
-    """A leg loses what the other leg has traded, or everything."""
+    """Reduce each leg of a link by what the other leg has traded, or cancel it.
+
+    The leg is reduced if the link has the policy REDUCES, and is otherwise canceled by any such
+    fill.
+    """
     cdef uint32_t first = first_leg(link.shape)
     cdef int64_t by_other
     cdef uint32_t i
@@ -104,7 +121,7 @@ cdef inline void pass_on_fills(State* state, Link* link) noexcept nogil:
 
 
 cdef inline void cancel_other_leg(State* state, uint32_t triggered) noexcept nogil:
-    """Cancel the other leg, before the triggered leg in that slot enters the book."""
+    """Cancel the other leg of a link, before the leg at slot `triggered` enters the book."""
     cdef Link* link = link_of(&state.links, &state.pool, &state.pool.orders[triggered])
     cdef uint32_t slots[LINK_ORDERS_MAX]
     cdef uint32_t i
@@ -115,7 +132,10 @@ cdef inline void cancel_other_leg(State* state, uint32_t triggered) noexcept nog
 
 
 cdef inline void cut_linked(State* state, uint32_t slot, int64_t most) noexcept nogil:
-    """Cancel up to `most` of an order because of its link. Slot 0 stands for an ended order."""
+    """Cancel up to `most` shares of a linked order, with the reason LINKED.
+
+    Slot 0 means that the order is no longer open, and nothing happens.
+    """
     cdef Order* order = &state.pool.orders[slot]
     cdef Instrument* instrument
     cdef uint32_t qty

@@ -1,6 +1,6 @@
 """Records what changes a position or its valuation without a trade, from rule version 11 on.
 
-Administrative commands call it, so orders and fills do not pay for it.
+Only administrative commands call this file, so it does not slow down orders and fills.
 oms/reference/movements.py has the rule.
 """
 
@@ -26,7 +26,10 @@ cdef inline void note_measurement(State* state, uint32_t account_id) noexcept no
 
 
 cdef inline Movement* new_movement(State* state, uint32_t instrument_id) noexcept nogil:
-    """Add an empty movement. Returns NULL if no bust can need it."""
+    """Append a zeroed record of a change other than a trade, for a later bust to replay.
+
+    Returns NULL if no bust can need the record.
+    """
     cdef Movement* movement
     if state.numbers.rule_version < RULES_BUST_REPLAY:
         return NULL

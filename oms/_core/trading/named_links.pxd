@@ -1,7 +1,7 @@
-"""Reads the records of a NEW_LINK, and applies it with or without client order ids.
+"""Reads the records of a NEW_LINK (linked orders), and applies it with or without ClOrdIDs.
 
-With ids, the steps are those of naming.pxd, for all ids together. A request is a repeat if every id
-is known from the same link. oms/reference/named_links.py has the rule.
+With client order IDs, the steps are those of naming.pxd, for all IDs together. A request is a
+resend if every ID was already used by the same link. oms/reference/named_links.py has the rule.
 """
 
 from libc.string cimport memcpy, memset
@@ -31,21 +31,27 @@ from oms._core.trading.named_request cimport (
 )
 from oms._core.trading.naming cimport keep_refused_order, keep_sent
 
-# A NEW_LINK while it is handled.
+# The working state while a NEW_LINK, a request to enter a group of linked orders, is handled.
 cdef struct LinkRequest:
     NewLink link
-    Request request  # What all orders have in common: the asker, the fingerprint and the outcome.
-    const OrderRecord* sent[LINK_ORDERS_MAX]  # The records in the log entry.
-    const OrderNameRecord* names[LINK_ORDERS_MAX]  # All or none are NULL.
-    uint32_t places[LINK_ORDERS_MAX]  # The places of the client order ids.
-    uint32_t used[LINK_ORDERS_MAX]  # The places of a rejected link's IDs that were already known.
-    uint32_t dates[LINK_ORDERS_MAX]  # Each ExpireDate is yyyymmdd, or 0.
+    # What all orders of the link share: the requesting session, the request's hash and the outcome.
+    Request request
+    # Each order's record as it was sent, in the log entry.
+    const OrderRecord* sent[LINK_ORDERS_MAX]
+    # Each order's record with its client order ID. Either all pointers are NULL, or none is.
+    const OrderNameRecord* names[LINK_ORDERS_MAX]
+    # The index of each order's ID in the table of client order IDs.
+    uint32_t places[LINK_ORDERS_MAX]
+    # If the link is rejected, the table index of each client order ID that was already in use, or
+    # 0.
+    uint32_t used[LINK_ORDERS_MAX]
+    uint32_t dates[LINK_ORDERS_MAX]  # Each order's ExpireDate as yyyymmdd, or 0.
 
 
 cdef inline void perform_link(
     State* state, Session* session, const OrderRecord* record
 ) noexcept nogil:
-    """Apply an admitted NEW_LINK."""
+    """Apply a NEW_LINK, which enters a group of linked orders, with or without client order IDs."""
     cdef LinkRequest asked
     rare()
     memset(&asked, 0, sizeof(LinkRequest))
@@ -62,7 +68,10 @@ cdef inline void perform_link(
 cdef inline const OrderRecord* member_before(
     const State* state, const OrderRecord* record
 ) noexcept nogil:
-    """The order of the same request before this one and its ids, or NULL."""
+    """Return the previous order record of the same NEW_LINK request in the log entry, or NULL.
+
+    The records with `record`'s client order ID and echo text lie between the two, and are skipped.
+    """
     cdef bint is_named = name_before(state, record, 1, NAME_ROLE_OWN) != NULL
     cdef uint32_t distance = 1 + is_named
     cdef const OrderRecord* member
@@ -111,18 +120,24 @@ cdef inline bint do_numbers_rise(const Session* session, const NewLink* link) no
     return True
 
 
-# ---- answers
+# ---- accepting and rejecting the orders
 
 
 cdef inline void ask_at(State* state, const LinkRequest* asked, uint32_t place) noexcept nogil:
-    """Set the id and the text to echo for the next event, which answers the order at that place."""
+    """Set the client order ID and echo text for the next event to those of order `place`.
+
+    That event is the response to the link's order at index `place`.
+    """
     cdef const uint64_t* id = &asked.names[place].client_order_id[0]
     state.naming.has_echo = find_echo(state, asked.sent[place], 2)
     ask_with(state, id, id)
 
 
 cdef inline bint enter_link(State* state, LinkRequest* asked) noexcept nogil:
-    """Check and answer orders whose numbers are new. Returns whether they are accepted."""
+    """Check a group of linked orders, and accept all of them or reject all of them.
+
+    The orders' UserRefNums must be new. Returns whether the orders are accepted.
+    """
     cdef Session* session = asked.request.asker
     cdef const OrderRecord* records = asked.link.records
     cdef const Link* link
@@ -160,14 +175,14 @@ cdef inline void reject_link(State* state, LinkRequest* asked) noexcept nogil:
 cdef inline void refuse_at(
     State* state, LinkRequest* asked, uint32_t place, uint8_t reason
 ) noexcept nogil:
-    """Reject a link for a reason that has no figures."""
+    """Reject all linked orders because of order `place`, for a reason without numeric details."""
     refuse_with(state, asked, place, Refusal(0, 0, 0, reason))
 
 
 cdef inline void refuse_with(
     State* state, LinkRequest* asked, uint32_t place, Refusal refusal
 ) noexcept nogil:
-    """Reject a link before any of its IDs is stored."""
+    """Reject all linked orders because of order `place`, before their ClOrdIDs are stored."""
     cdef uint32_t owner = owner_of(state, &asked.request)
     cdef uint32_t member
     if state.numbers.rule_version >= RULES_DUPLICATE_STATE:
@@ -228,7 +243,11 @@ cdef inline uint64_t link_fingerprint(const LinkRequest* asked) noexcept nogil:
 
 
 cdef inline uint8_t check_id(const LinkRequest* asked, uint32_t place) noexcept nogil:
-    """Why the id at that place cannot be used, whatever the venue knows, or NONE."""
+    """Return why the client order ID of the link's order `place` is invalid, or NONE.
+
+    The ID must not be empty, have invisible characters or repeat an earlier ID of the same request.
+    The table of known IDs is not consulted.
+    """
     cdef const uint64_t* id = &asked.names[place].client_order_id[0]
     cdef uint32_t earlier
     if not has_id(id) or not is_id_visible(id):
@@ -240,7 +259,7 @@ cdef inline uint8_t check_id(const LinkRequest* asked, uint32_t place) noexcept 
 
 
 cdef inline void decide_link(State* state, LinkRequest* asked) noexcept nogil:
-    """Enter, repeat or reject the link."""
+    """Check the linked orders' ClOrdIDs, then enter the orders, answer a resend, or reject them."""
     cdef uint32_t owner = owner_of(state, &asked.request)
     cdef uint32_t number = next_number(asked.request.asker)
     cdef uint32_t count = asked.link.count
@@ -301,7 +320,10 @@ cdef inline void enter_named_link(
 cdef inline bint repeats_yesterdays_link(
     const State* state, LinkRequest* asked, uint32_t owner
 ) noexcept nogil:
-    """Add the places of yesterday's IDs, if the request is a repeat with them."""
+    """Return whether the request resends linked orders, counting the previous day's ClOrdIDs.
+
+    If so, the table indexes of those client order IDs are stored in `asked.places`.
+    """
     cdef uint32_t places[LINK_ORDERS_MAX]
     cdef uint64_t key[2]
     cdef uint32_t place
@@ -322,7 +344,10 @@ cdef inline bint repeats_yesterdays_link(
 cdef inline bint is_same_link(
     const State* state, const LinkRequest* asked, const uint32_t* places
 ) noexcept nogil:
-    """Whether every id is known from this very request, and the asker may know its order."""
+    """Return whether every client order ID in `places` was stored by an identical request.
+
+    The requesting user must also have a permission for each order's account.
+    """
     cdef Standing standing
     cdef uint32_t place, known
     for place in range(asked.link.count):
@@ -338,7 +363,10 @@ cdef inline bint is_same_link(
 
 
 cdef inline void answer_link_again(State* state, LinkRequest* asked) noexcept nogil:
-    """Answer a repeated link with the state of each order, and reject any other request."""
+    """Respond to linked orders of which at least one client order ID is already in use.
+
+    A marked resend of the same request gets the state of each order. Any other request is rejected.
+    """
     cdef const OrderRecord* record = &asked.link.records[0]
     cdef Request* request = &asked.request
     cdef Standing standing

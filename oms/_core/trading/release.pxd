@@ -1,5 +1,6 @@
-"""Releases dormant orders: the legs of a link whose entry has ended, and orders for a call.
+"""Releases dormant orders, which have waited outside the book, when their time has come.
 
+These are the legs of linked orders whose entry order has ended, and the orders for an auction.
 stops.pxd and the uncross count each release as a step of their work. oms/reference/release.py has
 the rule.
 """
@@ -30,7 +31,10 @@ from oms._core.trading.removal cimport join_watch
 
 
 cdef inline bint take_as_accepted(State* state, uint32_t slot, OrderRecord* record) noexcept nogil:
-    """Like `take_for_entry`, with the attributes that apply when the order enters the book."""
+    """Take a dormant order off its list to enter the book, and return False if it is canceled.
+
+    `record` receives the order's entry price and the attributes with which it was accepted.
+    """
     cdef const OrderTerms* terms = &state.pool.terms[slot]
     if not take_for_entry(state, slot, record) or cancel_if_stopped(state, slot):
         return False
@@ -43,11 +47,11 @@ cdef inline bint take_as_accepted(State* state, uint32_t slot, OrderRecord* reco
     return True
 
 
-# ---- legs
+# ---- legs of linked orders
 
 
 cdef inline void release_legs(State* state, uint32_t instrument_id) noexcept nogil:
-    """Release the legs of the link that has waited longest, the stop legs first."""
+    """Activate the legs of the linked orders whose entry order ended first, stop legs first."""
     cdef Dormant* dormant = &state.dormant[instrument_id]
     cdef Link* link = &state.links.links[dormant.first_released]
     cdef uint32_t slots[LINK_ORDERS_MAX]
@@ -108,7 +112,8 @@ cdef inline void release_limit(State* state, uint32_t slot) noexcept nogil:
         cancel_taken(state, slot, CANCELED_POST_ONLY)
         return
     leg.flags &= ORDER_COLD
-    state.numbers.order_id += 1  # In public data it is a new order.
+    # The released leg gets a new public order ID, because market data shows it as a new order.
+    state.numbers.order_id += 1
     order_restated(
         state, slot, min(record.display_qty, leg.leaves) if record.display_qty else leg.leaves,
         state.numbers.order_id, RESTATED_RELEASED,
@@ -116,7 +121,7 @@ cdef inline void release_limit(State* state, uint32_t slot) noexcept nogil:
     enter_late(state, slot, &record, True, False)
 
 
-# ---- orders for a call
+# ---- orders for an auction
 
 
 cdef inline void prepare_call(State* state, uint32_t instrument_id) noexcept nogil:
@@ -129,7 +134,7 @@ cdef inline void prepare_call(State* state, uint32_t instrument_id) noexcept nog
 
 
 cdef inline void release_for_call(State* state, uint32_t instrument_id) noexcept nogil:
-    """Put the oldest order that waits for the present call into the book."""
+    """Put the oldest order that waits for the present auction into the book."""
     cdef Instrument* instrument = &state.instruments[instrument_id]
     cdef uint32_t slot = due_in(&state.dormant[instrument_id], instrument.phase)
     cdef Order* order = &state.pool.orders[slot]

@@ -22,13 +22,16 @@ from oms._core.trading.call_price cimport find_call_price
 from oms._core.trading.limit_cuts cimport cut_for_limit
 from oms._core.trading.links cimport settle_links
 
-cdef enum:  # These are arguments of ladder_at.
+cdef enum:  # These values select the displayed or the hidden sell side in `ladder_at`.
     DISPLAYED_ASKS = 1
     HIDDEN_ASKS = 3
 
 
 cdef inline void revalue(State* state, uint32_t slot, uint32_t valuation) noexcept nogil:
-    """Give a new valuation to an order that has its holds."""
+    """Set the price at which an open order is valued, and update its account's exposure.
+
+    The order's holds must be in place.
+    """
     cdef const Order* order = &state.pool.orders[slot]
     cdef int64_t before = counted_price(&state.pool, order)
     state.pool.valuations[slot] = valuation
@@ -38,7 +41,10 @@ cdef inline void revalue(State* state, uint32_t slot, uint32_t valuation) noexce
 
 
 cdef inline void value_open_sales(State* state) noexcept nogil:
-    """Value the sales of earlier rule versions. A dormant limit leg is valued at its release."""
+    """Give a valuation to each open sell order, when the venue upgrades to rule version 13.
+
+    A limit leg that still waits for its entry order is skipped, and is valued when it is released.
+    """
     cdef const Order* order
     cdef int64_t price
     cdef uint32_t slot
@@ -57,7 +63,11 @@ cdef inline void value_open_sales(State* state) noexcept nogil:
 
 
 cdef inline bint cancel_undervalued_sale(State* state, uint32_t instrument_id) noexcept nogil:
-    """Value the sales again before an auction trades. Returns whether one was cut."""
+    """Revalue the resting sell orders at the current price before an auction trades.
+
+    The first order that would then exceed a value or exposure limit is canceled, except for any
+    part that is a stop-loss. Returns whether there was such an order.
+    """
     cdef Instrument* instrument = &state.instruments[instrument_id]
     cdef Top before
     cdef int64_t price = reference_of(instrument)
@@ -78,7 +88,8 @@ cdef inline bint cancel_undervalued_sale(State* state, uint32_t instrument_id) n
         state, slot, <uint32_t>covered_by(state, order), limit_broken_at(state, order, price)
     )
     if is_leg(&state.links, &state.pool, order):
-        count_as_reduction(&state.links, &state.pool, order)  # The other leg stays.
+        # Treat the cancel as a reduction, so that the link's other leg is not canceled too.
+        count_as_reduction(&state.links, &state.pool, order)
     top_changed(state, instrument, instrument_id, &before)
     settle_links(state)
     return True
@@ -87,7 +98,11 @@ cdef inline bint cancel_undervalued_sale(State* state, uint32_t instrument_id) n
 cdef inline uint32_t revalue_ladder(
     State* state, uint32_t instrument_id, uint32_t ladder, int64_t price
 ) noexcept nogil:
-    """Raise the sales' values to `price`. Returns the first that would break a limit, or 0."""
+    """Raise the valuation of the sell orders in one ladder of the book to `price`.
+
+    Stops at the first order that would break a limit at that price and returns its slot, or returns
+    0.
+    """
     cdef LevelWalk walk
     cdef const Order* order
     cdef uint32_t level, slot
@@ -126,5 +141,5 @@ cdef inline uint8_t limit_broken_at(
 
 
 cdef inline int64_t covered_by(const State* state, const Order* order) noexcept nogil:
-    """The quantity for which the order is a stop-loss."""
+    """Return the quantity that the order protects as a stop-loss, or 0 if it is not one."""
     return closable_by(state, order) if is_stop_loss(state, order) else 0

@@ -15,7 +15,7 @@ from oms._core.trading.reserve cimport peak_of
 
 
 cdef inline uint16_t unchanged_fields() noexcept nogil:
-    """The bits of a policy that leave a field unchanged."""
+    """Return the mask of the POLICY_SAME_* bits, with which a replace leaves fields unchanged."""
     return (
         POLICY_SAME_QUANTITY | POLICY_SAME_PRICE | POLICY_SAME_LIFETIME | POLICY_SAME_DISPLAY
         | POLICY_SAME_POST_ONLY | POLICY_SAME_SELF_TRADE | POLICY_SAME_PEAK_AND_OFFSET
@@ -41,9 +41,10 @@ cdef inline void complete_replace(
 cdef inline void complete_prices(
     const State* state, uint32_t slot, OrderRecord* record
 ) noexcept nogil:
-    """The limit of a trailing stop-limit order has moved as far as its stop price.
+    """Fill in the prices that a replace leaves unchanged, from the order's present prices.
 
-    If the replace names only one of these two prices, the other one stays where it is now.
+    The limit of a trailing stop-limit order has moved as far as its stop price. If the replace
+    specifies only one of these two prices, the other one keeps its present value.
     """
     cdef const Order* order = &state.pool.orders[slot]
     cdef const Stop* stop = &state.triggers.stops[slot]
@@ -82,5 +83,6 @@ cdef inline void complete_attributes(
     if record.policy & POLICY_SAME_PEAK_AND_OFFSET:
         record.peg_offset = state.pegs.pegs[slot].offset if order.flags & ORDER_PEG else 0
         record.display_qty = terms.display_qty if has_terms else peak_of(state, slot)
-        if record.display_qty > record.order_qty:  # The order displays all of its quantity.
+        # The old display quantity exceeds the new order quantity, so all of the order is displayed.
+        if record.display_qty > record.order_qty:
             record.display_qty = 0 if record.order_qty % lot_size else record.order_qty
