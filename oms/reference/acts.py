@@ -1,7 +1,8 @@
 """Decides an ACT: administrative commands that a gateway sends for a user.
 
 The commands are the records before the ACT. They have no session, so they have no effect by
-themselves. The first of these cases that applies decides, and ANSWERED has its reason:
+themselves. The first of these cases that applies decides the ACT, and the ANSWERED event has the
+reason:
 
 1. NOT_ENTITLED: the sender is no gateway, the user's session is not HTTP, or a record is missing.
    This also applies if `unprivileged_session_id` names an administrator or a risk officer.
@@ -52,7 +53,11 @@ _KEYS = {int(kind): records.pick(kind, "key") for kind in PAYMENTS}
 
 
 class Acting(NamedTuple):
-    """An admitted ACT. `entry` ends with it, and `go_on` does what follows from a command."""
+    """The context in which an admitted ACT, a user's batch of admin commands, is applied.
+
+    `entry` holds the log entry's records up to and including the ACT. `go_on` runs the work that a
+    command causes, such as triggering stop orders.
+    """
 
     venue: Venue
     events: Events
@@ -92,7 +97,10 @@ def perform(acting: Acting, session: Session) -> None:
 
 
 def _is_whole(acting: Acting, count: int) -> bool:
-    """Whether so many administrative commands without a session precede the ACT."""
+    """Return whether the `count` records before the ACT are valid as its commands.
+
+    Each must be an administrative command without a session.
+    """
     return count <= min(ACT_COMMANDS_MAX, len(acting.entry) - 1) and all(
         admin.is_command(acting.venue, record[0]) and not read(record).session_id
         for record in acting.entry[-1 - count : -1]
@@ -100,7 +108,7 @@ def _is_whole(acting: Acting, count: int) -> bool:
 
 
 def _decide(acting: Acting, act: _Act, asker: Session) -> ActOutcome:
-    """Decide an act whose key is new."""
+    """Reject or apply an ACT (a user's batch of admin commands) with a new idempotency key."""
     venue, numbers = acting.venue, acting.venue.numbers
     if act.command_count == 0:
         return ActOutcome(reason=RejectReason.UNKNOWN_ID)
@@ -122,7 +130,8 @@ def _decide(acting: Acting, act: _Act, asker: Session) -> ActOutcome:
     if needed and outcome.applied:
         payment_keys.add_act(venue, outcome)
         return outcome
-    # A user without a role must not be able to push the keys of others out.
+    # Only an administrator's or a risk officer's idempotency key is stored, so that other users
+    # cannot evict keys from the ring.
     if act.key and venue.entitlements(asker.user_id, 0) & roles.ROLES:
         place = numbers.acts_taken % ACT_KEYS_MAX
         venue.acts[place : place + 1] = [outcome]
@@ -153,7 +162,11 @@ def _signed(asker: Session, place: int) -> Session:
 
 
 def _apply(acting: Acting, asker: Session, record: bytes) -> int:
-    """Apply one command. A risk officer's limit does not stop following the default."""
+    """Apply one administrative command for a user, and return its reject reason or NONE.
+
+    If a risk officer changes a limit that the account inherits from the default limits, the limit
+    stays marked as inherited.
+    """
     venue = acting.venue
     is_admin = venue.entitlements(asker.user_id, 0) & Entitlement.ADMIN
     if is_admin or record[0] == LaterKind.SET_CREDENTIAL:

@@ -1,9 +1,10 @@
 """Books an instrument's later trades and movements again without a busted trade.
 
-This is the rule from version 11 on. It follows an account from the busted trade, or from the
-account's first movement after it, because only those can pass an error on. Each step is booked
-twice, as it was and as it is now. The difference corrects the realized profit and the daily loss.
-The steps' records get the corrected positions, so the order of several busts does not matter.
+This is the rule from version 11 on. The replay tracks an account from the busted trade, or from the
+account's first movement after that trade, because only these can pass an error on. Each trade and
+movement is booked twice, with and without the busted trade. The difference corrects the realized
+profit and the daily loss. The records of the trades and movements get the corrected positions, so
+the order of several busts does not matter.
 """
 
 from collections import defaultdict
@@ -19,20 +20,31 @@ Held = tuple[int, int]  # A quantity and its cost.
 
 @dataclass(slots=True)
 class _Replayed:
-    """One account's position with and without the trade. `day_...` has the cost of day_basis.py."""
+    """One account's position during a bust: `was` includes the busted trade, and `now` omits it.
+
+    `day_was` and `day_now` are the same positions at the cost from which the daily loss is measured
+    (day_basis.py).
+    """
 
     was: Position = field(default_factory=Position)
     now: Position = field(default_factory=Position)
     day_was: Position = field(default_factory=Position)
     day_now: Position = field(default_factory=Position)
     has_begun: bool = False
-    is_measured: bool = False  # The daily loss of its last step was measured from `day_...`.
-    mark: int | None = None  # The market price at which a measurement has begun since that step.
-    loss: int = 0  # The correction of the daily loss.
+    # Whether the daily loss of the account's last replayed trade or transfer was measured from the
+    # cost in `day_was` and `day_now`, instead of the position's own cost.
+    is_measured: bool = False
+    # The market price at which the measurement of the account's daily loss has restarted since the
+    # account's last replayed trade or transfer, or None if it has not restarted.
+    mark: int | None = None
+    loss: int = 0  # The amount to add to the account's daily loss when the replay ends.
 
 
 def take_out(venue: Venue, busted: Trade) -> int:
-    """Correct all positions and daily losses. Returns the `Uncorrected` bits."""
+    """Correct all positions and daily losses as if the busted trade had not happened.
+
+    Returns the `Uncorrected` bits, which report what could not be corrected.
+    """
     replay = _Replay(venue, busted)
     following = defaultdict(list)
     for movement in movements.after(venue, busted):
@@ -52,7 +64,8 @@ class _Replay:
     def __init__(self, venue: Venue, busted: Trade) -> None:
         self.venue, self.busted = venue, busted
         self.accounts: defaultdict[int, _Replayed] = defaultdict(_Replayed)
-        self.last_price = busted.price_before or 0  # At each step, without the busted trade.
+        # The last trade price at the current point of the replay, ignoring the busted trade.
+        self.last_price = busted.price_before or 0
         self.uncorrected = 0
 
     @property
@@ -129,7 +142,9 @@ class _Replay:
     def finish(self, account_id: int) -> None:
         account, instrument_id = self.accounts[account_id], self.busted.instrument_id
         position = self.venue.positions.get((account_id, instrument_id))
-        if position is None:  # Only its measurement has begun.
+        # The account has no position. It is in the replay only because the measurement of its daily
+        # loss restarted.
+        if position is None:
             return
         is_measured = self.venue.account_limits[account_id].basis.is_active
         day = (position.qty, position.day_cost) if is_measured else None
@@ -143,7 +158,11 @@ class _Replay:
             self.venue.count_for_day(account_id, instrument_id, loss=account.loss)
 
     def _meet(self, account: _Replayed, recorded: Held, day: Held | None) -> None:
-        """Bring an account to the start of a step. `day` is None if the step was not measured."""
+        """Align an account's replayed positions with those recorded before a trade or transfer.
+
+        `day` is the recorded position at the cost from which the daily loss is measured. It is None
+        if the daily loss was not measured from such a cost.
+        """
         has_gap = account.has_begun and _held(account.was) != recorded
         if not account.has_begun:
             account.has_begun = True
@@ -169,7 +188,11 @@ class _Replay:
         account.day_was.qty, account.day_was.cost = recorded
 
     def _bridge(self, was: Position, now: Position, recorded: Held) -> None:
-        """Let a change without a record keep its own effect, as before rule version 11."""
+        """Apply a position change that has no record to both replayed positions, `was` and `now`.
+
+        The change keeps its original effect, as before rule version 11. If the two positions
+        differ, the bust is flagged as not fully corrected.
+        """
         if _held(was) != _held(now):
             self.uncorrected |= Uncorrected.UNRECORDED_CHANGE
         cost_replay.catch_up(was, now, *recorded)

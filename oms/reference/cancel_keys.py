@@ -1,10 +1,10 @@
 """Recognizes a resent mass cancel or list cancel, because neither has a unique client order ID.
 
-Named commands call this module. The gateway derives a key from the request, and the table of
-client order IDs stores that key for as long as an ID. Only a request that is marked as a repeat
-is rejected for its key. If the table is full, a request is applied and its key is not stored. Room
-can return before the resend arrives, so the owner's marked requests with unknown keys are then
-rejected for as long as that key would have been kept.
+named_commands.py calls this module. The gateway derives a key from the request, and the table of
+client order IDs stores that key for as long as an ID. Only a request that is marked as a resend is
+rejected for its key. If the table is full, a request is applied and its key is not stored. Space
+can become free before the resend arrives, so the owner's resends with unknown keys are then
+rejected for as long as the lost key would have been kept.
 """
 
 from oms.messages.enums import NameOption
@@ -17,7 +17,7 @@ from oms.reference.state import Venue
 
 
 def key_in(venue: Venue, meant: OrderName) -> Key | None:
-    """Return the request's key, or None if it has none."""
+    """Return the key that identifies a mass or list cancel if it is resent, or None."""
     has_rule = venue.numbers.rule_version >= RULES_CANCEL_KEYS
     if not has_rule or not meant.options & NameOption.HAS_CANCEL_KEY:
         return None
@@ -25,7 +25,10 @@ def key_in(venue: Venue, meant: OrderName) -> Key | None:
 
 
 def why_repeated(venue: Venue, owner: int, key: Key, own: OrderName) -> int:
-    """Return the reason for rejecting a repeat, or NONE. A first rejection keeps its reason."""
+    """Return the reason for rejecting a resent mass cancel or list cancel, or NONE to apply it.
+
+    If the original request was rejected, the resend gets the same reason.
+    """
     if not own.options & NameOption.ANSWERS_REPEAT:
         return RejectReason.NONE
     slot = venue.client_order_ids.find(owner, key, venue.now(), or_yesterdays=True)
@@ -37,7 +40,9 @@ def why_repeated(venue: Venue, owner: int, key: Key, own: OrderName) -> int:
 
 
 def keep(venue: Venue, owner: int, key: Key, own: OrderName, reason: int) -> None:
-    """Store the outcome after the request's last command, which has the message's number.
+    """Store a mass or list cancel's key with its outcome, so that a resend is recognized.
+
+    Only the request's last command does so, which is the one with a message sequence number.
 
     The key is also stored without its low half, which a resend with PossResend (97) lacks.
     """

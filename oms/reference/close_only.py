@@ -1,4 +1,4 @@
-"""The one rule for close-only positions, whether a daily limit or a restriction is the cause.
+"""Decides which orders may only reduce a position, because of a daily limit or a restriction.
 
 From rule version 10 on, an order is compared with its position immediately before it trades. A
 check at any earlier time is not enough, because several orders may protect the same shares, and a
@@ -16,7 +16,7 @@ from oms.reference.state import Venue
 
 
 def cause(venue: Venue, account_id: int, instrument_id: int) -> int:
-    """The reject reason that makes a position close-only, or NONE."""
+    """Return why a position is close-only (reject reason CLOSE_ONLY or DAY_LIMIT), or NONE."""
     if not venue.has_rules_10:
         return RejectReason.NONE
     bits = venue.instruments[instrument_id - 1].restriction
@@ -31,13 +31,16 @@ def cause_for(venue: Venue, order: Order) -> int:
 
 
 def closable(venue: Venue, order: Order) -> int:
-    """The quantity that orders on this order's side can trade before they open a position."""
+    """Return how much the orders on this order's side can trade before they open a position."""
     held = venue.position(order.account_id, order.instrument_id).qty
     return max(-held if order.side == BUY else held, 0)
 
 
 def is_protective(venue: Venue, order: Order) -> bool:
-    """Whether the order is a leg or a stop order. Earlier rules leave out a triggered one."""
+    """Return whether the order is a leg of linked orders or a stop order.
+
+    Before rule version 10, a stop order no longer counts once it has been triggered.
+    """
     if order.link.is_leg or order.ord_type in STOP_TYPES:
         return True
     return venue.has_rules_10 and order.accepted_stop() != 0
@@ -52,7 +55,11 @@ def _is_killed_stop(venue: Venue, resting: Order) -> bool:
 
 
 def is_bound(venue: Venue, resting: Order) -> bool:
-    """Whether the rule applies to an order in the book. A restriction spares older plain orders."""
+    """Return whether a resting order may only trade as much as closes its position.
+
+    A close-only restriction exempts the plain orders that were accepted before it. A tripped daily
+    limit exempts no order.
+    """
     if not cause_for(venue, resting):
         return _is_killed_stop(venue, resting)
     return bool(
@@ -68,7 +75,7 @@ def is_too_large(venue: Venue, resting: Order) -> bool:
 
 
 def has_excess(venue: Venue, account_id: int, instrument_id: int, *, is_buy: bool) -> bool:
-    """Whether a close-only position has more open on that side than it can close."""
+    """Return whether a close-only position's open orders on one side exceed what would close it."""
     if not cause(venue, account_id, instrument_id):
         return False
     position = venue.position(account_id, instrument_id)
@@ -78,11 +85,16 @@ def has_excess(venue: Venue, account_id: int, instrument_id: int, *, is_buy: boo
 
 
 class Tradable:
-    """Adds up what the orders on one side of a book are certain to trade."""
+    """Adds up the quantity that the resting orders on one side of a book are certain to trade.
+
+    An account's close-only orders count only up to the quantity that closes its position.
+    """
 
     def __init__(self, venue: Venue) -> None:
         self._venue = venue
-        self._offered: Counter[int] = Counter()  # Both are by account.
+        # `_offered` is the quantity of each account's orders. `_unbound` is the part of that
+        # quantity to which the close-only rule does not apply.
+        self._offered: Counter[int] = Counter()
         self._unbound: Counter[int] = Counter()
         self.qty = 0
 

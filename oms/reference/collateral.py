@@ -1,8 +1,9 @@
 """Computes the collateral of short sales, and checks requests against the buying power.
 
-It applies to accounts with the setting `short_collateral` (docs/rules/short-sales.md). A position
-reserves the larger of what its sales and its purchases need, and `hold` already has the latter.
-The collateral is derived from the positions. Only the price of the open sales is further state.
+This module applies to accounts with the setting `short_collateral` (docs/rules/short-sales.md). A
+position reserves the larger of what its sales and its purchases need, and the balance's `hold`
+already contains what the purchases need. The collateral is derived from the positions. The only
+additional state is `sale_price`, at which the open sales are valued.
 """
 
 from dataclasses import replace
@@ -13,11 +14,15 @@ from oms.reference.money import Position
 from oms.reference.refusals import Refusal
 from oms.reference.state import I64_MAX, Venue
 
-SALE_PRICE_MAX: Final = (1 << 32) - 1  # It is above every price, and limits a reverse split.
+# This cap on a position's `sale_price` is above every valid price. A reverse split can reach it.
+SALE_PRICE_MAX: Final = (1 << 32) - 1
 
 
 class Change(NamedTuple):
-    """What a request adds to a position. Shape: scalars. `sale_price` is 0 without a sale."""
+    """What a request adds to a position's cash hold for purchases and to its open sales.
+
+    Shape: scalars. `sale_price` is 0 if the request has no sale.
+    """
 
     buy_hold: int = 0
     open_sell_qty: int = 0
@@ -75,14 +80,21 @@ def check(venue: Venue, account_id: int, instrument_id: int, change: Change) -> 
 
 
 def note_accepted(venue: Venue, account_id: int, instrument_id: int, sale_price: int) -> None:
-    """Note a request that has passed its checks, before its orders hold anything."""
+    """Update the price at which a position's open sales are valued, for an accepted request.
+
+    Call this function before the request's orders hold any cash or shares.
+    """
     if is_required(venue, account_id):
         position = venue.positions.setdefault((account_id, instrument_id), Position())
         position.sale_price = _sale_price_with(position, sale_price)
 
 
 def _sale_price_with(position: Position, price: int) -> int:
-    """Earlier prices count while any sale is open, including a leg that waits for its entry."""
+    """Return the price at which a position's open sales are valued after a sale at `price`.
+
+    The highest earlier price counts while any sale is open, including a leg that waits for its
+    entry order.
+    """
     return max(position.sale_price, price) if position.sell_leaves else price
 
 

@@ -1,8 +1,8 @@
 """Pays a cash dividend, or delists an instrument and closes its positions for cash.
 
-Each command takes effect in one step, at most once for its key, and changes nothing if it is
-rejected. The net payment counts as issued cash. A payment is not a trade, so it adds nothing to an
-account's daily usage. dividend_orders.py lowers the orders.
+Each command takes effect in one step, at most once for its idempotency key, and changes nothing if
+it is rejected. The net payment counts as issued cash. A payment is not a trade, so it adds nothing
+to an account's daily usage. dividend_orders.py lowers the prices of the open orders.
 """
 
 from collections.abc import Callable
@@ -51,7 +51,7 @@ def delist(venue: Venue, events: Events, record: bytes) -> Answer:
 
 
 def relist(venue: Venue, record: bytes) -> Answer:
-    """Let an instrument leave the phase CLOSED again."""
+    """Clear an instrument's delisted flag, so that it can leave the phase CLOSED again."""
     (instrument_id,) = _RELISTED.unpack(record)
     instrument = venue.instrument(instrument_id)
     if instrument is None:
@@ -70,7 +70,8 @@ def _apply_once(venue: Venue, events: Events, record: bytes, effect: _Effect) ->
             return RejectReason.UNKNOWN_ID
         reason = _check_terms(venue, instrument, action) or _check_size(venue, instrument, action)
         if not reason:
-            instrument.scaled_match_id = venue.numbers.next_match_id - 1  # This prevents busts.
+            # Trades up to this match ID can no longer be busted.
+            instrument.scaled_match_id = venue.numbers.next_match_id - 1
             effect(venue, events, instrument, action)
         return reason
 
@@ -78,7 +79,7 @@ def _apply_once(venue: Venue, events: Events, record: bytes, effect: _Effect) ->
 
 
 def _check_terms(venue: Venue, instrument: Instrument, action: KeyedPosting) -> int:
-    """Return why the command does not suit the instrument now, or NONE."""
+    """Return the reject reason if a dividend or delisting is invalid for the instrument now."""
     if instrument.is_delisted:
         return RejectReason.DELISTED
     is_dividend = action.kind == LaterKind.PAY_DIVIDEND
@@ -97,7 +98,11 @@ def _check_terms(venue: Venue, instrument: Instrument, action: KeyedPosting) -> 
 
 
 def _check_size(venue: Venue, instrument: Instrument, action: KeyedPosting) -> int:
-    """Return why the work or the money is more than one command may have, or NONE."""
+    """Return the reject reason if the action has too many orders or too much money, or NONE.
+
+    The instrument can have at most MATCHES_MAX open orders. No payment, balance or total of issued
+    cash may exceed MONEY_MAX.
+    """
     instrument_id = instrument.instrument_id
     if len(live_orders(venue, instrument_id)) > MATCHES_MAX:
         return RejectReason.CAPACITY
@@ -112,7 +117,7 @@ def _check_size(venue: Venue, instrument: Instrument, action: KeyedPosting) -> i
 
 
 def _holders(venue: Venue, instrument: Instrument, per_share: int) -> list[_Holder]:
-    """Return the accounts that have a position, by ID."""
+    """Return the instrument's holders in order of account ID, each with its payment."""
     holders = []
     for account in venue.accounts:
         position = venue.position(account.account_id, instrument.instrument_id)
@@ -139,7 +144,10 @@ def _pay_dividend(
 
 
 def _lower_prices(venue: Venue, instrument: Instrument, fall: int) -> None:
-    """Lower the recorded prices. A price of 0 means none, and every other stays positive."""
+    """Lower the instrument's last, reference, band and stop-watch prices by `fall`.
+
+    A price of 0 means none and stays 0. Every other price stays positive.
+    """
     for holder, names in (
         (instrument, ("last_price", "reference_price")),
         (instrument.call, ("band_reference",)),
@@ -161,13 +169,17 @@ def _delist(venue: Venue, events: Events, instrument: Instrument, action: KeyedP
     instrument.shares_issued = 0
     instrument.is_delisted = True
     phase_change.change(venue, events, instrument, Phase.CLOSED)
-    if instrument.is_crossable:  # It was closed already, with orders for an auction.
+    # The flag is still set if the instrument was already closed and had orders for an auction.
+    if instrument.is_crossable:
         instrument.is_crossable = False
         events.book_top(instrument.instrument_id)
 
 
 def _cancel_all(venue: Venue, events: Events, instrument_id: int) -> None:
-    """Cancel every order before any link is settled, so that all have the same reason."""
+    """Cancel all open orders of a delisted instrument.
+
+    Linked orders are settled only after all are canceled, so that all have the reason DELISTED.
+    """
     before = events.top(instrument_id)
     for order in live_orders(venue, instrument_id):
         removal.remove(venue, order)

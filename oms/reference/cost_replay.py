@@ -1,9 +1,9 @@
 """Takes a busted trade out of a position, under rule versions 9 and 10.
 
 Each side of a trade records the position that it started from. The account's later trades in the
-instrument are booked again, once as they were and once without the busted trade. The difference
-between the two corrects the position's cost and realized profit. Whatever else has changed the
-position in between, such as a deposit, keeps its own effect on the quantity and the cost.
+instrument are booked again, once with and once without the busted trade. The difference between the
+two corrects the position's cost and realized profit. Whatever else has changed the position in
+between, such as a deposit, keeps its own effect on the quantity and the cost.
 """
 
 from oms.bounds import BUST_REPLAY_MAX
@@ -13,7 +13,11 @@ from oms.reference.state import Venue
 
 
 def is_possible(venue: Venue, trade: Trade) -> bool:
-    """Whether the trade has its starting positions, and few enough steps have followed it."""
+    """Return whether a bust of this trade can be replayed.
+
+    The trade must have recorded its starting positions, and at most BUST_REPLAY_MAX match IDs and
+    movements may have followed it.
+    """
     later = venue.numbers.next_match_id - 1 - trade.match_id + len(movements.after(venue, trade))
     return trade.price_before is not None and later <= BUST_REPLAY_MAX
 
@@ -21,7 +25,10 @@ def is_possible(venue: Venue, trade: Trade) -> bool:
 def take_out(
     venue: Venue, busted: Trade, account_id: int, position: Position, *, of_day: bool
 ) -> None:
-    """Correct a position. With `of_day`, its cost is the one of day_basis.py."""
+    """Correct an account's position by replaying its later trades without the busted one.
+
+    With `of_day`, `position` has the cost from which the daily loss is measured (day_basis.py).
+    """
     qty, cost = ("day_qty_before", "day_cost_before") if of_day else ("qty_before", "cost_before")
     was, now = Position(), Position()
     for match_id in range(busted.match_id, venue.numbers.next_match_id):
@@ -45,15 +52,23 @@ def take_out(
 
 
 def in_booking_order(trade: Trade) -> list[tuple[TradeSide, int]]:
-    """The sides with their signed quantities. The order matters if both have the same account."""
+    """Return a trade's two sides with their signed quantities, in the order of their booking.
+
+    The order matters if both sides have the same account.
+    """
     sides = [(trade.buy, trade.qty), (trade.sell, -trade.qty)]
     return sides[::-1] if trade.is_sale_first else sides
 
 
 def catch_up(was: Position, now: Position, qty: int, cost: int) -> None:
-    """Bring `was` to a recorded position, and change `now` by as much."""
+    """Set `was` to a recorded quantity and cost, and change `now` by the same amounts.
+
+    `was` is the replayed position with the busted trade, and `now` is the one without it.
+    """
     now.qty += qty - was.qty
     now.cost = ledger.within_money(now.cost + cost - was.cost)
     was.qty, was.cost = qty, cost
-    if now.qty * now.cost <= 0:  # A cost that no shares are left for is a realized loss.
+    # A cost that remains without shares, or with the wrong sign, is written off against the
+    # realized profit.
+    if now.qty * now.cost <= 0:
         now.realised, now.cost = ledger.within_money(now.realised - now.cost), 0

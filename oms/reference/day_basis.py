@@ -1,6 +1,6 @@
 """Measures an account's daily loss from the previous close, from rule version 10 on.
 
-While an account has this setting and any daily limit, each of its positions has a second cost,
+While an account has the setting `day_loss_from_close`, each of its positions has a second cost,
 `day_cost`. Trades change it as they change the real cost, and what they realize against it counts
 as the day's loss. Shares that come under the measurement without a trade get the market price of
 that moment: at the start of a day, at a deposit or transfer, and when the measurement begins.
@@ -14,7 +14,7 @@ from oms.reference.state import Venue
 
 
 def update(venue: Venue, account_id: int) -> None:
-    """Begin or end the measurement after a change of the account's daily limits."""
+    """Start or stop measuring an account's daily loss from the close, as its setting requires."""
     limits = venue.account_limits[account_id]
     is_active = limits.basis.is_from_close
     if is_active == limits.basis.is_active:
@@ -29,7 +29,10 @@ def update(venue: Venue, account_id: int) -> None:
 
 
 def mark_all(venue: Venue) -> None:
-    """Value the measured positions at the market price, if there is one."""
+    """Reset each position's cost basis for the daily loss to the market price, if there is one.
+
+    Only accounts that measure their daily loss from the previous close are affected.
+    """
     for (account_id, instrument_id), position in venue.positions.items():
         price = venue.instruments[instrument_id - 1].reference()
         if price and venue.account_limits[account_id].basis.is_active:
@@ -37,7 +40,10 @@ def mark_all(venue: Venue) -> None:
 
 
 def follow_quantity(venue: Venue, account_id: int, instrument_id: int, *, qty_before: int) -> None:
-    """Follow a change of a position that was not a trade. It realizes nothing."""
+    """Update a position's cost basis for the daily loss after a change that was not a trade.
+
+    Such a change, for example a deposit or a transfer, realizes no profit or loss.
+    """
     if not venue.account_limits[account_id].basis.is_active:
         return
     position = venue.positions[account_id, instrument_id]

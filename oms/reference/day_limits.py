@@ -1,9 +1,9 @@
 """Daily limits on an account's loss, traded value and number of fills.
 
-The ledger counts while an account has any of the limits. After a command and all that follows from
-it, an account that has reached a limit is *tripped*: it becomes close-only (restriction.py), and
-its orders that would open or enlarge a position are canceled (breach.py). A trip is not a kill
-switch, because that would cancel a stop-loss when it is triggered.
+The ledger counts an account's usage while the account has any of the limits. After a command and
+all the work that it causes, an account that has reached a limit is *tripped*: it becomes close-only
+(restriction.py), and its orders that would open or enlarge a position are canceled (breach.py). A
+trip is not a kill switch, because that would cancel a stop-loss when it is triggered.
 
 A new day and FORGET_NAMES clear the counts and the trips. Lifting an account's kill switch clears
 only its trip, so its next fill trips it again unless the limit has been raised.
@@ -59,7 +59,11 @@ def set_day_limits(venue: Venue, record: bytes) -> Answer:
 
 
 def _follow_defaults(venue: Venue, account_id: int, fields: int) -> None:
-    """Take these limits from the defaults, and check the account."""
+    """Set the account's daily limits in the bit mask `fields` to their default values.
+
+    If the account then has a daily limit, it is queued for a check against its usage. Otherwise,
+    its usage is cleared.
+    """
     day = venue.account_limits[account_id].day
     values = officer_limits.defaults_for(venue, account_id)
     _copy(day, fields, DayLimits(*(values[name] for name in _NAMES.values())))
@@ -93,7 +97,10 @@ def _clear_counts(venue: Venue, account_id: int) -> None:
 
 
 def trip_accounts(venue: Venue, events: Events) -> bool:
-    """Trip the accounts that have reached a limit since the last call. Returns whether any has."""
+    """Make each account close-only that has reached a daily limit since the last call.
+
+    Returns whether any account was tripped in this way.
+    """
     due, has_tripped = venue.numbers.day_limits_due, False
     for account_id in sorted(due):
         day, used = venue.account_limits[account_id].day, view(venue, account_id)
@@ -122,7 +129,10 @@ def trip_accounts(venue: Venue, events: Events) -> bool:
 
 
 def view(venue: Venue, account_id: int) -> views.DayLimitsView:
-    """The limits and their usage in the first currency, or the defaults for account 0."""
+    """Return an account's daily limits and their usage, or the default limits for account 0.
+
+    Money is converted to the venue's first currency.
+    """
     day = venue.account_limits[account_id].day
     balances = venue.accounts[account_id - 1].balances if account_id else []
     return views.DayLimitsView(
@@ -136,7 +146,10 @@ def view(venue: Venue, account_id: int) -> views.DayLimitsView:
 
 
 def _in_first_currency(venue: Venue, amounts: list[int]) -> int:
-    """Add amounts by currency at the present rates, each rounded away from zero."""
+    """Return the sum of one amount per currency, converted to the venue's first currency.
+
+    Each amount is converted at the present rate, and rounded away from zero.
+    """
     total = 0
     for currency, amount in zip(venue.currencies, amounts, strict=False):
         size = -(-min(abs(amount), I64_MAX) * currency.rate // CURRENCY_RATE_ONE)

@@ -1,8 +1,9 @@
 """Keeps a FIX session's undelivered reports when its sequence numbers restart.
 
-The sessions call it from rule version 12 on. A *position* is a number in the stream of a session's
-last login, and continues through the streams of later days. The start of a day therefore moves no
-mark, and a logout that follows it still counts. The next login converts positions into numbers.
+The session commands call this module from rule version 12 on. A *position* is a sequence number in
+the stream of a session's last login, and keeps counting through the streams of later days. The
+start of a day therefore changes no stored position, and a logout after the start of a day still
+counts. The next login converts positions into sequence numbers.
 """
 
 from dataclasses import dataclass
@@ -13,22 +14,32 @@ from oms.messages.enums import SessionSetting
 
 @dataclass(slots=True)
 class Delivery:
-    """The digest has the fields in this order."""
+    """Records how much of a FIX session's message stream has reached its client.
 
-    confirmed: int = 0  # This and the next three are the positions of `Marks`.
+    The state digest hashes the fields in this order.
+    """
+
+    # `confirmed`, `sent`, `gap_after` and `gap_last` are the fields of `Marks`, as stream
+    # positions.
+    confirmed: int = 0
     sent: int = 0
     gap_after: int = 0
     gap_last: int = 0
-    expired: int = 0  # The last position before the previous trading day.
-    day_start: int = 0  # The last position before today.
-    owed: int = 0  # The last position that the day's first login has found or used.
-    is_new_day: bool = False  # The session has not logged in since a day started.
-    is_incomplete: bool = False  # Messages that were never sent cannot be carried.
-    is_uncertain: bool = False  # The last login has ended without marks.
+    # The stream position of the last message from before the previous trading day.
+    expired: int = 0
+    day_start: int = 0  # The stream position of the last message from before today.
+    # The stream position of the last message that the day's first login found waiting or wrote. A
+    # reset within the day skips missed messages only after this position has been delivered.
+    owed: int = 0
+    is_new_day: bool = False  # Whether a trading day has started since the session last logged in.
+    # Whether some messages were never sent and cannot be carried over to the next login.
+    is_incomplete: bool = False
+    # Whether the last login ended without the gateway's record of which messages it had sent.
+    is_uncertain: bool = False
 
     @property
     def earlier(self) -> int:
-        """The position before number 1 of the current stream."""
+        """The stream position that precedes sequence number 1 of the current stream."""
         return self.day_start if self.is_new_day else 0
 
     @property
@@ -41,7 +52,11 @@ class Delivery:
         self.is_new_day = not continues
 
     def take_marks(self, marks: Marks, out_seq: int) -> None:
-        """Store a gateway's marks. A login receives nothing from a later day."""
+        """Store a gateway's record of which messages were sent to the client and confirmed by it.
+
+        The values are capped at the end of the login's own trading day, because a login receives
+        nothing from a later day.
+        """
         self.sent = min(marks.sent, self.day_start if self.is_new_day else out_seq)
         self.confirmed = min(marks.confirmed, self.sent)
         self.gap_last = min(marks.gap_last, self.sent)
@@ -49,7 +64,10 @@ class Delivery:
         self.is_uncertain = False
 
     def assume_sent(self, out_seq: int) -> None:
-        """The login has ended without marks, so each of its messages may have arrived."""
+        """Treat all of a login's messages as possibly delivered.
+
+        This applies when the login has ended without the gateway's record of what it sent.
+        """
         if self.gap_after < self.gap_last:
             self.confirmed = min(self.confirmed, self.gap_after)
         self.sent = self.day_start if self.is_new_day else out_seq
@@ -57,13 +75,20 @@ class Delivery:
         self.is_uncertain = True
 
     def delivered(self, *, repeats: bool) -> int:
-        """The position after which messages must be carried."""
+        """Return the stream position up to which the session's messages count as delivered.
+
+        Later messages must be carried over to the next login. With `repeats`, messages that were
+        sent but not confirmed count as undelivered.
+        """
         if self.gap_after < self.gap_last:
             return min(self.gap_after, self.confirmed) if repeats else self.gap_after
         return self.confirmed if repeats else self.sent
 
     def renumber(self, *, position: int, number: int) -> None:
-        """Give `position` and all earlier positions that number in the stream of a new login."""
+        """Shift the stored stream positions so that `position` becomes sequence number `number`.
+
+        This converts them to the numbering of a new login. Earlier positions also become `number`.
+        """
         for name in "confirmed", "sent", "gap_after", "gap_last", "expired", "day_start", "owed":
             setattr(self, name, max(getattr(self, name) - position, 0) + number)
         self.is_new_day = False
@@ -71,19 +96,27 @@ class Delivery:
 
 @dataclass(frozen=True, slots=True)
 class Carry:
-    """What a login does to its session's stream."""
+    """A login's effect on its session's outgoing sequence numbers and undelivered messages."""
 
     restarts: bool = False
-    count: int = 0  # So many messages follow the Logon under new numbers.
-    is_incomplete: bool = False  # A News states that reports are missing.
+    # The number of undelivered messages that follow the Logon under new sequence numbers.
+    count: int = 0
+    # Whether the client gets a News message which states that reports are missing.
+    is_incomplete: bool = False
 
 
 def log_in(delivery: Delivery, out_seq: int, *, resets: bool, repeats: bool) -> Carry:
-    """Decide what a login carries over under rule version 12. `repeats` is COMPLETE_REPORTS."""
+    """Decide which undelivered messages a login gets under new numbers, in rule version 12.
+
+    `resets` is whether the client resets its sequence numbers, and `repeats` is the session setting
+    COMPLETE_REPORTS.
+    """
     is_first, earlier = delivery.is_new_day, delivery.earlier
     end, after = earlier + out_seq, delivery.delivered(repeats=repeats)
     if not (is_first or resets or out_seq == 0):
-        return Carry()  # The client can request everything that it has missed.
+        # The sequence numbers continue, so the client can request a resend of all that it has
+        # missed.
+        return Carry()
     is_incomplete = delivery.is_incomplete or (delivery.is_uncertain and not repeats)
     delivery.is_incomplete = delivery.is_uncertain = False
     if out_seq and not (is_first or repeats or after < delivery.owed):
@@ -103,28 +136,35 @@ def log_in(delivery: Delivery, out_seq: int, *, resets: bool, repeats: bool) -> 
 
 @dataclass(slots=True)
 class LastReports:
-    """The positions of the last reports, from rule version 13 on. The digest has this order.
+    """The stream positions of a FIX session's latest reports, from rule version 13 on.
 
-    Orders do not update them. Each message that is not a report notes whether one has preceded it.
+    The state digest hashes the fields in this order.
+
+    Orders do not update these fields. Instead, each message that is not a report records where the
+    last report before it was.
     """
 
-    before_quiet: int = 0  # No report lies between this position and the next one.
+    # The messages after position `before_quiet`, up to `quiet_end`, contain no report.
+    before_quiet: int = 0
     quiet_end: int = 0
     before_today: int = 0
-    expired: int = 0  # This report is from before the previous trading day.
+    expired: int = 0  # The stream position of the last report from before the previous trading day.
 
     def last(self, end: int) -> int:
         return self.before_quiet if end == self.quiet_end else end
 
     def note_quiet(self, end: int, count: int = 1) -> None:
-        """The last `count` positions up to `end` have no report."""
+        """Record that the last `count` messages up to stream position `end` are not reports."""
         self.before_quiet, self.quiet_end = self.last(end - count), end
 
     def start_day(self, end: int) -> None:
         self.expired, self.before_today = self.before_today, self.last(end)
 
     def renumber(self, *, position: int, number: int, end: int) -> None:
-        """Like `Delivery.renumber`, but reports up to `position` are forgotten."""
+        """Shift the stored stream positions so that `position` becomes sequence number `number`.
+
+        Reports at or before `position` are forgotten. `end` is the stream's last position.
+        """
         self.before_quiet, self.quiet_end = self.last(end), end - position + number
         for name in "before_quiet", "before_today", "expired":
             old = getattr(self, name)
@@ -134,11 +174,12 @@ class LastReports:
 def carry_over(
     delivery: Delivery, reports: LastReports, out_seq: int, *, resets: bool, settings: int
 ) -> Carry:
-    """Decide what a login carries over, from rule version 13 on."""
+    """Decide which undelivered messages a login gets under new numbers, from rule version 13 on."""
     repeats = bool(settings & SessionSetting.COMPLETE_REPORTS)
     is_first, earlier = delivery.is_new_day, delivery.earlier
     end, after = earlier + out_seq, delivery.delivered(repeats=repeats)
-    if not (is_first or resets or out_seq == 0):  # The client can request what has not expired.
+    # The sequence numbers continue, so the client can request a resend of what has not expired.
+    if not (is_first or resets or out_seq == 0):
         is_incomplete = delivery.delivered(repeats=True) < reports.expired
         reports.expired = 0
         return Carry(is_incomplete=is_incomplete)

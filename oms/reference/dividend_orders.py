@@ -1,7 +1,7 @@
-"""Lowers the orders that wait for a lower price by a cash dividend, as in FINRA Rule 5330.
+"""Lowers the prices of open buy and stop orders by a cash dividend, as in FINRA Rule 5330.
 
-It runs while the instrument still has its old prices. Quantities stay, and no hold of cash grows.
-A displayed order gets a new public number, as in a split.
+`lower_all` runs while the instrument still has its old prices. Quantities do not change, and no
+hold of cash grows. A displayed order that is lowered gets a new public order ID, as in a split.
 """
 
 from typing import NamedTuple
@@ -22,18 +22,18 @@ from oms.reference.state import Venue
 
 class _Dividend(NamedTuple):
     instrument: Instrument
-    fall: int  # This is the amount in price units.
+    fall: int  # The dividend per share in price units, rounded up.
     is_small: bool
 
     def lowered(self, price: int) -> int:
-        """Return the valid price that is at least the dividend lower, or 0 if there is none."""
+        """Return `price` minus the dividend, rounded down to a valid price (0 if there is none)."""
         return ticks.price_floor(self.instrument, max(price - self.fall, 0))
 
 
 class _Prices(NamedTuple):
-    """An order's new prices. If one of them is 0, the order is canceled."""
+    """An order's new prices after a dividend. If one of them is 0, the order is canceled."""
 
-    limit: int  # It may be a protection price.
+    limit: int  # The new limit price, or the new protection price of an order without a limit.
     stop: int | None = None
 
 
@@ -82,19 +82,28 @@ def _new_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices | No
         return None
     if not is_stop:
         return _Prices(dividend.lowered(order.price))
-    if order.is_elected and order.ord_type in LIMITED_STOPS:  # It is a limit order from now on.
+    # A stop-limit order that has been triggered is treated as a limit order.
+    if order.is_elected and order.ord_type in LIMITED_STOPS:
         return _Prices(dividend.lowered(_present_limit(dividend, order)), order.stop_price)
     return None
 
 
 def _market_prices(dividend: _Dividend, order: Order) -> _Prices | None:
-    """Lower a protection price. A dormant order gets a new one when its auction begins."""
+    """Return a market order's protection price lowered by the dividend, or None if it stays.
+
+    An order that waits for a later auction is skipped, because it gets a new protection price when
+    that auction begins.
+    """
     limit = dividend.lowered(order.price) or ticks.price_ceil(dividend.instrument, 1)
     return None if dividend.is_small or order.is_dormant or limit >= order.price else _Prices(limit)
 
 
 def _reached_stop_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices | None:
-    """Lower a stop order that waits for a rise if the rise has happened, so that it triggers."""
+    """Return lower prices for a stop order that triggers on a rise, if its stop was reached.
+
+    The order then still triggers after the dividend has lowered the market price. The result is
+    None if the order does not change.
+    """
     market = 0
     has_entry = order.link.is_leg and venue.link_of(order).entry is not None
     if not (order.is_elected or has_entry or order.trigger == Trigger.BEST_PRICE):
@@ -106,13 +115,17 @@ def _reached_stop_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Pr
     if not is_withdrawn and (dividend.is_small or not (is_reached or order.is_elected)):
         return None
     stop = dividend.lowered(order.stop_price)
-    if order.side != BUY and order.ord_type in LIMITED_STOPS:  # Its limit waits for a rise, too.
+    # A sell order keeps its limit price, because a sell limit also waits for the price to rise.
+    if order.side != BUY and order.ord_type in LIMITED_STOPS:
         return _Prices(order.price, stop)
     return _Prices(stop and _new_limit(dividend, order, stop), stop)
 
 
 def _new_stop_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices | None:
-    """Lower a stop order that waits for a fall. The dividend must not trigger it."""
+    """Return lower prices for a stop order that triggers on a fall, or None if it does not change.
+
+    The fall that the dividend causes must not trigger the order.
+    """
     instrument, is_on_best = dividend.instrument, order.trigger == Trigger.BEST_PRICE
     market = stop_terms.market_price(venue, instrument, side=order.side, trigger=order.trigger)
     if is_on_best:
@@ -124,7 +137,8 @@ def _new_stop_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices
     if dividend.is_small and not is_in_reach:
         return None
     stop = dividend.lowered(order.stop_price)
-    if is_waiting and is_on_best:  # A tick table can round it onto the lowered best bid.
+    # Keep the stop price below the lowered best bid. A tick table could round both to one price.
+    if is_waiting and is_on_best:
         stop = min(stop, ticks.price_floor(instrument, max(dividend.lowered(market) - 1, 0)))
     elif market and not is_waiting and order.stop_price > dividend.fall:
         stop = min(ticks.price_ceil(instrument, order.stop_price - dividend.fall), order.stop_price)
@@ -136,7 +150,9 @@ def _new_limit(dividend: _Dividend, order: Order, stop: int) -> int:
     present = _present_limit(dividend, order)
     if order.ord_type in LIMITED_STOPS:
         limit = dividend.lowered(present)
-    elif order.is_elected and order.side != BUY:  # It is measured from the trigger's price.
+    # A triggered sell stop's protection price was derived from the price that triggered it, so it
+    # is lowered by the dividend and not recomputed from the stop price.
+    elif order.is_elected and order.side != BUY:
         limit = dividend.lowered(present) or ticks.price_ceil(dividend.instrument, 1)
     else:
         collar = stop_terms.collar_price(dividend.instrument, side=order.side, reference=stop)
@@ -149,7 +165,10 @@ def _present_limit(dividend: _Dividend, order: Order) -> int:
 
 
 def _set_prices(venue: Venue, dividend: _Dividend, order: Order, prices: _Prices) -> None:
-    """Change an order that is in no book. A trailing stop starts again from its new prices."""
+    """Set the new prices of an order that is not in a book, and update its hold.
+
+    A trailing stop starts trailing again from the new prices.
+    """
     ledger.release_order(venue, order)
     order.price = prices.limit
     ledger.hold_order(venue, order)

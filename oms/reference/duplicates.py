@@ -1,8 +1,9 @@
 """Finds a request that repeats one within the account's duplicate window.
 
-A request is one order, or all orders of a link. From rule version 10 on, all of its terms are
-compared, and it is remembered only if it is accepted. Earlier versions compare the main terms of
-each order, and remember every order that passes the order rate.
+A request is one order, or all orders of a group of linked orders. From rule version 10 on, all
+order attributes of a request are compared, and the request is remembered only if it is accepted.
+Earlier versions compare the main attributes of each order, and remember every order that passes the
+order rate limit.
 """
 
 from collections.abc import Sequence
@@ -22,7 +23,11 @@ from oms.reference.state import Venue
 
 
 def check(venue: Venue, request: Sequence[OrderRecord]) -> Refusal | None:
-    """Forget the requests that have left the window, and compare this one with the others."""
+    """Reject a request that repeats one within the account's duplicate window, or return None.
+
+    Requests that have left the window are dropped first. If the list of recent requests is full,
+    the request is rejected with RATE_LIMIT.
+    """
     own, now_ns = venue.account_limits[request[0].account_id], venue.numbers.last_timestamp
     if not own.duplicate_window_ns:
         return None
@@ -46,7 +51,9 @@ def remember(venue: Venue, request: Sequence[OrderRecord]) -> None:
 def _as_recent(venue: Venue, request: Sequence[OrderRecord]) -> Recent:
     first = request[0]
     stop_price, trail = first.stop_price, first.trail
-    if venue.has_rules_10:  # The fingerprint takes these two fields, so the snapshot is unchanged.
+    # A 64-bit hash of the whole request is stored in the fields `stop_price` and `trail`, so that
+    # the snapshot needs no new field.
+    if venue.has_rules_10:
         stop_price, trail = divmod(_fingerprint(request), 1 << 32)
     return Recent(
         at_ns=venue.numbers.last_timestamp,

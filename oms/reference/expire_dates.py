@@ -1,8 +1,8 @@
 """Ends an order with the trading day of its ExpireDate, even if its expiry time is still ahead.
 
-A trading date need not be the calendar's date, so the time alone cannot decide. Only FIX has such a
-date. Its gateway sends the date in `user_ref_num`, which a request with a client order ID does not
-otherwise use. The date is stored with the order's first ID.
+A trading date need not be the calendar date, so the expiry time is not enough to decide. Only FIX
+has an ExpireDate. The FIX gateway sends the date in `user_ref_num`, which a request with a client
+order ID does not otherwise use. The date is stored with the order's first client order ID.
 """
 
 from typing import Final
@@ -33,7 +33,10 @@ def stated(venue: Venue, session: Session, record: OrderRecord) -> int:
 
 
 def without_date(data: bytes, date: int) -> bytes:
-    """Return the record to hash. Its first copy may be from a rule version without the date."""
+    """Return the command record with its ExpireDate zeroed, for the hash that detects resends.
+
+    The original request may have arrived under a rule version that did not carry the date.
+    """
     return data[:_DATE_OFFSET] + bytes(4) + data[_DATE_OFFSET + 4 :] if date else data
 
 
@@ -44,7 +47,7 @@ def refused_if_past(venue: Venue, record: OrderRecord, date: int) -> OrderRecord
 
 
 def ends_by(venue: Venue, order: Order, trading_date: int) -> bool:
-    """Return whether a live order must not trade after that date."""
+    """Return whether an open GTD order has an ExpireDate on or before `trading_date`."""
     if order.time_in_force != TimeInForce.GTD or not order.name_slot:
         return False
     ids = venue.client_order_ids
@@ -52,7 +55,11 @@ def ends_by(venue: Venue, order: Order, trading_date: int) -> bool:
 
 
 def expire_before(venue: Venue, events: Events, trading_date: int) -> bool:
-    """Expire the orders whose date has had no trading day. Returns False if some are left."""
+    """Cancel the GTD orders whose ExpireDate is before `trading_date`.
+
+    Such orders remain if no trading day had their date. One call cancels at most MATCHES_MAX
+    orders, and returns False if more are left.
+    """
     count = 0
     for slot in sorted(order.slot for order in venue.timers.values()):
         order = venue.slots.get(slot)

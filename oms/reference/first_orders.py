@@ -1,8 +1,9 @@
 """Finds the order that already has the client order ID of a rejected new order.
 
-Named commands and links call this module. From rule version 11, the rejection is preceded by the
-state of that order, because FIX reports it. A user never learns of an order in an account for
-which the user has no right. The ID of a rejected request names no order.
+The handlers of requests with client order IDs and of linked orders call this module. From rule
+version 11, the rejection is preceded by the state of the existing order, because FIX reports that
+state. An order is never described to a user without a permission for its account. The ID of a
+rejected request belongs to no order.
 """
 
 from typing import NamedTuple
@@ -15,7 +16,10 @@ from oms.reference.state import Venue
 
 
 class FirstOrderRecord(NamedTuple):
-    """The contents of an ORDER_NAME with the role FIRST_ORDER."""
+    """Describes the existing order in the rejection of a duplicate client order ID.
+
+    These are the contents of an ORDER_NAME record with the role FIRST_ORDER.
+    """
 
     description: bytes
     summary: OrderSummary
@@ -26,7 +30,11 @@ def are_reported(venue: Venue) -> bool:
 
 
 def first_order(venue: Venue, *, user_id: int, slot: int) -> FirstOrderRecord | None:
-    """The order whose ID has this slot, or None if the rejection must not describe an order."""
+    """Return the order whose client order ID is at `slot`, for the rejection of a duplicate ID.
+
+    The result is None if the ID belongs to no order, the user has no permission for the order's
+    account, or the rule version has no such record.
+    """
     if not slot or not are_reported(venue):
         return None
     ids = venue.client_order_ids

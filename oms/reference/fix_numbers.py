@@ -1,8 +1,8 @@
 """Decides when a FIX session's sequence numbers restart, from rule version 13 on.
 
-An engine resets by its own clock without saying so, and uses a number for each attempt to log on.
-docs/reference/fix-resets.md has the rules of version 14. Version 13 guesses a reset from the sizes
-of the numbers instead (`_infer_reset`).
+A client's FIX engine can reset its sequence numbers by its own clock without announcing the reset,
+and it uses up a number for each attempt to log on. docs/reference/fix-resets.md has the rules of
+version 14. Version 13 guesses a reset from the sizes of the numbers instead (`_infer_reset`).
 """
 
 from dataclasses import dataclass
@@ -16,25 +16,37 @@ _DAY_NS: Final = 86_400_000_000_000
 
 @dataclass(slots=True)
 class FixNumbers:
-    """The digest has the fields in this order."""
+    """The state from which the venue decides whether a FIX session's sequence numbers restart.
 
-    day_ns: int = 0  # The trading day began at this time. It is 0 on the session's first day.
-    began_ns: int = 0  # This is the time of the stream's first Logon.
-    old_msg_seq: int = 0  # This is the client's last number in the stream before this one.
-    # This is the number of the last Logon, if it was too low. From rule version 14 on, it outlasts
-    # a restart if the client's retries continue from it (`_follow_retries`).
+    A *stream* is the run of messages between two restarts. The state digest hashes the fields in
+    this order.
+    """
+
+    day_ns: int = 0  # The time at which the trading day began, or 0 on the session's first day.
+    began_ns: int = 0  # The time of the first Logon since the sequence numbers last restarted.
+    old_msg_seq: int = 0  # The client's last sequence number before the numbers last restarted.
+    # The sequence number of the last Logon if it was too low, or else 0. From rule version 14 on,
+    # the value survives a restart of the numbers if the client's retries count up from it
+    # (`_follow_retries`).
     low_msg_seq: int = 0
     opening: int = 0  # These are the `Opening` flags of the last login.
-    is_begun: bool = False  # The client uses this stream, even if no message has been counted.
-    continues: bool = False  # The next day's start does not restart the numbers.
-    # The numbers have continued into this day. From rule version 14 on, the day's first accepted
-    # Logon clears the flag.
+    # Whether the client has adopted the current sequence numbers, even if none of its messages has
+    # been counted yet.
+    is_begun: bool = False
+    # Whether the sequence numbers will continue across the start of the next trading day.
+    continues: bool = False
+    # Whether the sequence numbers have continued from the previous trading day into this one. From
+    # rule version 14 on, the day's first accepted Logon clears the flag.
     has_continued: bool = False
-    # The client has reset. From rule version 14 on, it has stated so by sending the number 1.
+    # Whether the client has reset its own sequence numbers. From rule version 14 on, the client
+    # must have shown this by sending sequence number 1.
     has_reset: bool = False
 
     def start_day(self, heard: int, *, may_guess: bool) -> bool:
-        """Return whether the stream continues. `heard` is the client's last number."""
+        """Start a trading day, and return whether the session's sequence numbers continue into it.
+
+        `heard` is the last sequence number received from the client.
+        """
         self.has_continued, self.continues = self.continues, False
         if not self.has_continued:
             self._end_stream(heard)
@@ -47,19 +59,28 @@ class FixNumbers:
         self.is_begun = self.has_continued = self.has_reset = False
 
     def log_out(self, options: int, *, may_guess: bool) -> None:
-        """Take what the gateway has learned from the client's first messages."""
+        """Record at logout what the gateway saw of the client's sequence numbers.
+
+        `options` has the `LogoutOption` flags, which the gateway derives from the client's first
+        messages.
+        """
         self.has_reset |= bool(options & LogoutOption.HAS_RESET)
         self.is_begun |= bool(options & LogoutOption.HAS_BEGUN)
         if options & LogoutOption.OLD_NUMBERS and self.low_msg_seq and not may_guess:
-            self.is_begun = True  # The client may only have counted Logouts, so let it catch up.
+            # The client's numbers may be ahead only because it has counted the Logouts that
+            # rejected its Logons. Keep the current numbers, so that the client can catch up.
+            self.is_begun = True
         elif options & LogoutOption.OLD_NUMBERS and self.is_begun:
             self.is_begun, self.old_msg_seq = False, 0
 
     def judge(self, logon: "Logon", clock: "Clock") -> int:
-        """Return the `Opening` of a Logon that is rejected without a login, or 0 for any other.
+        """Decide whether a FIX Logon is rejected before the session is logged in.
 
-        A rejected Logon changes nothing, except that a low number is noted. Numbers that are not in
-        use have nothing to protect, so their Logons always log in.
+        Returns the `Opening` flags of the rejection, or 0 if the Logon proceeds to a login.
+
+        A rejected Logon changes nothing, except that a too-low sequence number is recorded. If the
+        session's sequence numbers are not in use yet, there is nothing to protect, so the Logon
+        always proceeds.
         """
         if not (self.is_begun or logon.heard) or not logon.follows_login:
             return 0
@@ -78,11 +99,14 @@ class FixNumbers:
         return Opening.DECIDED | Opening.REJECTED | (Opening.WOULD_RESTART if may_restart else 0)
 
     def needs_warning(self, logon: "Logon", clock: "Clock") -> bool:
-        """Whether an accepted Logon gets REPORTS_MISSING, whatever the venue has delivered.
+        """Return whether an accepted Logon gets the warning REPORTS_MISSING for its numbers alone.
 
-        After a reset within a day, the application may have lost its books with the store. An
-        engine whose low Logons were rejected may have counted their Logouts, as QuickFIX C++ does,
-        and then skips as many messages. The venue cannot tell that engine from any other.
+        The warning is then sent even if the venue has delivered every report.
+
+        After a reset within a day, the client's application may have lost its own records together
+        with its FIX message store. A client's FIX engine whose too-low Logons were rejected may
+        have counted the venue's Logouts, as QuickFIX C++ does, and then skips as many messages. The
+        venue cannot distinguish such an engine from any other.
         """
         if logon.options & LoginOption.BEGINS_ANEW:
             return False
@@ -94,9 +118,12 @@ class FixNumbers:
         return self.has_continued or not clock.is_day_open
 
     def log_in(self, logon: "Logon", clock: "Clock", *, may_guess: bool) -> bool:
-        """Set `opening`, and return whether the numbers restart.
+        """Process a FIX Logon, and return whether the session's sequence numbers restart.
 
-        Unless the venue `may_guess`, `judge` has accepted the Logon.
+        The flags that describe the decision are stored in `opening`.
+
+        `may_guess` is true under rule version 13, which infers a reset from the sizes of the
+        numbers. Under later versions, `judge` must already have accepted the Logon.
         """
         is_used = self.is_begun or logon.heard > 0
         is_aged = self.has_continued or clock.is_long_after(self.began_ns)
@@ -115,10 +142,15 @@ class FixNumbers:
         elif not is_used:
             restarts = logon.number > 1 or logon.follows_login
             self._begin(logon)
-            self.continues |= was_tentative and self.is_begun  # It resets after the day's start.
+            # The previous login seemed to use old sequence numbers, and this one uses new ones. The
+            # client therefore resets later than the day starts, so the next day must not restart
+            # them.
+            self.continues |= was_tentative and self.is_begun
             if not may_guess:
                 self._follow_retries(logon)
-                self.has_continued = logon.is_rejected_as_first  # A reset is still expected.
+                # If the gateway will reject this Logon, the client is still expected to reset its
+                # numbers.
+                self.has_continued = logon.is_rejected_as_first
         elif not may_guess:
             restarts = logon.is_low
             self._accept(logon, clock)
@@ -131,8 +163,11 @@ class FixNumbers:
         return restarts
 
     def _accept(self, logon: "Logon", clock: "Clock") -> None:
-        """An engine may have reset for the next day unnoticed, and then counted up to the expected
-        number. That is possible after any low Logon, and between two days. Its numbers continue.
+        """Update the state for an accepted Logon of a session whose sequence numbers are in use.
+
+        The client's FIX engine may have reset for the next day unnoticed, and then counted up to
+        the expected number. That is possible after any too-low Logon, and between two days. In
+        those cases, the numbers continue across the start of the next day.
         """
         self.continues |= logon.is_low or self.low_msg_seq > 0 or not clock.is_day_open
         if logon.is_low:
@@ -144,9 +179,10 @@ class FixNumbers:
         self.has_continued = self.has_reset = False
 
     def _follow_retries(self, logon: "Logon") -> None:
-        """Forget the low Logons of the old stream, unless this Logon can be their next retry.
+        """Clear `low_msg_seq`, unless this Logon can be the next retry of a too-low Logon.
 
-        A client that has counted only the Logout for number 1 skips nothing.
+        A too-low Logon with number 1 is always forgotten, because a client that has counted only
+        the Logout for that Logon skips no report.
         """
         if not 1 < self.low_msg_seq < logon.number <= self.old_msg_seq:
             self.low_msg_seq = 0
@@ -163,7 +199,8 @@ class FixNumbers:
         if is_low and is_stale and 0 < low < number:
             self.opening |= Opening.WAS_LOW
         is_exact = number == expected > FIX_LONG_STREAM
-        if number == expected:  # An engine may have used a second number to answer a Logout.
+        # The client's FIX engine may have used a second sequence number to reply to a Logout.
+        if number == expected:
             is_doubtful = is_stale or 0 < low >= number - 2
         else:
             is_doubtful = number > expected and (is_stale or low > 0)
@@ -173,7 +210,11 @@ class FixNumbers:
         return False
 
     def _begin(self, logon: "Logon") -> None:
-        """A client that has kept its numbers cannot be much below its last one."""
+        """Decide from the first Logon after a restart whether the client uses the new numbers.
+
+        A client that has kept its old sequence numbers cannot be far below its last one. If the
+        client seems to have kept them, the login is marked TENTATIVE.
+        """
         is_small = logon.number <= 1 or 2 * logon.number <= self.old_msg_seq + 1
         self.is_begun = is_small or logon.next_expected == 1
         if not self.is_begun:
@@ -181,12 +222,12 @@ class FixNumbers:
 
 
 class Logon(NamedTuple):
-    """A LOGIN's `msg_seq` and options, and the state of the stream that it finds."""
+    """A FIX Logon's sequence number and options, with the session's numbers when it arrives."""
 
     number: int
     options: int
-    heard: int  # This is the client's last number.
-    sent: int  # This is the venue's last number.
+    heard: int  # The last sequence number that the venue has received from the client.
+    sent: int  # The last sequence number that the venue has used for a message to the client.
     follows_login: bool
 
     @property
@@ -195,7 +236,9 @@ class Logon(NamedTuple):
 
     @property
     def is_rejected_as_first(self) -> bool:
-        """Whether the gateway will reject this Logon, if it is the first one of a stream."""
+        """Whether the gateway will reject this Logon if it is the first since the numbers
+        restarted.
+        """
         return bool(self.options & LoginOption.INVALID) or self.next_expected > self.sent + 1
 
     @property
@@ -204,14 +247,17 @@ class Logon(NamedTuple):
 
 
 class Clock(NamedTuple):
-    """Shape: the log's time, any midnight of the venue, and whether a trading day is open."""
+    """The time of a Logon.
+
+    Shape: the log's time, any midnight in the venue's time zone, and whether a trading day is open.
+    """
 
     now_ns: int
     midnight_ns: int
     is_day_open: bool
 
     def is_long_after(self, since_ns: int) -> bool:
-        """Whether half a day or a midnight has passed."""
+        """Return whether half a day or one of the venue's midnights has passed since `since_ns`."""
         offset_ns = _DAY_NS - self.midnight_ns % (1 << 64) % _DAY_NS
         is_same_date = (self.now_ns + offset_ns) // _DAY_NS == (since_ns + offset_ns) // _DAY_NS
         return not is_same_date or self.now_ns - since_ns >= _DAY_NS // 2

@@ -24,7 +24,10 @@ _FIELDS: Final = records.pick(LaterKind.SET_CAPACITY, *map(key_of, _TABLES))
 
 
 def set_capacity(venue: Venue, record: bytes) -> Answer:
-    """Apply SET_CAPACITY. No capacity is lowered, or raised above its ceiling."""
+    """Raise the table capacities in a SET_CAPACITY command.
+
+    The command is rejected if it would lower a capacity or exceed the maximum for a table.
+    """
     version, values = venue.numbers.rule_version, _FIELDS.unpack(record)
     asked = {table: size for table, size in zip(_TABLES, values, strict=True) if size}
     if version < RULES_GROWTH or not asked:
@@ -106,7 +109,11 @@ def _used(venue: Venue) -> dict[Table, int]:
 
 
 def _used_ids(venue: Venue) -> int:
-    """Estimate the IDs that have not expired, because expired ones are only removed gradually."""
+    """Estimate from a sample how much of the table of client order IDs is in use.
+
+    Only IDs that have not expired count, because expired ones are removed gradually. The result is
+    at least twice the count of the largest owner, and at most the table's capacity.
+    """
     ids, now = venue.client_order_ids, venue.now()
     stride = ids.highest // USAGE_SAMPLE + 1
     sample = [slot for slot in range(1, ids.highest + 1, stride) if slot in ids.names]

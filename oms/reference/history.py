@@ -1,7 +1,7 @@
 """Begins a new history of the venue, after its log has been restored from a backup.
 
-The lost history may have continued after the backup, and clients may have seen it. RESTORE ensures
-that nothing in the new history is mistaken for it:
+The venue may have continued to trade after the backup was taken, and clients may have seen those
+lost events. RESTORE ensures that no new event is mistaken for a lost one:
 
 * Order IDs and match IDs continue above `last_id`, which is beyond any that can have been issued.
   Earlier trades can no longer be busted, because trades are found by consecutive match IDs.
@@ -26,7 +26,11 @@ _FIELDS = records.pick(LaterKind.RESTORE, "history", "halts", "last_id")
 
 
 def restore(venue: Venue, events: Events, record: bytes) -> None:
-    """Apply RESTORE. An invalid record has no effect."""
+    """Apply RESTORE, which marks that the venue was restored from a backup.
+
+    Order IDs and match IDs continue above the record's `last_id`, and all sessions are logged out.
+    An invalid record has no effect.
+    """
     history, halts, last_id = _FIELDS.unpack(record)
     numbers = venue.numbers
     if venue.capacities is None or numbers.genesis_left:

@@ -1,10 +1,12 @@
 """Corrects an instrument's last price, for an operator or because a trade was busted.
 
-Called by the administration and by the bust. A correction is not a trade: it triggers no stop
-order, and trailing stops stay where they are. The next trade is compared with them as usual.
+The administrative commands and the bust call this module. A correction is not a trade, so it
+triggers no stop order and moves no trailing stop. The next trade is compared with the stop orders
+as usual.
 
-Each recorded trade has the last price before it. Busting the latest trade restores that price.
-Busting an earlier one passes it on to the next trade, so the order of busts does not matter.
+Each recorded trade stores the last price before it. Busting the latest trade restores that price.
+Busting an earlier trade passes its stored price on to the next trade, so the order of busts does
+not matter.
 """
 
 from oms.bounds import PRICE_MAX
@@ -40,7 +42,10 @@ def set_last_price(venue: Venue, events: Events, record: bytes) -> Answer:
 
 
 def take_back(venue: Venue, events: Events, trade: Trade) -> bool:
-    """Undo what a busted trade did to the prices. Returns whether the last price has changed."""
+    """Undo a busted trade's effect on the last price and on the price band's reference.
+
+    Returns whether the last price has changed.
+    """
     instrument, before = venue.instruments[trade.instrument_id - 1], trade.price_before
     call = instrument.call
     if trade.is_from_call and 0 < call.first_match_id <= trade.match_id:
@@ -50,19 +55,24 @@ def take_back(venue: Venue, events: Events, trade: Trade) -> bool:
         return False
     following = _next_trade(venue, trade)
     call_stands = following and following.is_from_call and following.price == trade.price
-    is_uncounted = trade.is_from_call and not call.first_match_id  # Earlier rules go by the price.
+    # Earlier rule versions do not count an auction's trades. For such a trade, the price decides
+    # whether the auction still sets the price band's reference.
+    is_uncounted = trade.is_from_call and not call.first_match_id
     if is_uncounted and not call_stands and call.band_reference == trade.price:
         call.band_reference = 0
     if following is not None:
         if following.price_before == trade.price:
             following.price_before = before
         return False
-    if instrument.last_price != trade.price:  # An operator has corrected it already.
+    if instrument.last_price != trade.price:  # An operator has already corrected the last price.
         return False
     instrument.last_price = before
     stops = venue.stops_of(trade.instrument_id)
     if stops.high and stops.low <= before <= stops.high:
-        stops.low = stops.high = before  # The busted price must not trigger stops after a halt.
+        # The stop orders have not been compared with the recent trades yet, as during a halt.
+        # Narrow that price range to the restored price, so that the busted price triggers no stop
+        # order.
+        stops.low = stops.high = before
     else:
         stops.forget_prints()
     _publish_call(events, instrument)
@@ -79,6 +89,6 @@ def _next_trade(venue: Venue, trade: Trade) -> Trade | None:
 
 
 def _publish_call(events: Events, instrument: Instrument) -> None:
-    """Have the indicative price computed again, because the last price breaks its ties."""
+    """Mark an auction's indicative price for recomputation, because the last price breaks ties."""
     if instrument.is_crossable:
         events.touched[instrument.instrument_id] = None

@@ -1,6 +1,7 @@
 """Recognizes the requests and orders that lower an account's risk, from rule version 13 on.
 
-The checks exempt them from limits (docs/rules/risk-limits.md, Lowering risk). Nothing changes here.
+The risk checks exempt these requests and orders from limits (docs/rules/risk-limits.md, Lowering
+risk). This module changes no state.
 """
 
 from oms.messages.enums import Trigger
@@ -38,7 +39,10 @@ def only_closes(
 
 
 def is_stop_loss(venue: Venue, order: Order) -> bool:
-    """This includes a stop-loss that has been triggered."""
+    """Return whether the order is a stop order that closes a position, even if already triggered.
+
+    An if-touched order is not a stop-loss.
+    """
     if not order.accepted_stop():
         return False
     _, _, _, _, _, _, trigger, *_ = ASKED.unpack(order.asked)
@@ -46,13 +50,20 @@ def is_stop_loss(venue: Venue, order: Order) -> bool:
 
 
 def is_canceled_last(venue: Venue, order: Order) -> bool:
-    """The cancel of a leg would also take the stop-loss of its link."""
+    """Return whether the order protects a position, so that other orders are canceled before it.
+
+    Besides a stop-loss, any leg that closes a position counts, because canceling the leg would also
+    cancel the stop-loss that is linked to it.
+    """
     protects = order.link.is_leg and close_only.closable(venue, order) > 0
     return applies(venue) and (protects or is_stop_loss(venue, order))
 
 
 def passes_kill(venue: Venue, order: Order) -> bool:
-    """Whether this is a stop-loss that only its account's or session's kill switch would stop."""
+    """Return whether the order is a stop-loss that may enter although a kill switch is on.
+
+    Only the kill switches of the order's account and session are overridden.
+    """
     session = venue.sessions[order.session_id - 1]
     is_killed = session.is_killed or venue.accounts[order.account_id - 1].is_killed
     is_stopped_otherwise = (

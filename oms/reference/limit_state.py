@@ -1,6 +1,6 @@
 """The risk limits of an account or a session, and their usage, as plain values.
 
-They are part of the state in state.py. This module makes no decisions.
+These structs are part of the state in state.py. This module makes no decisions.
 """
 
 import msgspec
@@ -12,7 +12,7 @@ class Recent(msgspec.Struct):
     at_ns: int
     instrument_id: int
     side: int
-    price: int  # 0 without a limit
+    price: int  # The limit price, or 0 if the order has none.
     qty: int
     ord_type: int
     stop_price: int
@@ -20,14 +20,22 @@ class Recent(msgspec.Struct):
 
 
 class DayLimits(msgspec.Struct):
-    """An account's daily limits, where 0 is none, and its trip. Its balances count the money."""
+    """An account's daily limits, its count of fills, and the limit that it has reached, if any.
+
+    A limit of 0 means no limit. The day's loss and traded value are counted in the account's
+    balances.
+    """
 
     max_loss: int = 0
     max_value: int = 0
     max_fills: int = 0
-    own: int = 0  # The DayLimit bits that do not follow the default.
+    # The `DayLimit` bits of the limits that are set for this account, instead of inherited from the
+    # defaults.
+    own: int = 0
     fills: int = 0
-    tripped_by: int = 0  # A DayLimit, or 0. The next two are the figures at that moment.
+    # The `DayLimit` that the account has reached, or 0. `tripped_used` and `tripped_limit` are the
+    # usage and the limit at that moment.
+    tripped_by: int = 0
     tripped_used: int = 0
     tripped_limit: int = 0
 
@@ -39,23 +47,31 @@ class DayLimits(msgspec.Struct):
 
 
 class DayBasis(msgspec.Struct):
-    """How an account's daily loss is measured (day_basis.py)."""
+    """Whether and since when an account's daily loss is measured from the close (day_basis.py)."""
 
     is_from_close: bool = False
-    is_active: bool = False  # The measurement has begun. The defaults are never measured.
-    switched_at: int = 0  # The last match ID before `is_active` changed.
-    counted_from: int = 0  # Trades up to this match ID were made without any daily limit.
+    # Whether the daily loss is now measured from the previous close. The flag is never set in the
+    # default limits.
+    is_active: bool = False
+    # The last match ID before the account last switched `day_loss_from_close` on or off.
+    switched_at: int = 0
+    # The account had no daily limit when the trades up to this match ID were made.
+    counted_from: int = 0
 
     def has_measured(self, match_id: int) -> bool:
-        """Return whether a trade belongs to a measurement that is still going on."""
+        """Return whether the trade was made since the loss has been measured from the close.
+
+        The result is False if the account's daily loss is not measured from the close now.
+        """
         return self.is_active and match_id > self.switched_at
 
 
 class Limits(msgspec.Struct):
-    """Limits of an account or session that SET_RISK sets; 0: none.
+    """The limits that SET_RISK sets for an account or a session. A limit of 0 means no limit.
 
-    `own`: RiskField bits that do not follow the default. `used_...`: the part of the order rate
-    that commands have used and time has not restored yet, in commands x rate_window_ns.
+    `own` has the `RiskField` bits of the limits that are not inherited from the defaults.
+    `used_orders` and `used_cancels` are the part of the order rate that commands have used and time
+    has not restored yet, in units of commands times `rate_window_ns`.
     """
 
     own: int = 0
@@ -67,10 +83,13 @@ class Limits(msgspec.Struct):
     order_rate: int = 0
     cancel_reserve: int = 0
     rate_window_ns: int = 0
-    used_ns: int = 0  # when the next two were computed
+    used_ns: int = 0  # The time at which `used_orders` and `used_cancels` were last computed.
     used_orders: int = 0
     used_cancels: int = 0
-    recent: list[Recent] = msgspec.field(default_factory=list)  # oldest first
-    day: DayLimits = msgspec.field(default_factory=DayLimits)  # Sessions have none.
+    # The requests within the duplicate window, oldest first.
+    recent: list[Recent] = msgspec.field(default_factory=list)
+    # The daily limits, which only accounts use and sessions leave empty.
+    day: DayLimits = msgspec.field(default_factory=DayLimits)
     basis: DayBasis = msgspec.field(default_factory=DayBasis)
-    officer: dict[str, int] = {}  # A risk officer's values (officer_limits.py).
+    # The limits that a risk officer has set for the account, by name (officer_limits.py).
+    officer: dict[str, int] = {}

@@ -1,7 +1,9 @@
-"""Derives what a link knows about its entry, when rule version 10 begins and after a split.
+"""Derives a link's `opened`, `entry_price` and given stop prices, which are called its basis.
 
-That basis is the quantity that the entry has opened, the price of its last fill, and the stop
-prices that the owner gave to trailing legs. Trading keeps it current (links.py).
+A link is a group of linked orders. Its basis is the quantity that the entry order has opened, the
+price of that order's last fill, and the stop prices that the owner gave to trailing legs. The basis
+is derived when rule version 10 begins, and converted after a split. Trading keeps it current
+(links.py).
 """
 
 from oms.bounds import PRICE_MAX
@@ -13,7 +15,10 @@ from oms.reference.state import Venue
 
 
 def derive_all(venue: Venue) -> None:
-    """Give the links of rule version 9 a basis, while that version is still in force."""
+    """Derive `opened` and the given stop prices for linked orders from rule version 9.
+
+    The function runs just before the upgrade to version 10, while version 9 is still in force.
+    """
     for instrument in venue.instruments:
         for link in instrument.dormant.links.values():
             _count_opened(link)
@@ -29,7 +34,10 @@ def derive_all(venue: Venue) -> None:
 
 
 def convert(split: Split, link: Link) -> None:
-    """Convert the basis of a link whose orders have been converted."""
+    """Update a link's `opened`, `entry_price` and given stop prices for a stock split.
+
+    The link's orders must already have been converted.
+    """
     _count_opened(link)
     link.entry_price = split.price(link.entry_price)
     for leg in link.legs:

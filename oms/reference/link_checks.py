@@ -1,8 +1,8 @@
-"""Checks the orders of a new link together, and the replace of a linked order.
+"""Checks a new group of linked orders (a link) as a whole, and the replace of a linked order.
 
-Called by link_entry.py and by replaces. Whatever the legs may need is reserved at acceptance, so no
-leg is rejected later for lack of money, shares or room. Nothing changes here but used order rates,
-recent orders and the price of an accepted sale.
+link_entry.py and the handling of replaces call this module. Whatever the legs may need is reserved
+at acceptance, so no leg is rejected later for lack of cash, shares or table capacity. The checks
+change only the used order rates, the list of recent orders and the price of an accepted sale.
 """
 
 from collections.abc import Sequence
@@ -28,7 +28,7 @@ _LEG_TIMES: Final = frozenset((TimeInForce.DAY, TimeInForce.GTC, TimeInForce.GTD
 
 
 class LinkRefusal(NamedTuple):
-    """The place of the order that is rejected, and why."""
+    """The rejection of a group of linked orders: the index of the order that failed, and why."""
 
     place: int
     refusal: Refusal
@@ -37,7 +37,10 @@ class LinkRefusal(NamedTuple):
 def check_link(
     venue: Venue, session: Session, records: list[OrderRecord], *, has_entry: bool
 ) -> list[Order] | LinkRefusal:
-    """Return drafts of the orders, with their worst prices and stop terms, or a rejection."""
+    """Check a new group of linked orders, and return drafts of the orders or the rejection.
+
+    Each draft has the order's worst possible price and its stop attributes.
+    """
     refused = _check_shape(records, has_entry=has_entry)
     if refused:
         return refused
@@ -68,7 +71,10 @@ def check_link(
 def check_replace(
     venue: Venue, session: Session, order: Order, record: OrderRecord
 ) -> Refusal | None:
-    """Why the replace of a linked order is rejected. Its open quantity cannot rise."""
+    """Return why the replace of a linked order is rejected, or None.
+
+    The order's open quantity must not rise.
+    """
     if record.refuse_reason:
         return Refusal(record.refuse_reason)
     if record.order_qty - order.cum > order.leaves:
@@ -101,7 +107,10 @@ def check_replace(
 
 
 def instrument_for(venue: Venue, order: Order) -> Instrument:
-    """The instrument by which the terms of an order's replace are measured."""
+    """Return the instrument against whose prices the replace of a linked order is checked.
+
+    For a leg that waits for its entry order, this is a copy with the entry's expected fill price.
+    """
     entry = venue.link_of(order).entry if order.link.is_leg else None
     if entry is None:
         return venue.instruments[order.instrument_id - 1]
@@ -109,7 +118,11 @@ def instrument_for(venue: Venue, order: Order) -> Instrument:
 
 
 def instrument_at_release(venue: Venue, entry: Order) -> Instrument:
-    """The instrument at the price at which the entry will trade, without best prices or a call."""
+    """Return a copy of the instrument against which the legs of an entry order are checked.
+
+    Its last price is the price at which the entry order is expected to trade. Its phase is one in
+    which the checks use neither best prices nor an auction.
+    """
     instrument = venue.instruments[entry.instrument_id - 1]
     price = instrument.reference()
     is_continuous = instrument.phase == Phase.CONTINUOUS and entry.time_in_force not in CALL_TIMES
@@ -126,7 +139,7 @@ def instrument_at_release(venue: Venue, entry: Order) -> Instrument:
 
 
 def _within_limit(entry: Order, price: int) -> int:
-    """The price if the entry can trade there, and otherwise its limit."""
+    """Return `price` if it is within the entry order's limit, and otherwise that limit."""
     return (min if entry.side == BUY else max)(entry.price, price or entry.price)
 
 
@@ -135,7 +148,10 @@ def _fault(fault: LinkFault) -> Refusal:
 
 
 def _check_shape(records: list[OrderRecord], *, has_entry: bool) -> LinkRefusal | None:
-    """Find the first order that cannot be in such a link."""
+    """Return the rejection of the first order that cannot be linked with the others, or None.
+
+    The check covers the orders' count, types, sides, accounts and instruments.
+    """
     for place, record in enumerate(records):
         if record.refuse_reason:
             return LinkRefusal(place, Refusal(record.refuse_reason))
@@ -175,18 +191,23 @@ def _draft_of(venue: Venue, asked: risk.Asked) -> Order:
 
 
 def _are_swapped(legs: Sequence[Order]) -> bool:
-    """Whether a limit leg is not beyond the stop leg of its side."""
+    """Return whether the prices of a limit leg and a stop leg on the same side are swapped.
+
+    A buy limit must be below the stop price, and a sell limit must be above it.
+    """
     limit = next((leg for leg in legs if not leg.is_waiting()), None)
     stop = next((leg for leg in legs if leg.is_waiting()), None)
     if limit is None or stop is None or (limit.side == BUY) != (stop.side == BUY):
         return False
-    if stop.trigger == Trigger.IF_TOUCHED:  # Both legs wait on the same side of the market.
+    # An if-touched order waits on the same side of the market as the limit leg, so their prices can
+    # be in either order.
+    if stop.trigger == Trigger.IF_TOUCHED:
         return False
     return limit.price >= stop.stop_price if limit.side == BUY else limit.price <= stop.stop_price
 
 
 def _check_room(venue: Venue, session: Session, orders: list[Order]) -> Refusal | None:
-    """Check the limits on open orders and the venue's tables for all orders together."""
+    """Reject linked orders that together exceed an open-order limit or a table's capacity."""
     first, more = orders[0], len(orders) - 1
     for limit, count in (
         (venue.account_limits[first.account_id], venue.accounts[first.account_id - 1].live_orders),
@@ -209,7 +230,11 @@ def _check_room(venue: Venue, session: Session, orders: list[Order]) -> Refusal 
 
 
 def _check_funds(venue: Venue, orders: list[Order], *, has_entry: bool) -> LinkRefusal | None:
-    """Check each leg's side for the entry and the legs together."""
+    """Reject linked orders if the account lacks the shares, cash or limits for all together.
+
+    The checks run once for each leg's side, with the combined needs of the entry order and the
+    legs.
+    """
     entry, legs = orders[:has_entry], orders[has_entry:]
     closes = has_entry and (orders[0].side == BUY) != (legs[0].side == BUY)
     to_come = orders[0].leaves if closes else 0
@@ -238,7 +263,10 @@ def _check_funds(venue: Venue, orders: list[Order], *, has_entry: bool) -> LinkR
 def _check_collateral(
     venue: Venue, orders: list[Order], added: Holds, *, may_close: bool
 ) -> Refusal | None:
-    """Check orders, at their valued prices, that add these holds."""
+    """Check the short-sale collateral for linked orders that add the holds `added`.
+
+    Each order's `price` must be the price at which it is valued.
+    """
     key, is_buy = (orders[0].account_id, orders[0].instrument_id), orders[0].side == BUY
     added_qty = added.open_buy_qty if is_buy else added.open_sell_qty
     if may_close and collateral.closes(venue.position(*key), is_buy=is_buy, added=added_qty):

@@ -1,8 +1,9 @@
-"""Accepts the orders of a link, all or none.
+"""Accepts the orders of a link (a group of linked orders), all or none.
 
-Called by the engine for NEW_LINK, and by named_links.py. Each order gets its own answer, in the
-order of the request. The orders get consecutive order_ids, and the first is the link's id. An entry
-trades as soon as it is accepted, so its fills can precede the acceptance of its legs.
+The engine calls this module for NEW_LINK, and so does named_links.py. Each order gets its own
+response, in the order of the request. The orders get consecutive order IDs, and the first is the
+link's ID. An entry order trades as soon as it is accepted, so its fills can precede the acceptance
+of its legs.
 """
 
 from collections.abc import Callable, Sequence
@@ -22,7 +23,9 @@ from oms.reference.order_events import Events
 from oms.reference.records import OrderRecord
 from oms.reference.state import Session, Venue
 
-BeforeAnswer = Callable[[int], None]  # It is called with an order's place before its answer.
+# A callback that is called with a linked order's index just before that order's acceptance or
+# rejection is written.
+BeforeAnswer = Callable[[int], None]
 
 
 def new_link(venue: Venue, events: Events, session: Session, records: list[OrderRecord]) -> None:
@@ -38,7 +41,10 @@ def enter(
     venue: Venue, events: Events, session: Session, records: list[OrderRecord],
     names: Sequence[NewName], before_answer: BeforeAnswer,
 ) -> LinkRefusal | None:  # fmt: skip
-    """Check and answer orders whose numbers are new. Returns why they are rejected, if they are."""
+    """Check a group of linked orders, and accept all of them or reject all of them.
+
+    The orders' UserRefNums must be new. Returns the rejection, or None if they are accepted.
+    """
     for record in records:
         numbering.use(venue, session, record.user_ref_num)
     has_entry = bool(records[-1].policy & HAS_ENTRY)
@@ -62,7 +68,11 @@ def enter(
 def reject(
     events: Events, records: list[OrderRecord], refused: LinkRefusal, before_answer: BeforeAnswer
 ) -> None:
-    """Reject one order for its reason, and the others with a reference to it."""
+    """Reject all orders of a group of linked orders.
+
+    The order that failed gets its own reason. The others get LINK_REFUSED, with that order's number
+    and reason as figures.
+    """
     for place, record in enumerate(records):
         reason, figures = refused.refusal.reason, Figures(*refused.refusal[1:])
         if place != refused.place:

@@ -1,10 +1,12 @@
-"""Computes what the legs of a link reserve together: the larger leg, and not both.
+"""Computes the cash and shares that linked legs reserve: those of the larger leg, not of both.
 
-Called by the checks of links, and whenever a link is settled. Each leg holds like any other order,
-and the link adds a correction, so that nothing else has to know whether an order is linked.
+This module is called by the checks of linked orders, and whenever a link is settled. Each leg has
+holds like any other order, and the link adds a correction to them, so that no other code depends on
+whether an order is linked.
 
-Money is held from the start, for the highest price and the largest quantity of the legs. Shares
-are held as far as the entry is not going to bring them, so each share that it buys is held at once.
+Cash is held from the start, for the highest price and the largest quantity of the legs. Shares are
+held only to the extent that the entry order is not still going to buy them, so each share that the
+entry order buys is held at once.
 """
 
 from collections.abc import Sequence
@@ -17,7 +19,10 @@ from oms.reference.state import Venue
 
 
 def needs(legs: Sequence[Order], *, to_come: int) -> Holds:
-    """What these legs reserve. `to_come` is the open quantity of the entry that they close."""
+    """Return the cash, exposure and shares that these linked legs reserve together.
+
+    `to_come` is the open quantity of the entry order whose position the legs close, or 0.
+    """
     buys = [leg for leg in legs if leg.side == BUY]
     sells = [leg for leg in legs if leg.side != BUY]
     return Holds(
@@ -34,9 +39,10 @@ def needs_of(link: Link) -> Holds:
 
 
 def cash_for(buys: Sequence[Order], value: int) -> int:
-    """The cash that these purchases need for a total value, with their highest possible fees."""
+    """Return the cash to reserve for buy legs with the total `value`, with the highest fee."""
     fee = max((fees.most(leg.fees, BUY, value) for leg in buys), default=0)
-    rounds_twice = len(buys) > 1 and fee > 0  # Each of the two orders rounds its fee up.
+    # If there are two buy orders, each rounds its fee up, which can cost one more unit of money.
+    rounds_twice = len(buys) > 1 and fee > 0
     return value + fee + rounds_twice
 
 
@@ -49,7 +55,10 @@ def _value(orders: Sequence[Order]) -> int:
 
 
 def correct(venue: Venue, link: Link) -> None:
-    """Make the link and its legs together hold what the legs need."""
+    """Update a link's correction, so that the account reserves what the legs need together.
+
+    The correction is added to the holds that each leg has like any other order.
+    """
     correction = needs_of(link)
     for leg in link.legs:
         own = needs([leg], to_come=0)

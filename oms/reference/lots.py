@@ -2,9 +2,10 @@
 
 Called by the checks of new orders, replaces and reductions. It changes nothing.
 
-A quantity is a multiple of the lot size. Splits, deposits and changes of the lot size can leave a
-position that is not. From rule version 9 on, an order may therefore have another quantity if it
-only reduces the position, and leaves whole lots beside the account's other orders on that side.
+A quantity must be a multiple of the lot size. Splits, deposits and changes of the lot size can
+leave a position that is not. From rule version 9 on, an order may therefore have another quantity
+if it only reduces the position, and leaves whole lots once the account's other orders on that side
+have filled.
 
 The venue itself can give an order an odd quantity, for example by reducing it to a close-only
 position. From rule version 13 on, a replace may keep the order's quantity, whatever it is.
@@ -23,7 +24,10 @@ def check_lot(
     venue: Venue, instrument: Instrument, account_id: int, *, side: int, order_qty: int,
     original: Order | None,
 ) -> Refusal | None:  # fmt: skip
-    """Check the total quantity of a new order, or the one that a request gives to `original`."""
+    """Reject a total quantity that the lot size does not allow, or return None.
+
+    `original` is the order that is being replaced or reduced, or None for a new order.
+    """
     lot = instrument.lot_size
     if order_qty % lot == 0 or _keeps_quantity(venue, original, order_qty):
         return None

@@ -1,7 +1,7 @@
 """Records what changes a position or its valuation without a trade, from rule version 11 on.
 
-A bust books these movements again together with the trades (bust_replay.py). Only as many are kept
-as a bust may book, and none while the day has had no trade.
+A bust replays these *movements* together with the trades (bust_replay.py). Only as many are kept as
+a bust may replay, and none while the day has had no trade.
 """
 
 from oms.bounds import BUST_REPLAY_MAX
@@ -13,7 +13,10 @@ from oms.reference.state import Venue
 def note_shares(
     venue: Venue, instrument_id: int, *, sender: int, recipient: int, shares: int, cost: int
 ) -> None:
-    """Record a posting before it is booked. A deposit has no sender, a withdrawal no recipient."""
+    """Record a transfer, deposit or withdrawal of shares, before it is booked.
+
+    `sender` is 0 for a deposit, and `recipient` is 0 for a withdrawal.
+    """
     sides = (_side(venue, account_id, instrument_id) for account_id in (sender, recipient))
     _add(venue, Movement(0, instrument_id, shares, cost, *sides))
 
@@ -48,5 +51,6 @@ def _add(venue: Venue, movement: Movement) -> None:
     has_trades = venue.trades_max and movement.match_id > numbers.day_match_id
     if numbers.rule_version >= RULES_BUST_REPLAY and has_trades:
         venue.movements.append(movement)
-        # One more than the bound shows that the bound is exceeded.
+        # Keep one movement more than a bust may replay, so that a bust can detect that
+        # BUST_REPLAY_MAX is exceeded.
         del venue.movements[: -(BUST_REPLAY_MAX + 1)]

@@ -1,8 +1,9 @@
-"""Reads the records of a link, and handles a link whose orders have client order ids.
+"""Reads the records of a NEW_LINK (linked orders), and handles those with client order IDs.
 
-Called by the engine for NEW_LINK. The steps are those of named_commands.py, for all ids together.
-A request is a repeat if every id is known from the same link, with the same orders. It is then
-answered with the state of each order. Any other known id rejects the whole link.
+The engine calls this module for NEW_LINK. The steps are those of named_commands.py, for all client
+order IDs together. A request is a resend if every ID was already used by the same link, with the
+same orders. The response is then the state of each order. In any other case, a known ID rejects the
+whole link.
 """
 
 from typing import NamedTuple
@@ -30,7 +31,7 @@ _POLICIES = HAS_ENTRY | REDUCES | PROTECTS
 
 
 class Member(NamedTuple):
-    """An order of a NEW_LINK: its record, as values and as bytes, and its ids if it has any."""
+    """One order of a NEW_LINK: its decoded record, its bytes, and its client order ID records."""
 
     record: OrderRecord
     data: bytes
@@ -38,7 +39,10 @@ class Member(NamedTuple):
 
 
 def members_before(commands: list[bytes], at: int) -> list[Member]:
-    """The orders of the NEW_LINK at that index. Either all have client order ids, or none has."""
+    """Return the orders of the NEW_LINK command at `commands[at]`, in the order of the request.
+
+    Either all of them have client order IDs, or none has.
+    """
     members: list[Member] = []
     while at >= 0 and len(members) < LINK_ORDERS_MAX:
         record = read(commands[at])
@@ -58,7 +62,10 @@ def members_before(commands: list[bytes], at: int) -> list[Member]:
 
 
 def _names_before(commands: list[bytes], at: int) -> tuple[Names | None, int]:
-    """The ids of the order at that index, and the number of their records."""
+    """Return the client order ID and echo text of the order at `commands[at]`, or None.
+
+    The second result is the number of records before the order that carry them.
+    """
     length = 0
     for role in (NameRole.OWN, NameRole.ECHO, NameRole.ECHO_MORE):
         if at > length and read_name(commands[at - length - 1], role) is not None:
@@ -69,7 +76,7 @@ def _names_before(commands: list[bytes], at: int) -> tuple[Names | None, int]:
 
 
 def perform(venue: Venue, events: Events, session: Session, members: list[Member]) -> None:
-    """Apply an admitted NEW_LINK."""
+    """Apply a NEW_LINK, which enters a group of linked orders, with or without client order IDs."""
     names = [member.names for member in members if member.names is not None]
     if not names:
         link_entry.new_link(venue, events, session, [member.record for member in members])
@@ -83,7 +90,7 @@ def perform(venue: Venue, events: Events, session: Session, members: list[Member
 
 
 class _Request:
-    """A link with client order ids while it is handled."""
+    """Handles one request to enter a group of linked orders that have client order IDs."""
 
     def __init__(
         self, venue: Venue, events: Events, session: Session, asker: Session, members: list[Member],
@@ -104,7 +111,9 @@ class _Request:
             )
             for member, date in zip(members, self._dates, strict=True)
         ]  # fmt: skip
-        self._used = [0] * len(members)  # The slots of a rejected link's IDs that were known.
+        # If the link is rejected, the table slot of each client order ID that was already in use,
+        # or 0.
+        self._used = [0] * len(members)
         words: list[int] = []
         for member, text, date in zip(members, self._texts, self._dates, strict=True):
             data = expire_dates.without_date(member.data, date)
@@ -112,7 +121,9 @@ class _Request:
         self._fingerprint = named_commands.hash_of((1, 2, 3, 4), tuple(words))
 
     def decide(self) -> Outcome:
-        """Enter, repeat or reject the link."""
+        """Check the linked orders' ClOrdIDs, then enter the orders, answer a resend, or reject
+        them.
+        """
         for place, text in enumerate(self._texts):
             if not text or not named_commands.is_visible(text):
                 return self.refuse(place, NameReject.BAD_CLIENT_ORDER_ID)
@@ -140,7 +151,10 @@ class _Request:
         return [self._ids.find(self._owner, key_of(text), now) for text in self._texts]
 
     def _repeated_from_yesterday(self) -> list[int]:
-        """Return the slots of the link that this one repeats, including yesterday's, or nothing."""
+        """Return the ClOrdID slots of the linked orders that this FIX request resends, or [].
+
+        The search includes the client order IDs of the previous trading day.
+        """
         if (
             self._asker.protocol != Protocol.FIX
             or not self._own.options & NameOption.ANSWERS_REPEAT
@@ -153,7 +167,7 @@ class _Request:
         return slots if all(map(self._is_same, slots)) else []
 
     def refuse(self, place: int, reason: int, figures: Figures | None = None) -> Outcome:
-        """Reject the link before any of its IDs is stored."""
+        """Reject all linked orders because of order `place`, before their ClOrdIDs are stored."""
         if first_orders.are_reported(self._venue):
             self._used = self._used if any(self._used) else self._find_slots()
         refused = LinkRefusal(place, Refusal(reason, *figures or ()))
@@ -161,7 +175,10 @@ class _Request:
         return Outcome(reason, 0)
 
     def _ask(self, place: int) -> None:
-        """Set the id for the next event, which answers the order at that place."""
+        """Set the client order ID and echo text for the next event to those of order `place`.
+
+        That event is the response to the link's order at index `place`.
+        """
         user_id, echo = self._asker.user_id, self._names[place].echo
         first = first_orders.first_order(self._venue, user_id=user_id, slot=self._used[place])
         self._events.ask((self._texts[place],), OrderSummary(), echo=echo, first=first)
@@ -193,7 +210,11 @@ class _Request:
         return Outcome(refused.refusal.reason, 0)
 
     def _repeated(self, slots: list[int]) -> Outcome:
-        """Answer a repeated link with the state of each order, and reject any other request."""
+        """Respond to linked orders of which at least one client order ID is already in use.
+
+        A marked resend of the same request gets the state of each order. Any other request is
+        rejected.
+        """
         if not self._own.options & NameOption.ANSWERS_REPEAT or not all(map(self._is_same, slots)):
             self._used = slots
             first_known = next(place for place, slot in enumerate(slots) if slot)

@@ -1,8 +1,9 @@
-"""Keeps a risk officer's limits apart from the defaults, from rule version 10 on.
+"""Stores the limits that a risk officer has set for an account, from rule version 10 on.
 
-Where an account follows a default, the tighter of the default and the officer's value applies. The
-officer's value is kept until an administrator sets that limit of that account, or returns it to the
-default. A limit of the account's own needs no second value, because no default changes it.
+Where an account inherits a default limit, the tighter of the default and the officer's value
+applies. The officer's value is kept until an administrator sets that limit of that account, or
+returns it to the default. A limit that is set for the account itself needs no second value, because
+no default changes it.
 
 A mask in this module has the RiskField bits, and the DayLimit bits from DAY_SHIFT on.
 """
@@ -21,7 +22,8 @@ def _lower_unless_0(one: int, other: int) -> int:
     return min(one, other) or max(one, other)
 
 
-# Each value has the bit of its limit, and a function that selects the tighter of two values.
+# Maps the name of each limit value to the limit's bit in a mask, and to a function that returns the
+# tighter of two such values.
 _VALUES: Final[dict[str, tuple[int, Callable[[int, int], int]]]] = {
     **{name: (1 << bit, min) for bit, name in enumerate(SIZES)},
     "order_rate": (int(RiskField.ORDER_RATE), _lower_unless_0),
@@ -39,7 +41,7 @@ _VALUES: Final[dict[str, tuple[int, Callable[[int, int], int]]]] = {
 
 
 def defaults_for(venue: Venue, account_id: int) -> dict[str, int]:
-    """Return the defaults, tightened by the officer's values for this account."""
+    """Return an account's default limits by name, or a risk officer's value where it is tighter."""
     values = _present(venue, 0)
     for name, value in venue.account_limits[account_id].officer.items():
         _, tighter = _VALUES[name]
@@ -48,7 +50,7 @@ def defaults_for(venue: Venue, account_id: int) -> dict[str, int]:
 
 
 def remember(venue: Venue, account_id: int, mask: int) -> None:
-    """Record the present values of these limits as the officer's."""
+    """Store the account's present values of the limits in `mask` as set by a risk officer."""
     for name, value in _present(venue, account_id).items():
         if _VALUES[name][0] & mask:
             venue.account_limits[account_id].officer[name] = value
@@ -61,7 +63,10 @@ def forget(venue: Venue, account_id: int, mask: int) -> None:
 
 
 def adopt_all(venue: Venue) -> None:
-    """Record the limits that officers have set under rule version 9."""
+    """Store the limits that risk officers set under rule version 9, on the upgrade to version 10.
+
+    Such a limit is recognized by being marked as inherited and yet differing from the default.
+    """
     for account in venue.accounts:
         remember(venue, account.account_id, _deviating(venue, account.account_id))
 
@@ -72,7 +77,7 @@ def own_mask(venue: Venue, account_id: int) -> int:
 
 
 def officer_mask(venue: Venue, account_id: int) -> int:
-    """Return the limits that have an officer's value, under any rule version."""
+    """Return the mask of an account's limits that a risk officer has set, in any rule version."""
     if not venue.has_rules_10:
         return _deviating(venue, account_id)
     return sum({_VALUES[name][0] for name in venue.account_limits[account_id].officer})
@@ -88,7 +93,7 @@ def digest_words(officer: dict[str, int]) -> list[int]:
 
 
 def _deviating(venue: Venue, account_id: int) -> int:
-    """Return the limits that follow a default and yet differ from it."""
+    """Return the mask of an account's limits that are inherited but differ from the defaults."""
     present, defaults = _present(venue, account_id), _present(venue, 0)
     bits = {bit for name, (bit, _) in _VALUES.items() if present[name] != defaults[name]}
     return sum(bits) & ~own_mask(venue, account_id)

@@ -6,7 +6,7 @@ from oms.reference.state import Venue
 
 
 def live_orders(venue: Venue, instrument_id: int) -> list[Order]:
-    """Return the orders in the sequence in which they are changed and put back.
+    """Return an instrument's open orders in the sequence in which to change and reinsert them.
 
     Displayed orders come best price first, and then oldest first. Hidden orders and waiting stop
     orders come by order ID, which is their priority within a price.
@@ -19,7 +19,11 @@ def live_orders(venue: Venue, instrument_id: int) -> list[Order]:
 
 
 def _sort_hidden(resting: list[Order]) -> list[Order]:
-    """An order that was released into an auction has an old ID, but stays behind those ahead."""
+    """Return the displayed orders in book order, followed by the hidden orders by order ID.
+
+    A hidden order that joined an auction late has an old ID, but stays behind the orders that are
+    ahead of it in its price level.
+    """
     highest: dict[tuple[bool, int], int] = {}
 
     def turn(order: Order) -> int:
@@ -29,15 +33,20 @@ def _sort_hidden(resting: list[Order]) -> list[Order]:
         highest[level] = max(highest.get(level, 0), order.order_id)
         return highest[level]
 
-    return sorted(resting, key=turn)  # The keys are computed once, in the order of the book.
+    # `turn` has state, and relies on `sorted` calling it once for each order, in the order of the
+    # book.
+    return sorted(resting, key=turn)
 
 
 def is_in_book(order: Order) -> bool:
-    """Return whether an order rests in the book of an instrument that does not trade."""
+    """Return whether an order rests in the book while its instrument is not trading.
+
+    Stop orders, pegged orders and dormant orders do not.
+    """
     return not (order.is_waiting() or order.is_peg() or order.is_dormant)
 
 
 def sort_stops(venue: Venue, instrument_id: int) -> None:
-    """Put the waiting stop orders in the sequence of `live_orders`."""
+    """Sort an instrument's untriggered stop orders by order ID, as `live_orders` lists them."""
     stops = venue.stops_of(instrument_id)
     stops.parked = dict(sorted(stops.parked.items()))

@@ -1,7 +1,8 @@
-"""Keeps the traded sums of orders without a client order ID, so that drop copies can report them.
+"""Sums the traded quantity and value of orders without a client order ID, for drop copies.
 
-Called for each event of an order, by the bust, and at the end of each entry. An order gets sums
-with its first fill, and only while the venue has a drop copy session. The sums decide nothing.
+This module is called for each event of an order, by the bust, and at the end of each log entry. An
+order gets sums with its first fill, and only while the venue has a drop copy session. The sums are
+only reported, and affect no decision of the engine.
 """
 
 from msgspec.structs import replace
@@ -18,7 +19,11 @@ _EXPIRED = frozenset((CancelReason.CLOSED, CancelReason.TIMEOUT))
 
 
 def start(venue: Venue) -> None:
-    """Begin to keep sums. Earlier fills count at their order's price, because theirs is unknown."""
+    """Start summing each order's traded quantity and value, for drop copy reports.
+
+    Earlier fills of open orders are valued at the order's price, because their own prices are
+    unknown.
+    """
     venue.keeps_sums = True
     for order in venue.live.values():
         if order.cum:
@@ -26,13 +31,19 @@ def start(venue: Venue) -> None:
 
 
 def begin(venue: Venue, order: Order, *, traded: int = 0) -> None:
-    """Give sums to an order whose `cum` rises, if it needs them and has none."""
+    """Start summing the traded quantity and value of an order that is being filled.
+
+    Nothing happens if the venue keeps no sums, or the order has sums or a client order ID already.
+    """
     if venue.keeps_sums and not order.name_slot and order.sums is None:
         order.sums = OrderSums(traded=traded, value=traded * order.price)
 
 
 def after_event(venue: Venue, order: Order, event: Draft) -> OrderSums | None:
-    """Apply an event to its order's sums. Returns them if the order had traded before."""
+    """Update an order's traded quantity, value and status for one of its events.
+
+    Returns these sums if the order had traded before this event, and otherwise None.
+    """
     if event.kind == EventKind.ORDER_EXECUTED:
         begin(venue, order)
     sums = order.sums
@@ -55,12 +66,15 @@ def after_event(venue: Venue, order: Order, event: Draft) -> OrderSums | None:
 
 
 def after_bust(venue: Venue, trade: Trade, side: TradeSide) -> OrderSums | None:
-    """Take a trade out of its order's sums. Returns them, unless the order has none."""
+    """Subtract a busted trade from its order's traded quantity and value.
+
+    Returns the updated sums, or None if none are kept for the order.
+    """
     sums = at_fill(venue, trade.match_id, side.side)
     while sums is not None and sums.to_next:
         sums = at_fill(venue, sums.match_id + sums.to_next, side.side)
     order = None
-    if sums is None:  # The trade is older than the sums.
+    if sums is None:  # The trade was made before the venue began to keep the order's traded sums.
         order = venue.live.get((side.session_id, side.user_ref_num))
         sums = order.sums if order is not None and order.order_id == side.order_id else None
     elif sums.leaves:
@@ -77,7 +91,7 @@ def after_bust(venue: Venue, trade: Trade, side: TradeSide) -> OrderSums | None:
 
 
 def listed(order: Order) -> OrderSummary:
-    """Return the state of a live order for a list of open orders."""
+    """Return an order's summary for a list of open orders, with its traded sums if it has any."""
     summary, sums = order.summary(), order.sums
     if sums is None:
         return summary
@@ -88,13 +102,19 @@ def listed(order: Order) -> OrderSummary:
 
 
 def at_fill(venue: Venue, match_id: int, side: int) -> OrderSums | None:
-    """Return the sums that are stored with one side of a trade that can still be busted."""
+    """Return the order's traded sums that are stored with one side of a trade, or None.
+
+    Only trades that can still be busted have sums.
+    """
     sums = venue.fill_sums.get(_place(venue, match_id, side)) if _is_kept(venue, match_id) else None
     return sums if sums is not None and sums.match_id == match_id else None
 
 
 def _store(venue: Venue, sums: OrderSums, side: int) -> None:
-    """Copy an order's sums to its last fill, where a bust finds them after the order has ended."""
+    """Store a copy of an order's traded sums with its last fill.
+
+    A bust finds them there even after the order is no longer open.
+    """
     if _is_kept(venue, sums.match_id):
         venue.fill_sums[_place(venue, sums.match_id, side)] = replace(sums)
 

@@ -1,4 +1,4 @@
-"""The price at which a sale is valued for the limits on order value and exposure.
+"""Computes the price at which a sale is valued for the limits on order value and exposure.
 
 The limit of a sale is only a lower bound of its proceeds. From rule version 10 on, the market
 price therefore counts if it is higher. From version 13 on, an open sale keeps that price as its
@@ -13,7 +13,10 @@ from oms.reference.state import Venue
 
 
 def sale_price(venue: Venue, instrument: Instrument, limit: int, *, is_post_only: bool) -> int:
-    """The highest of the limit, the last price and the price that the sale gets from the book."""
+    """Return the price at which a sale is valued for the limits on order value and exposure.
+
+    This is the highest of its limit, the last price and the price that it would get from the book.
+    """
     price = price_against_bid(venue, instrument, limit, is_post_only=is_post_only)
     return max(price, instrument.reference())
 
@@ -21,7 +24,12 @@ def sale_price(venue: Venue, instrument: Instrument, limit: int, *, is_post_only
 def price_against_bid(
     venue: Venue, instrument: Instrument, limit: int, *, is_post_only: bool
 ) -> int:
-    """The best bid if the sale reaches it, or the next price for a post-only order."""
+    """Return the price that a sale with this `limit` would get from the book.
+
+    This is the best bid if the sale reaches it, the next valid price above that bid for a post-only
+    order, and otherwise the limit. Outside continuous trading, the bid counts only if the
+    instrument has no last or reference price.
+    """
     bid = venue.book(instrument.instrument_id).first_opposite(SELL, limit)
     if bid is None:
         return limit
@@ -40,5 +48,8 @@ def is_unpriced(venue: Venue, instrument: Instrument) -> bool:
 
 
 def valuation_of(venue: Venue, valued: int, *, limit: int) -> int:
-    """What an order keeps of the price at which it is valued."""
+    """Return the price `valued` if the order must store it as its valuation, and otherwise 0.
+
+    From rule version 13 on, it is stored if it is above the order's limit.
+    """
     return valued if valued > limit and is_kept(venue) else 0

@@ -1,8 +1,8 @@
-"""Applies a command that moves cash or shares at most once for each key.
+"""Applies a command that moves cash or shares at most once for each idempotency key.
 
-Up to rule version 10, `venue.keyed` is a ring that forgets its oldest key. From version 11 on, it
-is a queue, oldest first. A key leaves it only if its place is needed and it is older than
-PAYMENT_KEY_NS. The queue also has the outcomes of the acts that have made a payment.
+Up to rule version 10, `venue.keyed` is a ring that overwrites its oldest key. From version 11 on,
+it is a queue, oldest first. A key is evicted only if the queue is full and the key is older than
+PAYMENT_KEY_NS. The queue also has the outcomes of the ACTs that have made a payment.
 """
 
 from collections.abc import Callable, Sequence
@@ -19,7 +19,7 @@ from oms.reference.state import ActOutcome, Venue
 
 
 def once(venue: Venue, events: Events, posting: KeyedPosting, apply: Callable[[], int]) -> int:
-    """Call `apply` unless the key is known. Return why the command is rejected, or NONE."""
+    """Call `apply` unless the idempotency key was used before. Return the reject reason or NONE."""
     if not posting.key:
         return apply()
     used = _find(venue, posting.key, user_id=0)
@@ -39,7 +39,7 @@ def are_lasting(venue: Venue) -> bool:
 
 
 def recent_count(venue: Venue) -> int:
-    """Return the number of keys that must still be kept."""
+    """Return the number of payment idempotency keys that are too recent to be evicted."""
     return sum(venue.numbers.last_timestamp - time < PAYMENT_KEY_NS for time in venue.key_times)
 
 
@@ -48,10 +48,12 @@ def has_room(venue: Venue, count: int) -> bool:
 
 
 def places_for_act(venue: Venue, keys: Sequence[int]) -> int:
-    """Return how many keys an act can add, with its own, given those of its payments.
+    """Return how many entries an ACT can add to the queue of idempotency keys, with its own key.
 
-    It needs no place if every payment is a repeat. Otherwise, a known key that is no longer recent
-    counts too, because an earlier payment of the act can push it out.
+    `keys` are the idempotency keys of the ACT's payment commands.
+
+    The result is 0 if every payment is a repeat. Otherwise, a known key that is no longer recent
+    counts too, because an earlier payment of the ACT can evict it.
     """
     known = [_find(venue, key, user_id=0) for key in keys]
     if None not in known:
@@ -72,7 +74,7 @@ def add_act(venue: Venue, act: ActOutcome) -> None:
 
 
 def _as_posting(act: ActOutcome) -> KeyedPosting:
-    """Keep an act's outcome in the fields of a posting."""
+    """Pack an ACT's outcome into a `KeyedPosting`, the entry type of the idempotency key queue."""
     return KeyedPosting(
         key=act.key,
         kind=LaterKind.ACT,
@@ -86,9 +88,12 @@ def _as_posting(act: ActOutcome) -> KeyedPosting:
 
 
 def begin_lasting(venue: Venue) -> None:
-    """Turn the ring of rule version 10 into the queue. Its keys count as new.
+    """Turn the ring of payment idempotency keys of rule version 10 into a queue.
 
-    The ring of acts does not show which of them have paid, so every applied one is copied.
+    The keys get the present time, so their retention period starts now.
+
+    The ring of ACT outcomes does not record which ACTs made a payment, so every ACT that applied a
+    command is copied too.
     """
     assert venue.capacities is not None, "admin records are ignored before genesis"
     venue.capacities = replace(venue.capacities, payment_keys_max=PAYMENT_KEYS_MAX)
@@ -112,7 +117,7 @@ def _capacity(venue: Venue) -> int:
 
 
 def _find(venue: Venue, key: int, *, user_id: int) -> KeyedPosting | None:
-    """Find the key of a user's act, or that of a command if `user_id` is 0."""
+    """Find the idempotency key of a user's ACT, or that of a command if `user_id` is 0."""
     for kept in venue.keyed:
         if kept.key == key and (kept.account_id if kept.kind == LaterKind.ACT else 0) == user_id:
             return kept
@@ -123,7 +128,9 @@ def _add(venue: Venue, posting: KeyedPosting) -> None:
     if not are_lasting(venue):
         place = venue.numbers.keys_taken % POSTING_KEYS_MAX
         venue.numbers.keys_taken += 1
-        venue.keyed[place : place + 1] = [posting]  # It takes a new place, or that of the oldest.
+        # The slice assignment appends while the ring is not full, and then overwrites the oldest
+        # key.
+        venue.keyed[place : place + 1] = [posting]
         return
     if len(venue.keyed) == _capacity(venue):
         del venue.keyed[0], venue.key_times[0]

@@ -1,11 +1,12 @@
-"""Releases dormant orders: the legs of a link whose entry has ended, and orders for a call.
+"""Releases dormant orders, which have waited outside the book, when their time has come.
 
-Called by stops.py and by the uncross, which count each release as a step of their work. Like a
+These are the legs of linked orders whose entry order has ended, and the orders for an auction.
+stops.py and the uncross call this module, and count each release as a step of their work. Like a
 triggered stop order, a released order is checked again before it enters (late_checks.py).
 
-Legs are released in continuous trading. Stop legs begin to wait first, and are elected at once if
-the market has reached them. Then the limit leg enters. Orders for a call join the book in order of
-acceptance when their call begins, and the uncross waits for them.
+Legs are released in continuous trading. Stop legs are activated first, and are triggered at once if
+the market has reached their stop price. Then the limit leg enters. Orders for an auction join the
+book in order of acceptance when their auction begins, and the uncross waits for them.
 """
 
 from msgspec.structs import replace
@@ -38,7 +39,7 @@ from oms.reference.state import Venue
 
 
 def release_legs(venue: Venue, events: Events, instrument: Instrument) -> None:
-    """Release the legs of the link that has waited longest."""
+    """Activate the legs of the linked orders whose entry order ended first, stop legs first."""
     dormant = instrument.dormant
     link = dormant.links[next(iter(dormant.released))]
     del dormant.released[link.link_id]
@@ -95,7 +96,7 @@ def prepare_call(venue: Venue, events: Events, instrument: Instrument) -> None:
 
 
 def _release_for_call(venue: Venue, events: Events, instrument: Instrument) -> None:
-    """Put the oldest order that waits for the present call into the book."""
+    """Put the oldest order that waits for the present auction into the book."""
     order = instrument.dormant.due_in(instrument.phase)
     assert order is not None, "the caller has found an order that is due"
     before = events.top(order.instrument_id)
@@ -110,7 +111,10 @@ def _release_for_call(venue: Venue, events: Events, instrument: Instrument) -> N
 
 
 def take_for_entry(venue: Venue, events: Events, order: Order) -> bool:
-    """Take an order from where it waits, and give it its price. Returns False if it is canceled."""
+    """Remove a waiting order from its list, and set the price at which it enters the book.
+
+    The order is checked again first. Returns False if the checks have canceled it.
+    """
     price = late_checks.entering_price(venue, order)
     check_again(venue, events, order, price)
     if not order.leaves:
@@ -127,7 +131,7 @@ def take_for_entry(venue: Venue, events: Events, order: Order) -> bool:
 
 
 def check_again(venue: Venue, events: Events, order: Order, price: int) -> None:
-    """Reduce a live order to the quantity that may enter at that price."""
+    """Reduce a waiting order to the quantity that the risk limits let enter the book at `price`."""
     if not venue.has_rules_10:
         return
     kept, reason = late_checks.allowance(venue, order, price)
@@ -135,11 +139,13 @@ def check_again(venue: Venue, events: Events, order: Order, price: int) -> None:
         return
     removal.cut_for_limit(venue, events, order, kept=kept, reason=reason)
     if order.link.is_leg and reason != close_only.cause_for(venue, order):
-        events.change_of(venue.link_of(order)).count_as_reduction()  # Protection wins.
+        # A leg that a limit has removed counts as reduced and not as canceled, so that the other
+        # leg continues to protect the position.
+        events.change_of(venue.link_of(order)).count_as_reduction()
 
 
 def as_accepted(order: Order) -> OrderRecord:
-    """A record with the attributes that apply when the order enters the book."""
+    """Return an order record with the display, self-trade and post-only attributes of `order`."""
     _, _, shown, _, self_trade, post_only, _, hides, *_ = ASKED.unpack(
         order.asked or bytes(ASKED.size)
     )
@@ -148,8 +154,10 @@ def as_accepted(order: Order) -> OrderRecord:
 
 
 def elect(venue: Venue, order: Order, *, triggered_by: int) -> None:
-    """Queue a triggered stop order. `triggered_by` matters for a sale without a limit, whose
-    protection price falls to the collar of that price.
+    """Queue a triggered stop order for entry into the book.
+
+    `triggered_by` is the price that triggered it. For a sale without a limit, the protection price
+    is lowered to the collar of that price.
     """
     instrument = venue.instruments[order.instrument_id - 1]
     venue.stops_of(order.instrument_id).elect(order)
@@ -171,7 +179,10 @@ def elect(venue: Venue, order: Order, *, triggered_by: int) -> None:
 
 
 def _cancel_if_stopped(venue: Venue, events: Events, order: Order) -> bool:
-    """Cancel an order that is about to enter and has no holds, if such orders are stopped now."""
+    """Cancel an order about to enter the book if a kill switch or restriction now forbids it.
+
+    The order's holds must already be released. Returns whether the order was canceled.
+    """
     session = venue.sessions[order.session_id - 1]
     account = venue.accounts[order.account_id - 1]
     instrument = venue.instruments[order.instrument_id - 1]

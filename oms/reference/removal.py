@@ -1,6 +1,7 @@
 """Removes live orders, or reduces them in place.
 
-Called by everything that cancels. The holds of an order always follow its open quantity.
+All code that cancels orders calls this module. The cash or shares that an order holds always match
+its open quantity.
 """
 
 from oms.messages.reasons import CancelReason, RejectReason
@@ -18,7 +19,7 @@ def remove(venue: Venue, order: Order) -> None:
 
 
 def shorten(venue: Venue, order: Order, cut: int) -> None:
-    """Reduce a live order, which keeps its place."""
+    """Reduce an open order by `cut` and release that part of its holds. It keeps its priority."""
     ledger.release(venue, order, cut)
     order.cut(cut)
     ledger.hold_fees(venue, order, order.leaves)
@@ -33,7 +34,10 @@ def cancel_rest(
 
 
 def cut_for_limit(venue: Venue, events: Events, order: Order, *, kept: int, reason: int) -> None:
-    """Reduce a live order to `kept`, which may be 0, because of that reject reason."""
+    """Reduce an open order to `kept` shares because of a risk limit, and write the cancel event.
+
+    `kept` may be 0, which cancels the order. `reason` is the reject reason that the event reports.
+    """
     cut = order.leaves - kept
     if kept:
         shorten(venue, order, cut)
@@ -46,7 +50,10 @@ def cut_for_limit(venue: Venue, events: Events, order: Order, *, kept: int, reas
 
 
 def cut_to_position(venue: Venue, events: Events, resting: Order) -> bool:
-    """Reduce an order that is about to trade to its close-only position. Returns whether it did."""
+    """Reduce a close-only order that is about to trade to the quantity that closes its position.
+
+    Returns whether the order was reduced or canceled.
+    """
     if not close_only.is_too_large(venue, resting):
         return False
     kept, cause = close_only.closable(venue, resting), close_only.cause_for(venue, resting)

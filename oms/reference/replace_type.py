@@ -1,8 +1,9 @@
 """Decides the order type of a replacement.
 
-A replace keeps the type of a waiting stop order or a pegged order, and otherwise results in a limit
-order. From rule version 9 on, a replace can state the type that it expects. It is then rejected
-instead of having another effect, and a market order for an auction can stay a market order.
+A replace keeps the type of an untriggered stop order or a pegged order, and otherwise results in a
+limit order. From rule version 9 on, a replace can state the type that it expects. It is then
+rejected if it would result in another type, and a market order for an auction can stay a market
+order.
 """
 
 from typing import Final
@@ -13,7 +14,8 @@ from oms.reference.order import Order
 from oms.reference.records import OrderRecord
 from oms.reference.state import Venue
 
-# Some protocols use one code for both types of a pair.
+# Maps an order type to the type with which it shares a code in some protocols. A replace may state
+# either one.
 _SAME_AS: Final[dict[int, int]] = {
     OrdType.TRAILING_STOP: OrdType.STOP,
     OrdType.TRAILING_STOP_LIMIT: OrdType.STOP_LIMIT,
@@ -22,7 +24,7 @@ _SAME_AS: Final[dict[int, int]] = {
 
 
 def type_after(venue: Venue, order: Order, record: OrderRecord) -> int:
-    """The replacement's order type, or 0 if it cannot be the one that the replace states."""
+    """Return the order's type after a replace, or 0 if the replace states a different type."""
     if stays_market(venue, order, record):
         return OrdType.MARKET
     if order.is_peg() and record.policy & Policy.UNPEGGED and venue.has_rules_10:

@@ -1,8 +1,8 @@
 """Changes the price at which an open sale counts toward the limits on value and exposure.
 
-This happens at a replace, when rule version 13 begins, and before an auction trades. A sale may
-have entered while the instrument had no price, or a wrong one that an operator has corrected.
-The account's exposure always follows.
+A sale is revalued at a replace, when rule version 13 begins, and before an auction trades. It may
+have entered while the instrument had no price, or a wrong one that an operator has since corrected.
+The account's exposure is always updated with the valuation.
 """
 
 from oms.messages.reasons import RejectReason
@@ -29,7 +29,10 @@ from oms.reference.state import Venue
 
 
 def follow_replace(venue: Venue, order: Order, record: OrderRecord) -> None:
-    """Value an order as its accepted replace was valued. A pure reduction keeps its valuation."""
+    """Set a sell order's valuation to the price at which its accepted replace was checked.
+
+    A replace that only lowers the quantity keeps the old valuation.
+    """
     if order.side == BUY or less_risk.only_lowers(venue, order, record):
         return
     asked = risk.Asked(
@@ -45,7 +48,10 @@ def follow_replace(venue: Venue, order: Order, record: OrderRecord) -> None:
 
 
 def value_open_sales(venue: Venue) -> None:
-    """Value the sales of earlier rule versions. A dormant limit leg is valued at its release."""
+    """Give a valuation to each open sell order, when the venue upgrades to rule version 13.
+
+    A limit leg that still waits for its entry order is skipped, and is valued when it is released.
+    """
     for order in venue.live.values():
         if order.side == BUY:
             continue
@@ -60,7 +66,10 @@ def value_open_sales(venue: Venue) -> None:
 
 
 def cancel_undervalued_sale(venue: Venue, events: Events, instrument: Instrument) -> bool:
-    """Value the sales again before an auction trades. Returns whether one was cut.
+    """Revalue the resting sell orders at the current price before an auction trades.
+
+    The first order that would then exceed a value or exposure limit is canceled, except for any
+    part that is a stop-loss. Returns whether there was such an order.
 
     A cancel can change the auction price, so the caller starts again.
     """
@@ -102,12 +111,15 @@ def _limit_broken_at(venue: Venue, order: Order, price: int) -> RejectReason:
 
 
 def _covered(venue: Venue, order: Order) -> int:
-    """The quantity for which the order is a stop-loss."""
+    """Return the quantity that the order protects as a stop-loss, or 0 if it is not one."""
     return close_only.closable(venue, order) if less_risk.is_stop_loss(venue, order) else 0
 
 
 def _cut(venue: Venue, events: Events, order: Order, reason: RejectReason) -> None:
-    """Reduce a sale to the shares that it covers. The other leg of its link stays."""
+    """Cancel a sell order that breaks a limit, except for any quantity that is a stop-loss.
+
+    If the order is a linked leg, the other leg is not canceled.
+    """
     before = events.top(order.instrument_id)
     removal.cut_for_limit(venue, events, order, kept=_covered(venue, order), reason=reason)
     if order.link.is_leg:

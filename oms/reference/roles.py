@@ -32,7 +32,7 @@ ROLES: Final = Entitlement.ADMIN | Entitlement.RISK
 
 
 def check_role(venue: Venue, user_id: int, record: bytes) -> int:
-    """Why the user may not send this command, or NONE."""
+    """Return why the user's role does not allow this administrative command, or NONE."""
     if venue.users[user_id - 1].is_disabled:
         return RejectReason.NOT_ADMIN
     if _sets_own_password(venue, user_id, record):
@@ -63,11 +63,12 @@ def _sets_own_password(venue: Venue, user_id: int, record: bytes) -> bool:
 
 
 def _is_reserved(venue: Venue, user_id: int, record: bytes) -> bool:
-    """Whether only the owner may send it.
+    """Return whether the command is reserved for the venue's owner, even against administrators.
 
-    That covers rules, capacities, roles, gateway sessions, backup keys, and the credentials and
-    sessions of other users who have a role. A stolen password therefore cannot gain more rights.
-    It also covers the status of every user who has a role, including the sender, and RELIST.
+    The reserved commands change rule versions, capacities, roles, gateway sessions, backup keys,
+    and the credentials and sessions of other users who have a role. A stolen password therefore
+    cannot gain more permissions. RELIST is reserved too, and so is the status of every user who has
+    a role, including the sender.
     """
     match record[0]:
         case _K.SET_RULES | LaterKind.SET_CAPACITY | LaterKind.RELIST:
@@ -119,7 +120,7 @@ def account_concerned(venue: Venue, record: bytes) -> int:
 
 
 def _is_within(new: int, present: int) -> bool:
-    """Whether a limit for which 0 means none is at least as tight as the present one."""
+    """Return whether the limit `new` is at least as tight as `present`, where 0 means no limit."""
     return present == 0 or (new != 0 and new <= present)
 
 
@@ -156,7 +157,8 @@ def _tightens_risk(venue: Venue, account: Account, record: bytes) -> bool:
         RiskField.EXPOSURE: _is_within(risk.max_exposure, limits.max_exposure),
         RiskField.SHORT_SALE: risk.short_sale >= limits.short_sale,
         RiskField.SHORT_COLLATERAL: risk.short_collateral >= limits.short_collateral,
-        # These two must become tighter, because setting them clears their usage in version 9.
+        # The duplicate window and the order rate must become strictly tighter, because in rule
+        # version 9 setting them clears their usage.
         RiskField.DUPLICATES: not 0 < limits.duplicate_window_ns >= risk.duplicate_window_ns,
         RiskField.ORDER_RATE: _tightens_rate(risk, limits),
     }
@@ -181,7 +183,9 @@ def _tightens_day_limits(venue: Venue, account: Account, record: bytes) -> bool:
         record, "fields", "defaults", "max_day_loss", "max_day_value", "max_day_fills"
     )
     if venue.has_rules_10 and fields & DaySetting.LOSS_FROM_CLOSE:
-        return False  # Either way of measuring a loss can be the looser one.
+        # A risk officer must not switch `day_loss_from_close`, because either setting can be the
+        # looser one.
+        return False
     day = venue.account_limits[account.account_id].day
     present = day.max_loss, day.max_value, day.max_fills
     return not defaults and all(

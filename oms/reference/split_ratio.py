@@ -13,7 +13,10 @@ from oms.reference.instrument import Instrument
 
 
 class Split(NamedTuple):
-    """So many new shares for so many old ones. Shape: the instrument, the two numbers."""
+    """A stock split of `new` shares for every `old` shares.
+
+    Shape: the instrument, the two numbers.
+    """
 
     instrument: Instrument
     new: int
@@ -25,24 +28,31 @@ class Split(NamedTuple):
         return before * Fraction(self.new, self.old)
 
     def shares(self, qty: int) -> int:
-        """Convert an order's quantity, rounded down to whole lots."""
+        """Convert an order's quantity for a stock split, rounded down to whole lots."""
         lot = self.instrument.lot_size
         return min(qty * self.new // self.old, ORDER_QTY_MAX) // lot * lot
 
     def shown(self, qty: int, least: int) -> int:
-        """Convert an iceberg's shown part, to at least `least` in whole lots; 0: all is shown."""
+        """Convert an iceberg order's display quantity for a split, in whole lots.
+
+        The result is at least `least`, rounded up to whole lots. A `qty` of 0 means that the entire
+        order is displayed, and stays 0.
+        """
         lot = self.instrument.lot_size
         return max(self.shares(qty), -(-least // lot) * lot) if qty else 0
 
     def price(self, price: int) -> int:
-        """Convert the price of a share, or a distance between prices, rounded down."""
+        """Convert a price, or a distance between prices, for a stock split, rounded down."""
         return max(min(price * self.old // self.new, PRICE_MAX), -PRICE_MAX)
 
     def price_up(self, price: int) -> int:
         return -(-price * self.old // self.new)
 
     def price_of(self, price: int, *, is_down: bool) -> int:
-        """Convert to the nearest valid price not above (`is_down`) or not below; 0: none exists."""
+        """Convert a price for a split, and round it to a valid price, down if `is_down` or else up.
+
+        Returns 0 if there is no such valid price.
+        """
         if is_down:
             return ticks.price_floor(self.instrument, self.price(price))
         return ticks.price_ceil(self.instrument, self.price_up(price))

@@ -22,7 +22,7 @@ from oms.reference.state import Venue
 
 
 class StopPrices(NamedTuple):
-    """A stop order's prices in the new shares. `limit` may be its protection price."""
+    """A stop order's prices after a stock split. `limit` is its limit or protection price."""
 
     stop: int
     limit: int
@@ -47,16 +47,18 @@ def converted(venue: Venue, its: Split, order: Order) -> StopPrices:
         moved = (ticks.price_up if is_rise else ticks.price_down)(instrument, stop)
         rounded = ticks.price_floor if is_buy else ticks.price_ceil
         stop, limit = moved, rounded(instrument, limit + moved - stop)
-    if order.trigger == Trigger.IF_TOUCHED:  # Its limit may be on either side of the stop price.
+    # An if-touched order's limit may be on either side of its stop price.
+    if order.trigger == Trigger.IF_TOUCHED:
         return StopPrices(stop, limit)
     return StopPrices(stop, max(limit, stop) if is_buy else min(limit, stop))
 
 
 def leaves_after(venue: Venue, its: Split, order: Order) -> int:
-    """An order's new open quantity.
+    """Return an order's open quantity after a stock split, rounded down to whole lots.
 
-    For a dormant leg, the shares that the entry is to bring and the others are rounded separately,
-    as the entry and the position are. The leg therefore never exceeds their sum.
+    For a leg that waits for its entry order, the shares which that order has yet to trade are
+    rounded separately from the rest, as the entry order and the position are. The leg therefore
+    never exceeds their sum.
     """
     entry = venue.link_of(order).entry if order.link.is_leg else None
     to_come = min(entry.leaves, order.leaves) if entry else 0
@@ -64,7 +66,7 @@ def leaves_after(venue: Venue, its: Split, order: Order) -> int:
 
 
 def added_hold(venue: Venue, its: Split, order: Order, prices: StopPrices) -> int:
-    """How much more cash a purchase needs at these prices than it holds now."""
+    """Return how much more cash a buy order must hold after a split, at its new `prices`."""
     if order.side != BUY:
         return 0
     if order.link.is_leg:

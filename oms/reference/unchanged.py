@@ -32,9 +32,10 @@ def completed(venue: Venue, order: Order, record: OrderRecord) -> OrderRecord:
 
 
 def _with_prices(venue: Venue, order: Order, record: OrderRecord) -> OrderRecord:
-    """The limit of a trailing stop-limit order has moved as far as its stop price.
+    """Fill in the prices that a replace leaves unchanged, from the order's present prices.
 
-    If the replace names only one of these two prices, the other one stays where it is now.
+    The limit of a trailing stop-limit order has moved as far as its stop price. If the replace
+    specifies only one of these two prices, the other one keeps its present value.
     """
     is_trailing = order.is_waiting() and order.ord_type == OrdType.TRAILING_STOP_LIMIT
     if not record.policy & Policy.SAME_PRICE:
@@ -60,7 +61,8 @@ def _with_attributes(venue: Venue, order: Order, record: OrderRecord) -> OrderRe
     if record.policy & Policy.SAME_SELF_TRADE:
         record = replace(record, self_trade=self_trade)
     if record.policy & Policy.SAME_PEAK_AND_OFFSET:
-        if display_qty > record.order_qty:  # The order displays all of its quantity.
+        # The old display quantity exceeds the new order quantity, so all of the order is displayed.
+        if display_qty > record.order_qty:
             is_odd = record.order_qty % venue.instruments[order.instrument_id - 1].lot_size
             display_qty = 0 if is_odd else record.order_qty
         record = replace(record, display_qty=display_qty, peg_offset=order.peg_offset)
