@@ -12,7 +12,7 @@ class AccountEvent(OrderEvent, frozen=True, gc=False, omit_defaults=True):
     """An order event with its effect on the account. Only fills and busts have an effect."""
 
     currency: str = ""
-    cash_change: int = 0  # It includes the fee.
+    cash_change: int = 0  # The change of the account's cash, including the fee.
     position_change: int = 0
 
 
@@ -44,19 +44,23 @@ class Holdings(msgspec.Struct, frozen=True):
 
 
 class Snapshot(msgspec.Struct, frozen=True):
-    """The open orders, for a subscriber that starts or cannot continue."""
+    """An account's open orders, for a subscriber that starts or cannot resume at its cursor."""
 
-    reason: str  # It is START, EXPIRED or RESTORED.
+    reason: str  # Why the snapshot is sent: START, EXPIRED or RESTORED.
     order_count: int
-    orders: list[OpenOrder] | None  # It is None beyond SNAPSHOT_ORDERS_MAX.
+    # None if the account has more than SNAPSHOT_ORDERS_MAX open orders.
+    orders: list[OpenOrder] | None
 
 
 class AccountUpdate(msgspec.Struct, frozen=True, kw_only=True):
-    """The changes since a cursor. A snapshot comes with holdings, and without events."""
+    """An account's changes since a subscriber's cursor.
+
+    An update with a snapshot has holdings and no events.
+    """
 
     snapshot: Snapshot | None
     events: list[AccountEvent]
-    holdings: Holdings | None  # They include the effect of `events`.
+    holdings: Holdings | None  # The account's cash and positions, including the effect of `events`.
     cursor: bytes
     topic_seq: int
     event_seq: int

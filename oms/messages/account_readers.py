@@ -8,7 +8,8 @@ from typing import Final
 from oms.messages.enums import Entitlement
 
 _READS: Final = int(Entitlement.READ | Entitlement.DROP_COPY)
-_TRADES: Final = int(Entitlement.ENTER | Entitlement.CANCEL)  # both: the account is its own
+# A user with both permissions trades for the account, and may therefore also read it.
+_TRADES: Final = int(Entitlement.ENTER | Entitlement.CANCEL)
 
 
 def may_read(rights: int) -> bool:

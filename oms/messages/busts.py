@@ -1,4 +1,4 @@
-"""Names what a bust could not correct.
+"""Defines the flags and notes that report what a bust could not correct.
 
 The ADMIN_APPLIED of a bust has these bits in its `price`. They are 0 before rule version 11. The
 compiled engine declares the same values in `oms/_core/trading/bust_replay.pxd`.
@@ -13,9 +13,11 @@ from oms.messages.event_records import Event
 
 
 class Uncorrected(IntFlag):
-    """The reasons for which figures may differ from what they would have been without the trade."""
+    """Why costs, profits or daily losses after a bust may differ from those without the trade."""
 
-    TOO_OLD = 1  # More than BUST_REPLAY_MAX steps have followed, or the trade predates version 9.
+    # More than BUST_REPLAY_MAX trades and movements have followed the busted trade, or the trade
+    # predates rule version 9.
+    TOO_OLD = 1
     UNRECORDED_CHANGE = 2  # A position has changed in a way that the engine has not recorded.
     UNRECORDED_SETTING = 4  # The engine has not recorded how the daily loss was measured.
 

@@ -1,7 +1,8 @@
-"""States each capacity of the engine: its configuration key, its ceiling and how it fills.
+"""Lists each table of the engine with its configuration key and its largest allowed capacity.
 
-From rule version 11 on, SET_CAPACITY raises any of them, and the figure `needed` of an order's
-CAPACITY rejection is the full `Table`. So is that of a RATE_LIMIT for the table DUPLICATES.
+From rule version 11 on, SET_CAPACITY can raise any capacity. The figure `needed` of an order's
+CAPACITY rejection is then the `Table` that is full, and so is that of a RATE_LIMIT rejection for
+the table DUPLICATES.
 """
 
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -13,16 +14,18 @@ from oms.messages.rule_versions import RULES_GROWTH
 if TYPE_CHECKING:
     from oms.messages.admin_commands import SetCapacity
 
-_FACTOR: Final = 16  # Most ceilings are this multiple of the default.
+_FACTOR: Final = 16  # Most tables can be raised to this multiple of their default capacity.
 _CLIENT_ORDER_IDS_MAX: Final = 1_000_000
 
 
 class Capacity(NamedTuple):
-    """The fixed facts about one table."""
+    """The fixed properties of one of the engine's tables. `ceiling` is its largest capacity."""
 
     ceiling: int
-    is_freed: bool  # Entries leave the table, so a rejection can pass without an operator.
-    bounds_work: bool = False  # It limits what one log entry may have to do.
+    # Whether entries leave the table again, so that a full table can recover without an operator.
+    is_freed: bool
+    # Whether the capacity also limits the work that one log entry can cause.
+    bounds_work: bool = False
 
 
 CAPACITIES: Final[dict[Table, Capacity]] = {
@@ -46,12 +49,18 @@ CAPACITIES: Final[dict[Table, Capacity]] = {
 
 
 def key_of(table: Table) -> str:
-    """Return the configuration key, which is also the field of GENESIS and SET_CAPACITY."""
+    """Return the configuration key of a table's capacity, such as `orders_max`.
+
+    The key is also the name of the field in GENESIS and SET_CAPACITY.
+    """
     return f"{table.name.lower()}_max"
 
 
 def raises_only_client_order_ids(command: "SetCapacity") -> bool:
-    """Every rule version can apply such a command, and it needs no rebuild of the state."""
+    """Return whether the command raises no capacity other than that of the client order IDs.
+
+    Every rule version can apply such a command, and it needs no rebuild of the state.
+    """
     others = (table for table in Table if table is not Table.CLIENT_ORDER_IDS)
     return not any(getattr(command, key_of(table)) for table in others)
 

@@ -7,8 +7,12 @@ suffixes from this module, which is pure, and the test controls remove them with
 import re
 from typing import Final
 
-REUSE_MARK: Final = "~r="  # Five hexadecimal digits follow it in a Binance ID that is used again.
-LIST_MARK: Final = "~list~"  # A part of the ID of a Binance order list follows it.
+# When a Binance client reuses an order ID, the gateway appends this mark and five hexadecimal
+# digits.
+REUSE_MARK: Final = "~r="
+# The gateway appends this mark and a part of the list's ID to the ID of an order in a Binance order
+# list.
+LIST_MARK: Final = "~list~"
 # An Alpaca market order that the account cannot pay at its collar is entered again as a limit
 # order. The first attempt has used up the client order ID, so the second one appends this text.
 SECOND_ATTEMPT: Final = "~m"

@@ -4,8 +4,9 @@ A command that takes effect writes CORPORATE_ACTION, then the events of the orde
 then one PAYMENT for each holder. Neither kind belongs to a session or a topic, so no client gets
 them. An amount per share is for a whole share, in 10^-6 of the instrument's currency.
 
-If a dividend lowers a market order in an auction, the event has that type and shows no quantity.
-The ORDER_RESTATED of a dividend has the order's time in force, which shows whether it is public.
+If a dividend lowers the price of a market order in an auction, the order's event has the order type
+MARKET and shows no quantity. The ORDER_RESTATED of a dividend has the order's time in force, from
+which a reader can tell whether the order is public.
 """
 
 from fractions import Fraction
@@ -26,11 +27,11 @@ class CorporateAction(NamedTuple):
     per_share: int
     price_before: int  # This is the last price, or else the reference price, or else 0.
     payment_key: int
-    price_fall: int  # It is 0 for a delisting.
+    price_fall: int  # The dividend in price units, rounded up, or 0 for a delisting.
 
 
 class Payment(NamedTuple):
-    """A PAYMENT event. A short position and what it pays are negative."""
+    """A PAYMENT event. For a short position, `position` and `payment` are negative."""
 
     command: int
     timestamp_ns: int
@@ -39,7 +40,7 @@ class Payment(NamedTuple):
     per_share: int
     payment: int
     payment_key: int
-    position: int  # A delisting has closed it.
+    position: int  # The quantity held before the action. A delisting closes the position.
 
 
 _ACTION: Final = pick("reason", *CorporateAction._fields[1:])
@@ -55,7 +56,7 @@ def payment_at(data: bytes | memoryview, offset: int) -> Payment:
 
 
 def price_unit(price_scale: int) -> int:
-    """Return the amount per share that equals one price unit."""
+    """Return one price unit of the instrument as an amount per share, in 10^-6 of its currency."""
     return int(10 ** (PER_SHARE_SCALE - price_scale))
 
 
@@ -65,7 +66,7 @@ def price_fall(per_share: int, price_scale: int) -> int:
 
 
 def payment_for(position: int | Fraction, per_share: int, quantity_scale: int) -> int:
-    """Return what a position receives, rounded toward zero."""
+    """Return the cash that a position receives at `per_share`, rounded toward zero."""
     divisor = int(10 ** (quantity_scale + PER_SHARE_SCALE - _MONEY_SCALE))
     size = max(position, -position) * per_share // divisor
     return size if position >= 0 else -size

@@ -23,7 +23,8 @@ from oms.bounds import MONEY_MAX
 SCALE: Final = 4
 RATE_SCALE: Final = 8
 UNIT: Final = 10**SCALE
-_DIGITS_MAX: Final = 40  # No field holds as much, and a huge exponent would take long to convert.
+# No field holds this many digits, and a huge exponent would take long to convert.
+_DIGITS_MAX: Final = 40
 _STANDARD: Final = Context(
     prec=28,
     rounding=ROUND_HALF_EVEN,
@@ -52,12 +53,18 @@ def in_own_context(function: Callable[_P, _T]) -> Callable[_P, _T]:
 
 
 def to_units(text: str, what: str) -> int:
-    """Decimal text as 10^-4 units. Raises: ValueError naming `what` and the text."""
+    """Parse decimal text as an integer in units of 10^-4.
+
+    Raises: ValueError naming `what` and the text.
+    """
     return _scaled(text, what, SCALE)
 
 
 def to_money(text: str, what: str) -> int:
-    """An amount of money, or a limit of one. Raises: as `to_units`, also beyond the bounds."""
+    """Parse decimal text as an amount of money or a money limit, in units of 10^-4.
+
+    Raises: ValueError as `to_units` does, and also if the amount is negative or above MONEY_MAX.
+    """
     amount = to_units(text, what)
     if not 0 <= amount <= MONEY_MAX:
         msg = f"{what}: {text} is {'negative' if amount < 0 else f'above {to_text(MONEY_MAX)}'}"
@@ -74,7 +81,10 @@ def to_quantity(text: str, what: str, quantity_scale: int) -> int:
 
 
 def to_currency_rate(text: str, what: str) -> int:
-    """A currency's rate to the venue's first one, in units of 10^-8. Raises: as `to_units`."""
+    """Parse a currency's exchange rate to the venue's first currency, in units of 10^-8.
+
+    Raises: ValueError as `to_units` does.
+    """
     return _scaled(text, what, RATE_SCALE)
 
 
@@ -86,7 +96,10 @@ def _scaled(text: str, what: str, scale: int) -> int:
 
 
 def parse_scaled(text: str, scale: int) -> int:
-    """Return decimal text in units of 10^-scale. Raises: ValueError, unless that is exact."""
+    """Parse decimal text as an integer in units of 10^-scale.
+
+    Raises: ValueError if the text is not a number, is out of range or would need rounding.
+    """
     try:
         number = Decimal(text, _EXACT)
         if not number.is_finite():
@@ -117,7 +130,10 @@ def fixed_text(units: int, digits: int, thousands: str = "") -> str:
 
 
 def to_rate(text: str, what: str) -> int:
-    """Basis points as decimal text, in units of 10^-7. Raises: as `to_units`."""
+    """Parse a fee rate given in basis points, and return it as a fraction in units of 10^-7.
+
+    Raises: ValueError as `to_units` does, and also if the rate is finer than 0.001 basis points.
+    """
     rate, rest = divmod(to_units(text, what), 10)
     if rest:
         raise ValueError(f"{what}: {text!r} is not a multiple of 0.001")
@@ -130,7 +146,10 @@ def rate_text(rate: int) -> str:
 
 
 def to_text(units: int, places: int = 2) -> str:
-    """10^-4 units as decimal text with thousands separators, exact: more places if needed."""
+    """Format an amount in units of 10^-4 as exact decimal text with thousands separators.
+
+    The text has at least `places` decimals, and more if the amount needs them.
+    """
     return decimal_text(units, SCALE, places, ",")
 
 

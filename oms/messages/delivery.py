@@ -1,21 +1,26 @@
 """Describes which messages of a FIX session have reached its client, and which are carried over.
 
-The engine keeps the marks between two logins, and the gateway advances them during a login. When
-the session's numbers restart, a CARRIED event gives new numbers to the undelivered end of the old
-stream. The nodes and `oms fix log` resolve that event (gateways/README.md, Absent clients).
+The engine keeps the delivery marks (`Marks`) between two logins, and the gateway advances them
+during a login. When the session's sequence numbers restart, a CARRIED event gives new numbers to
+the undelivered end of the old stream. The nodes and `oms fix log` resolve that event
+(gateways/README.md, Absent clients).
 """
 
 from typing import Final, NamedTuple
 
 from oms.messages.event_records import pick
 
-NEWS: Final = ord("B")  # The type of the SESSION_MESSAGE which states that reports are missing.
-FIRST_CARRIED: Final = 2  # The number of the first carried message, which follows the Logon.
+# The MsgType of the FIX News message that notifies a client of missing reports.
+NEWS: Final = ord("B")
+# After a reset, undelivered messages are renumbered from 2, because the Logon has number 1.
+FIRST_CARRIED: Final = 2
 _MARKS: Final = pick("confirmed", "sent", "gap_after", "gap_last")
 
 
 class Marks(NamedTuple):
-    """Sequence numbers that divide a stream. Shape: scalars.
+    """Sequence numbers that record how much of a FIX session's stream has reached its client.
+
+    Shape: scalars.
 
     No message above `sent` has been sent, and none in the range (`gap_after`, `gap_last`]. The
     other messages up to `confirmed` have arrived, and the remaining ones may have.
@@ -31,5 +36,5 @@ class Marks(NamedTuple):
 
 
 def marks_at(data: bytes, offset: int) -> Marks:
-    """Read the marks of a SESSION_LOGGED_IN or CARRIED event."""
+    """Read the delivery marks from the SESSION_LOGGED_IN or CARRIED event at `offset`."""
     return Marks._make(_MARKS.unpack_from(data, offset))

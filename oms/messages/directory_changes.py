@@ -1,8 +1,9 @@
 """States which rows of the directory each command changes, and applies such changes. Pure.
 
-Nodes, gateways and the reporting database use it to read only those rows after DIRECTORY_CHANGED.
-Some fields change without that event: an instrument's phase and last price, kill switches,
-restrictions, and a session's limits, numbers and orders. A copy does not follow those fields.
+Nodes, gateways and the reporting database use this module to read only the changed rows after
+DIRECTORY_CHANGED. Some fields change without that event: an instrument's phase and last price, kill
+switches, restrictions, and a session's limits, sequence numbers and orders. In a copy of the
+directory, those fields can therefore be stale.
 """
 
 from collections import deque
@@ -20,23 +21,31 @@ from oms.messages.enums import LaterKind as L
 from oms.messages.event_records import pick
 from oms.messages.views import Directory
 
-CHANGES_MAX: Final = 4_096  # A reader that is further behind reads the whole directory.
+# A node keeps this many changes. A reader that is further behind reads the whole directory.
+CHANGES_MAX: Final = 4_096
 
-_CHANGE: Final = pick("event_seq", "order_id", "qty")  # The last two are the ID and the command.
+# In a DIRECTORY_CHANGED event, `order_id` is the changed row's ID and `qty` is the command's kind.
+_CHANGE: Final = pick("event_seq", "order_id", "qty")
 _Row = TypeVar("_Row")
 
 
 class Rows(Enum):
-    """The rows that a command changes, apart from the settings, which every part contains."""
+    """Which rows of the directory a command changes.
+
+    The venue's settings are not listed, because every partial directory contains them.
+    """
 
     NONE = auto()
-    INSTRUMENT = auto()  # This and the next four are the row with the event's ID.
+    # INSTRUMENT, PARTICIPANT, ACCOUNT, USER and SESSION each mean that table's one row whose ID is
+    # in the DIRECTORY_CHANGED event.
+    INSTRUMENT = auto()
     PARTICIPANT = auto()
     ACCOUNT = auto()
     USER = auto()
     SESSION = auto()
-    INSTRUMENTS = auto()  # The event does not name the instruments.
-    TICKS = auto()  # Likewise, but only an instrument's tick size and tick table can change.
+    # Any instrument may have changed, because the event does not identify one.
+    INSTRUMENTS = auto()
+    TICKS = auto()  # Any instrument may have changed, but only in its tick size and tick table.
     ALL = auto()
 
 
@@ -47,10 +56,13 @@ ROWS: Final[dict[int, Rows]] = {
     K.ADD_USER: Rows.USER,
     K.OPEN_SESSION: Rows.SESSION,
     K.GRANT: Rows.USER,
-    K.SET_LIMITS: Rows.NONE,  # An account's row has no limits.
+    K.SET_LIMITS: Rows.NONE,  # An account's row in the directory does not contain its limits.
     K.SET_INSTRUMENT: Rows.INSTRUMENT,
-    K.ADD_CURRENCY: Rows.NONE,  # `changes_in` makes an exception for the first currency.
-    K.SET_TICKS: Rows.TICKS,  # The ID is the table's, even if an instrument adopts the table.
+    # For the venue's first currency, `changes_in` reports all instruments as changed instead.
+    K.ADD_CURRENCY: Rows.NONE,
+    # The event's ID is that of the tick table, even if the command assigns the table to an
+    # instrument.
+    K.SET_TICKS: Rows.TICKS,
     K.SET_SCALES: Rows.INSTRUMENT,
     K.SET_RULES: Rows.ALL,
     L.SET_USER: Rows.USER,
@@ -76,14 +88,18 @@ class Change(NamedTuple):
 
 
 class RecentChanges:
-    """The latest changes among the events that a node has indexed."""
+    """Keeps the latest DIRECTORY_CHANGED events among those that a node has indexed."""
 
     def __init__(self) -> None:
         self._changes: deque[Change] = deque()
-        self._after_seq = self._last_seq = 0  # All changes between these events are known.
+        # `_changes` has every directory change after event `_after_seq`, up to event `_last_seq`.
+        self._after_seq = self._last_seq = 0
 
     def note(self, data: bytes) -> None:
-        """Take the next event records. After a gap or a repetition, the list starts again."""
+        """Record the directory changes among the next event records.
+
+        If the events do not directly follow the previous ones, the earlier changes are forgotten.
+        """
         first_seq = _CHANGE.unpack_from(data)[0]
         if first_seq != self._last_seq + 1:
             self._changes.clear()
@@ -92,15 +108,16 @@ class RecentChanges:
         self._changes += changes_in(data)
         while len(self._changes) > CHANGES_MAX:
             self._after_seq = self._changes.popleft().event_seq
-        # A new day restarts the numbers of all sessions.
+        # A new day restarts the sequence numbers of all sessions, so a reader from before it must
+        # read the whole directory.
         day_place = data[::EVENT_BYTES].rfind(EventKind.DAY_STARTED)
         if day_place >= 0:
             self._after_seq = max(self._after_seq, first_seq + day_place)
 
     def between(self, *, after_seq: int, last_seq: int) -> RowSelection | None:
-        """Return the rows that changed after one event, up to the engine's last event.
+        """Return the directory rows that changed after event `after_seq`, up to event `last_seq`.
 
-        Returns None if the whole directory must be read.
+        `last_seq` is the engine's last event. Returns None if the whole directory must be read.
         """
         if last_seq != self._last_seq or not self._after_seq <= after_seq <= last_seq:
             return None
@@ -117,15 +134,15 @@ def changes_in(data: bytes) -> Iterator[Change]:
     while (place := kinds.find(EventKind.DIRECTORY_CHANGED, place + 1)) >= 0:
         event_seq, row_id, command = _CHANGE.unpack_from(data, place * EVENT_BYTES)
         rows = ROWS.get(command, Rows.ALL)
-        # Readers keep a currency's code with each instrument. Only the first currency gets its code
-        # when instruments can already use it.
+        # Readers store a currency's code with each instrument. Only the first currency can be used
+        # by instruments before it gets its code, so adding it changes every instrument.
         if command == K.ADD_CURRENCY and row_id == 1:
             rows = Rows.INSTRUMENTS
         yield Change(event_seq, rows, row_id)
 
 
 def changed_rows(changes: Iterable[Change]) -> RowSelection | None:
-    """Return the rows to read again, or None for the whole directory."""
+    """Return the directory rows to read again after these changes, or None for all of them."""
     ids: dict[Rows, set[int]] = {}
     for _, rows, row_id in changes:
         ids.setdefault(rows, set()).add(row_id)
@@ -142,9 +159,10 @@ def changed_rows(changes: Iterable[Change]) -> RowSelection | None:
 
 
 def patched(whole: Directory, part: Directory) -> Directory | None:
-    """Return a whole directory with the part's settings and rows. Unchanged tables are shared.
+    """Return the directory `whole`, updated with the settings and rows of the partial `part`.
 
-    Returns None if the part does not continue this directory.
+    Unchanged tables are shared with `whole`. Returns None if `part` is from another cluster or
+    history, or if rows would be missing.
     """
     if (part.cluster_id, part.history) != (whole.cluster_id, whole.history):
         return None
@@ -161,7 +179,10 @@ def patched(whole: Directory, part: Directory) -> Directory | None:
 
 
 def _patched(rows: list[_Row], changed: list[_Row], field: str) -> list[_Row]:
-    """A row that would leave a gap is omitted, so the caller finds too few rows."""
+    """Return `rows` with the `changed` rows replaced or appended, by the ID in `field`.
+
+    A row whose ID would leave a gap is omitted, so the caller finds too few rows.
+    """
     if not changed:
         return rows
     result = rows.copy()

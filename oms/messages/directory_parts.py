@@ -1,4 +1,4 @@
-"""Selects rows of the directory, so that a request costs what it returns. Pure.
+"""Selects rows of the directory, so that a request's cost depends only on its result. Pure.
 
 A part is a `Directory` with all settings, but only some rows of the five large tables. Its rows are
 sorted by ID, but a row's ID does not give its position. `select` defines the selection. The
@@ -24,34 +24,43 @@ from oms.messages.views import (
     UserView,
 )
 
-NAMES_MAX: Final = 64  # Each name costs the node one scan of a table.
+# The maximum number of names per table in one selection. Each name costs the node one scan of a
+# table.
+NAMES_MAX: Final = 64
 
 _Names = Annotated[tuple[str, ...], msgspec.Meta(max_length=NAMES_MAX)]
 _Row = TypeVar("_Row")
 
 
 class Also(IntFlag):
-    """Further rows to select. The steps apply in this order, each to the rows selected so far."""
+    """Flags that add related rows to a selection of directory rows.
+
+    The flags apply in this order, each to the rows selected so far.
+    """
 
     ALL_INSTRUMENTS = 1 << 0
     ALL_PARTICIPANTS = 1 << 1
     ALL_ACCOUNTS = 1 << 2
     ALL_USERS = 1 << 3
     ALL_SESSIONS = 1 << 4
-    HOLDERS = 1 << 5  # The accounts that have a position, even a flat one, in the instruments.
-    UNUSUAL_INSTRUMENTS = 1 << 6  # Those that are delisted, split or traded in fractions.
-    MEMBERS = 1 << 7  # The accounts and users of the participants.
-    GRANTEES = 1 << 8  # The users with a grant on the accounts. Account 0 stands for the venue.
-    ACTIVE_SESSIONS = 1 << 9  # The sessions with open orders.
-    OWNERS = 1 << 10  # The users of the sessions.
-    SESSIONS = 1 << 11  # The sessions of the users.
-    ACCOUNTS = 1 << 12  # The users' granted accounts, and the sessions' default accounts.
-    PARTICIPANTS = 1 << 13  # The participants of the accounts and users.
-    FIRST_SESSIONS = 1 << 14  # The first session of each protocol.
+    # Adds the accounts that have a position, even a flat one, in the selected instruments.
+    HOLDERS = 1 << 5
+    # Adds the instruments that are delisted, split or traded in fractions.
+    UNUSUAL_INSTRUMENTS = 1 << 6
+    MEMBERS = 1 << 7  # Adds the accounts and users of the selected participants.
+    # Adds the users with a grant on the selected accounts. Account 0 stands for the venue.
+    GRANTEES = 1 << 8
+    ACTIVE_SESSIONS = 1 << 9  # Adds the sessions that have open orders.
+    OWNERS = 1 << 10  # Adds the users of the selected sessions.
+    SESSIONS = 1 << 11  # Adds the sessions of the selected users.
+    # Adds the accounts granted to the selected users, and the selected sessions' default accounts.
+    ACCOUNTS = 1 << 12
+    PARTICIPANTS = 1 << 13  # Adds the participants of the selected accounts and users.
+    FIRST_SESSIONS = 1 << 14  # Adds the first session of each protocol.
 
 
 class RowSelection(msgspec.Struct, frozen=True, array_like=True):
-    """The rows that a reader needs. An unknown ID or name selects nothing.
+    """The rows of the directory that a reader requests. An unknown ID or name selects nothing.
 
     Names are compared without surrounding blanks, and without the case of ASCII letters. A name
     selects every row that matches it, and a blank name selects none.
@@ -64,19 +73,19 @@ class RowSelection(msgspec.Struct, frozen=True, array_like=True):
     session_ids: tuple[U32, ...] = ()
     symbols: _Names = ()
     participant_names: _Names = ()
-    account_names: _Names = ()  # These match an account's code or its longer name.
+    account_names: _Names = ()  # Each name can match an account's short code or its longer name.
     user_names: _Names = ()
     session_names: _Names = ()
-    # These select the users who have such a credential.
+    # Selects the users who have a credential with one of these verifiers (hashes or public keys).
     verifiers: Annotated[tuple[bytes, ...], msgspec.Meta(max_length=NAMES_MAX)] = ()
-    also: U32 = 0  # These are bits of `Also`.
+    also: U32 = 0  # The `Also` flags, which add related rows to the selection.
 
 
-SETTINGS: Final = RowSelection()  # It selects no rows.
+SETTINGS: Final = RowSelection()  # Selects only the venue's settings, and no rows.
 
 
 def counts_of(directory: Directory) -> RowCounts:
-    """Return the number of rows that the venue has in each table, given a part or the whole."""
+    """Return the venue's total number of rows in each table, even if `directory` is partial."""
     return directory.counts or RowCounts(
         len(directory.instruments),
         len(directory.participants),
@@ -107,7 +116,7 @@ def session_in(directory: Directory, session_id: int) -> SessionView | None:
 
 
 def credential_keys(users: Iterable[UserView], kind: int) -> list[tuple[bytes, int]]:
-    """Return the verifier and the user's ID for each credential of this kind that is valid."""
+    """Return the verifier and the user's ID for each credential of this kind of an enabled user."""
     return [
         (one.verifier, user.user_id)
         for user in users
@@ -134,7 +143,10 @@ def name_key(name: str) -> bytes:
 def select(
     whole: Directory, wanted: RowSelection, positions: Iterable[tuple[int, int]]
 ) -> Directory:
-    """Return a part of a whole directory. Each position is an account and an instrument."""
+    """Return a copy of the directory `whole` with only the rows that `wanted` selects.
+
+    `positions` has the account ID and instrument ID of each position, for `Also.HOLDERS`.
+    """
     also = Also(wanted.also)
     instruments = {*wanted.instrument_ids, *_named(whole.instruments, wanted.symbols, "symbol")}
     participants = {*wanted.participant_ids, *_named(whole.participants, wanted.participant_names)}

@@ -1,6 +1,6 @@
 """Names the engine's tables for people, and states what to do when one is full. Pure.
 
-Rejections, the health check and `oms admin capacity` share these words. FIX sends `rejection_text`
+Rejections, the health check and `oms admin capacity` share these texts. FIX sends `rejection_text`
 in Text (58), and must resend it unchanged, so new wording needs a new rule version.
 """
 
@@ -13,9 +13,10 @@ from oms.messages.link import Usage
 from oms.messages.reasons import RejectReason
 from oms.messages.views import TableUsage
 
-WARNING_PERCENT: Final = 80  # The alert TableFillsUp has the same threshold.
-# Entries leave most tables again, and the usage of client order IDs is an estimate. A table that
-# has just rejected an order can therefore appear to have a little room.
+# A table is reported as filling up from this usage on, as in the alert TableFillsUp.
+WARNING_PERCENT: Final = 80
+# From this usage on, a table counts as the cause of a recent rejection. The value is below 100
+# because entries leave most tables again, and the usage of client order IDs is an estimate.
 NEARLY_FULL_PERCENT: Final = 90
 NEEDED_BY_ORDERS: Final = (
     Table.ORDERS,
@@ -58,7 +59,10 @@ def raising_command(table: Table) -> str:
 
 
 def full_table(reason: int, figures: Figures | None) -> Table | None:
-    """Return the table that an order's rejection names. Rule versions up to 10 name none."""
+    """Return the full table that caused an order's rejection, or None.
+
+    Rejections identify the table only from rule version 11 on.
+    """
     if figures is None or reason not in _NAMING_REASONS or figures.needed not in CONTENTS:
         return None
     return Table(figures.needed)
@@ -74,12 +78,15 @@ def rejection_text(table: Table, capacity: int) -> str:
 
 
 def percent_used(usage: TableUsage) -> int:
-    """Round down, so that only a full table has 100."""
+    """Return a table's usage in percent, rounded down so that only a full table has 100."""
     return usage.used * 100 // usage.capacity if usage.capacity else 0
 
 
 def is_filling_up(usage: TableUsage) -> bool:
-    """The ring of trades is left out, because it is normally full and rejects nothing."""
+    """Return whether a table's usage has reached WARNING_PERCENT.
+
+    The ring of trades never counts, because it is normally full and rejects nothing.
+    """
     return usage.table != Table.TRADES and percent_used(usage) >= WARNING_PERCENT
 
 

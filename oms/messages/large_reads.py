@@ -1,7 +1,8 @@
 """Defines which reads are large, and which nodes can serve them in the leader's place.
 
-A node serves a read in one turn of its loop, so orders wait while the leader serves a large one.
-The administrator's session and the gateways' link both apply these rules. This module is pure.
+A node serves a read in one iteration of its event loop, so orders wait while the leader serves a
+large read. The administrator's session and the gateways' connection to the nodes both apply these
+rules. This module is pure.
 """
 
 from typing import Final
@@ -22,7 +23,7 @@ _MANY_ROWS: Final = (
 
 
 def is_large(request: link.Request) -> bool:
-    """Return whether the node's work for a request grows with the venue or with its day."""
+    """Return whether serving a request costs more with the venue's size or the day's activity."""
     match request:
         case link.GetDirectory(wanted=wanted):
             if wanted is None:
@@ -36,7 +37,11 @@ def is_large(request: link.Request) -> bool:
 
 
 def can_serve(node: link.Status, *, leader: link.Status) -> bool:
-    """Return whether a node follows this leader and has all of its own events. It may still lag."""
+    """Return whether a node can serve a large read instead of the leader.
+
+    The node must be a reachable follower of this leader that has finished joining and has no events
+    left to fetch from other nodes. It may still lag behind the leader.
+    """
     return (
         node.role == "follower"
         and (node.leader_id, node.term) == (leader.node_id, leader.term)

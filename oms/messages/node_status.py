@@ -1,6 +1,7 @@
 """The status that a node publishes, and returns for a `GetStatus` request.
 
-`link.py` exports these messages with the others between processes. Fields are only appended.
+`link.py` exports these messages together with the other messages between processes. New fields are
+only added at the end.
 """
 
 from typing import Final
@@ -14,7 +15,10 @@ CLOCK_CONFIRMED: Final = "confirmed"
 
 
 class Replaced(msgspec.Struct, frozen=True, array_like=True, gc=False):
-    """A new node in the place of a lost one (`old`), added while the others ran: its addresses."""
+    """The name, addresses and key of a node that has replaced the lost node `old`.
+
+    The new node was added while the other nodes were running.
+    """
 
     old: str
     node_id: str
@@ -23,7 +27,7 @@ class Replaced(msgspec.Struct, frozen=True, array_like=True, gc=False):
     pub: str
     feed: str
     router: str
-    key: str  # its public one, in Z85
+    key: str  # The new node's public key, in Z85 encoding.
 
 
 class LostEntries(msgspec.Struct, frozen=True, array_like=True, gc=False):

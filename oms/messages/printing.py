@@ -51,7 +51,10 @@ def struct_text(message: msgspec.Struct) -> str:
 def object_text(
     subject: object, names: Iterable[str], texts: Mapping[str, str] | None = None
 ) -> str:
-    """Format the named attributes. `texts` has the text of those that need their own format."""
+    """Format an object as `Type(name=value, ...)` with the attributes in `names`.
+
+    `texts` has ready-made texts for the attributes that need their own format.
+    """
     scale = getattr(subject, "quantity_scale", 0)
     texts = texts or {}
     fields = (
@@ -67,7 +70,10 @@ def attribute_text(name: str, value: object, quantity_scale: int) -> str:
 
 
 def field_text(name: str, value: object, quantity_scale: int) -> str:
-    """Format a value. The end of its name shows whether it is a price, a quantity or money."""
+    """Format a field's value.
+
+    The suffix of `name` decides if it is a price, a quantity or money.
+    """
     if isinstance(value, IntEnum):
         return value.name
     if isinstance(value, int):

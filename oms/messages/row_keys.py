@@ -1,7 +1,8 @@
 """An index from a key, such as a name or a public key, to the directory's rows that have it. Pure.
 
-Several rows can have the same key. The index keeps them all, so that it equals a new index after
-any of them has lost the key. An index never changes: `moved` returns another one.
+Several rows can have the same key. The index keeps all their IDs, so that it still equals a newly
+built index after one of the rows has lost the key. An index is immutable, and `moved` returns
+another one.
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping
@@ -11,7 +12,7 @@ _Key = TypeVar("_Key", bound=Hashable)
 
 
 class RowKeys(Mapping[_Key, int]):
-    """Maps each key to the highest ID among its rows."""
+    """Maps each key, such as a name, to the highest ID among the directory rows that have it."""
 
     def __init__(self, keys_and_ids: Iterable[tuple[_Key, int]] = ()) -> None:
         found: dict[_Key, set[int]] = {}

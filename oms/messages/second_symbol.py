@@ -1,7 +1,7 @@
 """Recognizes the venue of a backtest, whose first instrument may have a second symbol. Pure.
 
 Release 0.28.0 called the instrument of every LOBSTER and Databento file AAPL, so programs use that
-name, also for a saved log. The log shows by the name of its exchange's user whether it applies.
+name as an alias, also for a saved log. The alias applies if the log has a user named EXAAPL.
 """
 
 from collections.abc import Iterable
@@ -9,13 +9,16 @@ from typing import Final
 
 SECOND_SYMBOL: Final = "AAPL"
 FIRST_ID: Final = 1
-EXCHANGE: Final = "EXCH"  # the user that halts and resumes trading
+EXCHANGE: Final = "EXCH"  # The name of the backtest's user that halts and resumes trading.
 EXCHANGE_WITH_SECOND_SYMBOL: Final = "EXAAPL"
-_SENDER: Final = "REP01"  # the user that sends the recorded orders
+_SENDER: Final = "REP01"  # The name of the backtest's user that sends the recorded orders.
 
 
 def second_symbols(users: Iterable[str]) -> dict[str, int] | None:
-    """The instrument IDs by second symbol, given the users' names. None: it is no backtest."""
+    """Return a backtest's instrument IDs by alias symbol, given the names of the venue's users.
+
+    The result is None if the names show that the venue is not a backtest.
+    """
     names = {name.strip("\0 ") for name in users}
     if {_SENDER, EXCHANGE_WITH_SECOND_SYMBOL} <= names:
         return {SECOND_SYMBOL: FIRST_ID}
@@ -23,5 +26,5 @@ def second_symbols(users: Iterable[str]) -> dict[str, int] | None:
 
 
 def second_id(symbol: str, users: Iterable[str]) -> int:
-    """The ID of the instrument that has this second symbol, or 0."""
+    """Return the ID of the backtest's instrument that has `symbol` as an alias, or 0."""
     return (second_symbols(users) or {}).get(symbol, 0)

@@ -18,7 +18,11 @@ _ORDER_QTY: Final = re.compile(rb"(?:^|\x01)38=(-?(?:\d+\.?\d*|\.\d+))(?:\x01|$)
 
 
 def sent_quantity(data: bytes | memoryview, offset: int) -> str:
-    """The quantity as decimal text, or "" if the event at `offset` has its own quantity."""
+    """Return the OrderQty (38) of a rejected FIX order whose quantity the log recorded as 0.
+
+    The result is decimal text from the order's echo text. It is "" if the event at `offset` is not
+    such a rejection.
+    """
     if data[offset] != EventKind.ORDER_REJECTED or _QTY.unpack_from(data, offset)[0]:
         return ""
     found = _ORDER_QTY.search(echo_of(data, offset))
@@ -29,7 +33,11 @@ def sent_quantity(data: bytes | memoryview, offset: int) -> str:
 
 
 def sent_quantity_e4(data: bytes | memoryview, offset: int) -> int:
-    """The same in units of 0.0001, or 0 if it is finer, negative or larger than any order."""
+    """Return `sent_quantity`, a rejected FIX order's OrderQty (38), in units of 0.0001.
+
+    The result is 0 if there is none, or if it has more decimals, is negative or exceeds
+    ORDER_QTY_MAX.
+    """
     whole, _, fraction = sent_quantity(data, offset).partition(".")
     if not whole.isdigit() or int(whole) > ORDER_QTY_MAX or len(fraction) > MONEY_DIGITS:
         return 0

@@ -1,4 +1,4 @@
-"""Reads the event with which a daily limit trips an account.
+"""Reads ACCOUNT_TRIPPED, the event that reports that an account has reached a daily limit.
 
 The event is on no topic and in no session's stream. Nodes, `oms log`, `oms why` and the lab read it
 from the log's events. This module is pure.
@@ -27,7 +27,10 @@ _LIMITS: Final = frozenset(
 
 
 class Trip(NamedTuple):
-    """The limit that an account has reached. The figures are in units of money, or in fills."""
+    """The daily limit that an account has reached, which makes the account close-only.
+
+    `used` and `limit` are in units of money, or are numbers of fills.
+    """
 
     account_id: int
     kind: DayLimit
@@ -36,23 +39,23 @@ class Trip(NamedTuple):
 
     @property
     def text(self) -> str:
-        """A sentence that ends with the figures."""
+        """A sentence that describes the daily limit reached, and ends with the usage and limit."""
         return trip_text(self.kind, used=self.used, most=self.limit)
 
     @property
     def figures(self) -> str:
-        """For example "loss 102.00, limit 100.00"."""
+        """The usage and the limit as text, for example "loss 102.00, limit 100.00"."""
         return self.text.rpartition(": ")[2]
 
 
 def trip_at(data: bytes | memoryview, offset: int = 0) -> Trip:
-    """The ACCOUNT_TRIPPED event at `offset`."""
+    """Decode the ACCOUNT_TRIPPED event at `offset`, which reports a daily limit reached."""
     kind, account_id, limit, used = _FIELDS.unpack_from(data, offset)
     return Trip(account_id, DayLimit(kind), used, limit)
 
 
 def trip_of(account: AccountView) -> Trip | None:
-    """The trip that is in force for an account, if any."""
+    """Return the daily limit that an account has reached and that is still in force, or None."""
     day = account.day_limits
     if not day.tripped_by:
         return None
@@ -64,6 +67,6 @@ def is_canceled_by_trip(event: Event) -> bool:
 
 
 def is_canceled_by_limit(event: Event) -> bool:
-    """Whether a trip or another limit has canceled or reduced an order that was accepted."""
+    """Return whether a daily limit or another limit has canceled or reduced an accepted order."""
     is_unrequested = event.kind == _CANCELED and not event.orig_user_ref_num
     return is_canceled_by_trip(event) or (is_unrequested and event.reject_reason in _LIMITS)
