@@ -6,17 +6,13 @@ have no value for most reasons, so 58 has the reason's own name, and a few words
 Values are those of the session's version: FIX engines refuse whole reports for others.
 """
 
-import tomllib
-from importlib import resources
 from typing import Final
-
-import msgspec
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.gateways.fix.objections import noted_text
 from oms.gateways.fix.wording import Wording
 from oms.messages.event_records import echo_of, figures_of
-from oms.messages.reasons import NameReject, RejectReason, earlier
+from oms.messages.reasons import WITH_OWN_TEXT, NameReject, RejectReason, earlier
 from oms.messages.refusals import refusal_at, refusal_of
 from oms.wire.fix_values import write_decimal
 
@@ -24,19 +20,6 @@ Reason = RejectReason | NameReject
 
 _R = RejectReason
 _N = NameReject
-_OTHER_44: Final = 99
-# These reasons are sent under an older code, whose words do not describe them.
-_OWN_WORDS: Final = frozenset((_R.BAD_LINK, _R.LINK_REFUSED, _R.DAY_LIMIT, _R.TYPE_CHANGED))
-
-
-class _Codes(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The table of `reasons.toml`."""
-
-    ord_rej_reason: dict[str, tuple[int, int]]
-
-
-_FILE: Final = resources.files(__package__).joinpath("reasons.toml")
-_CODES: Final = msgspec.convert(tomllib.loads(_FILE.read_text(encoding="utf-8")), _Codes)
 
 
 def text_of_change(
@@ -81,7 +64,7 @@ def measured_text(
 def text_of(wording: Wording, code: int, scales: tuple[int, int] | None = None) -> bytes:
     """FIX 58: the reason's name and words. `scales`: the instrument's decimals, if it is known."""
     reason = reason_of(code)
-    if code in _OWN_WORDS:
+    if code in WITH_OWN_TEXT:
         return _own_text(wording, code)
     shared = refusal_of(reason, None, (0, 0), wording.meanings)
     words = wording.rejects.get(reason.name) or shared.text
@@ -120,7 +103,7 @@ def text_of_cancel(
 
 
 def ord_rej_reason(code: int, *, is_42: bool) -> int:
-    return _CODES.ord_rej_reason.get(reason_of(code).name, (0, _OTHER_44))[0 if is_42 else 1]
+    return reason_of(code).meaning.fix[0 if is_42 else 1]
 
 
 def cxl_rej_reason(code: int, *, is_known: bool, is_renamed: bool, is_42: bool) -> int:

@@ -9,7 +9,7 @@ from typing import Final
 
 from oms.gateways.fix.texts_before_rules_9 import BEFORE_RULES_9
 from oms.gateways.fix.wording import LogonTexts, Wording, cancel_texts
-from oms.messages.refusals import MEANINGS
+from oms.messages.reasons import MEANINGS
 from oms.messages.views import Directory
 
 CURRENT: Final = Wording(

@@ -7,8 +7,8 @@ reproduce them byte for byte, also after an upgrade.
 from typing import Final
 
 from oms.gateways.fix.wording import LogonTexts, Wording, cancel_texts
+from oms.messages.declared_reason import Meaning, Unit
 from oms.messages.reasons import NameReject, RejectReason
-from oms.messages.refusals import Meaning, Unit
 
 _R, _N = RejectReason, NameReject
 _MEANINGS: Final[dict[int, Meaning]] = {

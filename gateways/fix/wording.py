@@ -8,8 +8,8 @@ event.
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from oms.messages.declared_reason import Meaning
 from oms.messages.reasons import CancelReason
-from oms.messages.refusals import Meaning
 
 
 class LogonTexts(NamedTuple):

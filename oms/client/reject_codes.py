@@ -5,7 +5,7 @@ from enum import IntEnum
 from functools import cache
 from typing import Final
 
-from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason, earlier
+from oms.messages.reasons import EXACT_ON_OUCH, OUCH_REJECT_CODE, RejectReason, earlier
 from oms.wire.appendage import Tag
 
 _CODE: Final = OUCH_REJECT_CODE
@@ -129,7 +129,8 @@ def exact_reason(code: int, numbers: Mapping[int, int], announced: int) -> Rejec
 def _reason_of(code: int, number: int) -> RejectReason | None:
     if number:
         return next((one for one in RejectReason if one == number), None)
-    found = [one for one in RejectReason if _CODE.get(RejectReason(earlier(one))) == code]
+    possible = (one for one in RejectReason if one not in EXACT_ON_OUCH)
+    found = [one for one in possible if _CODE.get(RejectReason(earlier(one))) == code]
     return found[0] if len(found) == 1 else None
 
 

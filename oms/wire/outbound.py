@@ -25,6 +25,7 @@ from oms.messages.event_records import (
 from oms.messages.full_tables import full_table
 from oms.messages.links import Membership, membership_at
 from oms.messages.reasons import (
+    EXACT_ON_OUCH,
     OUCH_CANCEL_CODE,
     OUCH_REJECT_CODE,
     CancelReason,
@@ -111,10 +112,6 @@ _BY_CORPORATE_ACTION: Final = frozenset(
 _OTHER_REASON: Final = 0x0F
 _CODES: Final[dict[int, int]] = {int(reason): code for reason, code in OUCH_REJECT_CODE.items()}
 _REJECT_CODES: Final = tuple(_CODES.get(earlier(reason), _OTHER_REASON) for reason in range(256))
-# These reasons are always sent exactly, because their reject codes would mislead.
-_EXACT_REASONS: Final = frozenset(
-    (RejectReason.BAD_LINK, RejectReason.DAY_LIMIT, RejectReason.TYPE_CHANGED)
-)
 # Cancel Reject has had no appendage for these reasons since the first release.
 _WITHOUT_CODE: Final = frozenset((RejectReason.RATE_LIMIT, RejectReason.ORDER_NOT_CANCELABLE))
 _FIGURE_TAGS: Final = (Tag.REJECT_NEEDED, Tag.REJECT_HAD, Tag.REJECT_LIMIT)
@@ -244,7 +241,7 @@ def _cancel_cause(data: bytes, offset: int, reason: int) -> list[Option]:
 
 def _is_exact(data: bytes, offset: int, reason: int) -> bool:
     """Whether the reject code alone would hide the cause, such as which table is full."""
-    return reason in _EXACT_REASONS or full_table(reason, figures_of(data, offset)) is not None
+    return reason in EXACT_ON_OUCH or full_table(reason, figures_of(data, offset)) is not None
 
 
 def _exact_reason(data: bytes, offset: int, reason: int) -> list[Option]:
