@@ -13,6 +13,7 @@ from oms.bounds import PRICE_MAX
 from oms.messages import records
 from oms.messages.enums import LaterKind
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_PRICE_DESPITE_ORDERS
 from oms.reference import movements
 from oms.reference.instrument import Instrument
 from oms.reference.money import Trade
@@ -30,12 +31,13 @@ def set_last_price(venue: Venue, events: Events, record: bytes) -> Answer:
         return RejectReason.UNKNOWN_ID, instrument_id
     if instrument.is_delisted:
         return RejectReason.DELISTED, instrument_id
-    is_in_use = instrument.call.stage or (venue.has_orders(instrument_id) and not venue.has_rules_9)
+    may_have_orders = venue.numbers.rule_version >= RULES_PRICE_DESPITE_ORDERS
+    is_in_use = instrument.call.stage or (venue.has_orders(instrument_id) and not may_have_orders)
     if venue.refuses(last_price=not 0 <= price <= PRICE_MAX or is_in_use):
         return RejectReason.BAD_VALUE, instrument_id
     instrument.last_price, instrument.call.band_reference = price, 0
     movements.note_price(venue, instrument_id, price)
-    if venue.has_rules_9:
+    if may_have_orders:
         venue.stops_of(instrument_id).forget_prints()
         _publish_call(events, instrument)
     return RejectReason.NONE, instrument_id

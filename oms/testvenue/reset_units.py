@@ -15,6 +15,7 @@ from oms.bounds import COLLAR_TICKS_MAX, PRICE_MAX, SPLIT_SHARES_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.decimals import SCALE, UNIT
+from oms.messages.rule_versions import RULES_SET_PRICE_COMMAND
 
 _Configured = Mapping[int, ac.AddInstrument]
 # A lot size or tick size of this many units is exact with any number of decimal places.
@@ -43,7 +44,7 @@ def restore_units(
         *UNSIGNED, number, now.lot_size, now.tick_size, 0, now.price_collar_bps,
         now.market_collar_bps, 0, now.price_collar_ticks, now.market_collar_ticks,
     )  # fmt: skip
-    if rule_version >= ac.RULES_OF_LAST_PRICE:
+    if rule_version >= RULES_SET_PRICE_COMMAND:
         yield ac.SetLastPrice(*UNSIGNED, number, 0)
     if wanted is not None and wanted.quantity_scale != now.quantity_scale:
         if now.tick_table:

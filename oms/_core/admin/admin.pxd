@@ -145,7 +145,7 @@ cdef inline uint8_t apply_set_rules(State* state, const RulesRecord* record) noe
 cdef inline uint8_t apply_set_last_price(
     State* state, const LastPriceRecord* record
 ) noexcept nogil:
-    cdef bint may_have_orders = state.numbers.rule_version >= RULES_LAST_PRICE
+    cdef bint may_have_orders = state.numbers.rule_version >= RULES_PRICE_DESPITE_ORDERS
     if not has_instrument(state, record.instrument_id):
         return REJECT_UNKNOWN_ID
     if state.instruments[record.instrument_id].is_delisted:

@@ -67,7 +67,8 @@ cdef inline void note_trade(
     trade.qty = qty
     trade.instrument_id = one.instrument_id
     trade.is_busted = 0
-    if LIKELY(state.numbers.rule_version >= RULES_LAST_PRICE):  # The version is never lowered.
+    # The rule version is never lowered.
+    if LIKELY(state.numbers.rule_version >= RULES_BUST_RESTORES_PRICE):
         trade.has_price_before = 1
         trade.is_from_call = instrument.is_crossable
         trade.is_sale_first = not is_buy

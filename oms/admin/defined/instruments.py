@@ -25,6 +25,7 @@ from oms.messages import admin_commands as ac
 from oms.messages.decimals import SCALE
 from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.enums import Phase
+from oms.messages.rule_versions import RULES_SET_PRICE_COMMAND
 from oms.messages.views import Directory
 
 _GROUP: Final = "Instruments"
@@ -325,7 +326,7 @@ class SetLastPrice(Operation[Result], frozen=True, kw_only=True):
 
     def plan(self, facts: Facts) -> Plan[Result]:
         now = facts.names.instrument(self.symbol)
-        facts.names.require_rules(ac.RULES_OF_LAST_PRICE)
+        facts.names.require_rules(RULES_SET_PRICE_COMMAND)
         command = ac.SetLastPrice(*UNSIGNED, now.instrument_id, price_of(self.price, now, "price"))
         notes = collar_warnings(
             self.symbol,
