@@ -8,6 +8,22 @@
 #define QUORATE_PLAIN_PATH_H
 
 #include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* The debug build passes the general path's result for an order that the fast path accepts. */
+__attribute__((unused)) static void quorate_require_accepted(uint8_t reason)
+{
+    if (reason == 0)
+        return;
+    fprintf(stderr,
+            "The fast path in oms/_core/trading/plain.pxd accepts an order that the general path "
+            "rejects with reason %d. Move the check to check_order_limits, or set a gate bit for "
+            "it (docs/extending.md, Add a risk check).\n",
+            reason);
+    fflush(stderr);
+    abort();
+}
 
 typedef struct __pyx_t_3oms_5_core_5state_5state_State QuorateState;
 typedef struct __pyx_t_3oms_5_core_5state_8sessions_Session QuorateSession;

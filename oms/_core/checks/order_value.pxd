@@ -29,14 +29,11 @@ cdef inline uint32_t valuation_of(const State* state, int64_t valued, int64_t li
     return <uint32_t>valued * is_kept
 
 
-cdef inline uint32_t resting_valuation(
-    const State* state, const Instrument* instrument, uint8_t side, int64_t limit
+cdef inline int64_t resting_price(
+    const Instrument* instrument, uint8_t side, int64_t limit
 ) noexcept nogil:
-    """Return the valuation to store for a limit order that rests without trading, or 0.
-
-    Only a sale gets one, which is the last or reference price if that is above its limit.
-    """
-    return valuation_of(state, reference_of(instrument) * (side != SIDE_BUY), limit)
+    """Return what `valued_at` would for a limit order that reaches no opposite order."""
+    return max(limit, reference_of(instrument) * (side != SIDE_BUY))
 
 
 cdef inline int64_t price_against_bid(
@@ -93,31 +90,22 @@ cdef inline uint8_t check_order_value(
     cdef int64_t price = valued_at(state, instrument_id, is_buy, ord_type, record, terms)
     terms.valued = price
     terms.valuation = valuation_of(state, price, terms.worst)
+    return check_order_limits(
+        state, account, &state.instruments[instrument_id], record, is_buy, ord_type, price
+    )
+
+
+cdef inline uint8_t check_order_limits(
+    const State* state, const Account* account, const Instrument* instrument,
+    const OrderRecord* record, bint is_buy, uint8_t ord_type, int64_t price,
+) noexcept nogil:
+    """Check the limits on a single new order or replace, on the fast path and the general path.
+
+    `price` is the price at which the order is valued. The record of a replace has no valid account,
+    instrument, side or order type, so use the arguments. `_check_order_limits` in
+    oms/reference/risk.py is the counterpart.
+    """
     if price * record.order_qty > account.max_order_value:
         return REJECT_VALUE_ABOVE_MAX
+    # A further limit belongs above this line (docs/extending.md).
     return REJECT_NONE
-
-
-cdef inline bint is_resting_value_safe(
-    const Account* account, const Instrument* instrument, const OrderRecord* record
-) noexcept nogil:
-    """Return whether a limit order that rests without trading is within the maximum order value.
-
-    The result holds for a purchase and for a sale.
-    """
-    return max(record.price, reference_of(instrument)) * record.order_qty <= account.max_order_value
-
-
-cdef inline bint is_entry_value_safe(
-    const Account* account, const Instrument* instrument, const OrderRecord* record
-) noexcept nogil:
-    """Return the result of `is_resting_value_safe`, usually with fewer instructions.
-
-    This form of the maximum order value check is faster for a new order, but not for a replace.
-    """
-    # The bitwise OR of the three prices is a cheap upper bound of the highest of them.
-    cdef int64_t bound = record.price | instrument.last_price | instrument.reference_price
-    if LIKELY(bound * record.order_qty <= account.max_order_value):
-        return True
-    rare()
-    return is_resting_value_safe(account, instrument, record)

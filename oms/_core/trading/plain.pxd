@@ -5,6 +5,9 @@ venue, session, account or instrument (gate.pxd), it is a limit order for the da
 without further terms, and it rests without trading; a cancel takes it if it cancels the whole of
 such an order. Promises: does the same as the full path, or nothing and returns False. Only the full
 path refuses.
+
+Both paths call `check_terms`, `check_order_limits` and `check_funds`. The debug build also runs all
+checks of the full path on each order that this path accepts, and aborts if one of them fails.
 """
 
 from oms._core.books.ladder cimport Ladder
@@ -12,10 +15,9 @@ from oms._core.books.levels cimport level_at
 from oms._core.books.order_book cimport book_unlink, reach_to, side_of, tradable_level
 from oms._core.books.order_index cimport index_make_room, index_take_out
 from oms._core.books.order_pool cimport Order, counted_price
-from oms._core.checks.order_value cimport (
-    is_entry_value_safe, is_resting_value_safe, resting_valuation,
-)
-from oms._core.checks.risk cimport check_funds, check_terms, more_terms
+from oms._core.checks.order_value cimport check_order_limits, resting_price, valuation_of
+from oms._core.checks.risk cimport check_funds, check_new, check_terms, more_terms
+from oms._core.checks.risk_replace cimport check_replace
 from oms._core.checks.terms cimport Terms
 from oms._core.events.order_events cimport book_top
 from oms._core.events.order_words cimport accept_words, cancel_words, replace_words
@@ -27,6 +29,10 @@ from oms._core.state.state cimport State, grant_of, has_account, has_instrument
 from oms._core.trading.placing cimport take_slot
 from oms._core.trading.removal cimport give_slot
 from oms._core.trading.unchanged cimport unchanged_fields
+
+
+cdef extern from "plain_path.h" nogil:
+    void require_accepted "quorate_require_accepted"(uint8_t reason) noexcept
 
 
 cdef inline uint64_t special_terms(const OrderRecord* record) noexcept nogil:
@@ -78,8 +84,9 @@ cdef inline bint enter_plainly(
     cdef Account* balance
     cdef Instrument* instrument = &state.instruments[record.instrument_id]
     cdef uint32_t book_side = side_of(record.side)
-    cdef Terms terms
+    cdef Terms terms, general_terms
     cdef uint32_t position, slot, level_slot, valuation
+    cdef int64_t valued
     terms.may_be_odd = False
     if not (
         is_plain_entry(record)
@@ -90,11 +97,15 @@ cdef inline bint enter_plainly(
             state, account, instrument, record.side == SIDE_BUY, False, record.price,
             record.order_qty, &terms,
         ) == REJECT_NONE
-        and is_entry_value_safe(account, instrument, record)
         and tradable_level(
             &instrument.book, book_side ^ 1, reach_to(book_side ^ 1, record.price)
         ) == 0
     ):
+        return False
+    valued = resting_price(instrument, record.side, record.price)
+    if UNLIKELY(check_order_limits(
+        state, account, instrument, record, record.side == SIDE_BUY, TYPE_LIMIT, valued
+    ) != REJECT_NONE):
         return False
     position = position_find(&state.positions, record.account_id, record.instrument_id)
     balance = &instrument.balances[record.account_id]
@@ -103,7 +114,9 @@ cdef inline bint enter_plainly(
         record.order_qty, record.price, 0, 0,
     ) != REJECT_NONE:
         return False
-    valuation = resting_valuation(state, instrument, record.side, record.price)
+    if IS_DEBUG:
+        require_accepted(check_new(state, session, record, &general_terms))
+    valuation = valuation_of(state, valued, record.price)
     ledger_change(
         balance, &state.positions.positions[position], record.side,
         max(record.price, <int64_t>valuation) * record.order_qty, record.order_qty,
@@ -133,11 +146,11 @@ cdef inline bint replace_plainly(
     cdef Instrument* instrument = &state.instruments[order.instrument_id]
     cdef const Ladder* ladder = &instrument.book.ladders[side_of(order.side)]
     cdef int64_t qty = <int64_t>record.order_qty - order.cum
-    cdef int64_t before, after
+    cdef int64_t before, after, valued
     cdef bint is_moved, was_best
     cdef uint32_t book_side = side_of(order.side)
     cdef uint32_t level_slot
-    cdef Terms terms
+    cdef Terms terms, general_terms
     terms.may_be_odd = False
     if not (
         is_plain_change(record) and is_order_plain(state, order) and qty > 0
@@ -146,12 +159,16 @@ cdef inline bint replace_plainly(
             state, account, instrument, order.side == SIDE_BUY, False, record.price,
             record.order_qty, &terms,
         ) == REJECT_NONE
-        and is_resting_value_safe(account, instrument, record)
         and tradable_level(
             &instrument.book, side_of(order.side) ^ 1,
             reach_to(side_of(order.side) ^ 1, record.price),
         ) == 0
     ):
+        return False
+    valued = resting_price(instrument, order.side, record.price)
+    if UNLIKELY(check_order_limits(
+        state, account, instrument, record, order.side == SIDE_BUY, TYPE_LIMIT, valued
+    ) != REJECT_NONE):
         return False
     balance = &instrument.balances[order.account_id]
     before = counted_price(&state.pool, order) * order.leaves
@@ -159,11 +176,13 @@ cdef inline bint replace_plainly(
         account, instrument, balance, position, order.side, qty, record.price, order.leaves, before
     ) != REJECT_NONE:
         return False
+    if IS_DEBUG:
+        require_accepted(check_replace(state, session, order, record, &general_terms))
     is_moved = (order.price != record.price) | (order.leaves != qty)
     was_best = ladder.best == order.level
     session.last_user_ref_num = record.user_ref_num
     if (order.price != record.price) | (qty >= order.leaves):  # A reduction keeps its valuation.
-        state.pool.valuations[slot] = resting_valuation(state, instrument, order.side, record.price)
+        state.pool.valuations[slot] = valuation_of(state, valued, record.price)
     after = max(record.price, <int64_t>state.pool.valuations[slot]) * qty
     ledger_change(balance, position, order.side, after - before, qty - order.leaves)
     book_unlink(&state.levels, &instrument.book, state.pool.orders, slot)
