@@ -40,6 +40,9 @@ _REDIRECT = f"""<!DOCTYPE html>
 </html>
 """
 _LISTED_PAGE = re.compile(r"^\* \[([^\]]+)\]\(([^)]+)\.md\)", re.MULTILINE)
+_SIDEBAR_SECTION = re.compile(
+    r'(<p class="caption".*?</p>)(.*?)(?=<p class="caption"|\Z)', re.DOTALL
+)
 _RELATIVE_LINK = re.compile(r"\[([^\]]+)\]\(([\w./-]+)\)")
 
 
@@ -81,6 +84,21 @@ def _prepare_page(app: Sphinx, name: str, source: list[str]) -> None:
     source[0] = text
 
 
+def _fold_sidebar(
+    _app: Sphinx, _name: str, _template: str, context: dict[str, object], _tree: object
+) -> None:
+    """Fold each section of the sidebar, except the one that contains the current page."""
+
+    def folded(section: re.Match[str]) -> str:
+        state = " open" if "current-page" in section[2] else ""
+        caption = section[1].replace("<p ", '<p style="display:inline-block;cursor:pointer" ', 1)
+        summary = f'<summary style="margin-left:1rem;white-space:nowrap">{caption}</summary>'
+        return f"<details{state}>{summary}{section[2]}</details>"
+
+    tree = str(context["furo_navigation_tree"])
+    context["furo_navigation_tree"] = _SIDEBAR_SECTION.sub(folded, tree)
+
+
 def _write_root_page(app: Sphinx, error: Exception | None) -> None:
     if error is None:
         (Path(app.outdir) / "index.html").write_text(_REDIRECT, encoding="utf-8")
@@ -90,4 +108,5 @@ def setup(app: Sphinx) -> None:
     """Register the hooks that adapt each page, and redirect the site's root to the front page."""
     app.add_lexer("sql", _SqlWithMacros)
     app.connect("source-read", _prepare_page)
+    app.connect("html-page-context", _fold_sidebar, priority=900)  # The theme's hook runs first.
     app.connect("build-finished", _write_root_page)
