@@ -1,4 +1,4 @@
-"""Applies the three examples of docs/extending.md to a copy of the source, and runs them."""
+"""Applies the examples of docs/extending.md to a copy of the source, and runs them."""
 
 import os
 import re
@@ -20,14 +20,14 @@ ROOT = Path(__file__).resolve().parents[2]
 PAGE = (ROOT / "docs/extending.md").read_text("utf-8")
 WALKS = dict(re.findall(r"(?ms)^## (.+?)\n(.+?)(?=^## |\Z)", PAGE))
 CODE_LINES_MAX = 20
-PLACE = re.compile(r"# (\S+), (above|below) `(.+)`\n")
+PLACE = re.compile(r"# (\S+), (above|below|instead of) `(.+)`\n")
 OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"
 
 
-@pytest.fixture(scope="module")
-def tree(tmp_path_factory):
+@pytest.fixture
+def tree(tmp_path):
     """The source: each file is a link, until a test writes into it."""
-    path = tmp_path_factory.mktemp("source")
+    path = tmp_path / "source"
     for name in ("gateways", "oms"):
         skipped = shutil.ignore_patterns("__pycache__")
         shutil.copytree(
@@ -52,14 +52,15 @@ def blocks(walk, language):
 
 def follow(tree, walk):
     """Write what the page has into the files that it names."""
-    for code in blocks(walk, "python"):
+    for code in blocks(walk, "(?:python|cython)"):
         _, *parts = PLACE.split(code)
         for name, side, line, added in zip(*[iter(parts)] * 4, strict=True):
             before = (tree / name).read_text("utf-8")
             [found] = re.finditer(rf"(?m)^{re.escape(line)}.*\n", before)
-            at = found.start() if side == "above" else found.end()
+            start = found.end() if side == "below" else found.start()
+            end = found.start() if side == "above" else found.end()
             (tree / name).unlink()
-            (tree / name).write_text(before[:at] + added + before[at:], "utf-8")
+            (tree / name).write_text(before[:start] + added + before[end:], "utf-8")
 
 
 def run(tree, *words):
@@ -74,7 +75,7 @@ def run(tree, *words):
 
 
 def test_each_walk_is_short_and_names_what_there_is():
-    assert len(WALKS) == 3
+    assert len(WALKS) == 4
     for walk, text in WALKS.items():
         assert 0 < "".join(blocks(walk, "python")).count("\n") <= CODE_LINES_MAX, walk
         for name in re.findall(r"`([\w/]+(?:/[\w.]+))`", text):
@@ -93,6 +94,17 @@ def test_a_new_order_type(tree):
     assert "> bob canceled #1 50, 0 left" in played
     [shown] = blocks("Add an order type", "console")
     assert shown == f"$ python -m tests.scenarios.play best.scn\n{played}"
+
+
+def test_a_new_risk_check(tree):
+    """The reference engine plays it. `test_extending_compiled.py` builds the other engine."""
+    follow(tree, "Add a risk check")
+    [scenario] = blocks("Add a risk check", "text")
+    (tree / "minimum.scn").write_text(scenario)
+    played = run(tree, "-m", "tests.scenarios.play", "minimum.scn")
+    assert played.count("VALUE_BELOW_MIN") == 2
+    [shown] = blocks("Add a risk check", "console")
+    assert shown == f"$ python -m tests.scenarios.play minimum.scn\n{played}"
 
 
 @pytest.mark.usefixtures("binary_only")

@@ -45,7 +45,9 @@ def test_reasons_are_told_apart_by_their_number() -> None:
     """One byte of an event has a code of either list, and an order's status one of three."""
     refusals = [*RejectReason, *reasons.NameReject]
     assert len({int(reason) for reason in refusals}) == len(refusals)
-    assert max(refusals) < min(reasons.CancelReason)
+    of_cancels = range(min(reasons.CancelReason), max(reasons.CancelReason) + 1)
+    assert not set(refusals) & set(of_cancels)
+    assert max(*refusals, *of_cancels) + 50 <= 0xFF  # There is room for fifty more reasons.
 
 
 def test_every_order_reject_has_its_ouch_code() -> None:

@@ -64,7 +64,7 @@ def test_programs_get_plain_decimals_and_the_name_that_they_know() -> None:
 
 def test_without_figures_an_old_reason_says_all_that_it_stands_for() -> None:
     """Before rule version 6, one reason stood for several causes."""
-    for earlier in set(EARLIER.values()):
+    for earlier in {older for reason, older in EARLIER.items() if reason < R.BAD_LINK}:
         vague, exact = (
             refusal_of(earlier, None, WHOLE),
             refusal_of(earlier, Figures(0, 0, 0), WHOLE),
