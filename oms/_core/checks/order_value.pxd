@@ -32,7 +32,11 @@ cdef inline uint32_t valuation_of(const State* state, int64_t valued, int64_t li
 cdef inline int64_t resting_price(
     const Instrument* instrument, uint8_t side, int64_t limit
 ) noexcept nogil:
-    """Return what `valued_at` would for a limit order that reaches no opposite order."""
+    """Return the price at which a limit order is valued if it reaches no opposite order.
+
+    The result is that of `valued_at`. Before rule version 10 it can be higher, which at most sends
+    the order to the general path.
+    """
     return max(limit, reference_of(instrument) * (side != SIDE_BUY))
 
 
@@ -82,7 +86,7 @@ cdef inline uint8_t check_order_value(
     const State* state, const Account* account, uint32_t instrument_id, bint is_buy,
     uint8_t ord_type, const OrderRecord* record, Terms* terms,
 ) noexcept nogil:
-    """Return VALUE_ABOVE_MAX if the order's value exceeds the account's maximum, or else NONE.
+    """Value the order on the general path, and return the result of `check_order_limits`.
 
     The order's other attributes must be valid. The price at which it is valued is stored in
     `terms`.
