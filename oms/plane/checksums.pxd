@@ -49,8 +49,10 @@ cdef extern from *:
     const uint64_t BLAKE_SIGMA[10]
 
 cdef enum:
-    SHORT_BYTES = 1024  # zlib is faster for longer inputs.
-    BLAKE_PARAMETERS = 0x01010008  # Depth 1, fanout 1, no key, a digest of 8 bytes.
+    # Inputs up to this size use the inline CRC-32, because zlib is faster only for longer ones.
+    SHORT_BYTES = 1024
+    # These BLAKE2b parameters select depth 1, fanout 1, no key, and a digest of 8 bytes.
+    BLAKE_PARAMETERS = 0x01010008
 
 
 cdef inline uint32_t crc32(const void* data, Py_ssize_t size, uint32_t crc, zlib_crc32) except? 0:
@@ -80,7 +82,7 @@ cdef inline uint64_t rotate_right(uint64_t word, int bits) noexcept nogil:
 
 
 cdef inline uint64_t chain_hash(uint64_t previous, const void* data, size_t size) noexcept nogil:
-    """BLAKE2b with a digest of 8 bytes (RFC 7693) of `previous` and at most 120 bytes of data."""
+    """Return the 8-byte BLAKE2b digest (RFC 7693) of `previous` and at most 120 bytes of data."""
     cdef uint64_t m[16]
     cdef uint64_t v[16]
     cdef uint64_t order, first = BLAKE_IV[0] ^ BLAKE_PARAMETERS
@@ -92,7 +94,7 @@ cdef inline uint64_t chain_hash(uint64_t previous, const void* data, size_t size
     memcpy(&v[8], BLAKE_IV, 64)
     v[0] = first
     v[12] ^= sizeof(previous) + size
-    v[14] = ~v[14]  # This is the last block.
+    v[14] = ~v[14]  # Inverting this word marks the block as the last one.
     for round_number in range(12):
         order = BLAKE_SIGMA[round_number % 10]
         for step in range(8):  # Mix the four columns, and then the four diagonals.

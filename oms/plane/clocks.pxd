@@ -29,8 +29,9 @@ cdef inline int64_t system_monotonic_ns() noexcept nogil:
 
 @cython.final
 cdef class Clocks:
-    cdef object monotonic, wall  # None stands for the system's clock.
-    cdef int64_t correction_ns  # It is added to the wall clock.
+    # Each is a Python function that returns ns, or None for the system's clock.
+    cdef object monotonic, wall
+    cdef int64_t correction_ns  # This correction is added to every reading of the wall clock.
 
     cdef inline int64_t monotonic_ns(self) except? -1:
         if self.monotonic is None:

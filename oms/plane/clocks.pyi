@@ -1,4 +1,4 @@
-"""Reads the system's clocks in C, and calls any other clock as the Python function that it is."""
+"""Clocks for compiled code. It reads the system's clocks in C, and calls any others in Python."""
 
 from collections.abc import Callable
 from typing import final

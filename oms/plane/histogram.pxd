@@ -3,7 +3,7 @@
 from libc.stdint cimport int64_t
 
 cdef enum:
-    BUCKETS = 16  # One for each bound, and one for longer durations.
+    BUCKETS = 16  # There is a bucket for each entry of BOUNDS_NS, and one for longer durations.
 
 
 cdef class Histogram:

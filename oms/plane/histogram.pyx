@@ -2,7 +2,7 @@
 
 cimport cython
 
-BOUNDS_NS = tuple([  # 0.1 ms to 5 s
+BOUNDS_NS = tuple([  # The buckets' upper bounds range from 0.1 ms to 5 s.
     digits * 10**power for power in (0, 1, 2, 3, 4) for digits in (100_000, 250_000, 500_000)
 ])
 cdef int64_t bounds_ns[BUCKETS - 1]

@@ -34,16 +34,22 @@ class Guarded(Generic[_P]):
 class ReadableBase:
     _is_closed: bool
     def look(self) -> None:
-        """Schedule a read if a message is waiting. Call this after a send, and periodically."""
+        """Schedule a read if a message waits on the ZeroMQ socket.
+
+        Call this after a send, and periodically.
+        """
 
     def _drain(self) -> None: ...
 
 class TimerBase:
     def pushed(self, frame: bytes, now_ns: int) -> None:
-        """Time the last command of this push if it is an order and no other is being timed."""
+        """Begin to measure the latency of the last command in a frame that was sent to the leader.
+
+        Only an order is timed, and only if no other order is being timed.
+        """
 
     def before(self, take: _OnMessage) -> _OnMessage:
-        """Return a function that shows a message to the timer and then passes it to `take`."""
+        """Wrap the handler `take`, so that the latency timer sees each message first."""
 
 class WiresBase:
     def push(self, node_id: str, frame: bytes) -> bool:
@@ -54,7 +60,10 @@ class WiresBase:
 class EventOrderBase:
     next_seq: int
     def offer(self, first_seq: int, data: bytes) -> list[bytes]:
-        """Take published or replayed records. Return the runs that are now next in order."""
+        """Accept published or replayed event records, which can arrive in any order.
+
+        Return the batches of records that now continue the event sequence without a gap.
+        """
 
     def _unseen_part(self, first_seq: int, data: bytes) -> bytes:
         """Return the records from `next_seq` on, and advance `next_seq` past them."""
@@ -68,27 +77,30 @@ class EventsBase:
 
     def _queue_events(self, ready: list[bytes]) -> None: ...
     def _hand_on_queue(self) -> None:
-        """Pass events to the reader until one needs a newer directory."""
+        """Pass queued events to the reader, until one needs newer reference data from a node."""
 
 # ---- link_window.pxi
 
 @final
 class Window:
-    """The undecided commands of one login of one session."""
+    """The commands of one login of one session whose outcome is not known yet."""
 
     session_id: int
     conn_epoch: int
     nonce: int
-    listener: Listener | None  # None after a disconnect; a Logout follows the last outcome.
+    # The listener is None after the client has disconnected. A Logout is then sent after the last
+    # command's outcome has arrived.
+    listener: Listener | None
     progress_ns: int
-    acknowledged: int  # The client_seq up to which outcomes are known.
+    acknowledged: int  # The outcomes of all commands up to this `client_seq` are known.
     in_flight: deque[OrderCommand]
-    waiting: deque[OrderCommand]  # These follow the commands in flight.
+    # These commands have not been sent yet, and follow those in `in_flight`.
+    waiting: deque[OrderCommand]
     is_full: bool
-    logout_ns: int  # When the Logout was last pushed.
+    logout_ns: int  # This is when the Logout was last sent to the leader.
     logout_count: int
-    farewell: Farewell | None  # The further fields of the Logout.
-    episode: int  # The client_seq from which the engine last requested a resend.
+    farewell: Farewell | None  # These are the additional fields for the session's Logout command.
+    episode: int  # This is the `client_seq` from which the engine last requested a resend.
     def __init__(
         self,
         session_id: int,
@@ -100,13 +112,16 @@ class Window:
 
 class CourierBase:
     def submit(self, window: Window, commands: Sequence[OrderCommand], now_ns: int) -> None:
-        """Add a session's next commands."""
+        """Queue a session's next commands for the leader. Any that exceed its window must wait."""
 
     def acknowledge(self, window: Window, client_seq: int, now_ns: int, not_after_ns: int) -> bool:
-        """Remove the commands up to `client_seq`. Return False if that one was never sent."""
+        """Remove the commands up to `client_seq` from the window, because their outcome is known.
+
+        Return False if that command was never sent.
+        """
 
     def take(self, count: int) -> list[Command]:
-        """Remove and return at most `count` commands to push."""
+        """Remove and return at most `count` of the commands that are queued for the leader."""
 
 # ---- link_output.pxi
 
@@ -122,7 +137,7 @@ class OutputQueue:
 # ---- link_commands.pxi
 
 class RunListener:
-    """A listener that can take many events at a time."""
+    """A session's listener that can take many consecutive events in one call."""
 
     def deliver_run(self, data: bytes, start: int, end: int) -> int:
         """Take the session's events from these records, which may include other sessions'.
@@ -134,20 +149,20 @@ class VenueLinkBase:
     is_blocked: bool
     _pushed_ns: int
     def not_after_ns(self) -> int:
-        """The log time until which a command that is pushed now may be executed."""
+        """Return the deadline, in the log's time, for executing a command that is sent now."""
 
     def submit(self, window: Window, commands: Sequence[OrderCommand | Act]) -> None:
-        """Push commands after the session's earlier ones.
+        """Send commands to the leader, after the session's earlier ones.
 
-        They are pushed at once if nothing was pushed for PUSH_AT_ONCE_AFTER_NS, and otherwise at
-        the end of the event loop's turn.
+        They are sent at once if nothing was sent for PUSH_AT_ONCE_AFTER_NS, and otherwise at the
+        end of the event loop's iteration.
         """
 
     def flush(self) -> None:
-        """Push all waiting commands, in frames of at most PUSH_COMMANDS_MAX."""
+        """Send all queued commands to the leader, in frames of at most PUSH_COMMANDS_MAX."""
 
     def take_events(self, data: bytes) -> None:
-        """Acknowledge decided commands, deliver each session's events, and write the output."""
+        """Acknowledge the commands that these events decide, and send the events to clients."""
 
     def _flush_soon(self) -> None: ...
 
@@ -165,7 +180,7 @@ class ConnectionBase(RunListener):
 
     def _carry_out(self, actions: Iterable[object]) -> None: ...
     def _submit(self, commands: Sequence[OrderCommand | Act]) -> None:
-        """Submit the commands and clear the list."""
+        """Pass the commands on for sending to the leader, and clear the list."""
 
     def _send(self, packet: bytes) -> None: ...
 
@@ -177,15 +192,18 @@ class StreamBase:
 
 @final
 class PathCounts:
-    """The requests of one gateway's clients, by path. The keys are `compiled` and `general`."""
+    """Counts a gateway's client requests by whether compiled code or Python translated them.
+
+    The keys of the counts are `compiled` and `general`.
+    """
 
     @property
     def orders(self) -> dict[str, int]:
-        """The numbers of new orders."""
+        """The number of new orders that took the compiled path, and the general Python path."""
 
     @property
     def changes(self) -> dict[str, int]:
-        """The numbers of replaces and cancels."""
+        """The number of replaces and cancels that took the compiled path, and the general path."""
 
     def add(self, commands: list[_Item], *, is_compiled: bool) -> None:
         """Count the orders, replaces and cancels in a list. Other items are ignored."""
@@ -194,13 +212,15 @@ class TranslatorBase:
     def command(
         self, packet: bytes, client_seq: int, not_after_ns: int
     ) -> OrderCommand | tuple[object, ...]:
-        """Return the command or the part of a link in an unsequenced packet.
+        """Translate an OUCH request from a SoupBinTCP unsequenced packet into a command.
+
+        The result is a tuple if the request is one order of a group of linked orders.
 
         Raises: ProtocolError.
         """
 
 class OuchSessionBase:
-    """gateways/tcp/actions.py describes the methods that a connection calls."""
+    """The compiled base of an OUCH session. gateways/tcp/actions.py describes its methods."""
 
     def receive(self, data: bytes, now_ns: int, not_after_ns: int) -> list[Action]: ...
     def deliver_run(self, data: bytes, start: int, end: int) -> tuple[list[bytes], int]: ...

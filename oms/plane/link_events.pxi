@@ -45,7 +45,8 @@ cdef class EventOrderBase:
 
 cdef class EventsBase:
     cdef public int64_t log_time_ns, whole_seq, _needed_seq, _directory_seq
-    cdef public int64_t log_offset_ns  # The log's time minus the monotonic time, or 0 if unknown.
+    # This is the log's time minus the monotonic time, or 0 if that is unknown.
+    cdef public int64_t log_offset_ns
     cdef public EventOrderBase _order
     cdef public object leader, _inbox, _reader, on_delivered
 
@@ -67,7 +68,9 @@ cdef class EventsBase:
         event_seqs = self.leader.event_seqs
         if last_seq > event_seqs.get(node_id, 0):
             event_seqs[node_id] = last_seq
-        if size < engine_frame_bytes_max // 2:  # A longer one may be part of an entry.
+        # Only a short frame certainly ends with the last event of a log entry. A longer frame may
+        # hold just a part of an entry's events.
+        if size < engine_frame_bytes_max // 2:
             self.whole_seq = max(self.whole_seq, last_seq)
         self._queue_events(self._order.offer(header.number, rest(frame, sizeof(FrameHeader))))
         if self._order._waiting:

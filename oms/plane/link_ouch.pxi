@@ -29,7 +29,7 @@ cdef class TranslatorBase:
             self._paths.count(request, is_compiled=True)
             return request
         request = self.translate(packet, 1, client_seq, not_after_ns)
-        if isinstance(request, tuple):  # It is a part of a link.
+        if isinstance(request, tuple):  # A tuple is one order of a group of linked orders.
             self._paths.count(request.order, is_compiled=False)
         else:
             self._paths.count(request, is_compiled=False)
@@ -41,9 +41,10 @@ cdef class OuchSessionBase:
     cdef public StreamBase _stream
     cdef public TranslatorBase _translator
     cdef public object session_id, _symbols, _midnight_ns, _heard_ns, _sent_ns, _encode
-    cdef public list _link_parts  # The messages of a link whose last message has not arrived.
-    cdef bytes incomplete  # The start of a packet whose end has not arrived.
-    cdef int64_t position  # The offset of `incomplete` in the stream.
+    # These are the messages of a group of linked orders whose last message has not arrived.
+    cdef public list _link_parts
+    cdef bytes incomplete  # These are the received bytes of a packet whose end has not arrived.
+    cdef int64_t position  # This is the offset of `incomplete` in the connection's byte stream.
 
     def receive(self, bytes data not None, now_ns, not_after_ns):
         cdef list actions = []
@@ -57,7 +58,10 @@ cdef class OuchSessionBase:
         return actions
 
     cdef object take_packets(self, bytes data, list actions, not_after_ns):
-        """Split the stream as `soupbin.FrameSplitter` does. A test compares the two."""
+        """Split `data` into SoupBinTCP packets, and handle each complete one.
+
+        The splitting must equal that of `soupbin.FrameSplitter`, and a test compares the two.
+        """
         cdef Py_ssize_t start = 0, length, end
         cdef bytes packet
         while len(data) - start >= 2:
@@ -82,7 +86,8 @@ cdef class OuchSessionBase:
     cpdef object submit(self, frame, list actions, not_after_ns):
         client_seq = self._stream.client_seq + 1
         request = self._translator.command(frame, client_seq, not_after_ns)
-        if self._link_parts or isinstance(request, tuple):  # Only a part of a link is a tuple.
+        # Linked orders are collected until their group is complete. Only they arrive as tuples.
+        if self._link_parts or isinstance(request, tuple):
             self._collect(request, actions)
             return
         actions.append(request)

@@ -1,7 +1,8 @@
 # The connections that have output to write.
 #
 # Output caused by events is written directly after the frame with those events. Any other output is
-# written at the end of the event loop's turn. Either way a connection writes its messages together.
+# written at the end of the event loop's iteration. Either way a connection writes its messages
+# together.
 
 cimport cython
 
@@ -27,7 +28,7 @@ cdef class OutputQueue:
             self.call_soon(self.flush)
 
     cdef void hold(self) noexcept:
-        """The caller will call `flush` itself, so the event loop need not."""
+        """Stop `add` from scheduling a flush, because the caller will call `flush` itself."""
         self.is_flush_due = True
 
     cpdef object flush(self):

@@ -6,9 +6,10 @@ from libc.stdint cimport int64_t
 from oms.plane.clocks cimport system_monotonic_ns
 from oms.plane.zmq_socket cimport ZmqSocket
 
-# After either amount the loop's other work gets its turn, such as heartbeats to the leader.
+# After this many messages, or BYTES_PER_TURN bytes, reading a socket yields to the event loop's
+# other work, such as heartbeats to the leader.
 MESSAGES_PER_TURN = 256
-BYTES_PER_TURN = 1 << 18  # About 10 ms of work.
+BYTES_PER_TURN = 1 << 18  # Handling this many received bytes takes about 10 ms.
 
 cdef int64_t messages_per_turn = MESSAGES_PER_TURN
 cdef int64_t bytes_per_turn = BYTES_PER_TURN

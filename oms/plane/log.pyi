@@ -16,7 +16,8 @@ _OnFatal: TypeAlias = Callable[[str, str], NoReturn]
 _Entry: TypeAlias = tuple[bytes, int, int]
 
 HAS_SODIUM: Final[bool]
-SYNCS: Final[Histogram]  # The duration of each sync. A process has one journal.
+# This has the duration of each journal sync. It is global, because a process has one journal.
+SYNCS: Final[Histogram]
 
 # ---- log_system.pxi and log_sync_thread.pxi
 
@@ -32,7 +33,7 @@ def take_longest_sync_ns() -> int:
 # ---- log_records.pxi
 
 def record_bytes(length: int) -> int:
-    """The size of a record with a payload of `length` bytes."""
+    """Return the size of a journal record with `length` bytes of payload, header and padding."""
 
 def pack_record(
     previous_chain: int, payload: bytes, log_index: int, term: int, synced_records: int, kind: int
@@ -40,7 +41,7 @@ def pack_record(
     """Return a record with its header and padding."""
 
 def pack_position(number: int, offset: int) -> int:
-    """Combine a segment's number and an offset in it."""
+    """Return a position in the journal, which combines a segment's number and an offset in it."""
 
 # ---- log_journal.pxi
 
@@ -55,16 +56,19 @@ class WriterBase:
     capacity: int
     chain: int
     records: int
-    is_dirty: bool  # Records were written after the last call of `sync` or `start_sync`.
+    # This is true if records were written after the last call of `sync` or `start_sync`.
+    is_dirty: bool
     _syncing_records: int
     def write(self, payload: bytes, log_index: int, term: int, kind: int) -> int:
         """Append a record and return its offset in segment `number`. Raises: JournalFullError."""
 
     def sync(self) -> None:
-        """Put all records on disk, and then write the mark."""
+        """Sync all records to disk, and then store the number of synced records in the mark
+        file.
+        """
 
     def start_sync(self) -> None:
-        """Like `sync`, but leave the wait to the sync thread if the disk was recently slow."""
+        """Sync the records to disk, but on the sync thread if the disk was recently slow."""
 
     def _note_synced(self, records: int, took_ns: int) -> None: ...
     def _write_mark(self) -> None: ...
@@ -76,7 +80,7 @@ class MapBase:
     _run_terms: list[int]
     @property
     def last_term(self) -> int:
-        """The term of the last entry, or of the base."""
+        """The term of the log's last entry, or of its compacted base if it has no entries."""
 
     def append(self, position: int, term: int) -> None: ...
 
@@ -91,7 +95,10 @@ class JournalBase:
     last_index: int
     base_index: int
     def synced_index(self) -> int:
-        """The last entry on disk. The result is too low while a truncation is unsynced."""
+        """Return the index of the last entry that is synced to disk.
+
+        The result is too low while a truncation is unsynced.
+        """
 
     def add(self, command: bytes, idx: int, term: int) -> None:
         """Append one entry. It is durable only after `sync`. Raises: JournalFullError."""
@@ -102,7 +109,10 @@ class LinkError(Exception):
     """The peer broke the protocol or failed to authenticate. The link must be closed."""
 
 class RankedBase:
-    """Compares by name and hashes by rank, independently of the process's hash seed."""
+    """A Raft node's identity, which compares by name and hashes by rank.
+
+    The hash therefore does not depend on the process's hash seed.
+    """
 
     node_id: str
     rank: int
@@ -117,10 +127,13 @@ class SessionBase:
     peer_id: str | None
     frame_bytes_max: int
     def seal(self, body: bytes, term: int, trading_date: int) -> bytes:
-        """Return the next frame."""
+        """Encrypt and authenticate `body`, and return it as the connection's next frame."""
 
     def open(self, frame: bytes) -> tuple[bytes, int]:
-        """Return a frame's body and its sender's trading date. Raises: LinkError."""
+        """Decrypt a frame, and return its body and its sender's trading date.
+
+        Raises: LinkError.
+        """
 
     def _use_keys(self, sealing: bytes, opening: bytes) -> None: ...
 
@@ -136,13 +149,16 @@ class TransportBase:
         """Pass each frame that has arrived to `_shake_hands` or `_on_body`."""
 
     def _send_body(self, link: LinkBase, body: bytes) -> bool:
-        """Seal and send a message. Return False if it had to be passed to `_put`."""
+        """Encrypt and send a message. Return False if the socket did not take all of it.
+
+        The rest is then passed to `_put`, which buffers it or closes the link.
+        """
 
 # ---- log_core.pxi
 
 @final
 class Progress:
-    """What a follower has, lacks and was sent."""
+    """The leader's record of what a follower has, what it lacks, and what it was sent."""
 
     next_index: int
     is_probing: bool
@@ -151,30 +167,34 @@ class Progress:
     sent_at_s: float
     told_commit: int
     room: int
-    may_lead: bool | None  # None until the follower has replied.
+    # This is whether the follower is fit to lead, or None until it has replied.
+    may_lead: bool | None
     def __init__(self, next_index: int, *, room: int = ...) -> None: ...
 
 class CoreBase:
-    role: int  # FOLLOWER, CANDIDATE or LEADER
+    role: int  # The role is FOLLOWER, CANDIDATE or LEADER.
     term: int
     commit_index: int  # The last entry that is known to be committed.
     applied_index: int  # The last entry that was passed to a callback.
     _timeout_s: float  # The election timeout. Each wait is between one and two times as long.
-    _election_at_s: float  # A follower that hears no leader until then asks for pre-votes.
+    # A follower that has received nothing from a leader by this time requests pre-votes.
+    _election_at_s: float
     _heartbeat_at_s: float  # When a leader sends its next heartbeat.
-    _notice_at_s: float  # When a leader sends a commit index that no entry has carried.
+    # This is when a leader sends a new commit index on its own, if no entry has carried it.
+    _notice_at_s: float
     _heard_leader_s: float
     _clock: Callable[[], float]
-    _draw: Callable[[], float]  # Uniform between 0 and 1.
+    _draw: Callable[[], float]  # This function returns a uniform random number between 0 and 1.
     _on_commit: Callable[[int, int, bytes], None]
     _on_fatal: _OnFatal
     def _draw_timeout_s(self) -> float: ...
     def _restart_timeout(self) -> None: ...
     def _note_committed(self, log_index: int) -> None: ...
     def _hand_out_committed(self) -> None:
-        """Count confirmations if this node leads, and apply what is committed.
+        """Advance the commit index if this node leads, and apply the committed entries.
 
-        Nothing happens while the journal is dirty, so that new entries are sent and synced first.
+        Nothing happens while the journal has new, unsynced records, so that new entries are sent
+        and synced first.
         """
 
     def _count(self) -> None:
@@ -191,12 +211,15 @@ class CoreBase:
 
 @final
 class Peer:
-    """A node at the other end of a steady link. A follower's leader has no progress."""
+    """A connected Raft peer, as the log's fast path (its steady state) sees it.
+
+    `progress` is None if the peer is this follower's leader.
+    """
 
     def __init__(self, node: RankedBase, link: LinkBase, progress: Progress | None) -> None: ...
 
 class SteadyLog(SteadyPort):
-    """oms/replication/port.py describes the public methods."""
+    """The Raft log's compiled fast path. oms/replication/port.py describes the public methods."""
 
     _clock: Callable[[], float]
     @property

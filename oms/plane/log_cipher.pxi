@@ -18,7 +18,8 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from oms.plane.log_constants import KEY_BYTES, SEALED_HEAD, TAG_BYTES
 
 
-cdef packed struct SealedHead:  # The layout of SEALED_HEAD, which is checked below.
+# This struct must have the layout of SEALED_HEAD, which is checked below at import.
+cdef packed struct SealedHead:
     uint32_t length
     uint64_t number
     uint64_t cluster_id
@@ -77,9 +78,10 @@ HAS_SODIUM = bool(
 
 @cython.final
 cdef class Cipher:
-    """Seals or opens the frames of one direction of one connection.
+    """Encrypts or decrypts the frames of one direction of one connection.
 
-    The nonce is the frame's number, which is never reused with a key. The head is authenticated.
+    The nonce is the frame's number, which is never reused with a key. A frame's header is
+    authenticated.
     """
 
     cdef void* state  # libsodium's expanded key, or NULL if `fallback` is used.
@@ -99,7 +101,7 @@ cdef class Cipher:
         free(self.state)
 
     cdef bytes seal(self, const SealedHead* head, bytes body):
-        """Return the complete frame."""
+        """Encrypt `body`, and return the frame: header, ciphertext and authentication tag."""
         cdef Nonce nonce = Nonce(0, head.number)
         cdef bytes frame
         cdef char* start
@@ -116,7 +118,10 @@ cdef class Cipher:
         return frame
 
     cdef bytes open(self, const char* frame, Py_ssize_t size):
-        """Return the body, or None if the seal is wrong. `size` covers at least head and tag."""
+        """Decrypt a frame and return its body, or None if its authentication fails.
+
+        `size` must cover at least the header and the authentication tag.
+        """
         cdef Nonce nonce = Nonce(0, (<const SealedHead*> frame).number)
         cdef bytes body
         if self.state == NULL:

@@ -20,7 +20,7 @@ cdef double never = NEVER
 
 
 cdef inline bint is_raw(bytes command) except -1:
-    """Whether a command is the owner's entry, rather than one of the log's own."""
+    """Return whether a command is an application's entry, and not a no-op or membership change."""
     return len(command) > 0 and command[0] == raw_marker
 
 
@@ -48,7 +48,7 @@ cdef class CoreBase:
     cdef public dict _matched, _responded_s
     cdef public JournalBase _journal
     cdef public object _clock, _draw, _on_commit, _on_fatal
-    cdef int64_t own_entries_applied  # Counts no-ops and membership changes.
+    cdef int64_t own_entries_applied  # This counts the applied no-ops and membership changes.
 
     def __cinit__(self):
         self._notice_at_s = never

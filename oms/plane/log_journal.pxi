@@ -27,7 +27,10 @@ cdef int64_t entry_overhead_bytes = ENTRY_OVERHEAD_BYTES
 
 
 cdef class MakerBase:
-    """The fields of SegmentMaker that are checked for every entry. Its thread sets them."""
+    """The fields of SegmentMaker, which prepares journal segments, that each append checks.
+
+    SegmentMaker's thread sets them.
+    """
 
     cdef public object fault, broken
 
@@ -40,12 +43,14 @@ cdef class WriterBase:
     cdef public object _on_fatal
     cdef public int64_t offset, capacity, records, _synced_records
     cdef public int64_t _hurry_at
-    cdef public int64_t _notify_at  # A write beyond this offset notifies the segment maker.
+    # A write beyond this offset notifies the thread that prepares the next segment.
+    cdef public int64_t _notify_at
     cdef public bint is_dirty
     cdef public object _thread, _clock
     cdef int64_t consecutive_slow_syncs
-    cdef public int64_t _thread_syncs  # How many more syncs a leader leaves to its thread.
-    cdef public int64_t _syncing_records  # What the thread's running sync covers, or 0.
+    cdef public int64_t _thread_syncs  # A leader leaves this many more syncs to its sync thread.
+    # This is the record count that the sync thread's running sync covers, or 0 if none runs.
+    cdef public int64_t _syncing_records
 
     cpdef int64_t write(self, bytes payload, uint64_t log_index, uint64_t term, int kind) except -1:
         cdef int64_t offset, size = record_bytes(len(payload)), written = 0
@@ -75,7 +80,9 @@ cdef class WriterBase:
         return offset
 
     cpdef object sync(self):
-        if self._syncing_records:  # The kernel may report an error to only one of two syncs.
+        # Wait for the sync thread first, because the kernel may report an error to only one of two
+        # concurrent syncs.
+        if self._syncing_records:
             self._collect_sync(wait=True)
         if self._synced_records < self.records:
             self.sync_on_loop()
@@ -93,7 +100,8 @@ cdef class WriterBase:
         if not self.is_dirty:
             return
         if self._syncing_records:
-            self.is_dirty = False  # `finish_sync` starts the next sync.
+            # A sync is already running, and `finish_sync` will start the next one.
+            self.is_dirty = False
         elif self._thread_syncs and self._thread is not None:
             self.is_dirty = False
             self._request_sync()
@@ -124,7 +132,7 @@ cdef class WriterBase:
             self._on_fatal("journal_io_error", str(error))
 
     cdef bint is_healthy(self) except -1:
-        """Whether the segment maker has reported neither a full disk nor an error."""
+        """Return whether the thread that prepares segments has reported no full disk or error."""
         return self._maker.fault is None and self._maker.broken is None
 
     cdef bint fits(self, int64_t size) except -1:
@@ -136,7 +144,8 @@ cdef class WriterBase:
 
 cdef class MapBase:
     cdef public int64_t base_index
-    cdef public array.array _positions  # Of type code Q.
+    # This array of type code Q has each entry's position in the journal.
+    cdef public array.array _positions
     cdef public list _run_starts, _run_terms
 
     @property
@@ -156,7 +165,8 @@ cdef class MapBase:
 
 
 cdef class CacheBase:
-    cdef public list _ring  # A dictionary would pause the node whenever it is resized.
+    # The cache is a ring buffer, because a dictionary would pause the node whenever it is resized.
+    cdef public list _ring
     cdef public int64_t _bytes, _count, _low, _memory_bytes_max
 
     cpdef object put(self, tuple entry):

@@ -1,4 +1,4 @@
-# The links between nodes: frames are read, split, opened, sealed and sent.
+# The links between nodes: frames are read, split, decrypted, encrypted and sent.
 #
 # These are the bases of RaftSession, Link, RaftTransport, RankedNode and FrameStamps. Handshakes,
 # dialing, closing and buffering for a full socket remain in those classes.
@@ -12,7 +12,8 @@ from oms.plane.steady_port cimport SteadyPort
 from oms.plane.log_constants import FRAME_HEAD
 
 cdef enum:
-    LENGTH_BYTES = 4  # A frame's length does not include this field.
+    # This is the size of a frame's length field, which the length itself does not include.
+    LENGTH_BYTES = 4
     RECEIVE_BYTES = 256 << 10
     RECEIVE_TURNS = 8  # One socket is read at most this often before the others are served.
 
@@ -70,7 +71,10 @@ cdef class SessionBase:
         return body, (<const SealedHead*> PyBytes_AS_STRING(frame)).trading_date
 
     cdef bytes open_frame(self, const char* frame, Py_ssize_t size):
-        """Return the body. The head may be trusted only after this has returned."""
+        """Decrypt and verify a frame, and return its body.
+
+        The frame's header may be trusted only after this method has returned.
+        """
         cdef const SealedHead* head = <const SealedHead*> frame
         if size < head_bytes + tag_bytes:
             raise LinkError("frame shorter than its seal")
@@ -89,7 +93,8 @@ cdef class SessionBase:
 
 cdef class LinkBase:
     cdef readonly object sock
-    cdef int fd  # -1 if the socket is closed or is not the system's.
+    # The descriptor is -1 if the socket is closed, or is a replacement such as a simulated one.
+    cdef int fd
     cdef public SessionBase session
     cdef public bytearray buffer
     cdef public int64_t unsent_bytes
@@ -120,7 +125,7 @@ cdef class TransportBase:
         self.read(link, never_steady)
 
     cdef object read(self, LinkBase link, SteadyPort steady):
-        """Handle the messages that have arrived. Each is offered to `steady` first."""
+        """Read and handle a link's messages. Each is first offered to the fast path `steady`."""
         cdef Py_ssize_t count
         cdef bytes data
         for _ in range(RECEIVE_TURNS):
@@ -180,7 +185,8 @@ cdef class TransportBase:
             return
         body = link.session.open_frame(frame, size)
         if self._links.get(peer_id) is not link:
-            return  # A newer connection has replaced this one.
+            # The frame is dropped, because a newer connection to the peer has replaced this one.
+            return
         node = self._peers[peer_id]
         self._stamps.heard(peer_id, head.trading_date)
         if head.trading_date < self._stamps.trading_date or not steady.take_message(node, body):
@@ -194,7 +200,8 @@ cdef class TransportBase:
             sent = try_send(link.sock, link.fd, frame)
         if sent == len(frame):
             return True
-        self._put(link, frame[sent:])  # It tries again, and buffers the rest or closes the link.
+        # `_put` tries again to send the rest, and otherwise buffers it or closes the link.
+        self._put(link, frame[sent:])
         return False
 
 

@@ -11,17 +11,19 @@ from oms.plane.log_constants import APPEND_ENTRIES_TAG, APPEND_REPLY_TAG, ROOM
 
 cdef enum:  # Type bytes of the MessagePack specification.
     FIXINT_END = 0x80
-    FIXARRAY = 0x90  # The low four bits are the length.
+    FIXARRAY = 0x90  # The low four bits of this type byte are the array's length.
     FALSE = 0xC2
     TRUE = 0xC3
-    BIN_8 = 0xC4  # Followed by the codes for lengths of 16 and 32 bits.
-    UINT_8 = 0xCC  # Followed by the codes for 16, 32 and 64 bits.
+    BIN_8 = 0xC4  # The next two type bytes are for binary data with lengths of 16 and 32 bits.
+    UINT_8 = 0xCC  # The next three type bytes are for unsigned integers of 16, 32 and 64 bits.
     ARRAY_16 = 0xDC
 
 cdef enum:
-    MESSAGE_FIELDS = 7  # Both messages have a tag and six fields.
-    FIELDS_BYTES_MAX = 64  # Either message without the bytes of its entry.
-    INDEX_BITS = 62  # Larger numbers are left to the general decoder, which checks the limit.
+    MESSAGE_FIELDS = 7  # AppendEntries and AppendReply each have a tag and six fields.
+    # An AppendReply, or an AppendEntries without its entry's bytes, is at most this long.
+    FIELDS_BYTES_MAX = 64
+    # Numbers with more bits than this are left to the general decoder, which checks the limit.
+    INDEX_BITS = 62
 
 cdef uint8_t entries_tag = APPEND_ENTRIES_TAG
 cdef uint8_t reply_tag = APPEND_REPLY_TAG
@@ -45,7 +47,7 @@ cdef struct ReplyFields:
 cdef struct Reader:
     const uint8_t* at
     const uint8_t* end
-    bint has_failed  # Once set, values that are read have no meaning.
+    bint has_failed  # Once this flag is set, the values that are read have no meaning.
 
 
 # ---- writing
@@ -95,7 +97,7 @@ cdef bytes write_entries(const EntriesFields* fields, bytes command):
 
 
 cdef bytes write_reply(const ReplyFields* fields):
-    """Encode the AppendReply of a follower that has matched and has room."""
+    """Encode the AppendReply of a follower whose log matches and whose disk has free space."""
     cdef uint8_t start[FIELDS_BYTES_MAX]
     cdef uint8_t* at = put_byte(start, FIXARRAY + MESSAGE_FIELDS)
     at = put_number(at, reply_tag)
@@ -162,7 +164,7 @@ cdef inline uint64_t get_array_length(Reader* reader) noexcept nogil:
 
 
 cdef bytes get_bytes(Reader* reader):
-    """Read at least one byte of binary data."""
+    """Read a MessagePack binary value, and set `has_failed` if it is empty or malformed."""
     cdef uint64_t code = get_big_endian(reader, 1), size = 0
     if BIN_8 <= code < BIN_8 + 3:
         size = get_big_endian(reader, 1 << (code - BIN_8))
@@ -174,8 +176,10 @@ cdef bytes get_bytes(Reader* reader):
 
 
 cdef list read_entries(bytes body, EntriesFields* fields):
-    """Decode an AppendEntries whose entries are all of the message's term and that does not allow
-    the reserve. Return the entries' commands.
+    """Decode an AppendEntries into `fields`, and return its entries' commands.
+
+    Return None unless all entries are of the message's term, and the message does not allow the use
+    of the reserved disk space.
     """
     cdef Reader reader = reader_of(body)
     cdef list commands = []
@@ -195,7 +199,7 @@ cdef list read_entries(bytes body, EntriesFields* fields):
 
 
 cdef bint read_reply(bytes body, ReplyFields* fields) except -1:
-    """Decode the AppendReply of a follower that has matched and has room."""
+    """Decode an AppendReply, and return whether it reports a matching log and free disk space."""
     cdef Reader reader = reader_of(body)
     expect_byte(&reader, FIXARRAY + MESSAGE_FIELDS)
     expect_byte(&reader, reply_tag)

@@ -1,4 +1,5 @@
-# Packs the journal's records and its mark. oms/replication/journal_format.py reads them.
+# Packs the journal's records, and its mark, which stores how many records are synced.
+# oms/replication/journal_format.py reads both.
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
 from libc.stdint cimport uint32_t, uint64_t
@@ -51,7 +52,8 @@ cpdef bytes pack_record(
     cdef Py_ssize_t length = len(payload), size = record_bytes(length)
     cdef bytes record = PyBytes_FromStringAndSize(NULL, size)
     cdef RecordHeader* header = <RecordHeader*> PyBytes_AS_STRING(record)
-    memset(<char*> header + size - 8, 0, 8)  # The padding is within the last eight bytes.
+    # Zero the record's padding, which lies within its last eight bytes.
+    memset(<char*> header + size - 8, 0, 8)
     memcpy(header + 1, <const char*> payload, length)
     header[0] = RecordHeader(
         record_marker, length, log_index, term, synced_records,

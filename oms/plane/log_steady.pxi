@@ -42,11 +42,13 @@ cdef class SteadyLog(SteadyPort):
     cdef public object _clock
     cdef public int _sync_fd  # The descriptor of the journal's sync thread, or -1.
     cdef readonly int64_t steady_entries
-    # The following fields are valid only in the steady state.
+    # The following fields are valid only in the steady state, which is the log's fast path.
     cdef readonly list steady_fds
-    cdef list peers  # A leader's connected followers, or a follower's leader.
-    cdef bytes unsent  # The leader's last command, if it has not been sent yet.
-    cdef bint is_reply_due  # A follower sends `reply` after its next sync.
+    # On a leader, these are its connected followers. On a follower, this is just the leader.
+    cdef list peers
+    # This is the leader's last appended command while it has not been sent to the followers.
+    cdef bytes unsent
+    cdef bint is_reply_due  # If this is true, the follower sends `reply` after its next sync.
     cdef ReplyFields reply
 
     def _begin_steady(self, list peers not None):
@@ -56,7 +58,8 @@ cdef class SteadyLog(SteadyPort):
 
     cpdef object end_steady(self):
         self.is_steady = False
-        self.unsent = None  # The general rules send it, because `next_index` has not advanced.
+        # The general Raft code will send the unsent entry, because `next_index` has not advanced.
+        self.unsent = None
         if self.is_reply_due:
             self.is_reply_due = False
             self._core._confirm_after_sync(self.reply.index, self.reply.prev_index)
@@ -112,7 +115,11 @@ cdef class SteadyLog(SteadyPort):
         return node is self._core.leader and self.take_entries(body)
 
     cdef bint take_entries(self, bytes body) except -1:
-        """The special case of `RaftRules._on_append`."""
+        """Append an AppendEntries that directly continues this follower's log, and return True.
+
+        For any other message, change nothing and return False. This is the fast path of
+        `RaftRules._on_append`.
+        """
         cdef CoreBase core = self._core
         cdef JournalBase journal = self._journal
         cdef EntriesFields message
@@ -137,14 +144,18 @@ cdef class SteadyLog(SteadyPort):
         for command in commands:
             journal.add(command, journal.last_index + 1, core.term)
         self.steady_entries += len(commands)
-        # Only a node that may lead enters the steady state.
+        # The reply's `may_lead` is True, because only a node that may lead enters the steady state.
         self.reply = ReplyFields(core.term, journal.last_index, message.prev_index, True)
         self.is_reply_due = True
         core._note_committed(min(message.commit_index, journal.last_index))
         return True
 
     cdef bint take_reply(self, node, bytes body) except -1:
-        """The special case of `RaftRules._on_append_reply`."""
+        """Record a follower's successful AppendReply of the current term, and return True.
+
+        For any other message, change nothing and return False. This is the fast path of
+        `RaftRules._on_append_reply`.
+        """
         cdef CoreBase core = self._core
         cdef ReplyFields reply
         cdef Peer peer
@@ -183,7 +194,10 @@ cdef class SteadyLog(SteadyPort):
         return self._core.role != leader_role or self._core.applied_index < self._journal.last_index
 
     cdef object tick_follower(self):
-        """The special case of `RaftRules.step` for a follower: sync, confirm, apply."""
+        """Sync the journal, acknowledge new entries to the leader, and apply committed ones.
+
+        This is the fast path of `RaftRules.step` for a follower.
+        """
         if seconds_of(self._clock) >= self._core._election_at_s:
             self.end_steady()
             return
@@ -201,7 +215,10 @@ cdef class SteadyLog(SteadyPort):
             self.end_steady()
 
     cdef object tick_leader(self):
-        """The special case of `RaftRules.step` for a leader: send, sync, read, count, apply."""
+        """Send the new entry, sync the journal, read replies, and commit and apply entries.
+
+        This is the fast path of `RaftRules.step` for a leader.
+        """
         cdef CoreBase core = self._core
         cdef double now = seconds_of(self._clock)
         cdef bint may_be_answered = self._journal._writer.is_dirty or now > core._heartbeat_at_s
@@ -220,9 +237,13 @@ cdef class SteadyLog(SteadyPort):
             self.send_heartbeats(now)
 
     cdef object send_entry(self, double now):
-        """The special case of `Replicator.send_new`: every follower lacks only the last entry."""
+        """Send the log's last entry to the followers, each of which lacks only that entry.
+
+        This is the fast path of `Replicator.send_new`.
+        """
         cdef CoreBase core = self._core
-        # A leader is steady only after an entry of its own term, so both terms are the same.
+        # A leader enters the steady state only after an entry of its own term, so the previous
+        # entry's term is the current term.
         cdef EntriesFields message = EntriesFields(
             core.term, core.commit_index, self._journal.last_index - 1, core.term
         )
@@ -235,14 +256,18 @@ cdef class SteadyLog(SteadyPort):
         core._notice_at_s = never
 
     cdef object send_heartbeats(self, double now):
-        """The special case of `RaftCore._library_tick` and `Replicator.send_heartbeats`."""
+        """Send an empty AppendEntries to each follower that needs a heartbeat or the commit index.
+
+        This is the fast path of `RaftCore._library_tick` and `Replicator.send_heartbeats`.
+        """
         cdef CoreBase core = self._core
         cdef EntriesFields message = EntriesFields(
             core.term, core.commit_index, self._journal.last_index, core.term
         )
         cdef Peer peer
         if now > core._heartbeat_at_s and not self.hears_majority(now):
-            self.end_steady()  # The library decides whether this node steps down.
+            # Leave the fast path, so that the Raft library decides whether this node steps down.
+            self.end_steady()
             return
         core._heartbeat_at_s = now + period_s
         core._notice_at_s = never
@@ -252,7 +277,10 @@ cdef class SteadyLog(SteadyPort):
                 self.send_to(peer, write_entries(&message, None), now)
 
     cdef bint hears_majority(self, double now) except -1:
-        """Whether a majority has responded recently. The library's rule allows twice the time."""
+        """Return whether a majority has responded within the election timeout.
+
+        The Raft library's own rule for stepping down allows twice that time.
+        """
         cdef Py_ssize_t heard = 1
         for responded_s in self._core._responded_s.values():
             heard += now - <double> responded_s < self._core._timeout_s
@@ -265,7 +293,11 @@ cdef class SteadyLog(SteadyPort):
             self.end_steady()
 
     cdef object apply_committed(self):
-        """Apply entries. A backlog or one of the log's own entries needs a general tick."""
+        """Apply the committed entries.
+
+        End the steady state after a backlog, a no-op or a membership change, because these need the
+        general Raft code.
+        """
         cdef CoreBase core = self._core
         cdef int64_t own_entries = core.own_entries_applied
         core._hand_out_committed()

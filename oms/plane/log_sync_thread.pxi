@@ -34,7 +34,7 @@ def serve_syncs(int channel):
 
 
 cdef bint receive_request(int channel, SyncRequest* request) noexcept nogil:
-    """Return False when the other end has been shut down."""
+    """Wait for the next sync request. Return False if the other end has been shut down."""
     cdef Py_ssize_t size
     while True:
         size = recv(channel, request, sizeof(SyncRequest), 0)
@@ -43,7 +43,7 @@ cdef bint receive_request(int channel, SyncRequest* request) noexcept nogil:
 
 
 cdef int sync_natively(int fd) noexcept nogil:
-    """Return 0 or an error number."""
+    """Call fdatasync(2), and return 0 or an error number."""
     while fdatasync(fd):
         if errno != EINTR:
             return errno

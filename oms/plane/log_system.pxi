@@ -1,7 +1,7 @@
 # The log's system calls.
 #
 # The system's own functions and sockets are called in C. A replacement, such as a simulated disk or
-# network or a wrapper that injects a fault, is called as the Python object that it is.
+# network or a wrapper that injects a fault, is called through Python.
 
 from cpython.bytearray cimport PyByteArray_AS_STRING
 from cpython.exc cimport PyErr_CheckSignals, PyErr_SetFromErrno
@@ -47,7 +47,7 @@ cdef inline double seconds_of(clock) except? -1:
 
 
 cdef Py_ssize_t write_at(int fd, const void* data, size_t size, int64_t offset) except -1:
-    """Like `os.pwrite`."""
+    """Write at an offset, and return the number of bytes written, as `os.pwrite` does."""
     cdef Py_ssize_t written
     call = os_names["pwrite"]
     if call is not system_pwrite:
@@ -68,7 +68,7 @@ cpdef bint is_sync_native() except -1:
 
 
 cdef int sync_data(int fd) except -1:
-    """Like `system.sync_data`."""
+    """Sync a file's data to disk as `system.sync_data` does, but in C where possible."""
     cdef int result
     if not is_sync_native():
         system.sync_data(fd)
@@ -84,7 +84,7 @@ cdef int sync_data(int fd) except -1:
 
 
 cdef int native_fd(sock) except? -1:
-    """Return the descriptor of a system socket, or -1 for a replacement."""
+    """Return the descriptor of a real socket, or -1 for a replacement such as a simulated one."""
     return sock.fileno() if type(sock) is system_socket else -1
 
 
@@ -110,5 +110,6 @@ cdef Py_ssize_t try_send(sock, int fd, bytes data) except -1:
             return sock.send(data)
         except OSError:
             return 0
-    count = send(fd, <const char*> data, len(data), 0)  # Python ignores SIGPIPE.
+    # No flag is needed against SIGPIPE, because Python ignores that signal.
+    count = send(fd, <const char*> data, len(data), 0)
     return max(count, 0)

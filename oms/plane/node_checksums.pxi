@@ -52,7 +52,10 @@ cdef class EventChecksums:
 
 
 cdef inline uint32_t record_checksum(const EventRecord* event) noexcept:
-    """Each bit of the record changes exactly one bit of the result. A CRC would be slower."""
+    """Return a 32-bit XOR checksum of an event record, which is faster than a CRC.
+
+    Flipping any one bit of the record changes exactly one bit of the result.
+    """
     cdef const uint64_t* words = <const uint64_t*> event
     cdef uint64_t mixed = 0
     cdef size_t place

@@ -13,7 +13,8 @@ from oms.plane.zmq_socket cimport ZmqSocket
 from oms.wire.topic_frames import ordinary_frame
 
 cdef enum:
-    GENERAL_FRAME_COST = 8  # A frame that Python builds counts as this many compiled ones.
+    # In the sending budget, a frame that Python builds counts as this many compiled frames.
+    GENERAL_FRAME_COST = 8
 
 
 cdef class FeedBase:
@@ -26,7 +27,7 @@ cdef class FeedBase:
         cdef const EventRecord* event
         cdef int64_t owner
         cdef dict symbols = self._symbols.known
-        cdef list parts = []  # Topics and frames alternate.
+        cdef list parts = []  # In this list, topics and their frames alternate.
         cdef Py_ssize_t at
         while offset + EVENT_BYTES <= <size_t> len(data) and budget > 0:
             event = <const EventRecord*> (PyBytes_AS_STRING(data) + offset)

@@ -1,4 +1,4 @@
-# The bases of Ingress and Leases: the leader reads the gateways' pushes into its queue.
+# The bases of Ingress and Leases: the leader reads the gateways' commands into its queue.
 
 from oms.plane.zmq_socket cimport ZmqSocket
 
@@ -27,7 +27,7 @@ cdef class IngressBase:
     cdef public object _decode
 
     cdef bint has_room(self) except -1:
-        """Whether the queue has room for the largest push."""
+        """Return whether the queue has room for the most commands that one frame can have."""
         cdef Py_ssize_t queued = len(self._sequencer._queue)
         return queued + push_commands_max <= sequencer_queue_max
 

@@ -3,7 +3,8 @@
 # A ZeroMQ socket's descriptor becomes readable once for each change, and any call on the socket may
 # reset it. A socket is therefore checked when its descriptor is readable, when it had a message at
 # the last poll, and after something was sent on it. Callers report what they sent on and what they
-# read to the end. A message is never slept over, and is found within SENDERS_EVERY polls.
+# read to the end. The poller never sleeps while a message is waiting, and finds each message within
+# SENDERS_EVERY polls.
 #
 # The cost of poll(2) grows with every descriptor. Where epoll exists, the sockets that carry no
 # orders are therefore represented by one epoll descriptor, and are polled only if that is readable.
@@ -44,18 +45,23 @@ cdef class Watch:
     cdef object source
     cdef int fd
     cdef short events, found
-    cdef ZmqSocket socket  # None for a plain descriptor.
+    cdef ZmqSocket socket  # This is None for a plain descriptor.
     cdef bint is_sender
-    cdef bint is_grouped  # Its descriptor is in the poller's `group`.
-    cdef bint is_doubtful  # The socket must be checked even if its descriptor is not readable.
+    # If this is true, the socket's descriptor is in the poller's epoll object, `group`.
+    cdef bint is_grouped
+    # If this is true, the socket must be checked even if its descriptor is not readable.
+    cdef bint is_doubtful
 
 
 @cython.final
 cdef class Poller:
     cdef dict by_source
-    cdef list watches  # In the order of registration.
-    cdef pollfd* fds  # Filled for each poll. It has room for every watch and for the group.
-    cdef object group  # An epoll object, or None.
+    # The polled sockets and descriptors are listed in the order of their registration.
+    cdef list watches
+    # This array is filled for each poll. It has room for every watch and for the epoll descriptor.
+    cdef pollfd* fds
+    # This epoll object represents the sockets that carry no orders. It is None without epoll.
+    cdef object group
     cdef int group_fd
     cdef unsigned long polls
     cdef bint has_sent
@@ -138,16 +144,23 @@ cdef class Poller:
         for watch in self.watches:
             if watch.found and watch.socket is not None and not watch.is_doubtful:
                 watch.is_doubtful = watch.socket.has_message()
-            if watch.is_doubtful:  # It stays so, because its reader may leave messages behind.
+            # The socket stays marked for the next poll, because its reader may leave messages
+            # unread.
+            if watch.is_doubtful:
                 ready.append((watch.source, READABLE))
         return ready
 
     cdef bint poll_descriptors(self, int timeout_ms, bint is_group_one) except -1:
-        """Set `found` of every watch. If the group is polled as one, return whether it is ready."""
+        """Call poll(2), and store each source's result in its `found`.
+
+        With `is_group_one`, one epoll descriptor stands for all grouped sockets, and the result is
+        whether that descriptor is ready.
+        """
         cdef Watch watch
         cdef Py_ssize_t count = 1
         cdef int result
-        self.fds[0] = pollfd(self.group_fd if is_group_one else -1, POLLIN, 0)  # -1 is ignored.
+        # poll(2) ignores a descriptor of -1.
+        self.fds[0] = pollfd(self.group_fd if is_group_one else -1, POLLIN, 0)
         for watch in self.watches:
             if not (is_group_one and watch.is_grouped):
                 self.fds[count] = pollfd(watch.fd, watch.events, 0)

@@ -13,7 +13,8 @@ cdef int64_t slow_request_ns = SLOW_REQUEST_NS
 
 cpdef bint may_start_day(bytes entry) except -1:
     cdef Py_ssize_t offset = BATCH_HEADER_BYTES
-    while offset < len(entry):  # Cython would use a Python `range` for this step.
+    # This is a `while` loop, because Cython would use a slow Python `range` for this step size.
+    while offset < len(entry):
         if <uint8_t> PyBytes_AS_STRING(entry)[offset] == COMMAND_START_DAY:
             return True
         offset += COMMAND_BYTES
@@ -30,10 +31,12 @@ cdef class DigestsBase:
 
 
 cdef class ApplyNoteBase:
-    cdef public object _noted  # A view of the file's word for the entry that is being applied.
-    cdef public object _applied  # A view of the file's word for `applied_index`.
+    # This view of the mapped file has the index of the entry that is being applied, or 0.
+    cdef public object _noted
+    cdef public object _applied  # This view of the mapped file stores `applied_index`.
     cdef public uint64_t suspect
-    cdef public uint64_t applied_index  # The highest that any process of this node has applied.
+    # This is the highest log index that any process of this node has applied.
+    cdef public uint64_t applied_index
 
     cpdef object begin(self, uint64_t log_index):
         self._noted[0] = log_index
@@ -59,7 +62,8 @@ cdef class ReplicaBase:
     cdef ApplyNoteBase note
     cdef object engine_apply, engine_events, engine_digest
     cdef bint has_skip_orders
-    cdef bint needs_general_turn  # Set by an entry with effects that the steady loop cannot handle.
+    # An entry sets this flag if it has effects that the fast loop, `SteadyLoop`, cannot handle.
+    cdef bint needs_general_turn
 
     def _prepare(self):
         self.clocks = Clocks(self.clock.monotonic_ns, self.clock.now_ns)
@@ -72,7 +76,8 @@ cdef class ReplicaBase:
 
     def correct_clock(self, int64_t correction_ns):
         self.clocks.correction_ns = correction_ns
-        # The process may have started with a clock that was ahead.
+        # The tally ignores entries from before its start time, so that time is lowered in case the
+        # process started with a clock that was ahead.
         self.tally.began_ns = min(self.tally.began_ns, self.clocks.wall_ns())
 
     def on_commit(self, log_index, term, bytes entry not None):
@@ -110,7 +115,10 @@ cdef class ReplicaBase:
             self.on_slow_entry(log_index, entry, took_ns)
 
     cdef bytes apply(self, log_index, bytes entry):
-        """Return the entry's events. If the process dies here, the next start knows the entry."""
+        """Apply an entry to the engine, and return its events.
+
+        The entry's index is on file meanwhile, so that the next start knows if the entry crashed.
+        """
         self.note.begin(log_index)
         data = self.engine_events() if self.engine_apply(log_index, entry) else b""
         self.note.end(log_index)

@@ -9,7 +9,8 @@ cdef int64_t pipeline_wait_ns = PIPELINE_WAIT_NS
 cdef int64_t until_commit_ns = 1 << 62
 
 # A commit within PIPELINE_WAIT_NS shows that the disks and the network are fast. Slower commits are
-# then due to busy cores, which more entries would load further. The next entries wait longer.
+# then due to busy cores, which more entries in flight would load further. Each of the next
+# PATIENT_ENTRIES entries therefore waits up to PATIENT_WAIT_NS for earlier entries to commit.
 cdef enum:
     PATIENT_ENTRIES = 1_000
     PATIENT_WAIT_NS = 10_000_000
@@ -19,7 +20,8 @@ cdef class SequencerBase:
     cdef public object _engine, _queue, _tokens, _flying, _proof_token
     cdef public int64_t _queue_start, _last_timestamp_ns
     cdef public bint is_squeezed
-    cdef public bint _must_drain  # The next entry waits until all earlier ones are committed.
+    # If this is true, the next entry waits until all earlier ones are committed.
+    cdef public bint _must_drain
     cdef int64_t proposed_ns, patient_entries
 
     cpdef object _note_commit(self, int64_t took_ns):
@@ -45,7 +47,8 @@ cdef class SequencerBase:
         cdef int64_t applied_ns = self._engine.last_timestamp_ns
         self._last_timestamp_ns = max(self._last_timestamp_ns + 1, applied_ns + 1, now_ns)
         cdef bytes entry = pack_entry(self._last_timestamp_ns, packed)
-        # The start of a day waits for the engine's pending work, which an entry in flight may add.
+        # An entry that starts a day waits for all entries in flight. The day's start must follow
+        # the engine's pending work, and an entry in flight may add such work.
         self._must_drain = may_start_day(entry) and log.pending() > 0
         if self._must_drain or not log.propose(entry):
             self._queue.extendleft(reversed(commands))
@@ -57,7 +60,7 @@ cdef class SequencerBase:
         return True
 
     cdef list take_batch(self):
-        """Remove the next commands whose records fit into one entry."""
+        """Remove and return as many queued commands as fit into one log entry."""
         cdef Py_ssize_t records_left = BATCH_COMMANDS_MAX
         cdef list commands = []
         take = self._queue.popleft

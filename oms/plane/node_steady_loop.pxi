@@ -1,9 +1,10 @@
-# The turns of a node's loop in which nothing happens except orders.
+# The node's fast loop, which runs while nothing happens except orders.
 #
-# After a general turn, oms/node/loop.py checks that the node and its log are steady, and begins
-# this loop for the time until the next periodic work. A steady turn does what a general turn would,
-# in the same order. The loop ends when its time is over, when the log leaves its steady state, when
-# another source is ready, or when an entry has a rare effect. A general turn always follows.
+# A turn is one iteration of a loop. After a turn of the general loop, oms/node/loop.py checks that
+# the node and its log are in their steady state, and begins this loop for the time until the next
+# periodic work. A steady turn does what a general turn would, in the same order. The loop ends when
+# its time is over, when the log leaves its steady state, when another source is ready, or when an
+# entry has a rare effect. A general turn always follows.
 
 cimport cython
 from libc.stdint cimport INT64_MAX, int64_t
@@ -25,7 +26,8 @@ cdef class SteadyLoop:
     cdef SteadyPort log
     cdef Clocks clocks
     cdef object poller, pull
-    cdef Poller system_poller  # The same as `poller`, or None if that is a replacement.
+    # This is `poller` with its C type, or None if `poller` is a replacement such as a test's.
+    cdef Poller system_poller
     cdef IngressBase ingress
     cdef SequencerBase sequencer
     cdef ReplicaBase replica
@@ -68,7 +70,8 @@ cdef class SteadyLoop:
         self.expiry_ns = self.replica.engine.next_due_ns
         self.replica.needs_general_turn = False
         self.link_fds = self.log.steady_fds
-        # The caller has registered the links for this state. That is restored when the loop ends.
+        # The caller has registered the Raft links with the poller according to `awaits_messages`.
+        # That registration is restored when the loop ends.
         self.is_polling_links = self.was_polling_links = self.log.awaits_messages()
         self.is_active = True
 
@@ -101,7 +104,10 @@ cdef class SteadyLoop:
         return max(0, wait_ns // NS_PER_MS + 1)
 
     cdef object serve(self, list ready, list unhandled):
-        """Read replies, which may commit an entry; publish its events; propose the next entry."""
+        """Read Raft messages, publish the events of committed entries, and propose the next entry.
+
+        Ready sources that this loop cannot handle are added to `unhandled`.
+        """
         cdef bint has_pushes = False
         cdef list aside = []
         cdef tuple item
@@ -117,7 +123,8 @@ cdef class SteadyLoop:
             else:
                 unhandled.append(item)
         if not self.log.is_steady:
-            return  # The poller reports unread sockets again.
+            # The general loop takes over, and the poller will report the unread sockets again.
+            return
         self.publish()
         if has_pushes and self.ingress.drain(self.clocks.monotonic_ns()):
             self.note_drained()
@@ -146,9 +153,12 @@ cdef class SteadyLoop:
         cdef int64_t now_ns = self.clocks.wall_ns()
         cdef int64_t offset_ns = now_ns - self.clocks.monotonic_ns()
         if llabs(offset_ns - self.clock_offset_ns) > clock_step_ns:
-            self.log.end_steady()  # The clock was set, so the clock watch must check it first.
+            # The clock was set, so the general loop must check the new time before it is used.
+            self.log.end_steady()
         elif self.replica.engine.is_work_pending:
-            self.log.end_steady()  # The general rules hold back the start of a day.
+            # The engine has pending work, during which the general loop must hold back a day's
+            # start.
+            self.log.end_steady()
         else:
             self.sequencer._propose_batch(self.log, now_ns)
 
@@ -174,7 +184,11 @@ cdef class SteadyLoop:
         return is_expiry_earlier or self.replica.engine.is_work_pending
 
     cdef object poll_links(self, bint is_wanted):
-        """A leader that has committed everything is not woken by its slower follower's reply."""
+        """Turn the polling of the Raft links on or off.
+
+        It is off on a leader that has applied everything, so that a slower follower's reply does
+        not wake it.
+        """
         if is_wanted != self.is_polling_links:
             self.is_polling_links = is_wanted
             for fd in self.link_fds:

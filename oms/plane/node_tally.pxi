@@ -18,7 +18,8 @@ cdef class Tally:
     cdef readonly int64_t orders, executions
     cdef readonly list rejects
     cdef readonly Histogram commits
-    cdef public object on_trip  # It is called with the record of each trip, unless it is None.
+    # This callback, unless it is None, receives each ACCOUNT_TRIPPED record.
+    cdef public object on_trip
 
     def __cinit__(self, int64_t now_ns):
         self.began_ns = now_ns

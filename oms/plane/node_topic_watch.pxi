@@ -1,6 +1,6 @@
 # Notices the events that subscribers with a feed key wait for (oms/node/waiting_topics.py).
 #
-# The events of all other topics leave the node in its steady loop.
+# The events of all other topics do not interrupt the node's fast loop, `SteadyLoop`.
 
 cimport cython
 from cpython.bytes cimport PyBytes_AS_STRING

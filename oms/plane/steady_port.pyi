@@ -1,7 +1,7 @@
-"""The steady methods of oms/replication/port.py, as an interface that compiled code calls in C."""
+"""The fast-path (steady) methods of oms/replication/port.py, for calls from compiled code."""
 
 class SteadyPort:
-    """A log that is never steady. port.py describes the methods."""
+    """A log that never uses the fast path. oms/replication/port.py describes the methods."""
 
     @property
     def is_steady(self) -> bool: ...

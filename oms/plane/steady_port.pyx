@@ -1,6 +1,7 @@
-"""The steady methods of oms/replication/port.py, as an interface that compiled code calls in C.
+"""The fast-path (steady) methods of oms/replication/port.py, for calls from compiled code.
 
-This class is a log that is never steady. SteadyLog in log_steady.pxi overrides every method.
+This class is a log that never uses the fast path. SteadyLog in log_steady.pxi overrides every
+method.
 """
 
 

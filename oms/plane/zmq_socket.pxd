@@ -10,10 +10,12 @@ cdef struct Message:  # zmq_msg_t is 64 opaque bytes with the alignment of a poi
 cdef class ZmqSocket:
     cdef readonly object socket
     cdef readonly bint is_native
-    cdef bint has_more  # The frame that `receive` returned last is not the end of its message.
-    cdef bint is_kept  # `kept` is initialized, and must be closed.
+    # This is true if the frame that `receive` returned last is not the end of its message.
+    cdef bint has_more
+    cdef bint is_kept  # This is true if `kept` is initialized, and must be closed.
     cdef Message kept  # The frame that `receive_and_keep` returned last.
-    cdef object kept_frame  # The same, if it came through the socket's own method.
+    # This replaces `kept` if `receive_and_keep` had to receive the frame through pyzmq.
+    cdef object kept_frame
 
     cdef void* handle(self) except? NULL
     cpdef bint has_message(self) except -1

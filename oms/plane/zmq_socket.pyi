@@ -18,19 +18,22 @@ class ZmqSocket:
         """Whether libzmq is called directly, rather than through the socket's methods."""
 
     def has_message(self) -> bool:
-        """Whether a message can be read. The descriptor signals only later messages."""
+        """Return whether a message can be read. The socket's descriptor signals only new ones."""
 
     def receive(self) -> bytes | None:
         """Return the next frame, or None if there is none."""
 
     def receive_and_keep(self) -> bytes | None:
-        """Like `receive`, but keep the frame's metadata until the next call of this method."""
+        """Return the next frame or None, and keep its metadata for `kept_property`.
+
+        The metadata is kept until the next call of this method.
+        """
 
     def receive_message_and_keep(self) -> list[bytes] | None:
-        """Like `receive_message`, but keep the last frame's metadata."""
+        """Return the next message's frames or None, and keep the last frame's metadata."""
 
     def kept_property(self, name: str) -> str | None:
-        """Return a property of the kept frame's connection, or None if there is none."""
+        """Return a connection property from the metadata of the last kept frame, or None."""
 
     def receive_message(self) -> list[bytes] | None:
         """Return all frames of the next message, or None if there is none."""

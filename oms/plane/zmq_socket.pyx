@@ -103,7 +103,7 @@ cdef class ZmqSocket:
             if zmq_msg_recv(&self.kept, handle, DONTWAIT) >= 0:
                 self.is_kept = True
                 return PyBytes_FromStringAndSize(zmq_msg_data(&self.kept), zmq_msg_size(&self.kept))
-            if errno == EAGAIN:  # An empty message has nothing to release.
+            if errno == EAGAIN:  # Nothing was received, so `kept` is empty and need not be closed.
                 return None
         try:
             self.kept_frame = self.socket.recv(DONTWAIT, copy=False)
