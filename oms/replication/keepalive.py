@@ -1,6 +1,6 @@
 """Finds a link that is open but carries nothing, as behind a proxy that has lost its state.
 
-Called by raft_transport.py about once in CHECK_S. Pure. Followers have nothing to tell each other
+Called by raft_transport.py about once in CHECK_S. Pure. Followers send each other no Raft messages
 until the leader fails, so each end of a link sends a keepalive when it has sent nothing else.
 Silence is counted in checks, so a stall of this process does not count against the peer.
 """
@@ -10,14 +10,20 @@ from typing import Final
 from oms.replication.raft_messages import Current, encode
 
 CHECK_S: Final = 1.0
-# Term 0 is never newer than the receiver's, so release 0.35.0 ignores this message.
+# A keepalive is a message with term 0. That term is never newer than the receiver's, so release
+# 0.35.0 ignores the message.
 KEEPALIVE: Final = encode(Current(0))
-DOUBTFUL_CHECKS: Final = 2  # After so many silent checks, the link is reported as not working.
-DEAD_CHECKS_MIN: Final = 5  # After so many, it is replaced.
+# After this many consecutive checks without a received frame, a link is reported as not working.
+DOUBTFUL_CHECKS: Final = 2
+# A link is replaced after at least this many consecutive checks without a received frame.
+DEAD_CHECKS_MIN: Final = 5
 
 
 class Keepalive:
-    """The traffic of one link. `is_expected` is true once the peer has sent a keepalive."""
+    """Counts how long one link between nodes has been silent, and when it needs a keepalive.
+
+    `is_expected` is true once the peer has sent a keepalive. Silence counts only from then on.
+    """
 
     def __init__(self) -> None:
         self.is_expected = False

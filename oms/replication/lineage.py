@@ -1,4 +1,4 @@
-"""Tells two histories of one cluster ID apart, by the disks on which each was founded.
+"""Distinguishes two unrelated logs (histories) of one cluster ID by the disks they began on.
 
 A node that founds a venue draws a random number for its disk, and nodes pass on all numbers that
 they know. Any two majorities share a name, so a history that an emptied majority has begun has
@@ -27,24 +27,30 @@ _NO_FOUNDER: Final = b""
 
 
 def founded_by(node_id: str) -> Lineage:
-    """Return the lineage with which a founder begins."""
+    """Return the first record of a log's origin: this node, with a new random disk ID."""
     return Lineage({node_id: os.urandom(_DISK_ID_BYTES)})
 
 
 def joined_by(node_id: str, known: Lineage) -> Lineage:
-    """Record that a node is no founder, so that it cannot become one after it is emptied."""
+    """Return `known` with a record that the node has joined the venue, and has not founded it.
+
+    The node then cannot count as a founder after its disk is emptied.
+    """
     if not known.founders or node_id in known.founders:
         return known
     return merged(known, Lineage({node_id: _NO_FOUNDER}))
 
 
 def after_resize(node_id: str, term: int) -> Lineage:
-    """Return the lineage of a node that stays. It is not random, because a step can be repeated."""
+    """Return the log's new origin for a node that stays in the cluster after a resize.
+
+    The disk ID is the term and not a random number, because a step of the resize can be repeated.
+    """
     return Lineage({node_id: term.to_bytes(_DISK_ID_BYTES, "little")})
 
 
 def differ(one: Introduction, other: Introduction) -> bool:
-    """Return whether two nodes belong to different histories."""
+    """Return whether two nodes have unrelated logs, judged by the disks on which these began."""
     if not (one.is_admitted and other.is_admitted):
         return False
     founders = other.lineage.founders
@@ -54,13 +60,16 @@ def differ(one: Introduction, other: Introduction) -> bool:
 
 
 def _predates(node: Introduction, lineage: Lineage) -> bool:
-    """Return whether a node has a history without founders, which `lineage` cannot be part of."""
+    """Return whether the node's log began before founders were recorded, but `lineage`'s did not.
+
+    The two logs are then unrelated.
+    """
     is_older = node.has_term and not node.lineage.founders
     return is_older and bool(lineage.founders) and not lineage.has_unrecorded_members
 
 
 def merged(one: Lineage, other: Lineage) -> Lineage:
-    """Return what two admitted nodes of the same history know together."""
+    """Combine the founders that two admitted nodes with the same log know of."""
     founders = one.founders | other.founders
     if not founders:
         return UNRECORDED
@@ -69,7 +78,10 @@ def merged(one: Lineage, other: Lineage) -> Lineage:
 
 
 def read(journal: Path) -> Lineage:
-    """Read the lineage in a journal's directory. Raises: JournalDamagedError."""
+    """Read the record of the log's founders from a journal's directory.
+
+    Raises: JournalDamagedError.
+    """
     try:
         data = (journal / FILE).read_bytes()
     except FileNotFoundError:
@@ -81,7 +93,7 @@ def read(journal: Path) -> Lineage:
 
 
 def write(journal: Path, lineage: Lineage) -> None:
-    """Store the lineage durably in a journal's directory. Raises: OSError."""
+    """Store the record of the log's founders durably in a journal's directory. Raises: OSError."""
     body = msgspec.msgpack.encode(lineage)
     write_aside(journal / FILE, _checksum(body) + body)
     sync_folder(journal)

@@ -1,11 +1,11 @@
 """Finds and reads all log entries that a node or a backup stores, and names those that it lacks.
 
-A node's segments are its own: another node has other boundaries and checksums. Entries that come
-from another node are therefore stored as excerpts. An excerpt is that node's segment, cut after the
-last entry used, and compressed. Its name is `archive/<date>/entries-FIRST-LAST-BEFORE-TERM.packed`,
-with its range, the term of the entry before that range, and the term of its last entry.
-Two ranges are joined only if they agree on the term where they meet. By Raft's log matching
-property, every entry that is joined to a committed entry is then committed too.
+Journal segments differ between nodes, in their boundaries and checksums. Entries that come from
+another node are therefore stored as excerpts. An excerpt is that node's segment, cut after the last
+entry used, and compressed. Its name is `archive/<date>/entries-FIRST-LAST-BEFORE-TERM.packed`, with
+its range, the term of the entry before that range, and the term of its last entry. Two ranges are
+joined only if they agree on the term where they meet. By Raft's log matching property, every entry
+that is joined to a committed entry is then committed too.
 """
 
 import re
@@ -19,20 +19,23 @@ from oms.plane.log_constants import KIND_BASE, KIND_ENTRY, RECORD_HEADER_BYTES
 from oms.replication import journal_format as fmt
 from oms.replication.packed_file import PACKED, PackedFile, is_packed, read_file
 
-OWN_TYPE: Final = b"\x20"  # This is the first byte of a payload that is a batch.
-FIRST_COMMANDS: Final = 2  # Every new journal has entry 1, which is empty.
+# This first byte marks an entry with a batch of commands, as opposed to the Raft library's own.
+OWN_TYPE: Final = b"\x20"
+# This is the first log index that can have commands, because every new journal has an empty entry
+# 1.
+FIRST_COMMANDS: Final = 2
 DAY: Final = re.compile(r"[0-9]{8}")
 SEGMENT: Final = re.compile(r"segment-([0-9]{8})(?:\.packed)?")
 EXCERPT: Final = re.compile(r"entries-([0-9]+)-([0-9]+)-([0-9]+)-([0-9]+)\.packed")
 
 
 class SegmentDamaged(OSError):
-    """A segment or an excerpt cannot be read completely. The text names the file."""
+    """A journal file cannot be read completely. The exception's text names the file."""
 
 
 @dataclass(frozen=True, slots=True)
 class JournalEntry:
-    """One entry of the log; `batch` is empty for the library's own."""
+    """One entry of the Raft log. `batch` is empty for the Raft library's own entries."""
 
     log_index: int
     term: int
@@ -50,10 +53,10 @@ class Position(NamedTuple):
 
 
 class Files(Protocol):
-    """A node's files, named relative to its directory. All methods raise OSError."""
+    """A node's files, named relative to its directory. All methods can raise OSError."""
 
     def names(self, directory: str) -> list[str]:
-        """Return the sorted names in a directory, which may be missing."""
+        """Return the sorted names in a directory, or an empty list if the directory is missing."""
 
     def header(self, name: str) -> bytes:
         """Return the uncompressed header of a segment."""
@@ -80,7 +83,8 @@ class Extent(NamedTuple):
 
 
 class StoredLog:
-    """The stored entries, with one file in memory at a time. All methods raise OSError.
+    """Reads the log entries that a node or a backup stores, with one file in memory at a time. All
+    methods can raise OSError.
 
     Attributes:
         extents: All entries, oldest first.
@@ -89,7 +93,7 @@ class StoredLog:
     """
 
     def __init__(self, files: Files, since: int = 0, until: Position | None = None) -> None:
-        """`since` and `until` limit what is read. The result is valid only between the two.
+        """Find the stored entries. The result is valid only from index `since` to entry `until`.
 
         The entry `until` must be committed, so that no later record can truncate it.
         """
@@ -131,13 +135,16 @@ class StoredLog:
         return None
 
     def clipped(self, extent: Extent, first: int, last: int) -> Extent:
-        """Return the part of an extent that is within a range. The two must overlap."""
+        """Return the part of an extent from log index `first` to `last`. The two must overlap."""
         first, last = max(first, extent.first), min(last, extent.last)
         terms = self._term_at(extent, first - 1), self._term_at(extent, last)
         return Extent(extent.name, first, last, *terms)
 
     def excerpt(self, extent: Extent) -> bytes:
-        """Return the checked content of an excerpt that has the entries of `extent`."""
+        """Return the start of the extent's journal file, up to and including its last entry.
+
+        That entry's term is checked against the extent.
+        """
         data, record = self._record(extent.name, extent.last)
         if record.term != extent.last_term:
             raise SegmentDamaged(f"{self._files}/{extent.name} is damaged, or has changed")
@@ -148,11 +155,13 @@ class StoredLog:
             number: self._header(name, self._files.header(name))
             for number, name in sorted(segments.items())
         }
-        # No segment has a surviving entry at or after the first index of a later segment.
+        # Start at the last segment that begins at or before `since`. Earlier segments have no
+        # surviving entry at or after its first index.
         starts = (number for number, one in headers.items() if one and one.first_index <= since)
         start = max(starts, default=0)
         oldest, after = headers.get(start), headers.get(start + 1)
-        if oldest and after and self._until is None:  # An excerpt needs its segment's start.
+        # With `until`, the segment is not shortened, because a copy of it needs its beginning.
+        if oldest and after and self._until is None:
             headers[start] = self._shorten(segments[start], oldest, since, after)
         extents: list[Extent] = []
         for number, header in headers.items():
@@ -176,7 +185,10 @@ class StoredLog:
     def _shorten(
         self, name: str, header: fmt.SegmentHeader, since: int, after: fmt.SegmentHeader
     ) -> fmt.SegmentHeader | None:
-        """Use only a segment's end, unless nearly all of it is needed. Return the header to use."""
+        """Read only a segment's end, unless nearly all of it is needed.
+
+        Return the header to use.
+        """
         if 8 * (since - header.first_index) < after.first_index - header.first_index:
             return header
         if (tail := self._files.tail(name, since, after)) is None:
@@ -195,7 +207,7 @@ class StoredLog:
         )
 
     def _scan(self, name: str, header: fmt.SegmentHeader, extents: list[Extent]) -> None:
-        """Apply a segment's entries, truncations and base records to `extents`."""
+        """Update `extents`, the known ranges of entries, from all records of one segment."""
         data = self._read(name)
         self._header(name, data)
         for record in records(data, header):
@@ -213,7 +225,10 @@ class StoredLog:
             extents.append(Extent(name, index + 1, index, term, term))
 
     def _joined(self, newest: Extent, others: Sequence[Extent]) -> list[Extent]:
-        """Leave out duplicates, and the entries of a deposed leader that a snapshot replaced."""
+        """Return the ranges of entries that lead up to `newest`, oldest first.
+
+        Duplicates are left out, and so are a deposed leader's entries that a snapshot has replaced.
+        """
         joined = [newest]
         for extent in sorted(others, key=lambda one: one.last, reverse=True):
             wanted = joined[-1].first - 1
@@ -243,7 +258,10 @@ class StoredLog:
         return data, by_index[index]
 
     def _header(self, name: str, data: bytes) -> fmt.SegmentHeader | None:
-        """Parse a header, and reject it if the node has been emptied since it was first read."""
+        """Parse a segment's header, and raise OSError if it has changed since it was first read.
+
+        That happens when the node has been emptied meanwhile.
+        """
         try:
             header = fmt.unpack_segment_header(data)
         except ValueError as error:
@@ -254,9 +272,10 @@ class StoredLog:
 
 
 def _has_only_entries(header: fmt.SegmentHeader, after: fmt.SegmentHeader) -> bool:
-    """Whether the headers of a segment and its successor make it unnecessary to read the segment.
+    """Return whether a segment has only appended entries, judged by its header and the next.
 
-    A truncation and a base record could cancel out in the count, but a truncation needs a new term.
+    Such a segment need not be read. A truncation and a base record could cancel out in the count of
+    records, but a truncation needs a new term, which the headers would show.
     """
     count = after.records_before - header.records_before
     return (after.first_index, after.term_before) == (
@@ -279,7 +298,10 @@ def days_of(files: Files) -> list[str]:
 
 
 def _list(files: Files) -> tuple[dict[int, str], list[Extent]]:
-    """The journal is listed first, so that a segment which is archived meanwhile is found."""
+    """Return the segments by number, and the excerpts that were copied from other nodes.
+
+    The journal is listed before the archive, so that a segment that is archived meanwhile is found.
+    """
     names = [f"journal/{name}" for name in files.names("journal")]
     for day in days_of(files):
         names += [f"archive/{day}/{name}" for name in files.names(f"archive/{day}")]
@@ -289,7 +311,9 @@ def _list(files: Files) -> tuple[dict[int, str], list[Extent]]:
             segments[int(match[1])] = name
         elif match := EXCERPT.fullmatch(Path(name).name):
             excerpts.append(Extent(name, *map(int, match.groups())))
-    return segments, excerpts[::-1]  # If two days have an excerpt, the later day keeps it longer.
+    # If two archived days have the same excerpt, the later day's comes first, because that day is
+    # kept longer.
+    return segments, excerpts[::-1]
 
 
 class LocalFiles:
@@ -317,7 +341,7 @@ class LocalFiles:
         return None
 
     def _find(self, name: str) -> Path:
-        """A running node may have archived or compressed a segment since it was listed."""
+        """Return a file's path, even if a running node has since archived or compressed it."""
         path = self._node / name
         if path.exists() or not SEGMENT.fullmatch(path.name):
             return path

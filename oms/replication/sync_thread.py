@@ -13,12 +13,17 @@ from typing import Final
 
 from oms.plane.log import is_sync_native, serve_syncs
 
-_REQUEST: Final = struct.Struct("qq")  # The descriptor, and whether C code may sync it.
-_RESULT: Final = struct.Struct("qq")  # The error number or 0, and the duration in nanoseconds.
+# A request has the file's descriptor, and whether C code may sync it directly.
+_REQUEST: Final = struct.Struct("qq")
+# A result has the error number or 0, and the sync's duration in nanoseconds.
+_RESULT: Final = struct.Struct("qq")
 
 
 class SyncThread:
-    """Create it before the caller is pinned. `fd` is readable when `finish` has a result."""
+    """A thread that syncs the journal. `fd` is readable when `finish` has a result.
+
+    Create the thread before the caller is pinned to a CPU, so that it does not inherit the pinning.
+    """
 
     def __init__(self) -> None:
         self._channel, other_end = socket.socketpair()
@@ -33,7 +38,7 @@ class SyncThread:
         self._channel.sendall(_REQUEST.pack(fd, is_sync_native()))
 
     def finish(self, *, wait: bool) -> int | None:
-        """Return the sync's nanoseconds, or None if it is still running. Raises: OSError."""
+        """Return the sync's duration in ns, or None if it is still running. Raises: OSError."""
         try:
             result = self._channel.recv(_RESULT.size, 0 if wait else socket.MSG_DONTWAIT)
         except BlockingIOError:
@@ -47,7 +52,9 @@ class SyncThread:
 
     def close(self) -> None:
         """Wait for a running sync, and end the thread."""
-        self._channel.shutdown(socket.SHUT_WR)  # A forked child may also have the descriptor.
+        # Closing the socket would not end the thread, because a forked child may also have the
+        # descriptor.
+        self._channel.shutdown(socket.SHUT_WR)
         self._thread.join()
         self._channel.close()
 

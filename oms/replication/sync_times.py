@@ -1,4 +1,4 @@
-"""Decides when one disk is slow beside another. The leader and the health check share this rule."""
+"""Decides when one disk is much slower than another, for the leader and for the health check."""
 
 from typing import Final
 

@@ -15,7 +15,8 @@ from oms.config import SettingsError
 from oms.transport.keys import KeyFolder, Role, times_and_sizes
 from oms.transport.sockets import KeyPair
 
-# The name begins with the role, so that a release without administration accepts the key too.
+# An administering key's name begins with the gateway role, so that a release without administration
+# accepts the key too.
 _PREFIX: Final = f"{Role.GATEWAY}-admin-"
 
 
@@ -24,7 +25,7 @@ def key_name(gateway: str) -> str:
 
 
 class AdministeringKeys:
-    """The published keys of administering gateways, as they are in a directory of keys now."""
+    """Reads the current public keys of the gateways that may administer the venue."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -33,12 +34,15 @@ class AdministeringKeys:
         self._own: KeyPair | None = None
 
     def names(self) -> dict[bytes, str]:
-        """Return the names by raw public key. During a rotation, former keys are included."""
+        """Return the administering keys' names by public key, with former keys during a
+        rotation.
+        """
         seen = times_and_sizes(self._path)
         if seen != self._seen:
             try:
                 allowed = KeyFolder(self._path).allowed()
-            except SettingsError:  # A copy may be in progress, and the next call reads again.
+            except SettingsError:
+                # The key files may be being copied, so the next call reads them again.
                 return {}
             self._names = {key: name for key, name in allowed.items() if name.startswith(_PREFIX)}
             self._seen = seen

@@ -12,22 +12,29 @@ from typing import Final
 from oms.transport import names
 from oms.transport.dialing import Dial
 
-LOOKUP_S: Final = 6.0  # The C library turns to the second name server after five seconds.
-CONNECT_S: Final = 1.5  # This allows for one lost SYN at the longest supported round trip.
-ROUND_TRIPS: Final = 8  # A handshake needs five, and TCP needs several to repair a loss.
+# A DNS lookup gets this long, because the C library tries the second name server after five
+# seconds.
+LOOKUP_S: Final = 6.0
+# Connecting gets this long, which allows for one lost SYN at the longest supported round trip.
+CONNECT_S: Final = 1.5
+# A timeout is extended by this many round trips. A handshake needs five, and TCP needs several to
+# repair a loss.
+ROUND_TRIPS: Final = 8
 
 
 class Deadline:
-    """The end of one wait for a connection or for a response."""
+    """The deadline of one wait for a connection or a response, extended for network delays."""
 
     def __init__(self, timeout_s: float) -> None:
         self._timeout_s = timeout_s
         self._end_s = time.monotonic() + timeout_s
-        self._newest = 0  # Later connections do not count, because a wrong key causes many.
+        # This is the number of the newest connection that may extend the deadline. Later ones do
+        # not count, because a wrong key causes many reconnections.
+        self._newest = 0
 
     @property
     def left_s(self) -> float:
-        """The rest of the caller's own timeout."""
+        """The seconds that remain of the caller's own timeout, without any extension."""
         return max(0.0, self._end_s - time.monotonic())
 
     def has_passed(self, dial: Dial) -> bool:
@@ -39,7 +46,7 @@ class Deadline:
             return not is_coming or now_s >= dial.began_s + LOOKUP_S
         is_local = ip_address(dial.address).is_loopback
         connect_s = min(self._timeout_s, CONNECT_S) if is_local else CONNECT_S
-        # The limit ends the wait for a name whose address keeps changing.
+        # Allow time to connect, but with an upper limit, in case the host's address keeps changing.
         if now_s < min(dial.began_s, self._end_s + LOOKUP_S) + connect_s:
             return False
         readings = dial.traffic.readings() if dial.traffic is not None else {}

@@ -44,7 +44,7 @@ def must_replace(socket: "zmq.Socket[bytes]", watchdog: Watchdog, now_ns: int) -
 
 
 def update(socket: "zmq.Socket[bytes]", now_ns: int) -> None:
-    """Empty the monitor of a measured socket from time to time."""
+    """Periodically read the events of the socket's monitor, if any, so they do not accumulate."""
     dial = DIALS.get(socket)
     if dial is not None and dial.traffic is not None and now_ns >= dial.update_at_ns:
         dial.update_at_ns = now_ns + SILENCE_NS
@@ -57,19 +57,22 @@ def is_unresolved(socket: "zmq.Socket[bytes]") -> bool:
 
 
 def has_moved(socket: "zmq.Socket[bytes]") -> bool:
-    """Whether the host now has another address. This causes lookups, so call it only in doubt."""
+    """Return whether the socket's host now has another address.
+
+    This starts DNS lookups, so call it only when the connection seems to have failed.
+    """
     dial = DIALS.get(socket)
     return dial is not None and names.look_up(dial.host) != dial.address
 
 
 def is_receiving(socket: "zmq.Socket[bytes]", within_ns: int) -> bool:
-    """Whether a measured socket has recently received a message, or a part of one."""
+    """Return whether a monitored socket has recently received a message, or a part of one."""
     dial = DIALS.get(socket)
     return bool(dial and dial.traffic and dial.traffic.is_receiving(within_ns / 1e9))
 
 
 def round_trip_ns(socket: "zmq.Socket[bytes]") -> int:
-    """The round trip of a measured socket, or 0 while it has no connection."""
+    """Return the round trip time of a monitored socket, or 0 while it has no connection."""
     dial = DIALS.get(socket)
     readings = dial.traffic.readings() if dial and dial.traffic else {}
     return round(1e9 * min((one.round_trip_s for one in readings.values()), default=0.0))
@@ -80,12 +83,14 @@ def stop_measuring(socket: "zmq.Socket[bytes]") -> None:
     dial = DIALS.get(socket)
     if dial is not None and dial.traffic is not None:
         if not socket.closed:
-            socket.monitor(None, 0)  # libzmq's thread would wait forever for a closed monitor.
+            # Stop the monitoring first, because libzmq's thread would wait forever to send to a
+            # closed monitor.
+            socket.monitor(None, 0)
         dial.traffic.monitor.close(0)
         dial.traffic = None
 
 
 def close(socket: "zmq.Socket[bytes]") -> None:
-    """Close a socket that may be measured."""
+    """Close a ZeroMQ socket, and first its monitor if it has one."""
     stop_measuring(socket)
     socket.close(0)

@@ -26,13 +26,13 @@ class _Contents(msgspec.Struct, frozen=True):
 
 
 def write(folder: Path, nodes: Sequence[NodeAddress], accounts: dict[str, int]) -> None:
-    """Raises: OSError."""
+    """Write `feed.json` with the nodes' addresses and the accounts' IDs. Raises: OSError."""
     contents = _Contents([_Node(node.node_id, node.router) for node in nodes], accounts)
     (folder / FEED_FILE).write_bytes(msgspec.json.format(msgspec.json.encode(contents)) + b"\n")
 
 
 def read_nodes(folder: Path) -> list[NodeAddress]:
-    """Raises: ValueError."""
+    """Return the nodes that `feed.json` lists. Raises: ValueError if it is unreadable or empty."""
     path = folder / FEED_FILE
     try:
         nodes = msgspec.json.decode(path.read_bytes(), type=_Contents).nodes

@@ -1,8 +1,8 @@
 """Finds out whether a ZeroMQ server rejects a key, which only a socket's monitor reports.
 
-A feed reader calls it while it has no connection to any server. libzmq does not connect again after
-a rejection, so each attempt has its own socket. A node that is behind may not know a new key yet,
-and the caller must therefore decide by the duration of the rejections.
+A feed reader runs a `KeyProbe` while the reader has no connection to any server. libzmq does not
+connect again after a rejection, so each attempt has its own socket. A node that is behind may not
+know a new key yet, and the caller must therefore decide by the duration of the rejections.
 """
 
 from collections.abc import Callable
@@ -14,20 +14,25 @@ from oms.transport import dialing
 from oms.transport.sockets import Socket
 from oms.transport.traffic import Traffic
 
-ATTEMPT_S: Final = 2.0  # This is enough for a handshake over the longest supported round trip.
-MISSES_MAX: Final = 1  # A handshake can end before its monitor starts, and then reports nothing.
+# Each connection attempt gets this long, which is enough for a handshake over the longest supported
+# round trip.
+ATTEMPT_S: Final = 2.0
+# This many attempts in a row may report no rejection without resetting the probe, because a
+# handshake can end before its monitor starts.
+MISSES_MAX: Final = 1
 
 
 class KeyProbe:
-    """Repeated attempts to connect to one server."""
+    """Connects to one server repeatedly, to measure for how long it keeps rejecting the key."""
 
     def __init__(self, connect: Callable[[], Socket]) -> None:
         self._connect = connect
-        self._attempt: tuple[Socket, Socket] | None = None  # The socket and its monitor.
+        # These are the socket of the current connection attempt, and its monitor.
+        self._attempt: tuple[Socket, Socket] | None = None
         self._began_at = 0.0
         self._first_rejected_at: float | None = None
         self._misses = 0
-        self.rejected_s = 0.0  # The time between the first and the last rejected attempt.
+        self.rejected_s = 0.0  # This is the time between the first and the last rejected attempt.
 
     def run(self, now: float) -> None:
         if self._attempt is not None:
@@ -45,7 +50,8 @@ class KeyProbe:
             socket = self._connect()
             address = f"inproc://key-probe.{id(self)}.{now}"
             monitor = socket.get_monitor_socket(zmq.EVENT_HANDSHAKE_FAILED_AUTH, address)
-            dialing.DIALS[socket].traffic = Traffic(monitor)  # The monitor is then closed first.
+            # Register the monitor, so that `dialing.close` closes it before the socket.
+            dialing.DIALS[socket].traffic = Traffic(monitor)
             self._attempt, self._began_at = (socket, monitor), now
 
     def reset(self) -> None:

@@ -1,7 +1,7 @@
 """Resolves host names for all connections between the venue's processes.
 
 `look_up` never waits. It returns the last answer, which outlasts any failure of DNS, and refreshes
-that answer on a thread of the name's own, so one slow name delays no other. Both ends of a
+that answer on a separate thread for each name, so one slow name delays no other. Both ends of a
 connection must choose the same family, so IPv6 is used only for a name without an IPv4 address.
 """
 
@@ -14,12 +14,18 @@ from typing import Final
 
 from oms.config import is_name
 
-if sys.platform == "linux":  # Only Linux pins threads, and a client may lack the modules of Unix.
+# Only Linux pins threads to CPUs, and a client's system may lack the Unix modules that `affinity`
+# imports.
+if sys.platform == "linux":
     from oms.runtime import affinity
 
-REFRESH_S: Final = 1.0  # The least time between two lookups of a name that has an address.
-RETRY_S: Final = 0.2  # The same limit for a name that has never been resolved.
-KEEP_S: Final = 5.0  # If DNS rotates several addresses, each gets this time for a handshake.
+# This is the minimum time between two DNS lookups of a name that has an address.
+REFRESH_S: Final = 1.0
+# This is the minimum time between two DNS lookups of a name that has never been resolved.
+RETRY_S: Final = 0.2
+# If DNS rotates several addresses, each one is kept for this long, so that a handshake can
+# complete.
+KEEP_S: Final = 5.0
 
 
 def look_up(host: str) -> str | None:
@@ -47,7 +53,7 @@ def split(address: str) -> tuple[str, int]:
 
 
 class _Name:
-    """One host name and its last answer."""
+    """One host name, and the IP address that DNS last returned for it."""
 
     def __init__(self, host: str) -> None:
         self._host = host
@@ -62,7 +68,8 @@ class _Name:
         if not is_running and time.monotonic() >= self._due_s:
             self._due_s = time.monotonic() + (REFRESH_S if self.address else RETRY_S)
             self._thread = Thread(target=self._refresh, name="names", daemon=True)
-            with contextlib.suppress(RuntimeError):  # The system has no thread to spare now.
+            # If the system cannot start a thread now, a later call tries again.
+            with contextlib.suppress(RuntimeError):
                 self._thread.start()
         return self.address
 
@@ -80,7 +87,8 @@ class _Name:
             found = self._addresses(socket.AF_INET)
         except OSError as error:
             if error.errno == socket.EAI_AGAIN and self.address and ":" not in self.address:
-                raise  # A timeout does not show that the IPv4 address is gone.
+                # Keep the known IPv4 address, because a DNS timeout does not show that it is gone.
+                raise
             found = self._addresses(socket.AF_UNSPEC)
         found = [one for one in found if ":" not in one] or found
         if self.address is None or self.address not in found or time.monotonic() >= self._keep_s:

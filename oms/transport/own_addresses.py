@@ -2,8 +2,8 @@
 
 Debian and Ubuntu give a host's own name the address 127.0.1.1. `oms.service.main` looks for the
 real addresses before it starts a process, and passes them on in an environment variable. Every
-listener on that name then uses them too. It keeps the loopback address, to which the programs of
-its own host connect.
+listener on that name then uses them too. The listener also keeps the loopback address, to which
+local programs connect.
 """
 
 import os
@@ -49,7 +49,10 @@ def toward(peers: Iterable[str]) -> list[str]:
 
 
 def _source_for(address: str) -> str:
-    """Connecting a datagram socket selects a route, and sends nothing."""
+    """Return the local IP address from which this host would send to `address`.
+
+    Connecting a datagram socket selects a route, and sends nothing.
+    """
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
     with socket.socket(family, socket.SOCK_DGRAM) as probe:
         probe.connect((address, _ANY_PORT))

@@ -1,9 +1,10 @@
 """Holds the unserved requests of a ROUTER socket, with a limit for each connection.
 
-Nodes and market data gateways read their requests through it. libzmq 4.3.5 can abort the process if
-a connection with heartbeats breaks while its receive queue is full. That queue is therefore very
-long, and this one empties it. Connections are served in turn, and each in order. A connection that
-exceeds its limit loses its requests, and a reader also loses the connection.
+Nodes and market data gateways read their requests through `RequestQueue`. libzmq 4.3.5 can abort
+the process if a connection with heartbeats breaks while its receive queue is full. libzmq's queue
+is therefore very long, and `RequestQueue` empties it. Connections are served in turn, and each in
+order. A connection that exceeds its limit loses its requests, and one with a read-only key is also
+closed.
 """
 
 import time
@@ -17,13 +18,17 @@ from oms.transport.connections import Connections
 
 READS_PER_TURN: Final = 512
 REQUEST_ID_BYTES_MAX: Final = 255
-OVERHEAD_BYTES: Final = 512  # A request counts as its frames plus this estimate of its objects.
-USER_BYTES_MAX: Final = 2 << 20  # For one connection of a user, about 3,700 small requests.
-VENUE_BYTES_MAX: Final = 64 << 20  # For one connection with a key of the venue.
+# A queued request counts as the size of its frames plus this estimate for its Python objects.
+OVERHEAD_BYTES: Final = 512
+# This limits the queued requests of one user's connection, to about 3,700 small ones.
+USER_BYTES_MAX: Final = 2 << 20
+# This limits the queued requests of a connection that uses one of the venue's own keys.
+VENUE_BYTES_MAX: Final = 64 << 20
 ALL_USERS_BYTES_MAX: Final = 32 << 20
-SETTLE_S: Final = 0.05  # A closed connection's last requests arrive within this time.
+SETTLE_S: Final = 0.05  # The last requests of a closed connection arrive within this time.
 LOG_PERIOD_S: Final = 10.0
-_FRAMES: Final = 3  # These are the identity, the request ID and the body.
+# A request has three frames: the sender's identity, the request ID and the body.
+_FRAMES: Final = 3
 
 
 class Source(Protocol):
@@ -46,7 +51,7 @@ class Request(NamedTuple):
 
 @dataclass(slots=True)
 class _Backlog:
-    """The requests of one connection with their sizes. A malformed request is None."""
+    """The queued requests of one connection, each with its size. A malformed request is None."""
 
     is_user: bool
     size: int = 0
@@ -54,7 +59,11 @@ class _Backlog:
 
 
 class RequestQueue:
-    """It is true while requests wait, so its owner must not sleep."""
+    """Queues the requests of a ROUTER socket by connection, and serves the connections in turn.
+
+    The object's truth value is true while requests may be waiting, and its owner must then not
+    sleep.
+    """
 
     def __init__(
         self,
@@ -71,7 +80,8 @@ class RequestQueue:
         self._backlogs: OrderedDict[tuple[bytes, str], _Backlog] = OrderedDict()
         self._users_size = 0
         self._is_drained = True
-        self._closed: dict[str | None, str] = {}  # The key's name, by the connection's number.
+        # This maps the number of each recently closed connection to the name of its key.
+        self._closed: dict[str | None, str] = {}
         self._discarded_at = 0.0
         self._log_due: dict[str, float] = {}
 
@@ -140,7 +150,11 @@ class RequestQueue:
         return Request(identity, request_id, body, key_name, key)
 
     def _user_limit(self) -> int:
-        """If the users together have too much, each connection gets an equal share."""
+        """Return how many bytes of requests one user's connection may have queued.
+
+        If all users together exceed ALL_USERS_BYTES_MAX, each connection gets an equal share of
+        that.
+        """
         if self._users_size <= ALL_USERS_BYTES_MAX:
             return self._user_bytes_max
         return min(self._user_bytes_max, ALL_USERS_BYTES_MAX // len(self._backlogs))

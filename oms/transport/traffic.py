@@ -16,11 +16,13 @@ import zmq
 ROUND_TRIP_MAX_S: Final = 0.3
 EVENTS: Final = int(zmq.EVENT_CONNECTED | zmq.EVENT_DISCONNECTED)
 _HANDSHAKE_BYTES_MAX: Final = 1_024
-_EVENT: Final = struct.Struct("=HI")  # The event and its descriptor.
+# A ZeroMQ monitor's message begins with the event's code and the connection's descriptor.
+_EVENT: Final = struct.Struct("=HI")
 # These are tcpi_last_data_recv, tcpi_bytes_received and tcpi_min_rtt of Linux's struct tcp_info.
 _TCP_INFO: Final = struct.Struct("=52xI72xQ12xI")
 _UNMEASURED_US: Final = 0xFFFF_FFFF
-# With this type, Python leaves a descriptor's flags alone even if there is a default timeout.
+# When a descriptor is wrapped in a socket of this type, Python leaves its flags unchanged even if
+# there is a default timeout.
 BORROWED_TYPE: Final[int] = socket.SOCK_STREAM | getattr(socket, "SOCK_NONBLOCK", 0)
 
 
@@ -33,7 +35,10 @@ class Reading(NamedTuple):
 
 
 class Traffic:
-    """The connections of one socket. There are two while the server's key is being changed."""
+    """Tracks the TCP connections of one ZeroMQ socket, to read the kernel's measurements.
+
+    A socket has two connections while the server's key is being changed.
+    """
 
     def __init__(self, monitor: "zmq.Socket[bytes]") -> None:
         self.monitor = monitor
@@ -64,7 +69,7 @@ class Traffic:
 
 
 def _read(fd: int) -> Reading | None:
-    """Return None if libzmq has closed the descriptor in the meantime."""
+    """Return the connection's TCP statistics, or None if libzmq has closed its descriptor."""
     try:
         borrowed = socket.socket(type=BORROWED_TYPE, fileno=fd)
         try:

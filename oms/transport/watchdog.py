@@ -8,7 +8,9 @@ connecting socket therefore watches for the messages that it expects. The time i
 from typing import Final
 
 SILENCE_NS: Final = 5_000_000_000
-OVERDUE_NS: Final = 1_500_000_000  # Every periodic message is sent at least once a second.
+# A message is overdue after this time, because every periodic message is sent at least once a
+# second.
+OVERDUE_NS: Final = 1_500_000_000
 
 
 class Watchdog:
@@ -36,13 +38,14 @@ class Watchdog:
         return 0 if self._waiting_since_ns is None else now_ns - self._waiting_since_ns
 
     def is_overdue(self, now_ns: int) -> bool:
-        """Whether the connection is in doubt, which it also is from an expiry to a message."""
+        """Return whether a message is overdue, or none has arrived since the last wait expired."""
         return self.waited_ns(now_ns) > OVERDUE_NS or self._limit_ns > SILENCE_NS
 
     def expire(self, now_ns: int) -> bool:
         """End a wait that has exceeded its limit, and return whether the socket must be replaced.
 
-        The limit doubles until a message arrives, because a new socket keeps trying by itself.
+        The limit doubles until a message arrives, because a new socket keeps trying to connect by
+        itself.
         """
         if self._waiting_since_ns is None or now_ns - self._waiting_since_ns <= self._limit_ns:
             return False
