@@ -16,9 +16,11 @@ def add_positions(
     bytes data not None, int64_t base, dict accounts, dict instruments, dict sessions, dict logins,
     dict ended,
 ):
-    """`base` is the first record's position. Return the offsets of new days, names and CARRIED.
+    """Add each event's position to the tables of its account, instrument and session.
 
-    `sessions` has each session's current stream, and `ended` a list of its earlier ones.
+    `base` is the first record's position. `sessions` has each session's current stream, and `ended`
+    a list of its earlier ones. Return the offsets in `data` of the DAY_STARTED, DIRECTORY_CHANGED
+    and CARRIED events.
     """
     cdef const EventRecord* event
     cdef Py_ssize_t place
@@ -33,7 +35,9 @@ def add_positions(
         ends_stream = event.kind == EVENT_SEQUENCE_RESET
         if event.kind == EVENT_SESSION_LOGGED_IN:
             logins[event.session_id] = base + place
-            ends_stream = event.order_id == 0  # Its stream is empty.
+            # A login with `order_id` 0 begins with an empty stream, so the session's earlier stream
+            # ends.
+            ends_stream = event.order_id == 0
         elif event.kind in (EVENT_DAY_STARTED, EVENT_DIRECTORY_CHANGED, EVENT_CARRIED):
             changes.append(place * EVENT_BYTES)
         if event.out_seq:

@@ -15,7 +15,8 @@ from oms.messages.views import AccountView, Directory
 from oms.wire.open_orders import packet
 from oms.wire.outbound import Symbols, encode_packet
 
-ENABLE: Final = b"+enable extensions"  # These constants are frames, or their first words.
+# Each of these constants is a SoupBinTCP Debug frame, or the first words of one.
+ENABLE: Final = b"+enable extensions"
 ENABLED: Final = b"+extensions enabled"
 REASON: Final = b"+reason "
 AMOUNTS: Final = b"+amounts "
@@ -32,7 +33,9 @@ SCALES_END: Final = b"+end of scales"
 AFTER_SESSION: Final = b"+after session "
 NONE_SKIPPED: Final = b"+no session skipped"
 MAYBE_SKIPPED: Final = b"+sessions may be missing"
-NO_CODE: Final = "-"  # The venue's first currency has no code until an operator sets one.
+# This stands for a missing currency code. The venue's first currency has none until an operator
+# sets it.
+NO_CODE: Final = "-"
 _REASON_FRAME: Final = re.compile(re.escape(REASON) + rb"(\d{1,20}) (\d{1,3})")
 _AMOUNTS_FRAME: Final = re.compile(re.escape(AMOUNTS) + rb"(\d{1,20}) (\d{1,18}) (-?\d{1,18})")
 _SCALE_FRAME: Final = re.compile(re.escape(SCALE) + rb"([0-4]) (\d{1,18}) ([ -~]+)")
@@ -43,7 +46,10 @@ _CANCELED: Final = int(EventKind.ORDER_CANCELED)
 
 
 def encode_with_reason(data: bytes, offset: int, symbols: Symbols, midnight_ns: int) -> bytes:
-    """Like `encode_packet`, but the exact reason precedes the packet of a rejection."""
+    """Encode an event as an OUCH packet, after a Debug packet with its exact reject reason, if any.
+
+    A rejection for insufficient cash is also preceded by the required and the available amounts.
+    """
     kind, reason, out_seq, cancel_cause = _REASONS.unpack_from(data, offset)
     if kind not in _REJECTIONS:
         reason = cancel_cause if kind == _CANCELED else 0
@@ -57,13 +63,13 @@ def encode_with_reason(data: bytes, offset: int, symbols: Symbols, midnight_ns: 
 
 
 def parse_reason(frame: bytes) -> dict[int, int]:
-    """The reason by its sequence number. The result is empty for any other Debug packet."""
+    """Return {sequence number: reject reason} from a Debug frame, or {} for any other frame."""
     found = _REASON_FRAME.fullmatch(frame)
     return {int(found[1]): int(found[2])} if found else {}
 
 
 def parse_amounts(frame: bytes) -> dict[int, tuple[int, int]]:
-    """The required and the available cash by sequence number, or nothing for any other packet."""
+    """Return {sequence number: (required cash, available cash)}, or {} for any other frame."""
     found = _AMOUNTS_FRAME.fullmatch(frame)
     return {int(found[1]): (int(found[2]), int(found[3]))} if found else {}
 
@@ -74,13 +80,16 @@ def write_scale(symbol: bytes, *, scale: int, price: int) -> bytes:
 
 
 def parse_scale(frame: bytes) -> tuple[str, int, int] | None:
-    """The symbol, the quantity scale and the price, or None for any other Debug packet."""
+    """Return the symbol, quantity scale and price in a Debug frame, or None for any other."""
     found = _SCALE_FRAME.fullmatch(frame)
     return (found[3].decode(), int(found[1]), int(found[2])) if found else None
 
 
 def write_skipped(*, is_continuous: bool) -> bytes:
-    """The response to AFTER_SESSION."""
+    """Return the Debug packet that reports whether the client may have skipped a session.
+
+    This is the response to AFTER_SESSION.
+    """
     return packet(NONE_SKIPPED if is_continuous else MAYBE_SKIPPED)
 
 

@@ -11,9 +11,10 @@ from typing import Final
 
 from oms.wire.fix import DATA_FIELDS, SOH, parse
 
-# Signature, SecureData, RawData, Password, NewPassword, EncryptedPassword, EncryptedNewPassword
+# These tags are Signature, SecureData, RawData, Password, NewPassword, EncryptedPassword and
+# EncryptedNewPassword.
 SECRET_TAGS: Final = frozenset((b"89", b"91", b"96", b"554", b"925", b"1402", b"1404"))
-HELD_BYTES_MAX: Final = 1 << 16  # of a message that is not complete
+HELD_BYTES_MAX: Final = 1 << 16  # At most this many bytes of an incomplete message are buffered.
 
 _LENGTH_TAGS: Final = {data: length for length, data in DATA_FIELDS.items()}
 _BEGIN: Final = b"8=FIX"
@@ -26,7 +27,8 @@ _SECRET: Final = re.compile(rb"(%b) *=" % b"|".join(sorted(SECRET_TAGS)))
 _OTHER_TAG: Final = re.compile(rb"[\x01|][1-9][0-9]*\Z")
 _NEXT_FIELD: Final = re.compile(rb"\x01(?=[0-9]+=|\Z)")
 _TAG_DIGITS_MAX: Final = 10
-_WITH_PASSWORDS: Final = (b"A", b"BE")  # Logon and UserRequest
+# The message types Logon and UserRequest can contain passwords.
+_WITH_PASSWORDS: Final = (b"A", b"BE")
 
 
 class Splitter:
@@ -36,7 +38,7 @@ class Splitter:
         self._held = b""
 
     def add(self, data: bytes) -> list[bytes]:
-        """Return the pieces that are complete now."""
+        """Add received or sent bytes, and return the pieces of the stream that are now complete."""
         data, at, pieces = self._held + data, 0, []
         while end := _end_of_piece(data, at):
             pieces.append(data[at:end])
@@ -59,7 +61,9 @@ def _end_of_piece(data: bytes, at: int) -> int:
         trailer_at = head.end() + int(head[1]) - 1
         if trailer := _TRAILER.match(data, trailer_at):
             return trailer.end()
-        if len(data) < trailer_at + _TRAILER_BYTES:  # A data field may look like a trailer.
+        # The message is not complete yet, so what looks like a trailer may be part of a data field.
+        # Only the start of the next message can end it.
+        if len(data) < trailer_at + _TRAILER_BYTES:
             ends = _END_BEFORE_NEXT
     found = ends.search(data, at)
     return 0 if found is None else found.end()

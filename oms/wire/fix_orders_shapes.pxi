@@ -8,12 +8,14 @@ from libc.stdint cimport uint8_t, uint32_t
 from libc.string cimport memcpy, memset
 
 cdef enum:
-    FIELDS_MAX = MESSAGE_BYTES_MAX // 4  # The shortest field has four bytes.
+    # This is the most fields that a message can have, because the shortest field has four bytes.
+    FIELDS_MAX = MESSAGE_BYTES_MAX // 4
     LEADING_FIELDS = 3  # BeginString, BodyLength and MsgType must be first, in this order.
-    STANDARD_TAGS = 2048  # Higher tags are looked up in a dictionary.
+    # Tags below this number are looked up in an array, and higher ones in a dictionary.
+    STANDARD_TAGS = 2048
     TAG_MAX = 100_000_000
 
-cdef enum:  # The fields whose values the reader uses.
+cdef enum:  # Each slot stores the value of one FIX field that the reader uses.
     NO_SLOT
     BODY_LENGTH
     CHECKSUM
@@ -26,11 +28,13 @@ cdef enum:  # The fields whose values the reader uses.
     SIDE
     SYMBOL
     SECURITY_ID
-    SECURITY_ID_SOURCE  # It also stays in the shape, because the dictionary lists its values.
+    # This field's value also stays in the shape, because the dictionary lists its valid values.
+    SECURITY_ID_SOURCE
     CURRENCY
     SETTL_CURRENCY
     EXPIRE_TIME
-    # The rest are amounts. The shape records whether an amount is zero, which rules depend on.
+    # The slots from here on are amounts. A message's shape records whether an amount is zero,
+    # because some rules depend on that.
     ORDER_QTY
     MIN_QTY
     MAX_FLOOR
@@ -39,7 +43,8 @@ cdef enum:  # The fields whose values the reader uses.
     STOP_PX
     SLOTS
 
-cdef enum:  # The kind of a field without a slot is a format, plus flags.
+# A field whose value the reader does not use is described by one of these formats, plus flags.
+cdef enum:
     CONSTANT = 0
     ANY_TEXT = 1
     ANY_TIME = 2
@@ -54,16 +59,17 @@ cdef dict FORMATS = {
     "TEXT": ANY_TEXT, "UTCTIMESTAMP": ANY_TIME, "INT": ANY_INT, "DECIMAL": ANY_DECIMAL,
 }
 
-cdef struct Piece:  # One field's part of the shape.
+cdef struct Piece:  # A Piece is the part of one FIX field that goes into the message's shape.
     const char* at
-    Py_ssize_t size  # It includes the value only if the field is constant.
+    # The size covers the tag and "=", and also the value if that is a constant part of the shape.
+    Py_ssize_t size
     uint32_t tag
     bint is_zero
 
 cdef struct Parts:
     Value values[SLOTS]
     Py_ssize_t parties_bytes, shape_bytes
-    char parties[MESSAGE_BYTES_MAX]  # Each field of Parties is followed by SOH.
+    char parties[MESSAGE_BYTES_MAX]  # These are the message's Parties fields, each followed by SOH.
     char shape[MESSAGE_BYTES_MAX + 1]
 
 
@@ -94,7 +100,10 @@ cdef class FieldKinds:
 cdef bint split(
     Parts* parts, const char* at, Py_ssize_t size, FieldKinds kinds, Date* date
 ) except -1:
-    """Fill `parts` from at most MESSAGE_BYTES_MAX bytes. False: a field is malformed or unusual."""
+    """Split a FIX message of at most MESSAGE_BYTES_MAX bytes into its shape and its values.
+
+    The result is stored in `parts`. Return False if a field is malformed or needs the general path.
+    """
     cdef const char* end = at + size
     cdef Piece pieces[FIELDS_MAX]
     cdef Piece* piece
@@ -147,7 +156,10 @@ cdef inline const char* read_field(
 cdef inline bint take_value(
     Parts* parts, Piece* piece, const Value* value, int kind, Date* date
 ) except -1:
-    """Remove a variable value from its piece. False: the value is repeated or unusual."""
+    """Check a field's variable value, store it in `parts`, and leave it out of the shape.
+
+    Return False if the field is repeated, or if its value needs the general path.
+    """
     cdef int slot = slot_of(piece.tag)
     cdef int form = kind & FORMAT_BITS
     if kind & IS_PARTY:
@@ -176,7 +188,10 @@ cdef inline int slot_of(uint32_t tag) noexcept nogil:
 
 
 cdef void sort_by_tag(Piece* pieces, Py_ssize_t count) noexcept nogil:
-    """Some clients keep their fields in a hash table, and send them in another order each time."""
+    """Sort the fields by tag, so that a message's shape does not depend on their order.
+
+    Some clients keep their fields in a hash table, and send them in another order each time.
+    """
     cdef Py_ssize_t sorted_count, place
     cdef Piece piece
     for sorted_count in range(1, count):
@@ -190,7 +205,10 @@ cdef void sort_by_tag(Piece* pieces, Py_ssize_t count) noexcept nogil:
 cdef void write_shape(
     Parts* parts, const Piece* pieces, Py_ssize_t count, bint has_significant_order
 ) noexcept nogil:
-    """No piece is longer than its field, so the shape is at most one byte longer than they are."""
+    """Join the pieces into `parts.shape`, the message without its variable values.
+
+    No piece is longer than its field, so the shape is at most one byte longer than the message.
+    """
     cdef char* out = parts.shape
     cdef Py_ssize_t place
     out[0] = has_significant_order

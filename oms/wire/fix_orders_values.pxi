@@ -10,28 +10,29 @@ from oms.wire.fix_values import read_time
 
 cdef enum:
     SOH = 1
-    MESSAGE_BYTES_MAX = 1024  # the Python code takes longer ones
+    MESSAGE_BYTES_MAX = 1024  # Longer messages are left to the Python code.
     LENGTH_DIGITS_MAX = 4
-    TRAILER_BYTES = 7  # 10=ddd and its end
-    DIGITS_MAX = 18  # of a number that fits 64 bits
+    TRAILER_BYTES = 7  # The trailer is "10=ddd" and an SOH.
+    DIGITS_MAX = 18  # A number with at most this many digits fits into 64 bits.
     DECIMAL_BYTES_MAX = 40  # The dictionary rejects a longer number, even if it ends with zeros.
     DATE_BYTES = 8
-    TIME_BYTES = 17  # YYYYMMDD-HH:MM:SS
+    TIME_BYTES = 17  # This is the length of YYYYMMDD-HH:MM:SS.
     FRACTION_DIGITS_MAX = 9
     NS = 1_000_000_000
     NO_NUMBER = -1
 
 cdef struct Value:
     const char* at
-    Py_ssize_t size  # 0: the message has no such field
+    Py_ssize_t size  # The size is 0 if the message has no such field.
 
-cdef struct Date:  # The last date that was read, which the next time probably has too.
+# This caches the last date that was parsed, because the next timestamp probably has that date too.
+cdef struct Date:
     char text[DATE_BYTES]
-    int64_t begin_ns  # It is NO_NUMBER before the first date.
+    int64_t begin_ns  # This is the date's midnight, or NO_NUMBER before the first date.
 
 
 cdef Py_ssize_t message_size(const char* at, Py_ssize_t left) noexcept nogil:
-    """The size of the message that begins here; 0: it is not complete and valid."""
+    """Return the size of the FIX message at `at`, or 0 unless it is complete and valid."""
     cdef Py_ssize_t place = 2, body_bytes = 0, digits = 0
     cdef uint32_t total = 0
     while place < left and place < MESSAGE_BYTES_MAX and at[place] != SOH:
@@ -45,7 +46,7 @@ cdef Py_ssize_t message_size(const char* at, Py_ssize_t left) noexcept nogil:
         digits += 1
     if not digits or place == left or at[place] != SOH:
         return 0
-    body_bytes += place + 1  # includes what precedes the body
+    body_bytes += place + 1  # From here on, `body_bytes` also includes BeginString and BodyLength.
     if body_bytes + TRAILER_BYTES > min(left, MESSAGE_BYTES_MAX):
         return 0
     for place in range(body_bytes):
@@ -60,7 +61,7 @@ cdef Py_ssize_t message_size(const char* at, Py_ssize_t left) noexcept nogil:
 
 
 cdef int64_t time_of(const Value* value, Date* date) except? NO_NUMBER:
-    """The time in nanoseconds. NO_NUMBER: it is invalid, or has an unusual form."""
+    """Parse a UTCTimestamp into ns. Return NO_NUMBER if it is invalid or has an unusual form."""
     cdef const char* at = value.at
     cdef int64_t seconds, fraction = 0
     cdef Py_ssize_t place
@@ -93,7 +94,10 @@ cdef int64_t time_of(const Value* value, Date* date) except? NO_NUMBER:
 
 
 cdef int64_t units_of(const Value* value, int scale) noexcept nogil:
-    """A decimal in units of 10^-scale. NO_NUMBER: it is invalid, finer, or has an unusual form."""
+    """Parse a decimal into units of 10^-scale.
+
+    Return NO_NUMBER if it is invalid, has too many decimal places, or has an unusual form.
+    """
     cdef int64_t units = 0
     cdef Py_ssize_t place
     cdef int digits = 0, behind = NO_NUMBER
@@ -144,7 +148,7 @@ cdef bint has_only_digits(const Value* value) noexcept nogil:
 
 
 cdef inline int64_t number_of(const Value* value) noexcept nogil:
-    """A whole number, or NO_NUMBER."""
+    """Parse an unsigned integer, or return NO_NUMBER."""
     return units_of(value, 0) if has_only_digits(value) else NO_NUMBER
 
 
@@ -168,5 +172,5 @@ cdef inline int two_digits(const char* at) noexcept nogil:
 
 
 cdef inline bytes text_of(const Value* value):
-    """The field's text; empty without the field."""
+    """Return the field's value as bytes, or b"" if the message has no such field."""
     return PyBytes_FromStringAndSize(value.at, value.size)

@@ -20,7 +20,7 @@ cdef inline void put_char(Text* text, uint8_t one) noexcept nogil:
 
 
 cdef inline void write_digits(char* to, uint64_t number, size_t count) noexcept nogil:
-    """Write the last `count` digits."""
+    """Write the last `count` decimal digits of `number`, with leading zeros."""
     while count:
         count -= 1
         to[count] = <char> (c'0' + number % 10)
@@ -38,7 +38,7 @@ cdef inline void put_number(Text* text, uint64_t number) noexcept nogil:
 
 
 cdef void put_decimal(Text* text, uint64_t units, int scale) noexcept nogil:
-    """The shortest decimal for so many units of 10^-scale."""
+    """Append `units` times 10^-scale as a decimal without trailing zeros."""
     cdef uint64_t one = 1
     cdef int _place
     for _place in range(scale):

@@ -9,7 +9,10 @@ from oms._core.layout.types cimport (
 cdef void name_by_number(
     Names* names, const EventRecord* event, const OrderNameEvent* sums, bint is_expired
 ) noexcept nogil:
-    """Make the names of an OUCH order, as `_unnamed_subject` and `with_sums` do."""
+    """Fill `names` for an order without a ClOrdID, whose UserRefNum takes that ID's place.
+
+    The result must equal that of `_unnamed_subject` and `with_sums` in Python.
+    """
     cdef OrderNameEvent* own = <OrderNameEvent*> memset(names.made, 0, sizeof(names.made))
     names.own, names.before = own, own + 1
     write_name(own, event.user_ref_num)
@@ -28,7 +31,9 @@ cdef void name_by_number(
         own.ord_status = ORD_STATUS_PARTIALLY_FILLED if own.traded else ORD_STATUS_NEW
     elif event.kind == EVENT_ORDER_CANCELED:
         own.ord_status = ORD_STATUS_EXPIRED if is_expired else ORD_STATUS_CANCELED
-    if sums != NULL:  # These fields have the same places in both kinds of record.
+    # `sums` is an ORDER_SUMS record, which has these fields at the same offsets as an ORDER_NAME
+    # record.
+    if sums != NULL:
         own.ord_status, own.value = sums.ord_status, sums.value
         own.traded, own.order_qty = sums.traded, sums.order_qty
         names.order_id = (<const EventRecord*> sums).order_id
@@ -47,7 +52,7 @@ cdef void write_name(OrderNameEvent* name, uint32_t number) noexcept nogil:
 
 
 cdef void put_token(Text* text, const EventRecord* event) noexcept nogil:
-    """SecondaryClOrdID (526) has the OUCH ClOrdID, if that is text."""
+    """Append the order's OUCH ClOrdID as SecondaryClOrdID (526), unless it is empty or binary."""
     cdef const uint8_t* token = <const uint8_t*> event.cl_ord_id
     cdef size_t size = sizeof(event.cl_ord_id), at
     while size and token[size - 1] in (0, c' '):

@@ -1,4 +1,4 @@
-"""Skips the events that an HTTP or gRPC gateway does not follow, and keeps their prices."""
+"""Skips the events that an HTTP or gRPC gateway does not subscribe to, but records prices."""
 
 from collections.abc import Callable
 from typing import TypeVar
@@ -20,8 +20,9 @@ def next_followed(
 ) -> int:
     """Return the offset of the next event that needs attention, or -1 if there is none.
 
-    These are the events of the given topics, those without a topic whose kind has a handler, busts
-    and phase changes. `tops` and `last_prices` are updated up to and including that event.
+    An event needs attention if it belongs to one of `accounts` or `instruments`, if it has no topic
+    and its kind has a handler, or if it is a bust or a phase change. `tops` and `last_prices` are
+    updated up to and including that event.
     """
 
 def skip_known_statuses(
@@ -29,6 +30,6 @@ def skip_known_statuses(
 ) -> int:
     """Return the offset of the first ORDER_STATUS that needs attention, from the one at `offset`.
 
-    A status is skipped if the next event continues its list, and `find_order` is None or finds the
-    order with its terms.
+    A status is skipped if the next event is a further status of the same listing, and if
+    `find_order` is None or finds an order whose attributes are already known.
     """

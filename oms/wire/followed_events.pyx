@@ -1,4 +1,4 @@
-"""Skips the events that an HTTP or gRPC gateway does not follow, and keeps their prices."""
+"""Skips the events that an HTTP or gRPC gateway does not subscribe to, but records prices."""
 
 from cpython.bytes cimport PyBytes_AS_STRING
 

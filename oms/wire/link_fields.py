@@ -1,4 +1,4 @@
-"""The optional fields that describe an order's place in a link, a Quorate extension of OUCH.
+"""The optional fields that place an order in a group of linked orders, an extension of OUCH.
 
 Called by the OUCH gateway and by the client, for both directions. Pure. The option bits are part of
 the protocol (docs/protocols/ouch.md, Linked orders), and independent of those in the log.
@@ -49,7 +49,7 @@ class LinkFields(NamedTuple):
 
 
 def link_options(*, has_entry: bool, reduces: bool, protects: bool) -> int:
-    """The value of LinkOptions."""
+    """Return the value of the OUCH field LinkOptions, which has one bit for each argument."""
     return _HAS_ENTRY * has_entry | _REDUCES * reduces | _PROTECTS * protects
 
 
@@ -61,7 +61,10 @@ def read_link_fields(numbers: Mapping[int, int]) -> LinkFields | None:
 
 
 def membership_options(link: Membership) -> list[Option]:
-    """The optional fields that report an order's link. A rejected order has no LinkID."""
+    """Return the OUCH fields that report an order's place in its group of linked orders.
+
+    LinkID is left out for a rejected order, which has none.
+    """
     if not link.bits:
         return []
     options = link_options(has_entry=link.has_entry, reduces=link.reduces, protects=link.protects)

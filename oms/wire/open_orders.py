@@ -17,8 +17,9 @@ from oms.wire import ouch, outbound, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.errors import ProtocolError
 
-REQUEST: Final = b"+list orders"  # This and the next five are frames, or their first words.
-REQUEST_ALL: Final = b"+list all orders"  # The response never omits today's orders.
+# This constant and the next five are SoupBinTCP Debug frames, or their first words.
+REQUEST: Final = b"+list orders"
+REQUEST_ALL: Final = b"+list all orders"  # The response to this request never omits today's orders.
 BEGIN: Final = b"+orders follow"
 BEGIN_ALL: Final = b"+all orders follow"
 ROW: Final = b"+order "
@@ -30,27 +31,28 @@ _NO: Final = ord("N")
 class ListedOrder(NamedTuple):
     """An open order. The quantity of `accepted` is the open quantity."""
 
-    used_qty: int  # executed, or subtracted by self-trade prevention
+    used_qty: int  # This quantity was executed, or subtracted by self-trade prevention.
     public_id: int
     accepted: m.Accepted
 
 
 def packet(frame: bytes) -> bytes:
-    """The Debug packet of a frame."""
+    """Return the SoupBinTCP Debug packet for a frame that begins with its type byte, "+"."""
     return soupbin.pack(soupbin.DEBUG, frame[1:])
 
 
 def write_end(out_seq: int) -> bytes:
-    """The last packet of a list that includes the effect of the messages up to `out_seq`."""
+    """Return the last packet of a list of open orders that reflects messages up to `out_seq`."""
     return packet(END + b"%d" % out_seq)
 
 
 def write_rows(
     views: Iterable[OrderView], symbols: outbound.Symbols, firms: dict[int, bytes], *, now_ns: int
 ) -> bytes:
-    """One packet for each order. `firms` has the Firm field by account ID, where one is needed.
+    """Return one Debug packet for each open order.
 
-    An order's lifetime is counted from `now_ns`, which is a log time.
+    `firms` has the Firm field by account ID, where one is needed. An order's remaining lifetime is
+    counted from `now_ns`, which is a log time.
     """
     rows = []
     for view in views:
@@ -63,10 +65,13 @@ def write_rows(
 
 def _accepted(view: OrderView, symbol: bytes, firm: bytes, now_ns: int) -> m.Accepted:
     terms = NO_TERMS._replace(**{term.name: getattr(view, term.name, 0) for term in TERMS})
-    if view.stop_price and view.first_stop:  # The price of a trailing stop belongs to this one.
+    # A trailing stop is listed with its first stop price, because its limit price belongs to that
+    # stop price.
+    if view.stop_price and view.first_stop:
         terms = terms._replace(stop_price=view.first_stop)
     tif = view.time_in_force
-    if view.expires_ns:  # The lifetime is rounded up, so that it is never 0.
+    # The remaining lifetime is rounded up to whole seconds, so that it is never 0.
+    if view.expires_ns:
         left_s = max(-((now_ns - view.expires_ns) // NS_PER_S), 1)
         tif, terms = TimeInForce.GTT, terms._replace(expire_ns=left_s * NS_PER_S)
     link = Membership(view.link_id, view.link_bits)

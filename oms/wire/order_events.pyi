@@ -11,13 +11,16 @@ def follow_open(
     by_ref: PagedMap[OrderState],
     apply: ApplyEvent,
 ) -> Happened | None:
-    """Like `Orders.apply`, for an acceptance, or for an execution or cancel of an open order.
+    """Apply an acceptance, or an execution or cancel of an open order, as `Orders.apply` does.
 
-    Returns None for any other event. A key of `by_ref` is `session_id << 32 | user_ref_num`.
+    Return None for any other event. A key of `by_ref` is `session_id << 32 | user_ref_num`.
     """
 
 def apply_event(order: OrderState, event: Event, data: bytes, offset: int) -> bool:
-    """Like `oms.messages.order.apply_event`, but faster for the events of `apply_ordinary`."""
+    """Update the order from an event, with the same result as `oms.messages.order.apply_event`.
+
+    Ordinary acceptances, executions and cancels are applied in compiled code.
+    """
 
 def apply_ordinary(order: OrderState, data: bytes, offset: int) -> bool:
     """Apply the event at `offset`. Returns False, and changes nothing, if it requires Python."""

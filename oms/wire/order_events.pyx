@@ -1,7 +1,7 @@
 """Applies acceptances, executions and cancels to the states of orders.
 
-The HTTP and gRPC gateways call it for every event of their orders. It has the same result as
-`apply_event` in `oms/messages/order.py`, to which it passes every other event, and also linked
+The HTTP and gRPC gateways call this module for every event of their orders. The result equals that
+of `apply_event` in `oms/messages/order.py`, which handles all other kinds of event, and also linked
 orders, trailing stops and GTT orders.
 """
 
@@ -72,13 +72,17 @@ cpdef bint apply_ordinary(order, bytes data, Py_ssize_t offset) except -1:
         return False
     cdef const OrderNameEvent* leads = <const OrderNameEvent*> (event - event.lead_count)
     cdef const OrderNameEvent* name = leads
-    if leads.kind != EVENT_ORDER_NAME or leads.role != NAME_ROLE_OWN:  # They are sorted by role.
+    # The records before an event are sorted by role, so the one with its own client order ID must
+    # be first.
+    if leads.kind != EVENT_ORDER_NAME or leads.role != NAME_ROLE_OWN:
         return False
     if event.kind == EVENT_ORDER_CANCELED:
         if not order.is_named:
             return False
         if leads[1].kind == EVENT_ORDER_NAME and leads[1].role == NAME_ROLE_MEANT:
-            name = leads + 1  # The first ID is that of the cancel request.
+            # Use the second record, because the first has the client order ID of the cancel
+            # request, not of the order.
+            name = leads + 1
     cdef const TermsRecord* terms = NULL
     if event.flags & FLAG_HAS_TERMS:
         terms = <const TermsRecord*> (event - 1)
@@ -95,7 +99,9 @@ cpdef bint apply_ordinary(order, bytes data, Py_ssize_t offset) except -1:
     set_as_named(order, name)
     if terms != NULL or event.lead_count > 1:
         if is_entry:
-            terms = NULL  # The terms before an entry are those of the request.
+            # The attributes before an acceptance are the request's own, and `set_entry` has stored
+            # them.
+            terms = NULL
         recall_terms(order, name, echo_of(leads, event.lead_count), terms)
     order.is_dormant = (event.flags & FLAG_DORMANT) != 0
     if name.ord_status not in (ORD_STATUS_NEW, ORD_STATUS_PARTIALLY_FILLED):
@@ -115,7 +121,7 @@ cdef const EventRecord* ordinary_event(bytes data, Py_ssize_t offset) except? NU
 
 
 cdef bint apply_unnamed(order, const EventRecord* event) except -1:
-    """Apply an event of an OUCH order without further terms."""
+    """Apply an event of an OUCH order without optional attributes. Return False for any other."""
     if event.flags & FLAG_HAS_TERMS or order.terms is not NO_TERMS:
         return False
     if event.kind == EVENT_ORDER_ACCEPTED:
@@ -193,7 +199,11 @@ cdef int set_as_named(order, const OrderNameEvent* name) except -1:
 cdef int recall_terms(
     order, const OrderNameEvent* name, bytes echo, const TermsRecord* repeated
 ) except -1:
-    """Take the note from the echo, and the terms from the `repeated` record or from the echo."""
+    """Recover the order's note and attributes from an event.
+
+    The note comes from the event's echoed text. The attributes come from the record `repeated`, or
+    else from that text.
+    """
     kept = kept_terms.read(echo, order.client_order_id) if echo else None
     order.has_others_text = kept is None and len(echo) > 0 and kept_terms.is_of_others(echo)
     if kept is not None:

@@ -6,22 +6,28 @@
 # symbol, client order ID, limit price and stop price.
 
 cdef enum:
-    APPENDAGE_BYTES_MAX = 128  # The Python code reads a longer appendage.
-    FIXED_BYTES_MAX = 16  # These hold the message type, two flags, a price and five letters.
+    APPENDAGE_BYTES_MAX = 128  # A message with a longer appendage is left to the Python code.
+    # Before its appendage, a shape has at most this many bytes: the message type, two flags, a
+    # price and five one-letter fields.
+    FIXED_BYTES_MAX = 16
 
 cdef struct Shape:
     size_t size
     uint8_t text[FIXED_BYTES_MAX + APPENDAGE_BYTES_MAX]
-    int64_t stop_price  # It is 0 if the message has none.
-    bint has_limit  # Otherwise the price is a code, which is part of the shape.
+    int64_t stop_price  # The stop price is 0 if the message has none.
+    # If this is false, the price field has a code, such as the one for a market order, and is part
+    # of the shape.
+    bint has_limit
 
 
 @cython.final
 cdef class OrderReader:
     cdef object session_id, conn_epoch, default_account_id, policy, day, ioc, limit
     cdef dict sides, accounts, instruments
-    cdef dict models  # The key is a shape.
-    cdef uint64_t symbol  # of the last order, with its instrument
+    # This maps a message's shape (its bytes without the variable values) to a command to copy.
+    cdef dict models
+    # This caches the last order's symbol, and `instrument_id` caches its instrument.
+    cdef uint64_t symbol
     cdef object instrument_id
     cdef readonly dict firms
 
@@ -80,7 +86,7 @@ cdef class OrderReader:
         return self.from_model(model, packet, &shape, client_seq, not_after_ns)
 
     cdef object from_model(self, model, bytes packet, const Shape* shape, client_seq, not_after_ns):
-        """The model with the variable values of a packet that has this shape."""
+        """Return a copy of the command `model`, with the variable values of `packet`."""
         cdef const EnterOrder* order = <const EnterOrder*> PyBytes_AS_STRING(packet)
         cdef const ReplaceRequest* request = <const ReplaceRequest*> order
         if request.message_type == c'U':
@@ -150,7 +156,7 @@ cdef class OrderReader:
         )
 
     cdef object instrument_of(self, const EnterOrder* order):
-        """The order's instrument, mostly that of the last order."""
+        """Return the ID of the order's instrument, or 0. The last symbol's result is cached."""
         cdef uint64_t symbol
         memcpy(&symbol, order.symbol, 8)
         if self.instrument_id is None or symbol != self.symbol:
@@ -160,7 +166,7 @@ cdef class OrderReader:
 
 
 cdef inline bint is_plain_order(const EnterOrder* order) noexcept nogil:
-    """Whether it is a displayed limit order for continuous trading."""
+    """Return whether the message enters a displayed limit order for continuous trading."""
     return (
         order.message_type == c'O' and order.cross_type == c'N'
         and order.capacity in (c'P', c'A', c'R', c'O')
@@ -182,7 +188,10 @@ cdef inline bint is_limit(uint64_t wire_price) noexcept nogil:
 
 
 cdef bint find_shape(Shape* shape, bytes packet) noexcept:
-    """False: the packet is not a complete order or replace, or its appendage is unusual."""
+    """Fill `shape` with the packet's contents other than its variable values.
+
+    Return False if the packet is not a complete order or replace, or if its appendage is unusual.
+    """
     cdef const EnterOrder* order = <const EnterOrder*> PyBytes_AS_STRING(packet)
     cdef const ReplaceRequest* request
     cdef size_t size = PyBytes_GET_SIZE(packet), appendage_bytes

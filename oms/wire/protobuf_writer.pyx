@@ -13,7 +13,8 @@ from msgspec.structs import astuple
 
 cdef enum:
     LENGTH_DELIMITED = 2
-    HEAD_BYTES_MAX = 20  # A tag and a number.
+    # A field's tag and its number or length are two varints of at most 10 bytes each.
+    HEAD_BYTES_MAX = 20
 
 
 @cython.final

@@ -8,7 +8,7 @@ _T = TypeVar("_T")
 PAGE_KEYS_MAX: Final[int]
 
 class PagedMap(Generic[_T]):
-    """A sorted map in small dictionaries. Its values must not be None."""
+    """A sorted map that is stored as many small dictionaries. Its values must not be None."""
 
     def __len__(self) -> int: ...
     def __iter__(self) -> Iterator[int]: ...
@@ -16,10 +16,10 @@ class PagedMap(Generic[_T]):
     def put(self, key: int, value: _T) -> None: ...
     def pop(self, key: int) -> _T | None: ...
     def beyond(self, key: int, *, is_descending: bool = False) -> Iterator[_T]:
-        """The values of the higher keys, or of the lower ones, in the order of their keys."""
+        """Yield the values of the keys above `key`, ascending, or of those below it, descending."""
 
 class SortedPairs:
-    """A set of pairs of a key and a value, which are signed integers of 64 bits."""
+    """A sorted set of (key, value) pairs, both of which are signed 64-bit integers."""
 
     def __len__(self) -> int: ...
     def add(self, key: int, value: int) -> None: ...
@@ -29,4 +29,4 @@ class SortedPairs:
         """The values of this key in ascending order."""
 
     def values_beyond(self, key: int, *, is_descending: bool) -> Iterator[int]:
-        """The values of the higher keys, or of the lower ones, in the order of their keys."""
+        """Yield the values of the keys above `key`, ascending, or of those below it, descending."""

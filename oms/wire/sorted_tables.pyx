@@ -52,7 +52,9 @@ cdef class PagedMap:
         value = page.pop(key, None)
         if number + 1 < len(self._pages) and len(page) < PAGE_KEYS_MAX // 4:
             following = self._pages[number + 1]
-            if len(page) + len(following) <= PAGE_KEYS_MAX:  # A dictionary does not shrink itself.
+            # Merge the page into the next one to free its memory, because a dictionary does not
+            # shrink by itself.
+            if len(page) + len(following) <= PAGE_KEYS_MAX:
                 following.update(page)
                 del self._pages[number], self._starts[number]
         return value
@@ -66,7 +68,9 @@ cdef class PagedMap:
 
 
 cdef class SortedPairs:
-    cdef bytearray _data  # Unlike an array, it drops its first bytes without moving the others.
+    # The pairs are in a bytearray, which unlike an array drops its first bytes without moving the
+    # others.
+    cdef bytearray _data
 
     def __cinit__(self):
         self._data = bytearray()
@@ -75,7 +79,8 @@ cdef class SortedPairs:
         return self._count()
 
     def values_of(self, key):
-        if not INT64_MIN <= key <= INT64_MAX:  # A client can ask for any order ID.
+        # The key may be out of range, because a client can request any order ID.
+        if not INT64_MIN <= key <= INT64_MAX:
             return []
         cdef int64_t wanted = key
         cdef Py_ssize_t place = self._locate(wanted, INT64_MIN)
@@ -104,7 +109,7 @@ cdef class SortedPairs:
         cdef Py_ssize_t place = self._locate(key, value)
         if not self._has(place, key, value):
             return
-        if place < self._count() // 2:  # The shorter side is moved.
+        if place < self._count() // 2:  # Close the gap by moving the shorter side of the table.
             memmove(self._pairs() + 1, self._pairs(), place * sizeof(Pair))
             place = 0
         del self._data[place * sizeof(Pair) : (place + 1) * sizeof(Pair)]
@@ -129,7 +134,7 @@ cdef class SortedPairs:
         return place < self._count() and pairs[place].key == key and pairs[place].value == value
 
     cdef Py_ssize_t _locate(self, int64_t key, int64_t value) except -1:
-        """Return the number of lower pairs."""
+        """Return the position of (key, value) in the sorted table: the number of lower pairs."""
         cdef const Pair* pairs = self._pairs()
         cdef Py_ssize_t low = 0, high = self._count(), middle
         while low < high:

@@ -1,8 +1,9 @@
 """Writes the topic frames of ordinary events, with the same bytes as oms/node/feed_frames.py.
 
-A node calls it for every frame that it publishes or replays. It declines busts, auctions, phases,
-corporate actions, percentage trails, linked orders and text that is not ASCII. The caller then
-builds the frame in Python. The fields must be written in the order of the messages' classes.
+A node calls `ordinary_frame` for every frame that it publishes or replays. That function returns
+None for busts, auctions, phases, corporate actions, percentage trails, linked orders and text that
+is not ASCII. The caller then builds the frame in Python. The fields must be written in the order of
+the messages' classes.
 """
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
@@ -31,7 +32,8 @@ cdef uint8_t execution_frame = frames.FrameKind.EXECUTION
 cdef uint8_t trade_frame = frames.FrameKind.TRADE
 cdef uint8_t book_top_frame = frames.FrameKind.BOOK_TOP
 
-# An unknown code is written as its number, except in an order's attributes, which omit it.
+# These tables map each code to its word. An unknown code is written as its number, except in the
+# last three tables, which are for an order's attributes and omit it.
 cdef list EVENTS = [words.EVENTS[code] for code in range(256)]
 cdef list SIDES = [words.SIDES[code] for code in range(256)]
 cdef list ORD_TYPES = [words.ORD_TYPES[code] for code in range(256)]
@@ -67,7 +69,8 @@ def ordinary_frame(bytes data not None, Py_ssize_t offset, str symbol not None):
     cdef FrameHeader header = FrameHeader(
         frame_version, kind, 0, 0, event.topic_seq, event.timestamp_ns
     )
-    # msgspec chooses a map's format before it omits the defaults, and OrderEvent has many fields.
+    # An order event always uses the long map format, as with msgspec, which chooses the format from
+    # OrderEvent's many fields before it omits the defaults.
     return end_map(&body, &header, sizeof(header), is_long=kind == execution_frame)
 
 

@@ -9,7 +9,8 @@ cdef enum:
     TEXT_BYTES_MAX = 255
     FIELD_BYTES_MAX = 32 + 2 + TEXT_BYTES_MAX
 
-cdef enum:  # These are MessagePack's formats. Wider integers have the following codes.
+# These are MessagePack's type bytes. Those of wider integers follow UINT_8 and INT_8 consecutively.
+cdef enum:
     FIXMAP = 0x80
     FIXSTR = 0xA0
     FALSE = 0xC2
@@ -22,7 +23,7 @@ cdef enum:  # These are MessagePack's formats. Wider integers have the following
 cdef struct Map:
     size_t size
     uint8_t field_count
-    bint omits_defaults  # A field that is 0, false or empty is not written.
+    bint omits_defaults  # While this is true, a field that is 0, false or empty is not written.
     bint is_declined
     uint8_t fields[MAP_BYTES_MAX]
 
@@ -33,7 +34,7 @@ cdef inline void begin_map(Map* body) noexcept:
 
 
 cdef bytes end_map(const Map* body, const void* prefix, size_t prefix_size, bint is_long):
-    """Return the prefix and the map. Only a long map may have more than 15 fields."""
+    """Return `prefix` and the MessagePack map. Only with `is_long` may it have over 15 fields."""
     cdef size_t head_size = 3 if is_long else 1
     cdef bytes result = PyBytes_FromStringAndSize(NULL, prefix_size + head_size + body.size)
     cdef uint8_t* head = <uint8_t*> PyBytes_AS_STRING(result) + prefix_size
@@ -85,7 +86,10 @@ cdef void put_padded(Map* body, const char* key, const void* field, size_t size)
 
 
 cdef inline bint put_key(Map* body, const char* key, bint is_default) noexcept:
-    """Return whether the key was written. There is then room for any value."""
+    """Write a map key, unless the field is omitted or the map is full. Return whether it was.
+
+    After a key was written, there is room for any value.
+    """
     if is_default and body.omits_defaults:
         return False
     if body.size > MAP_BYTES_MAX - FIELD_BYTES_MAX:

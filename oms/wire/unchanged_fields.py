@@ -13,6 +13,6 @@ def write(policy: int) -> int:
 
 
 def read(value: int) -> int | None:
-    """The policy bits, or None if the value has an unassigned bit."""
+    """Convert the OUCH field Unchanged to a replace's policy bits. Return None for unknown bits."""
     policy = value * Policy.SAME_QUANTITY
     return policy if policy & UNCHANGED_FIELDS.value == policy else None
