@@ -19,7 +19,7 @@ HAS_RESET: Final = (
 
 
 def is_logon_unanswered(opening: int, *, next_expected: int, begins_anew: bool) -> bool:
-    """Whether the gateway closes the connection without a response to the Logon."""
+    """Return whether to close the connection without a response to the client's Logon."""
     if opening & Opening.MAY_HAVE_RESET:
         return next_expected == 1
     # The previous Logon's MsgSeqNum was too low. QuickFIX C++ would count every further Logout as a

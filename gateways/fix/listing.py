@@ -45,7 +45,7 @@ class Listing:
         return self._ids.get(symbol, ())
 
     def reported(self, begin_string: bytes) -> Mapping[bytes, SecurityId]:
-        """Return, by symbol, the first ID whose source exists in this version of FIX."""
+        """Return, by symbol, the first SecurityID whose source exists in this version of FIX."""
         version = VERSIONS[begin_string]
         return {
             symbol: one

@@ -46,7 +46,7 @@ class OpenLists:
 
     @property
     def is_current(self) -> bool:
-        """Whether the events of all commands that add orders to the index have arrived."""
+        """Whether the index of lists is up to date, with no command's events still awaited."""
         return self._awaited is None
 
     def expect(self, client_seq: int, name: bytes) -> None:
@@ -99,7 +99,9 @@ class OpenLists:
         if not link.link_id or kind == EventKind.CANCEL_REJECTED:
             return
         if kind == EventKind.ORDER_STATUS and own.client_order_id != LOOKUP_NAME:
-            return  # Other status reports can be about the orders of other sessions.
+            # Only the gateway's own status queries count, because other status reports can be about
+            # the orders of other sessions.
+            return
         is_renamed = kind == EventKind.ORDER_REPLACED
         current = own if is_renamed else meant or own
         self._update(order_id, link, current, list_id_in(echo_of(data, offset)))

@@ -60,7 +60,7 @@ class OpeningWatch:
     def take(
         self, message: Mapping[bytes, bytes], now_ns: int, receipts: Receipts
     ) -> Ending | None:
-        """Return how the connection must end, or None if it continues."""
+        """Check a message after the Logon. Return why the connection must close, or None."""
         msg_type, text = message[b"35"], message.get(b"58", b"")
         may_refuse, self._may_refuse = self._may_refuse, False
         if may_refuse and msg_type == b"5" and _ABOUT_NUMBERS.search(text):
@@ -70,9 +70,7 @@ class OpeningWatch:
         return None
 
     def unanswered(self, why: str) -> Ending:
-        """Return the reason and logout options for closing a connection without a Logon
-        response.
-        """
+        """Return the reason and logout options for a close without any response to the Logon."""
         if self._guess.is_open:
             return Ending(HAS_RESET, LogoutOption.HAS_RESET)
         return Ending(f"Logon rejected: {why}", LogoutOption.UNUSED)

@@ -64,7 +64,10 @@ class Receipts:
         return self._logged < self.last_carried <= self.confirmed and not self.gaps
 
     def take_number_to_log(self) -> int:
-        """Return the number up to which the client has every message, or 0 if there is a gap."""
+        """Return the MsgSeqNum up to which the client has every message, or 0 after a gap.
+
+        The number then counts as logged.
+        """
         self._logged = 0 if self.gaps else self.confirmed
         return self._logged
 

@@ -77,7 +77,8 @@ class RequestTerms:
         if not self.time_in_force:
             self.time_in_force = int(TimeInForce.DAY)
             self.refuse_value(b"59")
-        self.expire_date = 0  # This is the last trading date as yyyymmdd, if the order states one.
+        # This is the order's last trading date as yyyymmdd, or 0 if the order states none.
+        self.expire_date = 0
         self.expire_ns = self._expiry(time_zone)
         self.post_only = self.trail = self.peg_offset = 0
         # This value of ExecInst (18) selects the price that a pegged or trailing order follows.
@@ -112,7 +113,8 @@ class RequestTerms:
         if self.ord_type == OrdType.MARKET and is_for_auction and not has_rules_9:
             self._object(Objection(_R.NOT_OFFERED))
         if has_causes and self.ord_type == OrdType.STOP_LIMIT and not self.price:
-            # If the order trails, the engine could move this limit above 0 and accept it.
+            # Reject a missing limit price here. If the order is a trailing stop, the engine could
+            # move a limit of 0 above 0 and accept it.
             self._object(self._without_limit())
 
     def certain_rejection(self, trading_date: int, *, is_new: bool) -> Objection | None:
@@ -246,7 +248,8 @@ class RequestTerms:
             return 0
         midnight = datetime.fromtimestamp(in_utc_ns // NS, UTC).replace(tzinfo=time_zone)
         begin_ns, end_ns = (int((midnight + timedelta(days)).timestamp()) * NS for days in (0, 1))
-        # A later ExpireTime shows that the date is UTC's, which is a day behind the venue's.
+        # An ExpireTime after the end of ExpireDate at the venue shows that the date is in UTC,
+        # where it is a day behind the venue's date.
         is_behind = time_ns is not None and time_ns > end_ns
         self.expire_date = int(f"{midnight + timedelta(is_behind):%Y%m%d}")
         if time_ns is None:

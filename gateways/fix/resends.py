@@ -23,8 +23,9 @@ def deadline_of(message: Mapping[bytes, bytes], day_began_ns: int) -> int:
 
 
 def is_of_either_day(message: Mapping[bytes, bytes], day_began_ns: int) -> bool:
-    """Return whether a resent request was first sent so soon after the day's start that it may have
-    arrived on the previous trading day.
+    """Return whether a resent request may first have arrived on the previous trading day.
+
+    That is possible if it was first sent just after the day's start, by the client's clock.
 
     Only its ClOrdID can then decide. A request that was first sent later is certainly today's, even
     if it equals a request of the previous day.

@@ -29,7 +29,10 @@ class Senders:
         return not (is_exempt and directory.owner_of(Protocol.FIX, sender))
 
     def user(self, logon: Logon, directory: DirectoryIndex) -> str:
-        """Return the name under which the client logs on, which may be that of a session."""
+        """Return the name under which the client logs on: Username (553) or SenderCompID (49).
+
+        It may be the name of a session instead of a user.
+        """
         has_user = b"553" in logon and self.needs_password(logon, directory)
         return _text(logon, b"553" if has_user else b"49")
 

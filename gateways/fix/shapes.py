@@ -66,9 +66,7 @@ class Shapes:
         self.reader.use_names(names.accounts, names.instruments, names.scales)
 
     def learn(self, fields: list[Field], message: Fields, command: Named) -> None:
-        """Let the compiled reader translate later messages that have this valid message's
-        layout.
-        """
+        """Let the compiled reader translate later messages with this valid message's layout."""
         self._misses = self._misses + 1 if command.client_seq == self._missed_seq + 1 else 1
         self._missed_seq = command.client_seq
         if self._misses > MISSES_BEFORE_SAMPLING and self._misses % SAMPLE_EVERY:
@@ -84,9 +82,7 @@ class Shapes:
         self.reader.learn(b"".join([b"%b=%b\x01" % field for field in fields]), command)
 
     def _is_ordinary(self, command: Named) -> bool:
-        """Return whether the gateway accepts the request, and compiled code can write its
-        reports.
-        """
+        """Return whether the gateway accepts the request, and compiled code can report on it."""
         request = command.request
         if isinstance(request, NewOrder) and not request.account_id:
             # The account is unknown, and the rejection must repeat the fields as they were sent.

@@ -83,7 +83,7 @@ class Acceptor:
         return int(self._sockets[0].getsockname()[1])
 
     def limit_unacknowledged(self, within_ms: int) -> None:
-        """Have Linux end each later connection whose output stays unacknowledged for this long."""
+        """Have Linux close any future connection whose output is unacknowledged for this long."""
         if hasattr(socket, "TCP_USER_TIMEOUT"):
             for listening in self._sockets if self._plain is None else self._plain.sockets:
                 listening.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, within_ms)
@@ -104,9 +104,7 @@ class Acceptor:
             self._loop.add_reader(listening.fileno(), self._accept, listening)
 
     def _accept(self, listening: socket.socket) -> None:
-        """Accept one connection per iteration of the event loop, so that a flood delays no
-        order.
-        """
+        """Accept one connection per event loop iteration, so that a flood delays no order."""
         try:
             client, peer = listening.accept()
         except (BlockingIOError, ConnectionAbortedError):

@@ -13,7 +13,9 @@ from oms.messages.link import ANSWER, Announced, Status
 from oms.transport.requests import parse
 from oms.transport.watchdog import Watchdog
 
-HEARD_WITHIN_NS: Final = 2_000_000_000  # An idle gateway receives two statuses a second.
+# A node counts as sending statuses for this long after the last one. Even an idle gateway receives
+# two statuses a second.
+HEARD_WITHIN_NS: Final = 2_000_000_000
 
 _decode_announced: Final = msgspec.msgpack.Decoder(Announced).decode
 

@@ -10,7 +10,8 @@ from typing import Final
 from oms.runtime.process_log import Log
 
 CUT_OFF_MIN_NS: Final = 10_000_000_000
-TICK_MAX_NS: Final = 1_000_000_000  # A longer interval between two ticks counts as this long.
+# A longer interval between two ticks adds only this much to the time without a leader.
+TICK_MAX_NS: Final = 1_000_000_000
 OTHER_HISTORY: Final = (
     "the nodes have begun another history than the one that this gateway has read"
 )

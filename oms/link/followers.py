@@ -41,9 +41,7 @@ class Followers:
         self._received_at[status.node_id] = self._now
 
     def avoid(self, node_id: str) -> None:
-        """Treat a node that has not responded in time as unavailable for AVOID_STATUSES
-        statuses.
-        """
+        """Avoid a node that has not responded in time, for the next AVOID_STATUSES statuses."""
         self._avoided_until[node_id] = self._now + AVOID_STATUSES
 
     def is_available(self, node_id: str) -> bool:

@@ -35,9 +35,7 @@ class Freshness:
         self.log_index = self.event_seq = 0
 
     def observe(self, status: Status) -> None:
-        """Record a status's log index and event number, to date responses that have no
-        `event_seq`.
-        """
+        """Record a status's log index and event number, for responses without `event_seq`."""
         self._positions.append((status.applied_index, status.event_seq))
 
     def accept(self, state: State, *, min_index: int, min_seq: int) -> int | None:
@@ -53,10 +51,9 @@ class Freshness:
         return event_seq
 
     def _proven_seq(self, state: State) -> int:
-        """Return the highest event number that a node's status has shown at or before the state's
-        log index.
+        """Return the number of an event that the state certainly includes.
 
-        The state certainly includes that event.
+        It is the highest one that a node's status has shown at or before the state's log index.
         """
         earlier = (seq for index, seq in self._positions if index <= state.applied_index)
         return max(earlier, default=0)

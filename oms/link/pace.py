@@ -40,9 +40,7 @@ class Pace:
         gateway_id: int,
         has_commands: Callable[[], bool],
     ) -> None:
-        """`has_commands` returns whether the gateway has sent a command since its last
-        heartbeat.
-        """
+        """`has_commands` returns whether any command was sent since the last heartbeat."""
         self.schedule: Callable[[int], None] = lambda _wait_ns: None
         self.is_relaxed = False
         self._events = events

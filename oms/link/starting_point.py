@@ -14,7 +14,9 @@ from oms.messages.link import Status
 # After waiting this long for a leader or a majority, a new gateway starts from the status of any
 # voting node.
 WAIT_MAX_NS: Final = 1_000_000_000
-FOLLOWER_WAIT_NS: Final = 150_000_000  # A running follower sends a status within this time.
+# A new gateway waits this long for a second node, because a running follower sends a status within
+# this time.
+FOLLOWER_WAIT_NS: Final = 150_000_000
 # A gateway first warns of having no voting node after this time, by which the nodes of a new venue
 # have been admitted.
 FIRST_WARNING_NS: Final = 3_000_000_000

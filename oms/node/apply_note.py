@@ -78,9 +78,7 @@ class ApplyNote(ApplyNoteBase):
         self._words[_SUSPECT] = self._words[_DEATHS] = self.suspect = 0
 
     def confirm(self) -> None:
-        """Record that the suspected log entry has also crashed a trial replay in a child
-        process.
-        """
+        """Record that the suspected log entry has also crashed a trial in a child process."""
         self._words[_CONFIRMED] = self.suspect
 
     def keep_event_time(self, event_ns: int) -> None:

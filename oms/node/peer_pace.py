@@ -11,7 +11,7 @@ from oms.node.peer import Peer
 
 
 class PeerPace:
-    """Follows this node's own statuses, to find out whether the node is idle."""
+    """Decides from this node's own statuses whether it is idle, and needs fewer from its peers."""
 
     def __init__(self) -> None:
         self._state: tuple[object, ...] = ()

@@ -88,7 +88,7 @@ class _Indexing:
             return
         try:
             threading.Thread(target=self._run, name="previous day", daemon=True).start()
-        except RuntimeError:  # The system has no thread left.
+        except RuntimeError:  # If the system cannot start a thread, index the file on this one.
             self._index()
 
     def _run(self) -> None:
@@ -107,7 +107,10 @@ class _Indexing:
             self.is_done = True
 
     def _is_short(self) -> bool:
-        """Whether the file ends within the previous day. Events can follow DAY_ENDED."""
+        """Return whether the file lacks the last of the previous day's events.
+
+        A DAY_ENDED event does not prove that the file is complete, because events can follow it.
+        """
         saved = day_checksum.load(self._node, event_seq=self._end_seq)
         return saved is not None and saved.base < self._file.event_seq < self._end_seq
 
@@ -124,9 +127,7 @@ class _Indexing:
         return saved is None or saved.base != file.base or saved.crc == crc
 
     def __del__(self) -> None:
-        """Close the file only when its last user is gone, because the thread can outlive the
-        day.
-        """
+        """Close the file when its last user is gone, because the thread can outlive the day."""
         self._file.close()
 
 

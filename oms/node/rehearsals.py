@@ -104,7 +104,8 @@ class Rehearsals:
         )
         try:
             waiter.start()
-        except RuntimeError:  # There is no memory even for a thread's stack.
+        except RuntimeError:
+            # If there is no memory even for a thread's stack, wait for the child on this thread.
             self._wait(engine, process, reader)
 
     def _wait_aside(self, engine: RehearsingEngine, process: int, reader: int) -> None:

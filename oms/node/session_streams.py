@@ -79,9 +79,7 @@ class Run(NamedTuple):
 
 
 class DayStart(NamedTuple):
-    """Shape: a trading date, its midnight, and the file position where its sessions' streams
-    begin.
-    """
+    """Shape: a trading date, its midnight, and the file position at which its streams begin."""
 
     trading_date: int
     midnight_ns: int
@@ -173,7 +171,7 @@ def _cut_off(run: "array[int]", position: int) -> "array[int]":
 
 
 def _starts_stream(event: Event) -> bool:
-    """Whether this is one of the events that precede DAY_STARTED in the new day's streams."""
+    """Return whether the event opens a session's stream for a new day, before DAY_STARTED."""
     return event.kind == EventKind.SYSTEM_EVENT and event.out_seq == 1 and event.reason != ord("E")
 
 

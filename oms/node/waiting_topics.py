@@ -59,7 +59,7 @@ class WaitingTopics:
         self._next_round.append(pending)
 
     def unpark(self, pending: Pending) -> None:
-        """Move the request to the next round if it is parked."""
+        """If the request waits for an event of its topic, serve it in the next round instead."""
         if pending.owner:
             self._parked[pending.owner].remove(pending)
             if not self._parked[pending.owner]:

@@ -63,9 +63,7 @@ class WriterBase:
         """Append a record and return its offset in segment `number`. Raises: JournalFullError."""
 
     def sync(self) -> None:
-        """Sync all records to disk, and then store the number of synced records in the mark
-        file.
-        """
+        """Sync all records to disk, and then store their number in the journal's mark file."""
 
     def start_sync(self) -> None:
         """Sync the records to disk, but on the sync thread if the disk was recently slow."""
@@ -121,7 +119,7 @@ class StampsBase:
     term: int
     trading_date: int
     def heard(self, node_id: str, trading_date: int) -> None:
-        """Record the trading date in a peer's frame."""
+        """Record the trading date that a frame from this peer has stated."""
 
 class SessionBase:
     peer_id: str | None

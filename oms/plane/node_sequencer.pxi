@@ -43,7 +43,8 @@ cdef class SequencerBase:
     cpdef bint _propose_batch(self, log, int64_t now_ns) except -1:
         cdef list commands = self.take_batch()
         cdef list packed = self._refused(commands) if self.is_squeezed else commands
-        # An entry's time is the clock's, but always later than any that was stamped or applied.
+        # An entry's timestamp is the clock's time, but is always later than that of every entry
+        # proposed or applied before.
         cdef int64_t applied_ns = self._engine.last_timestamp_ns
         self._last_timestamp_ns = max(self._last_timestamp_ns + 1, applied_ns + 1, now_ns)
         cdef bytes entry = pack_entry(self._last_timestamp_ns, packed)

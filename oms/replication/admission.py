@@ -1,4 +1,4 @@
-"""Decides when a node that started with an empty data directory may take part in Raft.
+"""Decides when an empty node, formatted from a directory issued for its host, may join Raft.
 
 Such a node cannot tell whether an earlier disk under its name has voted or acknowledged entries.
 The node therefore queries its peers until their responses make that irrelevant. raft_gate.py sends

@@ -83,8 +83,9 @@ class Extent(NamedTuple):
 
 
 class StoredLog:
-    """Reads the log entries that a node or a backup stores, with one file in memory at a time. All
-    methods can raise OSError.
+    """Reads the log entries that a node or a backup stores, with one file in memory at a time.
+
+    All methods can raise OSError.
 
     Attributes:
         extents: All entries, oldest first.

@@ -34,9 +34,7 @@ class AdministeringKeys:
         self._own: KeyPair | None = None
 
     def names(self) -> dict[bytes, str]:
-        """Return the administering keys' names by public key, with former keys during a
-        rotation.
-        """
+        """Return the keys' names by raw public key. During a rotation, former keys count too."""
         seen = times_and_sizes(self._path)
         if seen != self._seen:
             try:

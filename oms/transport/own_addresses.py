@@ -15,7 +15,8 @@ from typing import Final
 from oms.config import is_name
 from oms.transport import names
 
-VARIABLE: Final = "QUORATE_OWN_ADDRESSES"  # An example is "host1=10.0.0.1 host1=10.1.0.1".
+# This environment variable has values such as "host1=10.0.0.1 host1=10.1.0.1".
+VARIABLE: Final = "QUORATE_OWN_ADDRESSES"
 _ANY_PORT: Final = 9
 
 

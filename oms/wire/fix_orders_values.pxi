@@ -14,7 +14,8 @@ cdef enum:
     LENGTH_DIGITS_MAX = 4
     TRAILER_BYTES = 7  # The trailer is "10=ddd" and an SOH.
     DIGITS_MAX = 18  # A number with at most this many digits fits into 64 bits.
-    DECIMAL_BYTES_MAX = 40  # The dictionary rejects a longer number, even if it ends with zeros.
+    # The FIX dictionary rejects a number with more bytes than this, even if it ends with zeros.
+    DECIMAL_BYTES_MAX = 40
     DATE_BYTES = 8
     TIME_BYTES = 17  # This is the length of YYYYMMDD-HH:MM:SS.
     FRACTION_DIGITS_MAX = 9
