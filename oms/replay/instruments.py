@@ -167,8 +167,10 @@ class Selection:
 class OneSymbol:
     """Reads the rows of one instrument.
 
-    Afterward, `symbol` is its name if the table has one, and `identity` has the values of the
-    columns that identify the instrument. With `keeps_origins`, `Block.labels` works for all blocks.
+    Afterward, `symbol` is its name if that is binding, and `named` is any name that a column gives
+    it. `identity` has the values of the columns that identify the instrument.
+
+    With `keeps_origins`, `Block.labels` works for all blocks.
     """
 
     def __init__(
@@ -184,6 +186,7 @@ class OneSymbol:
         self._selection = Selection(table, [wanted], may_vary=may_vary, remedies=remedies)
         self._wanted = wanted
         self.symbol: str | None = None
+        self.named: str | None = None
         self.identity: dict[str, str] = {}
 
     def skipped(self, rows: str) -> dict[str, int]:
@@ -209,6 +212,7 @@ class OneSymbol:
             yield block
         (name,) = self._selection.chosen()
         self.symbol = self._selection.symbol(name)
+        self.named = name if self._selection.has_symbols else None
         self.identity = self._selection.identities.get(name, {})
         yield from held
 

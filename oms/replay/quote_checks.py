@@ -10,6 +10,7 @@ import numpy as np
 
 from oms.replay.level_changes import Changes
 from oms.replay.lobster import NS, Quotes
+from oms.replay.mixed_quotes import BEST_QUOTES
 from oms.replay.packets import Integers
 from oms.replay.table import MISSING, Floats
 from oms.replay.trade_checks import TRADES_MIN
@@ -25,9 +26,13 @@ _ROUND_TRADES_MIN: Final = 0.03
 _ROUND_QUOTES_MIN: Final = 0.1
 _MULTIPLY: Final = "if bid_size and ask_size count round lots, multiply them by the round lot"
 _OUTSIDE_SHARE_MAX: Final = 1 / 3
-_FAR: Final = 0.02  # A trade is far from a quote beyond this share of the price, plus five spreads.
+_FAR: Final = 0.002  # A trade is far from a quote beyond this share of the price and five spreads.
 _FAR_SPREADS: Final = 5
 _FAR_SHARE_MAX: Final = 0.02
+_SPIKE: Final = 1.05  # This is the ratio between a stray quote and both of its neighbors.
+_WIDENING_SHARE_MAX: Final = 0.05  # Best quotes reach about 1%, and those of exchanges 7% or more.
+_SAMPLE_NS_MIN: Final = 100_000_000  # Quotes whose times are all multiples of this are samples.
+_EARLIER_RATIO_MIN: Final = 1.5  # This is the ratio of the two counts in `sampling_faults`.
 _PRICE_TOLERANCE: Final = 1e-13  # This share of a price covers the rounding errors of floats.
 
 
@@ -41,6 +46,61 @@ def side_faults(quotes: Quotes) -> tuple[str, ...]:
     if bids.any() and asks.any() and not ((bids > 0) & (asks > 0)).any():
         return ("no quote has both sides, but each row must state both the bid and the ask",)
     return ()
+
+
+def mixing_faults(quotes: Quotes, exchanges: Collection[str]) -> tuple[str, ...]:
+    """Report the quotes of several stocks or exchanges, which no column may have revealed."""
+    is_valid = (quotes["bid"] > 0) & (quotes["bid"] < quotes["ask"])
+    bids, asks = quotes["bid"][is_valid], quotes["ask"][is_valid]
+    if len(bids) < _QUOTES_MIN:
+        return ()
+    is_above = bids[1:-1] > _SPIKE * np.maximum(asks[:-2], asks[2:])
+    is_below = _SPIKE * asks[1:-1] < np.minimum(bids[:-2], bids[2:])
+    if count := np.count_nonzero(is_above | is_below):
+        fault = (
+            f"quotes that are more than {_SPIKE - 1:.0%} away from both neighbors: {count:,}; "
+            "check that all rows are valid quotes of the same stock"
+        )
+        return (fault,)
+    share = np.mean((bids[1:] < bids[:-1]) & (asks[1:] > asks[:-1]))
+    if share <= _WIDENING_SHARE_MAX or _is_sampled(quotes) or not are_consolidated(exchanges):
+        return ()
+    fault = (
+        f"both sides move apart in {share:.0%} of the quotes, so check that the rows are not those "
+        f"of separate exchanges; if they are, {BEST_QUOTES}"
+    )
+    return (fault,)
+
+
+def sampling_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> tuple[str, ...]:
+    """Report samples that have the time of their period's start, and so tell the future.
+
+    The first trade after a sample fits that sample better than the sample before it, unless each
+    sample has the state at the end of its period.
+    """
+    if not _is_sampled(quotes):
+        return ()
+    rows, firsts = np.unique(next_quotes - 1, return_index=True)
+    rows, prices = rows[rows > 0], trades["price"][firsts[rows > 0]]
+    fits_earlier, fits_current = (
+        (one["bid"] * (1 - _PRICE_TOLERANCE) <= prices)
+        & (prices <= one["ask"] * (1 + _PRICE_TOLERANCE))
+        for one in (quotes.take(rows - 1), quotes.take(rows))
+    )
+    only_earlier = np.count_nonzero(fits_earlier & ~fits_current)
+    only_current = np.count_nonzero(fits_current & ~fits_earlier)
+    if only_earlier < _QUOTES_MIN + _EARLIER_RATIO_MIN * only_current:
+        return ()
+    fault = (
+        "the sampled quotes seem to precede the trades that led to them, so a strategy sees the "
+        'future; give each sample the time of its end, as with resample(label="right", '
+        'closed="right")'
+    )
+    return (fault,)
+
+
+def _is_sampled(quotes: Quotes) -> bool:
+    return not (quotes["time_ns"] % _SAMPLE_NS_MIN).any()
 
 
 def size_faults(quotes: Quotes, trades: Changes, exchanges: Collection[str]) -> tuple[str, ...]:
@@ -137,7 +197,7 @@ def price_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> tupl
     if is_far.sum() >= TRADES_MIN and is_far.mean() > _FAR_SHARE_MAX:
         fault = (
             f"{is_far.mean():.0%} of the trades that directly follow a quote are more than "
-            f"{_FAR:.0%} away from it, so check that all trades are of the same stock"
+            f"{_FAR:.1%} away from it, so check that all trades are of the same stock"
         )
         return (fault,)
     return ()

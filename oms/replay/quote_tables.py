@@ -27,8 +27,10 @@ from oms.replay.packets import Integers
 from oms.replay.progress import Bar
 from oms.replay.quote_checks import (
     exchange_faults,
+    mixing_faults,
     precision_faults,
     price_faults,
+    sampling_faults,
     side_faults,
     size_faults,
 )
@@ -80,7 +82,7 @@ def read_quotes(
     if len(trade_rows.exchanges) == 1:
         check_identities(rows.identity, {"exchange": min(trade_rows.exchanges).lower()}, table.name)
     faults = side_faults(quotes) + size_faults(quotes, listed, trade_rows.exchanges)
-    faults += precision_faults(quotes, listed)
+    faults += mixing_faults(quotes, trade_rows.exchanges) + precision_faults(quotes, listed)
     if len(listed):
         faults += exchange_faults(trade_rows.exchanges)
 
@@ -93,6 +95,7 @@ def read_quotes(
     trades = trades_within(listed, times_ns, prices[prices > 0], table.name)
     next_quotes = np.searchsorted(times_ns, trades["time_ns"])
     faults += price_faults(quotes, trades, next_quotes)
+    faults += sampling_faults(quotes, trades, next_quotes)
     sides, is_missing = TradeSides(), trades["direction"] == 0
     trades["direction"][is_missing] = sides.infer(
         quotes, next_quotes[is_missing] - 1, trades["price"][is_missing]
@@ -111,6 +114,7 @@ def read_quotes(
     return msgspec.structs.replace(
         converted,
         symbol=rows.symbol,
+        named=None if rows.symbol else rows.named or trade_rows.named,
         is_us_stock=has_us_exchange(trade_rows.exchanges),
         lasts_to_final_quote=True,
         disorder=disorder_of(delays_ns),

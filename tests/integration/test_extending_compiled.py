@@ -20,8 +20,8 @@ sys.stdout.write(Player(Engine()).play(sys.argv[1]))
 """
 # The fast path does not call the function that ends with these lines.
 GENERAL_PATH_ONLY = {
-    "risk.pxd": "    return reason or check_order_value(\n        state, account, record.",
-    "risk_replace.pxd": "    return reason or check_order_value(\n        state, account, original.",
+    "risk.pxd": "    return reason or check_order_value(\n        state, account, rec",
+    "risk_replace.pxd": "    return reason or check_order_value(\n        state, account, orig",
 }
 MISPLACED_CHECK = "    if record.order_qty == 777:\n        return REJECT_BAD_QUANTITY\n"
 

@@ -25,6 +25,7 @@ from oms.lab.backtest.day_arguments import (
 from oms.lab.backtest.day_tape import tape_of
 from oms.lab.backtest.day_venue import Listing, list_instrument
 from oms.lab.backtest.prepared_day import PreparedDay, VenuePlan
+from oms.lab.backtest.start import shifted_hours
 from oms.lab.backtest.timeline import timelines_of
 from oms.lab.venue import START_NS
 from oms.replay import recording, synthetic
@@ -240,4 +241,5 @@ def _prepared(
         agreements=agreements,
         timelines=timelines_of(tape, listings),
         has_us_stock_in_utc=has_us_stock_in_utc,
+        shifted_hours=next(filter(None, (shifted_hours(one.recorded) for one in listings)), ""),
     )

@@ -14,7 +14,7 @@ from oms._core.engine import Tape
 from oms.lab.backtest.day_arguments import fee_bps, invalid
 from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.backtest.read_log import read_log
-from oms.lab.backtest.start import Start, utc_warnings
+from oms.lab.backtest.start import Start, shift_warning, utc_warnings
 from oms.lab.backtest.terms import MONEY_TERMS, check_terms, terms_of
 from oms.lab.backtest.undisturbed import Undisturbed
 from oms.lab.past import moment_of
@@ -109,6 +109,9 @@ def _open_recording(
         venue.now_ns = moment_ns  # The day sets its clock back by that delay.
         if prepared.has_us_stock_in_utc:
             warnings = utc_warnings(at, moment_ns)
+    # Without `at` or a zone, the results simply have the data's own clock.
+    if prepared.shifted_hours and (at is not None or not prepared.has_us_stock_in_utc):
+        warnings.append(shift_warning(prepared.shifted_hours))
     undisturbed = Undisturbed(
         alone=prepared.alone,
         instrument_id=1,

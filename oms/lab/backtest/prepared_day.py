@@ -61,3 +61,4 @@ class PreparedDay(msgspec.Struct, frozen=True):
     agreements: tuple[Agreement, ...]
     timelines: dict[int, Timeline]
     has_us_stock_in_utc: bool  # It is false if the user has chosen that zone.
+    shifted_hours: str  # See `start.shifted_hours`.

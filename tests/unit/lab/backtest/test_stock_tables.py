@@ -242,7 +242,7 @@ def test_the_cache_distinguishes_the_readings_of_equal_numbers(tmp_path):
         ):
             day = Market.day(quotes, trades=trades, time_zone=zone, at="10:15:30", cache=tmp_path)
             assert day.strategy().bid == bid
-            assert bool(day.report().start_warnings) == (zone is None)
+            assert ("read as UTC" in str(day.report().warnings)) == (zone is None)
 
 
 @pytest.mark.parametrize(
@@ -308,3 +308,48 @@ def test_the_guide_computes_the_best_quotes_of_a_taq_file():
     header = "DATE,TIME_M,EX,BID,BIDSIZ,ASK,ASKSIZ,SYM_ROOT,SYM_SUFFIX"
     rows = recipe["read_taq"](io.StringIO("\n".join([header, *lines])), "NA")
     assert recipe["best_quotes"](rows).iloc[:, 1:].fillna(0).to_numpy().tolist() == expected
+
+
+def test_a_stray_quote_and_exchanges_without_their_column_have_a_warning():
+    best = stream(1, every="1001ms")
+    stray = best.copy()
+    stray.loc[100, ["bid_price", "ask_price"]] = 180, 180.01
+    assert "away from both neighbors: 1;" in problems(stray, trades_of(best))
+    wide = best.assign(bid_price=best.bid_price - 0.04, ask_price=best.ask_price + 0.04)
+    quotes = merged("venue", {"N": best, "B": wide}).drop(columns="venue")
+    assert "separate exchanges" in problems(quotes, trades_of(best))
+
+
+@pytest.mark.parametrize("end", ["left", "right"])
+def test_samples_that_tell_the_future_have_a_warning(end):
+    ticks = stream(1, rows=6_000, every="101ms")
+    samples = ticks.set_index("time").resample("1s", label=end, closed=end).last().reset_index()
+    assert ("sees the future" in problems(samples, trades_of(ticks))) == (end == "left")
+
+
+@pytest.mark.parametrize(
+    ("clock", "options", "hours"),
+    [
+        ("UTC", {"time_zone": NEW_YORK}, "from 13:49 to 19:39"),
+        (NEW_YORK, {"at": "10:15-04:00"}, "from 05:49 to 11:39"),
+        (NEW_YORK, {"time_zone": NEW_YORK, "at": "10:15"}, None),
+        ("UTC", {"at": "10:15-04:00"}, None),
+        (NEW_YORK, {}, None),
+    ],
+)
+def test_a_session_at_the_wrong_time_of_day_has_a_warning(clock, options, hours):
+    quotes = stream(1, rows=390, every="min", start=START - pd.Timedelta("30min"))
+    quotes = quotes.assign(time=without_zone(quotes.time.dt.tz_convert(clock)))
+    trades = trades_of(quotes, sizes=[1], exchanges="NP")
+    found = Market.day(quotes, trades=trades, **options).report().start_warnings
+    assert [hours in text for text in found] == [True] * bool(hours)
+
+
+@pytest.mark.parametrize("column", ["SYM_ROOT", "ticker"])
+def test_the_only_stock_of_a_table_names_the_instrument(column):
+    quotes = stream(1)
+    trades = trades_of(quotes).assign(**{column: "ETR"})
+    day = Market.day(quotes, trades=trades)
+    assert day.report().symbol == "ETR"
+    assert day.client().enter("AAPL", "BUY", 1, "1.00").outcome()  # It was the name in 0.38.0.
+    assert Market.day(quotes, trades=trades, symbol="MINE").report().symbol == "MINE"
