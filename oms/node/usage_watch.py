@@ -53,6 +53,9 @@ class UsageWatch:
     def read(self) -> link.Usage:
         """Sample the usage of the engine's tables now, and return it."""
         self._sample, self._sampled_index = self._engine.usage(), self._engine.applied_index
+        return self._last_usage()
+
+    def _last_usage(self) -> link.Usage:
         return link.Usage(
             self._sampled_index,
             self._sample,
@@ -61,14 +64,15 @@ class UsageWatch:
         )
 
     def describe(self, sheet: Sheet) -> None:
-        tables = {name_of(Table(one.table)): one for one in self._sample}
+        usage = self._last_usage()
+        tables = {name_of(Table(one.table)): one for one in usage.tables}
         used = {name: one.used for name, one in tables.items()}
         sheet.gauges("quorate_table_used", "Entries in use, by table of the engine.", "table", used)
         sizes = {name: one.capacity for name, one in tables.items()}
         means = "Maximum number of entries, by table of the engine."
         sheet.gauges("quorate_table_capacity", means, "table", sizes)
         rejecting = {
-            name: int(rejects_orders(one, self.read()))
+            name: int(rejects_orders(one, usage))
             for name, one in tables.items()
             if one.table in NEEDED_BY_ORDERS
         }

@@ -239,6 +239,15 @@ def test_a_rate_limit_only_counts_for_the_table_of_the_duplicate_check(table, co
         )
 
 
+def test_the_thread_of_the_metrics_does_not_use_the_engine():
+    engine = SimpleNamespace(applied_index=1, usage=lambda: [TableUsage(Table.ORDERS, 9, 9)])
+    watch = UsageWatch(engine)
+    watch.run(0, reject_count=1)
+    vars(engine).clear()
+    watch.describe(sheet := Sheet())
+    assert 'quorate_table_rejecting{table="orders"} 1' in sheet.text()
+
+
 def test_a_node_samples_the_usage_rarely_and_remembers_rejections_for_a_while():
     lab = market(positions_max=2)
     watch = UsageWatch(lab._venue.engine)
