@@ -1,18 +1,20 @@
 """Runs every test file that has not passed for this commit, and prints what is still missing.
 
 `scripts/test --release` runs this module in the root of the clone. The exit status is 0 only if the
-working tree is clean and every test file has passed for its commit (tests/README.md, The release
-run).
+working tree is clean and every test file has passed for its commit, or has a result that carries
+over from an earlier commit (tests/README.md, The release run).
 """
 
 import argparse
 import fcntl
 import os
+import subprocess
 import sys
 from collections import Counter
 from pathlib import Path
 from typing import Final
 
+from tests.release.carry_over import QUICK_LIST, progress_of
 from tests.release.record import (
     FAILED,
     PASSED,
@@ -53,12 +55,12 @@ def main() -> int:
     if not arguments.status:
         if not is_clean(root, record):
             return 1
-        has_succeeded = run(record, chosen, seed=seed, workers=arguments.workers)
-    has_passed = print_status(record, files, seed)
+        has_succeeded = run(root, record, chosen, seed=seed, workers=arguments.workers)
+    has_passed = print_status(root, record, files, seed)
     return 0 if is_clean(root, record) and has_passed and has_succeeded else 1
 
 
-def run(record: Record, files: set[str], *, seed: str, workers: int) -> bool:
+def run(root: Path, record: Record, files: set[str], *, seed: str, workers: int) -> bool:
     """Run pytest in this process, so that its workers end if this process is killed."""
     import pytest  # noqa: PLC0415  # The status does not require pytest.
 
@@ -70,12 +72,15 @@ def run(record: Record, files: set[str], *, seed: str, workers: int) -> bool:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             sys.exit("Another release run is testing this commit. Wait for it, or stop it.")
-        passed = {file for file, result in record.latest().items() if result.state == PASSED}
+        progress = progress_of(root, record, all_test_files(root))
+        passed = {file for file, result in progress.results.items() if result.state == PASSED}
         pending = sorted(files - passed)
-        if not pending:
-            return True
         os.environ["QUORATE_SEED"] = seed
         os.environ.pop("PYTEST_ADDOPTS", None)  # An option could select a part of a file.
+        if progress.has_carried and QUICK_LIST not in passed:
+            run_quick_list(root, record, workers)
+        if not pending:
+            return True
         options = [
             "-p", "tests.release.plugin", f"--release-commit={record.commit}",
             f"--numprocesses={min(workers, len(pending))}",
@@ -84,10 +89,25 @@ def run(record: Record, files: set[str], *, seed: str, workers: int) -> bool:
         return pytest.main([*options, *pending]) == pytest.ExitCode.OK
 
 
-def print_status(record: Record, files: list[str], seed: str) -> bool:
+def run_quick_list(root: Path, record: Record, workers: int) -> None:
+    lines = (
+        line.partition("#")[0].strip() for line in (root / QUICK_LIST).read_text().splitlines()
+    )
+    options = [f"--numprocesses={workers}", "-m", "not slow"]
+    done = subprocess.run(
+        [sys.executable, "-m", "pytest", *options, *filter(None, lines)], check=False
+    )
+    if is_clean(root, record):
+        record.append(Result(QUICK_LIST, FAILED if done.returncode else PASSED))
+
+
+def print_status(root: Path, record: Record, files: list[str], seed: str) -> bool:
     """List each file that has not passed, and return whether there is none."""
-    latest = record.latest()
-    results = [latest.get(file, Result(file, NOT_RUN)) for file in files]
+    progress = progress_of(root, record, files)
+    required = [*files, QUICK_LIST] if progress.has_carried else files
+    results = [progress.results.get(file, Result(file, NOT_RUN)) for file in required]
+    for note in progress.notes:
+        print(note)
     once_failed = {result.file for result in record.results() if result.state == FAILED}
     for result in sorted(results, key=lambda one: one.state != NOT_RUN):
         if result.state != PASSED:

@@ -60,19 +60,19 @@ def release_seed(root: Path) -> str:
 
 
 def current_commit(root: Path) -> str:
-    return _git(root, "rev-parse", "HEAD")[0]
+    return git(root, "rev-parse", "HEAD")[0]
 
 
 def changes(root: Path, *, with_untracked: bool) -> list[str]:
     """Return the files that differ from the commit."""
     untracked = "normal" if with_untracked else "no"
-    return _git(root, "status", "--porcelain", f"--untracked-files={untracked}")
+    return git(root, "status", "--porcelain", f"--untracked-files={untracked}")
 
 
 def all_test_files(root: Path) -> list[str]:
-    return _git(root, "ls-files", ":(glob)tests/**/test_*.py")
+    return git(root, "ls-files", ":(glob)tests/**/test_*.py")
 
 
-def _git(root: Path, *words: str) -> list[str]:
+def git(root: Path, *words: str) -> list[str]:
     command = ["git", "--no-optional-locks", *words]
     return subprocess.check_output(command, cwd=root, text=True).splitlines()

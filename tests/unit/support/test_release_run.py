@@ -1,6 +1,7 @@
-"""A release run passes only when every file has passed completely, for exactly this commit."""
+"""A release run passes only when every file has passed completely, for this commit's code."""
 
 import os
+import re
 import subprocess
 import sys
 
@@ -154,3 +155,69 @@ def test_results_apply_to_neither_a_changed_tree_nor_another_commit(tmp_path, ch
     clone.commit()
     done = clone.release("--status")
     assert (done.returncode, "not run: tests/test_a.py" in done.stdout) == (1, True)
+
+
+def passed_clone(path):
+    """A clone with a complete record. Each test file but the quick one uses one package."""
+    files = {
+        "gateways/alpaca/orders.py": "",
+        "gateways/api/names.py": "",
+        "gateways/fix/session.py": "from oms.gateways.api import names",
+        "oms/_core/book.pxd": "",
+        "docs/bots.md": "",
+        "unused.txt": "",
+    }
+    for name, text in files.items():
+        (path / name).parent.mkdir(parents=True, exist_ok=True)
+        (path / name).write_text(text)
+    clone = Clone(
+        path,
+        quick=LOGS_ITS_RUN,
+        bots=f"# Alpaca, as in docs/bots.md{LOGS_ITS_RUN}",
+        engines=f"# FIX{LOGS_ITS_RUN}    assert not os.path.exists('build/broken')\n",
+    )
+    (path / "tests/quick.txt").write_text("# A comment\ntests/test_quick.py\n")
+    clone.commit()
+    assert clone.release().returncode == 0
+    (path / "build/runs").unlink()
+    return clone
+
+
+def change(clone, name):
+    with (clone.path / name).open("a") as file:
+        file.write("\n")
+    clone.commit()
+
+
+def test_only_the_quick_list_and_the_affected_files_run_after_a_fix(tmp_path):
+    clone = passed_clone(tmp_path)
+    first = current_commit(tmp_path)[:12]
+    for name, expected in (
+        ("gateways/alpaca/orders.py", {"bots"}),
+        ("gateways/api/names.py", {"engines"}),
+        ("docs/bots.md", {"bots"}),
+    ):
+        change(clone, name)
+        status = clone.release("--status")
+        assert (status.returncode, "not run: tests/quick.txt" in status.stdout) == (1, True)
+        assert clone.release().returncode == 0
+        ran = (tmp_path / "build/runs").read_text().split()[::2]
+        assert sorted(ran) == sorted(f"test_{one}" for one in {"quick", *expected})
+        (tmp_path / "build/runs").unlink()
+    status = clone.release("--status").stdout
+    assert f"carried over from {first}: 1 files" in status
+    assert f"  {current_commit(tmp_path)[:12]} A commit" in status
+    for name in ("unused.txt", "oms/_core/book.pxd"):
+        change(clone, name)
+        status = clone.release("--status").stdout
+        assert re.search(f"nothing carries over .*{name}", status)
+        assert status.endswith(": 3 not run\n")
+
+
+def test_a_failure_is_not_hidden_by_an_earlier_pass(tmp_path):
+    clone = passed_clone(tmp_path)
+    (tmp_path / "build/broken").touch()
+    change(clone, "gateways/fix/session.py")
+    assert clone.release().returncode == 1
+    clone.git("revert", "--no-edit", "HEAD")
+    assert "not run: tests/test_engines.py" in clone.release("--status").stdout
