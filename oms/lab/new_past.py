@@ -1,6 +1,7 @@
 """Makes a venue whose log already has a recorded day, with its original times."""
 
 import time
+from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -18,7 +19,7 @@ from oms.lab.venue import GATEWAY_ID, Venue
 from oms.local.new_venue import format_folder
 from oms.messages.commands import Login, Logout
 from oms.messages.enums import EventKind
-from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
+from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason, earlier
 from oms.node.genesis import split_entries
 from oms.replay.flow import Flow
 from oms.replay.recording import Recording
@@ -63,9 +64,11 @@ def _replay_result(day: Venue, flow: Flow, duration_s: float) -> ReplayResult:
         ack_us=AckLatency(0, 0, 0, 0, 0), executions_known=len(flow.known),
         executions_exact=count_exact(flow.known, executions), nodes=[],
     )  # fmt: skip
-    codes = {OUCH_REJECT_CODE[RejectReason(one)]: int(count) for one, count in reasons}
+    codes = Counter[int]()
+    for reason, count in reasons:
+        codes[OUCH_REJECT_CODE[RejectReason(earlier(reason))]] += int(count)
     exact = [report.executions_exact]
-    return ReplayResult(report, duration_s, codes, exact, report.executions_known)
+    return ReplayResult(report, duration_s, dict(codes), exact, report.executions_known)
 
 
 def _executions_of(fills: npt.NDArray[np.void]) -> Executions:
