@@ -52,6 +52,10 @@ class DeclaredReason(IntEnum):
     def __new__(cls, number: int, meaning: Meaning | None = None) -> Self:
         member = int.__new__(cls, number)
         member._value_, member.meaning = number, meaning or Meaning()
-        if member.meaning.sent_as and (member.meaning.ouch or member.meaning.fix != FIX_OTHER):
-            raise ValueError(f"the reason {number} has sent_as, so it cannot have its own codes")
+        if member.meaning.sent_as:
+            older = cls._member_map_.get(member.meaning.sent_as)
+            if not isinstance(older, cls) or not older.meaning.ouch:
+                raise ValueError(f"reason {number}: sent_as must name a reason with an OUCH code")
+            if not member.meaning.words or member.meaning.ouch or member.meaning.fix != FIX_OTHER:
+                raise ValueError(f"reason {number}: sent_as requires words, and excludes codes")
         return member

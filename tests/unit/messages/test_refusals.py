@@ -5,6 +5,7 @@ money.
 import pytest
 
 from oms.bounds import EVENT_BYTES
+from oms.messages.declared_reason import DeclaredReason, Meaning
 from oms.messages.enums import EventFlag, EventKind
 from oms.messages.event_records import Figures, pick
 from oms.messages.reasons import EARLIER, NameReject, RejectReason
@@ -103,3 +104,22 @@ def test_it_is_read_from_an_event_and_what_leads_it(kind: EventKind, field: str)
     assert refusal_at(data, EVENT_BYTES, WHOLE).text == "insufficient cash"
     data[EVENT_BYTES + 3] = EventFlag.HAS_TERMS
     assert refusal_at(data, EVENT_BYTES, WHOLE).text.endswith("700.00 required, 1.00 available")
+
+
+@pytest.mark.parametrize(
+    "meaning",
+    [
+        Meaning("text", sent_as="UNKNOWN"),
+        Meaning("text", sent_as="PART"),
+        Meaning("text", sent_as="GENERAL", ouch=2),
+        Meaning(sent_as="GENERAL"),
+    ],
+)
+def test_a_declaration_whose_codes_would_be_wrong_is_rejected(meaning) -> None:
+    members = {
+        "GENERAL": (1, Meaning("text", ouch=1)),
+        "PART": (2, Meaning("text", sent_as="GENERAL")),
+    }
+    assert DeclaredReason("Valid", members)(2).meaning.sent_as == "GENERAL"
+    with pytest.raises(ValueError, match="reason 3: sent_as"):
+        DeclaredReason("Invalid", members | {"NEW": (3, meaning)})
