@@ -43,8 +43,9 @@ class PendingReports:
         self.is_active = False  # While this flag is set, every new event must pass through `apply`.
         self._reporter = reporter
         self._session_id, self._conn_epoch = session_id, conn_epoch
-        # These requests await a pending report. The key is the `client_seq` of the extra command
-        # that reserves the report's MsgSeqNum.
+        # These requests still need their Pending New, Pending Replace or Pending Cancel report.
+        # `reserve` sends a heartbeat or a status query before each request, to reserve the report's
+        # MsgSeqNum. The key is the `client_seq` of that command.
         self._requests: dict[int, Fields] = {}
         # These are the `client_seq` and MsgSeqNum of the heartbeat that reserves a number for a
         # Pending New report.

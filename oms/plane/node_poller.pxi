@@ -60,7 +60,8 @@ cdef class Poller:
     cdef list watches
     # This array is filled for each poll. It has room for every watch and for the epoll descriptor.
     cdef pollfd* fds
-    # This epoll object represents the sockets that carry no orders. It is None without epoll.
+    # This epoll object watches every ZeroMQ socket except the PULL socket, on which orders arrive.
+    # Plain descriptors are polled directly. The object is None on a system without epoll.
     cdef object group
     cdef int group_fd
     cdef unsigned long polls

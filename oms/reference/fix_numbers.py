@@ -236,8 +236,8 @@ class Logon(NamedTuple):
 
     @property
     def is_rejected_as_first(self) -> bool:
-        """Whether the gateway will reject this Logon if it is the first since the numbers
-        restarted.
+        """Whether the gateway will reject this Logon if it is the first since the sequence
+        numbers restarted.
         """
         return bool(self.options & LoginOption.INVALID) or self.next_expected > self.sent + 1
 

@@ -57,8 +57,9 @@ def take_back(venue: Venue, events: Events, trade: Trade) -> bool:
         return False
     following = _next_trade(venue, trade)
     call_stands = following and following.is_from_call and following.price == trade.price
-    # Earlier rule versions do not count an auction's trades. For such a trade, the price decides
-    # whether the auction still sets the price band's reference.
+    # Before rule version 10, `call.standing` does not count an auction's unbusted trades. A bust of
+    # such a trade clears the band's reference if that equals the trade's price, unless the next
+    # unbusted trade is an auction trade at the same price.
     is_uncounted = trade.is_from_call and not call.first_match_id
     if is_uncounted and not call_stands and call.band_reference == trade.price:
         call.band_reference = 0

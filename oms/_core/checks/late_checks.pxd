@@ -149,10 +149,11 @@ cdef inline Allowance allowance_of(const State* state, uint32_t slot, int64_t pr
 
 
 cdef inline int64_t exempt_qty(const State* state, uint32_t slot) noexcept nogil:
-    """Return the quantity of a stop order that is exempt from value and exposure limits at entry.
+    """Return how much of a waiting order is exempt from the value and exposure limits at entry.
 
-    The exempt quantity is the part that acts as a stop-loss by closing a position. The rest of an
-    order that is executed in slices is exempt in full.
+    A stop order is exempt for the quantity that closes a position. The whole open quantity is
+    exempt for a leg of a link that closes a position, and for an order that waits for its next
+    slice. An if-touched order is never exempt.
     """
     cdef const Order* order = &state.pool.orders[slot]
     cdef const Stop* stop = &state.triggers.stops[slot]

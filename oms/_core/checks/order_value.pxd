@@ -106,8 +106,10 @@ cdef inline uint8_t check_order_limits(
     """Check the limits on a single new order or replace, on the fast path and the general path.
 
     `price` is the price at which the order is valued. The record of a replace has no valid account,
-    instrument, side or order type, so use the arguments. `_check_order_limits` in
-    oms/reference/risk.py is the counterpart.
+    instrument, side or order type, so use the arguments. For a replace that only lowers its order,
+    `is_replace_accepted` has lifted the account's limits on size, value and position.
+
+    `_check_order_limits` in oms/reference/risk.py is the counterpart.
     """
     if price * record.order_qty > account.max_order_value:
         return REJECT_VALUE_ABOVE_MAX

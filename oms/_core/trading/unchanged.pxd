@@ -43,8 +43,8 @@ cdef inline void complete_prices(
 ) noexcept nogil:
     """Fill in the prices that a replace leaves unchanged, from the order's present prices.
 
-    The limit of a trailing stop-limit order has moved as far as its stop price. If the replace
-    specifies only one of these two prices, the other one keeps its present value.
+    The limit of a trailing stop-limit order has moved by the same amount as its stop price. If the
+    replace specifies only one of these two prices, the other one keeps its present value.
     """
     cdef const Order* order = &state.pool.orders[slot]
     cdef const Stop* stop = &state.triggers.stops[slot]
