@@ -1,16 +1,17 @@
 """Describes the account and its settings in Alpaca's dialect.
 
 The venue lends no money, so every margin requirement is the position's full value. It counts day
-trades, but does not flag or restrict pattern day traders. Only `oms drill --stocks` imitates a
-margin account.
+trades, but does not flag or restrict pattern day traders. Only a paper venue and
+`oms drill --stocks` imitate a margin account.
 """
 
 from decimal import Decimal
 from typing import Final
 
-from oms.gateways.api.account_facts import Period
+from oms.gateways.api.account_facts import EARLIER_DAYS, Period
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.holdings import money
+from oms.gateways.api.hours import earlier_paper_date
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import holdings, stock_drill
@@ -89,8 +90,11 @@ async def _recorded_fields(
     Raises: Refusal.
     """
     venue = request.call.venue
+    first_date = await earlier_paper_date(venue, EARLIER_DAYS)
     content = await queries.account_content(request, queries.own_account(request))
-    period = Period(venue.reader.day_seq, venue.reset_ns(), content.history.last_bust_seq)
+    period = Period(
+        venue.reader.day_seq, venue.reset_ns(), content.history.last_bust_seq, first_date
+    )
     created_ns, day_trades = await content.facts.read(venue.past_days, account, seq, period)
     fields: JsonObject = {
         "created_at": None if created_ns is None else in_microseconds(write_time(created_ns)),

@@ -5,6 +5,8 @@ import re
 import sqlite3
 from collections.abc import Iterable
 from contextlib import closing
+from datetime import UTC, tzinfo
+from decimal import Decimal
 from typing import Final, NamedTuple
 
 from oms.gateways.api.hours import imitates_stock_broker, time_zone
@@ -12,7 +14,7 @@ from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.text import read_time
 from oms.gateways.dialects import incomplete, queries
-from oms.gateways.dialects.alpaca import activity_rows, parameters
+from oms.gateways.dialects.alpaca import activity_rows, parameters, stock_drill
 from oms.gateways.dialects.alpaca.activity_rows import FILL_TYPES, MOVEMENT_TYPES, Activity
 from oms.gateways.dialects.alpaca.market_times import read_date, read_time_ns
 from oms.gateways.dialects.alpaca.words import is_between
@@ -42,6 +44,7 @@ class _Query(NamedTuple):
     is_ascending: bool
     page_size: int
     page_token: str
+    zone: tzinfo  # The parameter `date` and the dates of the rows are in this time zone.
 
     def matches(self, activity: Activity) -> bool:
         token = self.page_token
@@ -108,13 +111,12 @@ def _read_types(request: DialectRequest) -> frozenset[str]:
     return types
 
 
-async def _day_at(request: DialectRequest, date_ns: int) -> tuple[int, int]:
+def _day_at(request: DialectRequest, date_ns: int, zone: tzinfo) -> tuple[int, int]:
     """The start of the day that the parameter `date` names, and the start of the next day."""
-    venue = request.call.venue
-    if not imitates_stock_broker(venue):
+    if not imitates_stock_broker(request.call.venue):
         midnight_ns = date_ns - date_ns % _DAY_NS
         return midnight_ns, midnight_ns + _DAY_NS
-    zone, day = await time_zone(venue), read_date("date", request.parameters["date"]).isoformat()
+    day = read_date("date", request.parameters["date"]).isoformat()
     return read_time_ns("date", day, zone), read_time_ns("date", day, zone, is_end=True) + 1
 
 
@@ -123,11 +125,12 @@ async def _read_query(request: DialectRequest) -> _Query:
     after_ns, until_ns, date_ns = (
         parameters.time_ns(request, name) for name in ("after", "until", "date")
     )
-    size_max = _PAGE_SIZE_MAX
+    venue, size_max = request.call.venue, _PAGE_SIZE_MAX
+    zone = await time_zone(venue) if imitates_stock_broker(venue) else UTC
     if date_ns is not None:
-        midnight_ns, until_ns = await _day_at(request, date_ns)
+        midnight_ns, until_ns = _day_at(request, date_ns, zone)
         after_ns, size_max = midnight_ns - 1, _UNBOUNDED
-    if reset_ns := request.call.venue.reset_ns():
+    if reset_ns := venue.reset_ns():
         after_ns = max(after_ns or 0, reset_ns)
     page_size = number(request.parameters, "page_size", size_max)
     if not 0 < page_size <= size_max:
@@ -136,7 +139,7 @@ async def _read_query(request: DialectRequest) -> _Query:
         )
     token = request.parameters.get("page_token", "")
     is_ascending = parameters.is_ascending(request)
-    return _Query(_read_types(request), after_ns, until_ns, is_ascending, page_size, token)
+    return _Query(_read_types(request), after_ns, until_ns, is_ascending, page_size, token, zone)
 
 
 async def _require_named_types(request: DialectRequest, query: _Query, last_ns: int) -> None:
@@ -162,7 +165,12 @@ async def _list_activities(request: DialectRequest) -> object:
     content = await queries.account_content(request, queries.own_account(request))
     states, account_id = content.states, content.states.account_id
     recent = activity_rows.recent_fills(
-        states, content.history, venue.names, first_ns=first_ns, is_ascending=query.is_ascending
+        states,
+        content.history,
+        venue.names,
+        query.zone,
+        first_ns=first_ns,
+        is_ascending=query.is_ascending,
     )
     found = query.candidates(recent)
     oldest = states.fills[0].event if states.fills else None
@@ -182,7 +190,8 @@ async def _list_activities(request: DialectRequest) -> object:
         if has_movements or first_ns <= cutoff.time_ns:
             stored_ns = await venue.past_days.try_to_read(_stored_until_ns) or 0
             is_behind = stored_ns < last_ns and not await venue.past_days.has_event(needed_seq)
-        found += await asyncio.to_thread(_read_stored, venue.past_days, wanted, query)
+        credit = stock_drill.credit(venue, account_id)
+        found += await asyncio.to_thread(_read_stored, venue.past_days, wanted, query, credit)
     found.sort(key=lambda activity: activity.id, reverse=not query.is_ascending)
     rows = [activity.row for activity in found[: query.page_size]]
     missing = "older fills, and movements of cash and shares,"
@@ -198,16 +207,17 @@ async def _list_activities(request: DialectRequest) -> object:
 
 
 def _read_stored(
-    tables: PastDays, wanted: activity_rows.StoredRange, query: _Query
+    tables: PastDays, wanted: activity_rows.StoredRange, query: _Query, credit: Decimal
 ) -> list[Activity]:
     """Read the reporting database. This blocks, so it is called in a thread. Raises: Refusal."""
     found: list[Activity] = []
     try:
         with closing(tables.connect()) as db:
             if query.types & FILL_TYPES:
-                found += query.candidates(activity_rows.stored_fills(db, wanted))
+                found += query.candidates(activity_rows.stored_fills(db, wanted, query.zone))
             if query.types & MOVEMENT_TYPES:
-                found += query.candidates(activity_rows.stored_movements(db, wanted))
+                movements = activity_rows.stored_movements(db, wanted, query.zone, credit)
+                found += query.candidates(movements)
     except sqlite3.Error as error:
         raise Refusal("UNAVAILABLE", f"cannot read the reporting database: {error}") from error
     return found

@@ -6,6 +6,7 @@ from the reporting database.
 
 import sqlite3
 from collections.abc import Iterator
+from datetime import datetime, tzinfo
 from decimal import Decimal
 from typing import Final, NamedTuple
 
@@ -15,7 +16,7 @@ from oms.gateways.api.account_history import AccountHistory
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.names import Names
 from oms.gateways.api.order_states import OrderStates
-from oms.gateways.api.text import write_decimal, write_time
+from oms.gateways.api.text import NS, write_decimal, write_time
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca.notes import read_note
 from oms.gateways.dialects.alpaca.words import (
@@ -74,6 +75,7 @@ WHERE m.account_id = :account_id AND m.time_ns BETWEEN :first_ns AND :last_ns
   )
 ORDER BY :direction * m.log_index
 """  # noqa: S608 - The query contains no value.
+_FIRST_CASH: Final = "SELECT min(log_index) FROM move_rows WHERE account_id = ? AND currency_id = 1"
 
 
 class Activity(NamedTuple):
@@ -108,9 +110,15 @@ class _Fill(NamedTuple):
 
 
 def recent_fills(
-    states: OrderStates, history: AccountHistory, names: Names, *, first_ns: int, is_ascending: bool
+    states: OrderStates,
+    history: AccountHistory,
+    names: Names,
+    zone: tzinfo,
+    *,
+    first_ns: int,
+    is_ascending: bool,
 ) -> Iterator[Activity]:
-    """The activities of the fills that the gateway keeps, from a time on."""
+    """The activities of the fills that the gateway keeps, from a time on. Dates are in `zone`."""
     fills = _newest_fills(states, first_ns)
     for event, order, cum_qty in reversed(list(fills)) if is_ascending else fills:
         revision = read_note(order.note if order else None).revision
@@ -133,7 +141,7 @@ def recent_fills(
             leaves_qty=write_decimal(event.leaves_qty, quantity_scale),
             fee=write_decimal(event.fee, words.MONEY_DIGITS),
         )
-        yield from _fill_activities(states.account_id, described)
+        yield from _fill_activities(states.account_id, described, zone)
 
 
 def _newest_fills(
@@ -152,7 +160,7 @@ def _newest_fills(
             yield event, order, cum_qty
 
 
-def stored_fills(db: sqlite3.Connection, wanted: StoredRange) -> Iterator[Activity]:
+def stored_fills(db: sqlite3.Connection, wanted: StoredRange, zone: tzinfo) -> Iterator[Activity]:
     """The activities of the fills in the reporting database. This blocks."""
     for row in db.execute(_FILLS, wanted._asdict()):
         last_revision = read_note(read_standing(row["standing"]).order.note).revision
@@ -168,16 +176,23 @@ def stored_fills(db: sqlite3.Connection, wanted: StoredRange) -> Iterator[Activi
             leaves_qty=write_decimal(row["open_e4"], _E4),
             fee=write_decimal(row["fee_e4"], _E4),
         )
-        yield from _fill_activities(wanted.account_id, described)
+        yield from _fill_activities(wanted.account_id, described, zone)
 
 
-def stored_movements(db: sqlite3.Connection, wanted: StoredRange) -> Iterator[Activity]:
-    """The movements of shares, and those of cash in the first currency. This blocks."""
+def stored_movements(
+    db: sqlite3.Connection, wanted: StoredRange, zone: tzinfo, credit: Decimal
+) -> Iterator[Activity]:
+    """The movements of shares, and those of cash in the first currency. This blocks.
+
+    `credit` is the part of the account's initial cash that is reported as a loan.
+    """
     for row in db.execute(_MOVEMENTS, wanted._asdict()):
         if row["what"] not in _MOVEMENT_TYPES:  # A busted fill is left out instead.
             continue
         cash_type, shares_type = _MOVEMENT_TYPES[row["what"]]
         amount, subject = write_decimal(row["amount_e4"], _E4), row["symbol"] or "cash"
+        if credit and _includes_loan(db, wanted.account_id, row, credit):
+            amount = queries.plain(Decimal(amount) - credit)
         details: JsonObject = {"activity_type": cash_type, "net_amount": amount}
         if row["per_share"] is not None:
             details |= _payment_details(row)
@@ -190,7 +205,16 @@ def stored_movements(db: sqlite3.Connection, wanted: StoredRange) -> Iterator[Ac
             }
         details["description"] = f"{row['what'].capitalize()} ({subject})"
         uuid = uuid_of(IdKind.MOVEMENT, row["log_index"] << _LINE_BITS | row["line"])
-        yield _non_trade(wanted.account_id, write_time(row["time_ns"]), uuid, details)
+        yield _non_trade(wanted.account_id, row["time_ns"], uuid, details, zone)
+
+
+def _includes_loan(
+    db: sqlite3.Connection, account_id: int, row: sqlite3.Row, credit: Decimal
+) -> bool:
+    """Whether this is the deposit that opened the account, half of which is the loan."""
+    if (row["what"], row["currency_id"], row["amount_e4"]) != ("DEPOSIT", 1, 2 * credit * 10**_E4):
+        return False
+    return bool(row["log_index"] == db.execute(_FIRST_CASH, (account_id,)).fetchone()[0])
 
 
 def _payment_details(row: sqlite3.Row) -> JsonObject:
@@ -204,7 +228,7 @@ def _payment_details(row: sqlite3.Row) -> JsonObject:
     }
 
 
-def _fill_activities(account_id: int, fill: _Fill) -> Iterator[Activity]:
+def _fill_activities(account_id: int, fill: _Fill, zone: tzinfo) -> Iterator[Activity]:
     time, number = write_time(fill.time_ns), execution_number(fill.exec_id)
     is_complete = fill.leaves_qty == "0"
     yield _activity(
@@ -232,12 +256,15 @@ def _fill_activities(account_id: int, fill: _Fill) -> Iterator[Activity]:
             "symbol": fill.symbol,
             "description": f"Fee for {fill.qty} {fill.symbol} at {fill.price}",
         }
-        yield _non_trade(account_id, time, uuid_of(IdKind.FEE, number), details)
+        yield _non_trade(account_id, fill.time_ns, uuid_of(IdKind.FEE, number), details, zone)
 
 
-def _non_trade(account_id: int, time: str, uuid: str, details: JsonObject) -> Activity:
-    common = {"date": time.partition("T")[0], "status": "executed"}
-    return _activity(account_id, time, uuid, details | common)
+def _non_trade(
+    account_id: int, time_ns: int, uuid: str, details: JsonObject, zone: tzinfo
+) -> Activity:
+    day = datetime.fromtimestamp(time_ns // NS, zone).date()
+    common = {"date": day.isoformat(), "status": "executed"}
+    return _activity(account_id, write_time(time_ns), uuid, details | common)
 
 
 def _activity(account_id: int, time: str, uuid: str, details: JsonObject) -> Activity:
