@@ -141,7 +141,9 @@ async def _check_steps(
     """The refusal of the first order with a price off the tick or a quantity off the lot."""
     for member, order in zip(request.members, orders, strict=True):
         view = venue.names.instruments.get(order.instrument_id)
-        problem = None if view is None else await venue.check_steps(order, order.account_id, view)
+        problem = (
+            None if view is None else await venue.checks.problem(order, order.account_id, view)
+        )
         if problem is not None:
             return member.blame(problem)
     return None

@@ -1,6 +1,6 @@
 """Refuses prices and quantities off an instrument's tick or lot, and suggests the next ones.
 
-Called by `venue.py` before the log, which would refuse them, too, but use up the client order id.
+Called by `order_checks.py` before the log, whose rejection would use up the client order ID.
 It also rounds the moving limit of a trailing stop-limit order to the tick.
 """
 

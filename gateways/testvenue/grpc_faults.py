@@ -8,6 +8,7 @@ user counts as connected while a `Trade` or `Watch` call is open.
 import asyncio
 import contextlib
 from collections.abc import Callable, Iterator
+from functools import partial
 from typing import Final
 
 from grpc import StatusCode
@@ -26,6 +27,7 @@ from oms.testvenue.faults.kinds import FAULTS, REASONS, FaultRequest, waits_for
 from oms.testvenue.faults.queue import FaultConnection
 from oms.testvenue.faults.refusals import refused
 from oms.testvenue.faults.responses import Passed
+from oms.timetable import paper_days
 
 _CLOSED: Final = "injected fault; the connection was closed"
 
@@ -37,6 +39,7 @@ class GrpcFaultHooks(FaultHooks):
 
     def use_api(self, service: ApiService) -> None:
         add_symbol_advice(service.venue)
+        service.venue.checks.never_closes = partial(paper_days.never_closes, self._data)
 
     def wrap_route(self, route: Route) -> Route:
         return with_faults(route, self._injector)

@@ -25,6 +25,7 @@ from oms.testvenue.large_levels import PAPER_DEPTH, has_large_quotes
 from oms.timetable.paper_days import WAIT_NS_MAX, DayChange
 
 _POLL_S: Final = 0.02
+_OPENING_NS_MAX: Final = 60 * NS  # Later, missing quotes have another cause, such as a price path.
 _INSTRUMENTS: Final = GetDirectory(wanted=RowSelection(also=Also.ALL_INSTRUMENTS))
 
 
@@ -69,10 +70,15 @@ class MidnightHold:
             while is_pending(venue.requests.log_ns(), venue.trading_date):  # noqa: ASYNC110
                 await asyncio.sleep(_POLL_S)
             if self._open_date != venue.trading_date:
-                if self._is_scheduled():
+                if self._may_be_opening() and self._is_scheduled():
                     with suppress(TimeoutError, Refusal):
                         await asyncio.wait_for(self._await_quotes(), WAIT_NS_MAX / NS)
                 self._open_date = venue.trading_date
+
+    def _may_be_opening(self) -> bool:
+        venue = self._venue
+        started_ns, date = venue.day_start
+        return date != venue.trading_date or venue.requests.log_ns() < started_ns + _OPENING_NS_MAX
 
     async def _await_quotes(self) -> None:
         questions = self._venue.questions

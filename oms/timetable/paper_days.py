@@ -11,6 +11,7 @@ from typing import Final
 
 from oms.admin.trading_day import NS, trading_day
 from oms.config import SettingsError
+from oms.datadir import paper_mark
 from oms.datadir.folder import write_whole
 from oms.datadir.paper_mark import TIME_ZONE
 from oms.datadir.processes import TIMETABLE
@@ -42,6 +43,11 @@ def is_followed(data: Path) -> bool:
         return followed(_path(data), TIME_ZONE) == SCHEDULE
     except SettingsError:
         return False
+
+
+def never_closes(data: Path) -> bool:
+    """Whether this is a paper venue that follows this schedule."""
+    return paper_mark.read(data) is not None and is_followed(data)
 
 
 def due_date(now_ns: int) -> int:

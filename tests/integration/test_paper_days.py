@@ -129,15 +129,19 @@ def test_days_end_at_midnight_and_at_a_start_on_a_later_date(paper):
         for one in (paper.bid("gtc"), *(leg["id"] for leg in bracket["legs"]))
     }
     assert Decimal(paper.call("account")["last_equity"]) == 100_000
+    (deposit,) = paper.call(f"account/activities/CSD?date={SATURDAY}")
+    assert (deposit["date"], deposit["net_amount"]) == (str(SATURDAY), "100000")
     snapshot = paper.call("stocks/SPY/snapshot")
     assert float(paper.call("positions/SPY")["lastday_price"]) == snapshot["prevDailyBar"]["c"]
 
     # The bot trades without a pause through the first midnight.
-    expiring = paper.bid("day")
+    expiring, opening = paper.bid("day"), paper.order(10, time_in_force="opg")["id"]
     paper.step_to(midnight(SUNDAY) - timedelta(seconds=1))
     while datetime.fromisoformat(paper.buy(1)["filled_at"]) < midnight(SUNDAY):
         paper.now()
     assert paper.status(expiring) == "expired"
+    assert paper.status(opening) == "filled"
+    paper.bought.append(paper.call(f"orders/{opening}"))
     paper.check_close(SATURDAY, SUNDAY)
 
     # The host sleeps through the second midnight, which ends a day of 23 hours.

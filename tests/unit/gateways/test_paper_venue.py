@@ -1,14 +1,25 @@
 """What a gateway does differently for paper trading (docs/reference/paper-venue.md)."""
 
+from unittest.mock import AsyncMock
+
 import pytest
 
 from oms.config.venue_kind import NO_SAFEGUARDS_FILE
-from oms.datadir import drill_mark
+from oms.datadir import drill_mark, paper_mark
 from oms.datadir.paper_mark import PaperMark
+from oms.gateways.api import past_days
 from oms.gateways.api.minutes import DAY_NS
 from oms.gateways.api.previous_close import previous_close
-from oms.gateways.api.text import write_time
+from oms.gateways.api.repeats import REPEATED_WITHIN_S
+from oms.gateways.api.text import NS, read_time, write_time
+from oms.gateways.testvenue.midnight_hold import MidnightHold
+from oms.messages import admin_commands as ac
+from oms.messages.enums import Phase
+from oms.timetable import paper_days
+from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, column
 from tests.unit.gateways.served_api import order, play
+from tests.unit.gateways.test_account_facts import day_trades, round_trip
+from tests.unit.gateways.test_alpaca_account import charge_10_basis_points, fill, without_shares
 from tests.unit.gateways.test_alpaca_market import ask, get
 from tests.unit.gateways.test_binance_trading_methods import hooks_in
 from tests.unit.gateways.traded_market import with_api_key
@@ -65,3 +76,109 @@ def test_an_unknown_symbol_names_the_option_only_where_it_helps(tmp_path, kind):
         (tmp_path / NO_SAFEGUARDS_FILE).touch()
         drill_mark.write(tmp_path, drill_mark.DrillMark(0))
     play(scenario, **({} if kind == "production" else {"hooks": hooks_in(tmp_path)}))
+
+
+def as_paper_venue(bot):
+    venue = bot.market.request.call.venue
+    venue.paper = PaperMark(bot.market.now_ns, ["OAK"], ACCOUNT_ID)
+    venue.timetable = lambda: paper_days.SCHEDULE
+    return venue
+
+
+def test_an_order_for_the_close_is_rejected_unless_a_closing_auction_can_come(tmp_path):
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        venue = bot.market.request.call.venue
+        earlier = await bot.enter(limit_price=90, time_in_force="cls")
+        paper_days.install(tmp_path)
+        assert not venue.checks.never_closes()
+        paper_mark.write(tmp_path, PaperMark(0, ["OAK"], ACCOUNT_ID))
+        for price in (None, 99):
+            error = await bot.enter(limit_price=price, time_in_force="cls", expect=422)
+            assert "no closing auction" in error["message"]
+        resting = await bot.enter(limit_price=90)
+        path = f"/orders/{resting['id']}"
+        assert "no closing auction" in await bot.error("PATCH", path, time_in_force="cls")
+        await bot.call("PATCH", f"/orders/{earlier['id']}", qty=5)
+        await bot.enter(time_in_force="opg")
+        bot.market.set_phase("OAK", Phase.CLOSING_AUCTION)
+        await bot.enter(limit_price=90, time_in_force="cls")
+        await bot.enter(symbol="ELM", time_in_force="cls", expect=422)
+        schedule = tmp_path / "timetable.toml"
+        closing = '"16:00" = "CLOSING_AUCTION"\n"24:00"'
+        schedule.write_text(schedule.read_text().replace('"24:00"', closing))
+        await bot.enter(symbol="ELM", time_in_force="cls")
+
+    play(scenario, hooks=hooks_in(tmp_path))
+
+
+def test_an_identical_request_is_a_repeat_on_the_next_day_only_for_ten_minutes():
+    async def scenario(served):
+        async def enter(name):
+            return (await bot.enter(limit_price=90, client_order_id=name))["id"]
+
+        bot = AlpacaTrader(served)
+        daily = await enter("daily")
+        bot.market.pass_time(REPEATED_WITHIN_S + 1)
+        retried = await enter("retried")
+        bot.market.new_day()
+        assert await enter("retried") == retried
+        assert await enter("daily") != daily
+
+    play(scenario)
+
+
+def test_activities_have_new_yorks_date_and_only_the_first_deposit_has_a_loan(
+    tmp_path, monkeypatch
+):
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        charge_10_basis_points(bot)
+        bot.market.pass_time((read_time("2026-09-23T02:00:00Z") - bot.market.now_ns) / NS)
+        bot.market.administer(ac.DepositCash, ACCOUNT_ID, cash * 10_000)
+        await fill(bot, "buy", 1, 100)
+        await bot.market.use_database(tmp_path)
+        rows = await bot.get("/account/activities", activity_types="CSD,FEE", date="2026-09-23")
+        assert column(rows, "date") == ["2026-09-23"] * 2
+        as_paper_venue(bot)
+        rows = await bot.get("/account/activities", activity_types="CSD,FEE", date="2026-09-22")
+        assert column(rows, "date") == ["2026-09-22"] * 2
+        rows = await bot.get("/account/activities/CSD", direction="asc")
+        assert column(rows, "net_amount") == [str(cash // 2), str(cash)]
+
+    cash = 1_000_000_000  # The account starts with this amount.
+    monkeypatch.setattr(paper_mark, "CREDIT", cash // 2)
+    monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0)
+    play(scenario)
+
+
+@pytest.mark.parametrize(("is_paper", "skipped", "count"), [(1, 3, 1), (1, 4, 0), (0, 4, 1)])
+def test_day_trades_age_while_the_venue_is_stopped(tmp_path, monkeypatch, is_paper, skipped, count):
+    async def scenario(served):
+        bot = await without_shares(served)
+        await round_trip(bot)
+        served.venue.link.events.trading_date += skipped  # The next day follows this date.
+        bot.market.new_day()
+        await bot.market.use_database(tmp_path)
+        if is_paper:
+            as_paper_venue(bot)
+        assert await day_trades(bot) == count
+
+    monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0)
+    play(scenario)
+
+
+@pytest.mark.parametrize(("later_s", "is_held"), [(0, True), (3_600, False)])
+def test_only_the_start_of_a_day_holds_a_request_for_quotes(monkeypatch, later_s, is_held):
+    async def scenario(served):
+        market = with_api_key(served)
+        venue = market.request.call.venue
+        hold = MidnightHold(venue, ["OAK"], lambda: True)
+        hold._await_quotes = awaited = AsyncMock()
+        market.new_day()
+        market.pass_time(later_s)
+        await hold.wait()
+        assert awaited.called == is_held
+
+    monkeypatch.setattr(paper_days, "due_date", lambda _: 0)
+    play(scenario)

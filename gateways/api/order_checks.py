@@ -1,0 +1,67 @@
+"""Checks a new or changed order before the gateway sends it to the log. Called by `venue.py`."""
+
+from collections.abc import Callable
+from typing import Final
+
+from oms.gateways.api import ticks
+from oms.gateways.api.names import Names
+from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.questions import Questions
+from oms.gateways.api.reader import EventReader
+from oms.messages.commands import NewOrder, ReplaceOrder
+from oms.messages.enums import Phase, TimeInForce
+from oms.messages.link import GetAccount
+from oms.messages.order import OrderState
+from oms.messages.views import AccountView, InstrumentView
+
+_NO_CLOSE: Final = (
+    "cannot be for the close, because this paper venue is always open and has no closing auction;"
+    " send a day order instead, or install a schedule with `oms admin timetable set`"
+)
+
+
+class OrderChecks:
+    """The hooks of a test venue replace `never_closes`."""
+
+    def __init__(
+        self, questions: Questions, reader: EventReader, names: Callable[[], Names]
+    ) -> None:
+        self._questions = questions
+        self._reader = reader
+        self._names = names
+        self.never_closes: Callable[[], bool] = lambda: False
+
+    async def problem(
+        self,
+        request: NewOrder | ReplaceOrder,
+        account_id: int,
+        view: InstrumentView,
+        changed: OrderState | None = None,
+    ) -> Refusal | None:
+        """Return the rejection of a price off the tick, a quantity off the lot, or an order for a
+        close that never comes.
+
+        If the order may be keeping an odd quantity or closing the odd part of a position, the
+        engine decides.
+        """
+        if self._misses_close(request, view, changed):
+            return wrong_field("time_in_force", _NO_CLOSE)
+        lot = view.lot_size
+        may_be_odd = changed is not None and bool(changed.order_qty % lot or changed.traded % lot)
+        if request.order_qty % lot and not may_be_odd:
+            seq = self._reader.event_seq
+            account, _ = await self._questions.ask(GetAccount(account_id), AccountView, seq)
+            held = {one.instrument_id: one.qty for one in account.positions}
+            may_be_odd = held.get(view.instrument_id, 0) % lot != 0
+        return ticks.check(request, view, self._names(), may_be_odd=may_be_odd)
+
+    def _misses_close(
+        self, request: NewOrder | ReplaceOrder, view: InstrumentView, changed: OrderState | None
+    ) -> bool:
+        """An administrator can start a closing auction that the schedule does not have."""
+        if request.time_in_force != TimeInForce.AT_THE_CLOSE:
+            return False
+        if changed is not None and changed.time_in_force == request.time_in_force:
+            return False
+        phase = self._reader.phases.get(view.instrument_id, view.phase)
+        return phase != Phase.CLOSING_AUCTION and self.never_closes()
