@@ -115,7 +115,7 @@ class Upgrade:
         return [{name: order.get(name) for name in ATTRIBUTES} for order in orders]
 
 
-@pytest.mark.parametrize("release", ["0.13.0", "0.28.0", "0.37.0"])
+@pytest.mark.parametrize("release", ["0.13.0", "0.28.0", "0.37.0", "0.38.0"])
 def test_a_venue_is_upgraded_while_it_trades(release, tmp_path):
     upgrade = Upgrade(released.tree_of(release), tmp_path)
     venue = upgrade.venue

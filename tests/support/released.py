@@ -26,6 +26,7 @@ RELEASES = {
     "0.35.0": "c6c86dce",  # The last without sparse statuses.
     "0.36.0": "e9f86194",  # The last without the admission of empty nodes.
     "0.37.0": "c644f038",  # The last whose leader waits for its own disk.
+    "0.38.0": "16be8723",  # The last whose nodes report `event_seq` only for an account.
 }
 BUILD_S = 1_200
 _OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"
