@@ -23,6 +23,7 @@ include_patterns = [
     "*.md", "docs/**.md", "gateways/**.md", "oms/**.md", "perf/**.md", "tests/**.md",
 ]  # fmt: skip
 extensions = ["myst_parser"]
+myst_enable_extensions = ["html_image"]  # The README scales its picture.
 myst_heading_anchors = 4
 html_theme = "furo"
 html_title = f"Quorate {release} manual"
