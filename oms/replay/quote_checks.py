@@ -27,6 +27,7 @@ _ROUND_QUOTES_MIN: Final = 0.1
 _MULTIPLY: Final = "if bid_size and ask_size count round lots, multiply them by the round lot"
 _OUTSIDE_SHARE_MAX: Final = 1 / 3
 _FAR: Final = 0.002  # A trade is far from a quote beyond this share of the price and five spreads.
+_FAR_IN_A_SWEEP: Final = 0.02
 _FAR_SPREADS: Final = 5
 _FAR_SHARE_MAX: Final = 0.02
 _SPIKE: Final = 1.05  # This is the ratio between a stray quote and both of its neighbors.
@@ -178,26 +179,34 @@ def precision_faults(quotes: Quotes, trades: Changes) -> tuple[str, ...]:
 def price_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> tuple[str, ...]:
     """Report trades with shifted times, or of another stock.
 
-    Only a quote's first trade counts, because a sweep goes beyond the quote.
+    A sweep goes beyond the quote, so a quote's later trades count only if they are much further
+    away than its first trade may be.
     """
-    rows, firsts = np.unique(next_quotes - 1, return_index=True)
-    bids, asks, prices = quotes["bid"][rows], quotes["ask"][rows], trades["price"][firsts]
+    bids, asks, prices = (
+        quotes["bid"][next_quotes - 1],
+        quotes["ask"][next_quotes - 1],
+        trades["price"],
+    )
     is_valid = (bids > 0) & (bids < asks)
-    bids, asks, prices = bids[is_valid], asks[is_valid], prices[is_valid]
-    if len(prices) < _QUOTES_MIN:
+    is_first = is_valid & (np.diff(next_quotes, prepend=-1) > 0)
+    if is_first.sum() < _QUOTES_MIN:
         return ()
     distances = np.maximum(bids - prices, prices - asks)
-    if (share := np.mean(distances > _PRICE_TOLERANCE * prices)) > _OUTSIDE_SHARE_MAX:
+    share = np.mean((distances > _PRICE_TOLERANCE * prices)[is_first])
+    if share > _OUTSIDE_SHARE_MAX:
         fault = (
             f"{share:.0%} of the trades that directly follow a quote are outside it, so check that "
             "both tables have the same clock, time zone and stock"
         )
         return (fault,)
-    is_far = distances > _FAR * prices + _FAR_SPREADS * (asks - bids)
-    if is_far.sum() >= TRADES_MIN and is_far.mean() > _FAR_SHARE_MAX:
-        fault = (
-            f"{is_far.mean():.0%} of the trades that directly follow a quote are more than "
-            f"{_FAR:.1%} away from it, so check that all trades are of the same stock"
-        )
-        return (fault,)
+    limits = np.where(is_first, _FAR, _FAR_IN_A_SWEEP) * prices + _FAR_SPREADS * (asks - bids)
+    is_far = is_valid & (distances > limits)
+    for rows in (is_first, is_valid):
+        count = np.count_nonzero(is_far & rows)
+        if count >= TRADES_MIN and count > _FAR_SHARE_MAX * rows.sum():
+            fault = (
+                f"{is_far.sum():,} trades are more than {_FAR:.1%} away from their quote, so check "
+                "that all trades are of the same stock"
+            )
+            return (fault,)
     return ()

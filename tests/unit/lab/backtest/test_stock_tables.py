@@ -148,6 +148,10 @@ def test_the_trades_of_another_stock_have_a_warning():
     trades = trades_of(quotes)
     trades.loc[::10, "price"] = 15
     assert "all trades are of the same stock" in problems(quotes, trades)
+    behind = merged("permno", {1: trades_of(quotes), 2: trades_of(quotes).assign(price=12)})
+    assert "all trades are of the same stock" in problems(quotes, behind)
+    alternating = merged("code", {1.1: quotes, 1.2: stream(2, price=50)})
+    assert "of the same stock" in problems(alternating, trades_of(quotes))
 
 
 DEEP = stream(1, lots=(200, 900))
