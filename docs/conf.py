@@ -44,6 +44,7 @@ _LISTED_PAGE = re.compile(r"^\* \[([^\]]+)\]\(([^)]+)\.md\)", re.MULTILINE)
 _SIDEBAR_SECTION = re.compile(
     r'(<p class="caption".*?</p>)(.*?)(?=<p class="caption"|\Z)', re.DOTALL
 )
+_SUMMARY_STYLE = "margin:.6rem .5rem 0 2rem;list-style-position:outside;cursor:pointer"
 _RELATIVE_LINK = re.compile(r"\[([^\]]+)\]\(([\w./-]+)\)")
 
 
@@ -92,8 +93,8 @@ def _fold_sidebar(
 
     def folded(section: re.Match[str]) -> str:
         state = " open" if "current-page" in section[2] else ""
-        caption = section[1].replace("<p ", '<p style="display:inline-block;cursor:pointer" ', 1)
-        summary = f'<summary style="margin-left:1rem;white-space:nowrap">{caption}</summary>'
+        caption = section[1].replace("<p ", '<p style="display:inline;padding:0" ', 1)
+        summary = f'<summary style="{_SUMMARY_STYLE}">{caption}</summary>'
         return f"<details{state}>{summary}{section[2]}</details>"
 
     tree = str(context["furo_navigation_tree"])
