@@ -73,8 +73,7 @@ reference: tools ## Regenerate the pages in docs/reference from the source
 lock: tools ## Write the installed versions to requirements.lock
 	@{ sed -n '/^#/p' requirements.lock; \
 	   $(PY) -m pip freeze --all --exclude-editable \
-	     | grep -viE '^(pip|wheel|quorate.venue)([ =@]|$$)' \
-	     | sed "s/^numpy==.*/&; python_version < '3.15'/"; } >requirements.lock.new
+	     | grep -viE '^(pip|wheel|quorate.venue)([ =@]|$$)'; } >requirements.lock.new
 	@mv requirements.lock.new requirements.lock
 
 release: build ## Build the distributions in dist/, if the release run has passed for this commit
