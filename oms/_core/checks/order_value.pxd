@@ -83,7 +83,7 @@ cdef inline int64_t valued_at(
 
 
 cdef inline uint8_t check_order_value(
-    const State* state, const Account* account, uint32_t instrument_id, bint is_buy,
+    const State* state, const Account* account, uint32_t instrument_id, uint8_t side,
     uint8_t ord_type, const OrderRecord* record, Terms* terms,
 ) noexcept nogil:
     """Value the order on the general path, and return the result of `check_order_limits`.
@@ -91,23 +91,24 @@ cdef inline uint8_t check_order_value(
     The order's other attributes must be valid. The price at which it is valued is stored in
     `terms`.
     """
-    cdef int64_t price = valued_at(state, instrument_id, is_buy, ord_type, record, terms)
+    cdef int64_t price = valued_at(state, instrument_id, side == SIDE_BUY, ord_type, record, terms)
     terms.valued = price
     terms.valuation = valuation_of(state, price, terms.worst)
     return check_order_limits(
-        state, account, &state.instruments[instrument_id], record, is_buy, ord_type, price
+        state, account, &state.instruments[instrument_id], record, side, ord_type, price
     )
 
 
 cdef inline uint8_t check_order_limits(
     const State* state, const Account* account, const Instrument* instrument,
-    const OrderRecord* record, bint is_buy, uint8_t ord_type, int64_t price,
+    const OrderRecord* record, uint8_t side, uint8_t ord_type, int64_t price,
 ) noexcept nogil:
     """Check the limits on a single new order or replace, on the fast path and the general path.
 
-    `price` is the price at which the order is valued. The record of a replace has no valid account,
-    instrument, side or order type, so use the arguments. For a replace that only lowers its order,
-    `is_replace_accepted` has lifted the account's limits on size, value and position.
+    `price` is the price at which the order is valued, and `record.price` is its limit price, if
+    its type has one. The record of a replace has no valid account, instrument, side or order type,
+    so use the arguments. For a replace that only lowers its order, `is_replace_accepted` has lifted
+    the account's limits on size, value and position.
 
     `_check_order_limits` in oms/reference/risk.py is the counterpart.
     """

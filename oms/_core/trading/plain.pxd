@@ -104,7 +104,7 @@ cdef inline bint enter_plainly(
         return False
     valued = resting_price(instrument, record.side, record.price)
     if UNLIKELY(check_order_limits(
-        state, account, instrument, record, record.side == SIDE_BUY, TYPE_LIMIT, valued
+        state, account, instrument, record, record.side, TYPE_LIMIT, valued
     ) != REJECT_NONE):
         return False
     position = position_find(&state.positions, record.account_id, record.instrument_id)
@@ -167,7 +167,7 @@ cdef inline bint replace_plainly(
         return False
     valued = resting_price(instrument, order.side, record.price)
     if UNLIKELY(check_order_limits(
-        state, account, instrument, record, order.side == SIDE_BUY, TYPE_LIMIT, valued
+        state, account, instrument, record, order.side, TYPE_LIMIT, valued
     ) != REJECT_NONE):
         return False
     balance = &instrument.balances[order.account_id]
