@@ -93,7 +93,7 @@ def run_quick_list(root: Path, record: Record, workers: int) -> None:
     lines = (
         line.partition("#")[0].strip() for line in (root / QUICK_LIST).read_text().splitlines()
     )
-    options = [f"--numprocesses={workers}", "-m", "not slow"]
+    options = [f"--numprocesses={workers}", "-m", "not slow", "--strict-skips"]
     done = subprocess.run(
         [sys.executable, "-m", "pytest", *options, *filter(None, lines)], check=False
     )
@@ -108,11 +108,10 @@ def print_status(root: Path, record: Record, files: list[str], seed: str) -> boo
     results = [progress.results.get(file, Result(file, NOT_RUN)) for file in required]
     for note in progress.notes:
         print(note)
-    once_failed = {result.file for result in record.results() if result.state == FAILED}
     for result in sorted(results, key=lambda one: one.state != NOT_RUN):
         if result.state != PASSED:
             print(f"{result.state}: {result.file}" + f" ({result.detail})" * bool(result.detail))
-        elif result.file in once_failed:
+        elif result.file in progress.once_failed:
             print(f"passed after a failure: {result.file}")
     counts = Counter(result.state for result in results)
     summary = ", ".join(f"{count} {state}" for state, count in sorted(counts.items()))

@@ -14,10 +14,12 @@ from typing import Final
 # A change to the engine, the log or the build can affect every test.
 NEED_A_WHOLE_RUN: Final = (
     "oms/_core/", "oms/reference/", "oms/messages/", "oms/bounds.py",
-    "oms/replication/", "oms/plane/", "oms/node/",
+    "oms/replication/", "oms/plane/", "oms/node/", "oms/transport/", "oms/runtime/paced_writer.py",
     "setup.py", "pyproject.toml", "requirements.lock", "MANIFEST.in", "scripts/setup",
-    "scripts/build_cache/", "scripts/release",
+    "scripts/build_cache/", "scripts/release", "scripts/requirements.py", "scripts/arm64.py",
+    "scripts/system_packages.sh",
 )  # fmt: skip
+_COMPILED: Final = (".pyx", ".pxd", ".pxi", ".h")
 _PRODUCT: Final = ("oms", "gateways", "pytest_quorate")
 _CHECKS_EVERY_FILE: Final = "tests/test_tidy.py"
 _RELEASE_LIST: Final = "tests/release.txt"
@@ -40,7 +42,7 @@ class Sources:
         found = {_CHECKS_EVERY_FILE}
         for path in changed:
             is_document = path.endswith(".md")
-            if path.startswith(NEED_A_WHOLE_RUN) and not is_document:
+            if (path.startswith(NEED_A_WHOLE_RUN) or path.endswith(_COMPILED)) and not is_document:
                 raise WholeRunNeeded(f"{path} belongs to the engine, the log or the build")
             tests = self._tests_of(path)
             is_removed_test = path.startswith("tests/") and path not in self._files
@@ -65,10 +67,13 @@ class Sources:
             importers = [name for name, imported in self._imports.items() if path in imported]
             users = [name for name in importers if name.partition("/")[0] in _PRODUCT]
             words = {PurePosixPath(name).parent.name for name in (path, *users)}
+            if file.suffix != ".py":  # No import shows who uses a file such as a console page.
+                words.update(file.parts[1:-1])
         elif file.parts[0] == "tests" and file.suffix == ".py":
             words = {".".join(file.with_suffix("").parts), file.name}
         elif file.suffix == ".md":
-            return [f"(?<!/){re.escape(path.lower())}", f'"{re.escape(file.stem.lower())}(.md)?"']
+            page = rf'"([\w.-]+/)*{re.escape(file.stem.lower())}(\.md)?"'
+            return [f"(?<!/){re.escape(path.lower())}", page, re.escape("*.md")]
         else:
             words = {file.name, file.parent.name} - {"", "tests"}
         return [re.escape(word.lower()) for word in sorted(words)]

@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from tests.release.affected import Sources, WholeRunNeeded
-from tests.release.record import PASSED, RECORDS, Record, Result, git
+from tests.release.record import FAILED, PASSED, RECORDS, Record, Result, git
 
 QUICK_LIST: Final = "tests/quick.txt"  # The record has the quick list's result under this name.
 
@@ -15,12 +15,13 @@ class Progress(NamedTuple):
     results: dict[str, Result]
     notes: list[str]
     has_carried: bool
+    once_failed: set[str]
 
 
 def progress_of(root: Path, record: Record, files: list[str]) -> Progress:
     """Only a file's newest result can carry over, so an earlier pass never hides a failure."""
     results, notes, has_carried = record.latest(), list[str](), False
-    undecided = set(files) - results.keys()
+    undecided, once_failed = set(files) - results.keys(), _failed_files(record)
     sources = Sources(root, git(root, "ls-files"), files)
     recorded = {path.name for path in (root / RECORDS).glob("*")} - {record.commit}
     for commit in git(root, "rev-list", record.commit) if recorded else ():
@@ -32,6 +33,7 @@ def progress_of(root: Path, record: Record, files: list[str]) -> Progress:
         except WholeRunNeeded as reason:
             notes.append(f"nothing carries over from {commit[:12]}: {reason}")
             break
+        once_failed |= _failed_files(Record(root, commit))
         earlier = {
             file: one for file, one in Record(root, commit).latest().items() if file in undecided
         }
@@ -47,4 +49,8 @@ def progress_of(root: Path, record: Record, files: list[str]) -> Progress:
             notes.append(f"carried over from {commit[:12]}: {len(carried)} files, across")
             log = git(root, "log", "--format=  %h %s", "--abbrev=12", f"{commit}..{record.commit}")
             notes += log
-    return Progress(results, notes, has_carried)
+    return Progress(results, notes, has_carried, once_failed)
+
+
+def _failed_files(record: Record) -> set[str]:
+    return {result.file for result in record.results() if result.state == FAILED}

@@ -7,6 +7,7 @@ import sys
 
 import pytest
 
+from tests.release.affected import Sources, WholeRunNeeded
 from tests.release.record import PASSED, Record, Result, current_commit
 from tests.support.lists import ROOT
 from tests.support.seeds import FIXED_SEED
@@ -22,6 +23,10 @@ def test_kill():
     if not os.path.exists("build/killed"):
         open("build/killed", "w").close()
         os.killpg(0, 9)
+"""
+DECLARES_STRICT_SKIPS = """
+def pytest_addoption(parser):
+    parser.addoption("--strict-skips", action="store_true")
 """
 PASSES = "import pytest\ndef test_it(): pass\n"
 
@@ -166,6 +171,7 @@ def passed_clone(path):
         "oms/_core/book.pxd": "",
         "docs/bots.md": "",
         "unused.txt": "",
+        "conftest.py": DECLARES_STRICT_SKIPS,
     }
     for name, text in files.items():
         (path / name).parent.mkdir(parents=True, exist_ok=True)
@@ -221,3 +227,30 @@ def test_a_failure_is_not_hidden_by_an_earlier_pass(tmp_path):
     assert clone.release().returncode == 1
     clone.git("revert", "--no-edit", "HEAD")
     assert "not run: tests/test_engines.py" in clone.release("--status").stdout
+    (tmp_path / "build/broken").unlink()
+    assert "passed after a failure: tests/test_engines.py" in clone.release().stdout
+
+
+@pytest.mark.parametrize(
+    ("changed", "text"),
+    [
+        ("gateways/http/web/admin.js", "def test_the_http_page(): pass"),
+        ("docs/reference/results.md", 'PAGE = "reference/results"'),
+        ("docs/reference/results.md", 'PAGES = DOCS.rglob("*.md")'),
+    ],
+)
+def test_a_file_without_importers_affects_the_tests_that_use_it(tmp_path, changed, text):
+    tests = {"tests/test_user.py": text, "tests/test_other.py": PASSES}
+    (tmp_path / "tests").mkdir()
+    for name, content in tests.items():
+        (tmp_path / name).write_text(content)
+    affected = Sources(tmp_path, [changed, *tests], tests).affected_by([changed])
+    assert affected & tests.keys() == {"tests/test_user.py"}
+
+
+@pytest.mark.parametrize(
+    "changed", ["oms/wire/fix_reports.pyx", "oms/transport/sockets.py", "scripts/requirements.py"]
+)
+def test_compiled_code_the_transport_and_the_build_need_a_whole_run(tmp_path, changed):
+    with pytest.raises(WholeRunNeeded, match="belongs to the engine, the log or the build"):
+        Sources(tmp_path, [changed], []).affected_by([changed])
