@@ -46,6 +46,7 @@ def test_the_cluster_page_needs_neither_a_login_nor_a_leader(venue, tmp_path):
 
         page.run("location.hash = 'cluster'")
         page.wait(lambda: "HTTP" in page.text("#gateways"))
+        assert "1, shared by all users" in page.text("#gateways")
         leader = visit.ask("GET", "/v1/cluster")["leader"]
         follower = next(name for name in ("n1", "n2") if name != leader)
         venue.kill(follower)

@@ -11,7 +11,8 @@ const changeColumns = {
 };
 const gatewayColumns = {
   Gateway: (one) => `${one.protocol} ${one.name ?? ""}`,
-  Sessions: (one) => grouped(one.sessions),
+  // Only HTTP and gRPC gateways have names. Their session exists even while no client is connected.
+  Sessions: (one) => (one.name ? `${grouped(one.sessions)}, shared by all users` : grouped(one.sessions)),
 };
 
 function paintNode(card, {name, isUp, status}, newest) {
