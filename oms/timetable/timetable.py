@@ -89,6 +89,11 @@ class Timetable:
                 if change.at_ns > now_ns:
                     yield change
 
+    def coming_for(self, now_ns: int, trading_date: int, *, is_day_open: bool) -> Iterator[Change]:
+        """The coming changes, without those of the days that a venue has already ended."""
+        first_date = trading_date if is_day_open else trading_date + 1
+        return (change for change in self.coming(now_ns) if change.trading_date >= first_date)
+
     def hours(self, first: date, days: int = DAYS_SEEN) -> Iterator[Hours]:
         """The trading hours of the next `days` dates, without those that have none."""
         for number in range(days):

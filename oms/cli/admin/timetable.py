@@ -84,8 +84,9 @@ def show(
         pid = venue.pids()[TIMETABLE]
         statuses = [status for status in venue.statuses().values() if status is not None]
     now_ns = max((log_time_ns(one) for one in statuses if one.accepting), default=time.time_ns())
+    venues = max((one.trading_date for one in statuses), default=0)
     if date is None:
-        changes = list(islice(timetable.coming(now_ns), _SHOWN))
+        changes = list(islice(timetable.coming_for(now_ns, venues, is_day_open=True), _SHOWN))
     else:
         changes = timetable.changes_of(date_of(trading_date(date)))
     if as_json:
@@ -113,7 +114,6 @@ def show(
     if ended := timetable.holidays_warning(now_ns):
         print(f"{ended}, so the venue opens on every trading weekday")
     today, _ = trading_day(now_ns, timetable.time_zone)
-    venues = max((one.trading_date for one in statuses), default=0)
     if venues > today:
         print(
             f"the venue's trading date is already {venues}, so no change is applied before"

@@ -9,7 +9,7 @@ import pytest
 from oms.admin.requests import NodeRequests
 from oms.cli.cluster.market import look_at_market
 from oms.local.venue import LocalVenue
-from oms.messages.admin_commands import SetPhase
+from oms.messages.admin_commands import EndDay, SetPhase
 from oms.messages.enums import Phase
 from oms.timetable.timetable_file import suspension
 from tests.support.timetables import EXCHANGE, at, written
@@ -61,3 +61,12 @@ def test_who_has_no_timetable_is_told_day_and_phases(path: Path) -> None:
     line, late = look(nodes, path, *MONDAY, 17, 31)
     assert line.startswith("day 2026-09-21 is open; instruments: ")
     assert (line.endswith(" CONTINUOUS"), late) == (True, "")
+
+
+def test_the_next_change_is_one_that_will_be_applied(path: Path) -> None:
+    """The schedule changes neither a date before the venue's, nor a day that was ended by hand."""
+    nodes = FakeVenue()
+    friday_before = (2026, 9, 18)
+    assert "next PRE_OPEN at 2026-09-21 " in look(nodes, path, *friday_before, 17)[0]
+    session(nodes).execute(EndDay(0, 0, 0, 0))
+    assert "next PRE_OPEN at 2026-09-22 " in look(nodes, path, *MONDAY, 17)[0]
