@@ -235,8 +235,8 @@ def test_a_failure_is_not_hidden_by_an_earlier_pass(tmp_path):
     ("changed", "text"),
     [
         ("gateways/http/web/admin.js", "def test_the_http_page(): pass"),
-        ("docs/reference/results.md", 'PAGE = "reference/results"'),
-        ("docs/reference/results.md", 'PAGES = DOCS.rglob("*.md")'),
+        ("docs/reference/health.md", 'PAGE = "reference/health"'),
+        ("docs/reference/health.md", 'PAGES = DOCS.rglob("*.md")'),
     ],
 )
 def test_a_file_without_importers_affects_the_tests_that_use_it(tmp_path, changed, text):
