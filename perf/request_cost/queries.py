@@ -5,7 +5,7 @@ import functools
 import io
 import json
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Final
 from urllib.parse import urlencode
@@ -51,6 +51,7 @@ _OF_ALL: Final = frozenset({
     "/v1/reports/market", "/v2/assets", "/api/v3/exchangeInfo", "/api/v3/ticker/24hr",
     "/api/v3/ticker/price", "/api/v3/ticker/bookTicker", "/api/v3/account",
     "/sapi/v1/asset/tradeFee", "/v1/admin/capacity", "directory", "risk", "totals", "capacity",
+    "/v1/price-changes",
 })  # fmt: skip
 _command = functools.cache(lambda: get_command(app))
 
@@ -75,11 +76,13 @@ def query_cases() -> list[Case]:
 
 
 def _variants(
-    path: str, required: Iterable[str], optional: Iterable[str]
+    path: str, required: Iterable[str], optional: Sequence[str]
 ) -> Iterator[tuple[str, list[str], bool]]:
     """Yield the label and parameters of each request, and whether it concerns the whole venue."""
     needed = [name for name in required if f"{{{name}}}" not in path]
     narrowing = [name for name in optional if name in _NARROWING]
+    if path in _OF_ALL and not narrowing and "symbols" in optional:
+        narrowing = ["symbols"]
     if path in _OF_ALL:
         yield path, needed, True
     if narrowing or path not in _OF_ALL:
