@@ -41,7 +41,9 @@ def test_the_reference_covers_what_the_guides_and_the_notebook_import():
         *written,
         DIRECTORY.parents[1] / "examples/backtest.ipynb",
     ]:
-        text = path.read_text(encoding="utf-8")
+        # A block that begins with the name of a source file changes the product itself, and is
+        # not a user's program. The files integration/test_extending*.py apply those blocks.
+        text = re.sub(r"(?s)```python\n *# oms/.*?```", "", path.read_text(encoding="utf-8"))
         for module, names in re.findall(r"from (oms[\w.]+) import (\w+(?:, \w+)*)", text):
             if f"* `{module}`" not in index:
                 assert {(module, name) for name in names.split(", ")} <= set(PUBLIC), path
