@@ -12,10 +12,13 @@ import subprocess
 import sys
 import sysconfig
 import time
+import uuid
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+
+from tests.support import control_groups
 
 SOURCE = Path(__file__).resolve().parents[2]
 PATIENCE_S = 180.0
@@ -41,6 +44,7 @@ class Machine:
 
     def __init__(self, root: Path) -> None:
         self._root = root
+        self._group_name = f"quorate-{uuid.uuid4().hex}"
         _furnish(root)
 
     def boot(self) -> None:
@@ -52,7 +56,7 @@ class Machine:
             pytest.skip(f"systemd-nspawn cannot make a container here: {probe.stderr.strip()}")
         self._said = self._root.with_suffix(".log").open("w+")
         self._process = subprocess.Popen(
-            self._nspawn("--boot"),
+            control_groups.command_in(self._group_name, self._nspawn("--boot")),
             stdin=subprocess.DEVNULL,
             stdout=self._said,
             stderr=subprocess.STDOUT,
@@ -126,6 +130,7 @@ class Machine:
             self._process.wait(PATIENCE_S)
         finally:
             self._said.close()
+            control_groups.remove(self._group_name)
 
 
 def _furnish(root: Path) -> None:
