@@ -52,7 +52,8 @@ class FixLedger(Ledger):
         self._logon_day = self._count = 0
         self._is_reset_due = False
         self._accepted_day = 0  # The venue has last accepted a Logon on this trading day.
-        self._stream_ids: set[str] = set()  # These ExecIDs have arrived since the last reset.
+        # These ExecIDs have arrived since the last reset. The values are their trading dates.
+        self._stream_ids: dict[str, int] = {}
         self._repeated_ids: set[str] | None = None  # It is a set while a replay is expected.
         self._number_before_reset = 0  # It is 0 once the venue has accepted a later Logon.
         self._warning_count = 0
@@ -214,7 +215,10 @@ class FixLedger(Ledger):
         assert self._warning_count > warning_count, f"{self.name} is not warned after its reset"
 
     def request_replay(self, go_on: Callable[[], None]) -> None:
-        """Every report of the stream arrives again, and the mass cancel does not run again."""
+        """Every report of the stream arrives again, and the mass cancel does not run again.
+
+        The venue retains two trading days, so it replaces any older reports with a warning.
+        """
         if self.settings.version != "4.2" and not self.settings.drop_copy:
             self._engine.send("q", f"11={self._new_id()}|530=7|60={self._engine.now()}")
         go_on()
@@ -222,10 +226,17 @@ class FixLedger(Ledger):
         self._engine.send("0", "112=idle")
         self.cut()
         self._engine.forget_received()
-        self._repeated_ids = set()
+        self._repeated_ids, warning_count = set(), self._warning_count
         self._log_on(1)
-        lacking, self._repeated_ids = self._stream_ids - self._repeated_ids, None
+        absent, self._repeated_ids = self._stream_ids.keys() - self._repeated_ids, None
+        retained_dates = self.venue.trading_dates[-2:]
+        lacking = {one for one in absent if self._stream_ids[one] >= retained_dates[0]}
         assert not lacking, f"the replay of {self.name} lacks the reports {lacking}"
+        if absent:
+            is_warned = self._warning_count > warning_count
+            assert is_warned, f"the replay of {self.name} omits old reports without a warning"
+            self.venue.done["replays without expired reports"] += 1
+            self.has_unconfirmed = True
 
     def _chat(self) -> None:
         for _ in range(5):
@@ -298,7 +309,7 @@ class FixLedger(Ledger):
                 self.venue.done["repeats with PossResend"] += 1
                 return
             self._exec_ids.add(exec_id)
-            self._stream_ids.add(exec_id)
+            self._stream_ids[exec_id] = int(report.get("75", self.venue.trading_dates[-1]))
             if report["150"] == "0" and "19" not in report and not self.settings.drop_copy:
                 first = self._order_ids.setdefault(report["11"], report["37"])
                 assert first == report["37"], f"{self.name} has entered an order twice: {report}"
