@@ -91,8 +91,13 @@ class Timetable:
 
     def coming_for(self, now_ns: int, trading_date: int, *, is_day_open: bool) -> Iterator[Change]:
         """The coming changes, without those of the days that a venue has already ended."""
-        first_date = trading_date if is_day_open else trading_date + 1
+        first_date = _first_unended_date(trading_date, is_day_open=is_day_open)
         return (change for change in self.coming(now_ns) if change.trading_date >= first_date)
+
+    def hours_for(self, now_ns: int, trading_date: int, *, is_day_open: bool) -> Iterator[Hours]:
+        """The trading hours from today on, without the days that a venue has already ended."""
+        first_date = _first_unended_date(trading_date, is_day_open=is_day_open)
+        return (one for one in self.hours(self.date_at(now_ns)) if one.trading_date >= first_date)
 
     def hours(self, first: date, days: int = DAYS_SEEN) -> Iterator[Hours]:
         """The trading hours of the next `days` dates, without those that have none."""
@@ -104,6 +109,11 @@ class Timetable:
 
     def date_at(self, now_ns: int) -> date:
         return datetime.fromtimestamp(now_ns // NS, zone(self.time_zone)).date()
+
+
+def _first_unended_date(trading_date: int, *, is_day_open: bool) -> int:
+    """A lower bound, as yyyymmdd, which need not be a valid date."""
+    return trading_date if is_day_open else trading_date + 1
 
 
 class Given(NamedTuple):

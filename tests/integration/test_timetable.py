@@ -3,6 +3,7 @@
 Real processes with one clock, which the test sets from change to change.
 """
 
+import json
 import random
 import time
 from datetime import UTC, date, datetime, timedelta
@@ -10,6 +11,7 @@ from datetime import UTC, date, datetime, timedelta
 import pytest
 
 from oms.cli.admin import timetable as verbs
+from oms.cli.admin.administrator import typed
 from oms.config import SettingsError
 from oms.datadir.processes import COMPANIONS, TIMETABLE
 from oms.messages import link, views
@@ -133,6 +135,28 @@ def test_operator_sets_shows_suspends_and_resumes(tmp_path, capsys):
             verbs.set_timetable(data, bad)
         assert venue.timetable.read_text() == ALWAYS_HALTED
         assert venue.stop()[0] == TIMETABLE
+
+
+def test_show_omits_the_changes_of_a_day_that_was_ended_by_hand(venue, capsys):
+    data, day = venue.folder.path, last_sunday(datetime.now(UTC).year + 1, 7)
+    today = int(f"{day:%Y%m%d}")
+
+    def first_date_shown():
+        capsys.readouterr()
+        verbs.show(data, None, as_json=True)
+        return json.loads(capsys.readouterr().out)["changes"][0]["trading_date"]
+
+    set_clock(venue, at(day.year, day.month, day.day, 2, 45))
+    venue.start(TIMEOUT_S)
+    wait(lambda: is_in(venue, Change(0, today, Phase.CONTINUOUS)), "continuous trading")
+    assert first_date_shown() == today
+    typed(data, "day", "end")
+    assert first_date_shown() == int(f"{day + timedelta(days=6):%Y%m%d}")  # The next Saturday.
+    verbs.show(data, None, as_json=False)
+    assert f"the trading day {today} has ended" in capsys.readouterr().out
+    venue.stop()
+    verbs.show(data, None, as_json=False)
+    assert "no node responds" in capsys.readouterr().out
 
 
 ALWAYS_HALTED = """

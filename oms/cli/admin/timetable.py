@@ -7,11 +7,13 @@ import time
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from itertools import islice
+from operator import attrgetter
 from pathlib import Path
 from typing import Annotated, Final
 
 import typer
 
+from oms.admin.requests import NoAnswer, RequestRefused
 from oms.admin.trading_day import NS, date_of, trading_day, zone
 from oms.cli import up_metrics, up_service
 from oms.cli.admin.administrator import administrator
@@ -26,11 +28,14 @@ from oms.datadir.folder import STAGED_SUFFIX, write_whole
 from oms.datadir.processes import TIMETABLE
 from oms.errors import CommandRejected
 from oms.local.venue import LocalVenue
-from oms.messages.link import log_time_ns
+from oms.messages.directory_parts import RowSelection
+from oms.messages.link import GetDirectory, Status, log_time_ns
+from oms.messages.views import Directory
 from oms.timetable.timetable import Change, Timetable
 from oms.timetable.timetable_file import END, READ, read_timetable, suspension
 
 _SHOWN: Final = 8  # changes: those of a day, and the next day's first ones
+_ANSWER_S: Final = 5.0
 
 app = typer.Typer(help="Set, show, suspend or resume the trading schedule.", no_args_is_help=True)
 
@@ -83,10 +88,11 @@ def show(
         is_suspended = suspension(venue.timetable).exists()
         pid = venue.pids()[TIMETABLE]
         statuses = [status for status in venue.statuses().values() if status is not None]
+        venues, is_day_open = _current_day(venue, statuses)
     now_ns = max((log_time_ns(one) for one in statuses if one.accepting), default=time.time_ns())
-    venues = max((one.trading_date for one in statuses), default=0)
     if date is None:
-        changes = list(islice(timetable.coming_for(now_ns, venues, is_day_open=True), _SHOWN))
+        coming = timetable.coming_for(now_ns, venues, is_day_open=is_day_open)
+        changes = list(islice(coming, _SHOWN))
     else:
         changes = timetable.changes_of(date_of(trading_date(date)))
     if as_json:
@@ -114,7 +120,11 @@ def show(
     if ended := timetable.holidays_warning(now_ns):
         print(f"{ended}, so the venue opens on every trading weekday")
     today, _ = trading_day(now_ns, timetable.time_zone)
-    if venues > today:
+    if not venues:
+        print("no node responds, so the list may include changes of a day that has already ended")
+    elif not is_day_open and venues >= today:
+        print(f"the trading day {venues} has ended, so no change is applied before the next one")
+    elif venues > today:
         print(
             f"the venue's trading date is already {venues}, so no change is applied before"
             " that date"
@@ -144,6 +154,19 @@ def resume(data: Data) -> None:
         _start_process(venue)
     show(data)
     _print_copies(venue)
+
+
+def _current_day(venue: LocalVenue, statuses: Sequence[Status]) -> tuple[int, bool]:
+    """The trading date, and whether that day is open, from the most advanced node that responds.
+
+    The date is 0 if no node responds.
+    """
+    request = GetDirectory(wanted=RowSelection())
+    for status in sorted(statuses, key=attrgetter("applied_index"), reverse=True):
+        with contextlib.suppress(NoAnswer, RequestRefused):
+            found = venue.requests().ask(status.node_id, request, Directory, _ANSWER_S)
+            return found.trading_date, found.is_day_open
+    return 0, False
 
 
 def _print_copies(venue: LocalVenue) -> None:

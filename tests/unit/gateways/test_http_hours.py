@@ -1,7 +1,8 @@
 """What the venue tells of its hours and of a day's trades, and each dialect in its own words."""
 
-from datetime import datetime
+from datetime import datetime, timedelta
 
+from oms.messages.admin_commands import EndDay
 from oms.messages.enums import Phase
 from oms.timetable.timetable import Timetable
 from tests.support.timetables import EXCHANGE, timetable
@@ -9,6 +10,13 @@ from tests.unit.gateways import test_alpaca as alpaca
 from tests.unit.gateways.served_api import ServedApi, order, play
 from tests.unit.gateways.test_binance import with_others
 from tests.unit.gateways.test_http_instruments import Administrator
+
+LATE_SESSION = """
+weekdays = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"]
+[day]
+"23:58" = "CONTINUOUS"
+"23:59" = "END"
+"""
 
 
 def follow(served: ServedApi, found: Timetable) -> datetime:
@@ -85,5 +93,28 @@ def test_clock_and_calendar_follow_timetable_and_phase(tmp_path) -> None:
             ("2026-12-24", "09:00", "14:00"),
             ("2026-12-28", "09:00", "17:30"),
         ]
+
+    play(scenario)
+
+
+def test_the_clock_skips_the_hours_of_a_day_that_was_ended_by_hand(tmp_path) -> None:
+    async def scenario(served: ServedApi) -> None:
+        await with_others(served)
+        await served.log_in()
+        administrator = Administrator(served)
+        follow(served, timetable(tmp_path, LATE_SESSION))
+        today = datetime.strptime(str(served.venue.link.events.trading_date), "%Y%m%d").date()
+
+        async def check_hours(day) -> None:
+            expected = [f"{day}T23:58:00.000000000Z", f"{day}T23:59:00.000000000Z"]
+            ours = (await served.call("GET", "/v1/clock")).body
+            theirs = (await alpaca.ask(served, "GET", "/clock")).body
+            for clock in (ours, theirs):
+                assert [clock["next_open"], clock["next_close"]] == expected
+
+        administrator.set_phase(Phase.CLOSED, 0)
+        await check_hours(today)
+        served.venue.apply([EndDay(*next(administrator.signs))])
+        await check_hours(today + timedelta(days=1))
 
     play(scenario)
