@@ -25,6 +25,12 @@ _CHECKS_EVERY_FILE: Final = "tests/test_tidy.py"
 _RELEASE_LIST: Final = "tests/release.txt"
 _IMPORT: Final = re.compile(r"(?m)^\s*(?:from|import) ([\w.]+)(?: c?import (\([^)]*\)|.*))?")
 _PLUGIN: Final = re.compile(r'"(tests\.[\w.]+)"')
+_ADDED_SUFFIX: Final = r"""(\w*}|["']|%s)\.md"""
+
+
+def _quoted_path(name: str) -> str:
+    """The pattern of a string literal that ends with this name, after any directories."""
+    return rf'"([\w.-]+/)*{re.escape(name.lower())}"'
 
 
 class WholeRunNeeded(Exception):
@@ -52,13 +58,19 @@ class Sources:
         return found
 
     def _tests_of(self, path: str) -> set[str]:
-        mention = re.compile(rf"(?<![a-z0-9])({'|'.join(self._words(path))})(?![a-z0-9])")
-        mentioning = {name for name, text in self._test_texts.items() if mention.search(text)}
-        return self._listed_for(path) | {
-            test
-            for test, used in self._used_by_tests.items()
-            if path in used or not mentioning.isdisjoint(self._imported_by_tests[test])
-        }
+        found = {test for test, used in self._used_by_tests.items() if path in used}
+        found |= self._listed_for(path) | self._mentioning(self._words(path))
+        if path.endswith(".md"):
+            # A name without its suffix, such as "fix", means a page only to a test that adds one.
+            named = self._mentioning([_quoted_path(PurePosixPath(path).stem)])
+            found |= named & self._mentioning([_ADDED_SUFFIX])
+        return found
+
+    def _mentioning(self, patterns: Iterable[str]) -> set[str]:
+        """The test files that contain one of the patterns, or import a test module that does."""
+        mention = re.compile(rf"(?<![a-z0-9])({'|'.join(patterns)})(?![a-z0-9])")
+        modules = {name for name, text in self._test_texts.items() if mention.search(text)}
+        return {test for test, used in self._imported_by_tests.items() if modules & used}
 
     def _words(self, path: str) -> list[str]:
         """The patterns by which a test can mention a file: its name, or its package's name."""
@@ -72,8 +84,7 @@ class Sources:
         elif file.parts[0] == "tests" and file.suffix == ".py":
             words = {".".join(file.with_suffix("").parts), file.name}
         elif file.suffix == ".md":
-            page = rf'"([\w.-]+/)*{re.escape(file.stem.lower())}(\.md)?"'
-            return [f"(?<!/){re.escape(path.lower())}", page, re.escape("*.md")]
+            return [f"(?<!/){re.escape(path.lower())}", _quoted_path(file.name), re.escape("*.md")]
         else:
             words = {file.name, file.parent.name} - {"", "tests"}
         return [re.escape(word.lower()) for word in sorted(words)]

@@ -235,16 +235,20 @@ def test_a_failure_is_not_hidden_by_an_earlier_pass(tmp_path):
     ("changed", "text"),
     [
         ("gateways/http/web/admin.js", "def test_the_http_page(): pass"),
-        ("docs/reference/health.md", 'PAGE = "reference/health"'),
+        ("docs/reference/health.md", 'PAGE = DOCS / "reference" / "health.md"'),
+        ("docs/reference/health.md", 'PAGES = [f"{name}.md" for name in ["reference/health"]]'),
+        ("docs/reference/health.md", 'PAGE = Path("health").with_suffix(".md")'),
+        ("docs/reference/health.md", 'from tests.pages import read\nread("health")'),
         ("docs/reference/health.md", 'PAGES = DOCS.rglob("*.md")'),
     ],
 )
 def test_a_file_without_importers_affects_the_tests_that_use_it(tmp_path, changed, text):
-    tests = {"tests/test_user.py": text, "tests/test_other.py": PASSES}
+    tests = {"tests/test_user.py": text, "tests/test_other.py": 'oms("cluster", "health")'}
+    files = {"tests/pages.py": 'def read(name): return open(name + ".md").read()', **tests}
     (tmp_path / "tests").mkdir()
-    for name, content in tests.items():
+    for name, content in files.items():
         (tmp_path / name).write_text(content)
-    affected = Sources(tmp_path, [changed, *tests], tests).affected_by([changed])
+    affected = Sources(tmp_path, [changed, *files], tests).affected_by([changed])
     assert affected & tests.keys() == {"tests/test_user.py"}
 
 
