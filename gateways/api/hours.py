@@ -4,7 +4,6 @@ Called by the routes and the dialects.
 """
 
 import asyncio
-from collections.abc import Iterator
 from datetime import UTC, date, timedelta, tzinfo
 from itertools import islice, pairwise, tee
 from typing import Annotated, Final, NamedTuple
@@ -21,7 +20,7 @@ from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
 from oms.messages.enums import Phase
 from oms.timetable import paper_days
-from oms.timetable.timetable import DAYS_SEEN, Hours, Plan, Timetable
+from oms.timetable.timetable import DAYS_SEEN, Plan, Timetable
 
 _ALL_DAY: Final[Plan] = ((0, Phase.CONTINUOUS), (24 * 60 * 60, None))
 
@@ -52,30 +51,17 @@ async def clock(call: Call) -> Answer:
     venue, timetable = call.venue, await _timetable(call.venue)
     now_ns, phases = venue.requests.log_ns(), venue.reader.phases
     now = {view.instrument_id: view.phase for view in venue.names.instruments.values()} | phases
-    is_open = Phase.CONTINUOUS in now.values()
-    hours = [] if timetable is None else await _coming_hours(venue, timetable, is_open=is_open)
+    hours = [] if timetable is None else timetable.hours(timetable.date_at(now_ns))
     opens, closes = tee(hours)
     return Answer(
         c.Clock(
             time=write_time(now_ns),
             trading_date=str(venue.trading_date),
-            is_open=is_open,
+            is_open=Phase.CONTINUOUS in now.values(),
             next_open=next((write_time(at) for _, at, _ in opens if at > now_ns), None),
             next_close=next((write_time(at) for _, _, at in closes if at > now_ns), None),
         )
     )
-
-
-async def _coming_hours(venue: Venue, timetable: Timetable, *, is_open: bool) -> Iterator[Hours]:
-    """The hours that the schedule will still apply. Raises: Refusal.
-
-    An open market implies an open day, so its clock needs no response from a node.
-    """
-    trading_date, is_day_open = venue.trading_date, True
-    if not is_open:
-        directory = await venue.recent_directory.read()
-        trading_date, is_day_open = directory.trading_date, directory.is_day_open
-    return timetable.hours_for(venue.requests.log_ns(), trading_date, is_day_open=is_day_open)
 
 
 async def calendar(call: Call) -> Answer:
