@@ -4,6 +4,7 @@ Called by the routes and the dialects.
 """
 
 import asyncio
+from collections.abc import Iterable
 from datetime import UTC, date, timedelta, tzinfo
 from itertools import islice, pairwise, tee
 from typing import Annotated, Final, NamedTuple
@@ -20,7 +21,7 @@ from oms.gateways.api.text import write_time
 from oms.gateways.api.venue import Venue
 from oms.messages.enums import Phase
 from oms.timetable import paper_days
-from oms.timetable.timetable import DAYS_SEEN, Plan, Timetable
+from oms.timetable.timetable import DAYS_SEEN, Hours, Plan, Timetable
 
 _ALL_DAY: Final[Plan] = ((0, Phase.CONTINUOUS), (24 * 60 * 60, None))
 
@@ -51,13 +52,15 @@ async def clock(call: Call) -> Answer:
     venue, timetable = call.venue, await _timetable(call.venue)
     now_ns, phases = venue.requests.log_ns(), venue.reader.phases
     now = {view.instrument_id: view.phase for view in venue.names.instruments.values()} | phases
-    hours = [] if timetable is None else timetable.hours(timetable.date_at(now_ns))
+    hours: Iterable[Hours] = ()
+    if timetable is not None:
+        hours = timetable.hours_for(now_ns, venue.trading_date, is_day_open=venue.is_day_open)
     opens, closes = tee(hours)
     return Answer(
         c.Clock(
             time=write_time(now_ns),
             trading_date=str(venue.trading_date),
-            is_open=Phase.CONTINUOUS in now.values(),
+            is_open=venue.is_day_open and Phase.CONTINUOUS in now.values(),
             next_open=next((write_time(at) for _, at, _ in opens if at > now_ns), None),
             next_close=next((write_time(at) for _, _, at in closes if at > now_ns), None),
         )

@@ -1,14 +1,15 @@
 """What the venue tells of its hours and of a day's trades, and each dialect in its own words."""
 
-from datetime import datetime, timedelta
+from datetime import date, datetime, timedelta
 
 from oms.messages.admin_commands import EndDay
 from oms.messages.enums import Phase
 from oms.timetable.timetable import Timetable
+from tests.support.link_venue import start_day
 from tests.support.timetables import EXCHANGE, timetable
 from tests.unit.gateways import test_alpaca as alpaca
 from tests.unit.gateways.served_api import ServedApi, order, play
-from tests.unit.gateways.test_binance import with_others
+from tests.unit.gateways.test_binance import give_key, with_others
 from tests.unit.gateways.test_http_instruments import Administrator
 
 LATE_SESSION = """
@@ -103,7 +104,7 @@ def test_the_clock_skips_the_hours_of_a_day_that_was_ended_by_hand(tmp_path) -> 
         await served.log_in()
         administrator = Administrator(served)
         follow(served, timetable(tmp_path, LATE_SESSION))
-        today = datetime.strptime(str(served.venue.link.events.trading_date), "%Y%m%d").date()
+        today = date.fromisoformat(str(served.venue.link.events.trading_date))
 
         async def check_hours(day) -> None:
             expected = [f"{day}T23:58:00.000000000Z", f"{day}T23:59:00.000000000Z"]
@@ -111,10 +112,24 @@ def test_the_clock_skips_the_hours_of_a_day_that_was_ended_by_hand(tmp_path) -> 
             theirs = (await alpaca.ask(served, "GET", "/clock")).body
             for clock in (ours, theirs):
                 assert [clock["next_open"], clock["next_close"]] == expected
+                assert not clock["is_open"]
 
         administrator.set_phase(Phase.CLOSED, 0)
         await check_hours(today)
         served.venue.apply([EndDay(*next(administrator.signs))])
-        await check_hours(today + timedelta(days=1))
+        served.venue.apply([])  # The day ends once another entry has expired its orders.
+        tomorrow = today + timedelta(days=1)
+        await check_hours(tomorrow)
+        administrator.set_phase(Phase.CONTINUOUS, 0)  # This phase applies once a day has started.
+        await check_hours(tomorrow)
+        served.venue.reload_directory()  # A new process starts with the current directory.
+        await served.restart()
+        give_key(served)
+        follow(served, timetable(tmp_path, LATE_SESSION))
+        await served.log_in()
+        await check_hours(tomorrow)
+        served.venue.apply([start_day(*next(administrator.signs)[:3], int(f"{tomorrow:%Y%m%d}"))])
+        await served.log_in()
+        assert (await served.call("GET", "/v1/clock")).body["is_open"]
 
     play(scenario)
