@@ -193,6 +193,36 @@ def test_changes_arrive_without_polling(page, traffic, monkeypatch):
     with_console(page, check)
 
 
+def test_a_quote_that_returns_within_one_period_of_the_feed_is_shown(page, traffic, monkeypatch):
+    """The console sees a price on the channel `market`, and leaves before the price returns."""
+
+    async def skip_period(self):
+        pass
+
+    def trade(console, price):
+        console.order("SELL", 10, price, account="B1")
+        assert console.order("BUY", 10, price)["ord_status"] == "FILLED"
+
+    def check(console):
+        def last_price():
+            return next(last for name, last, _ in console.rows("#instruments") if name == "OAK")
+
+        console.administer("deposit-shares", account="B1", symbol="OAK", quantity="100")
+        trade(console, "100.00")
+        open_console(console, traffic)
+        console.expect(last_price, "100.00")
+        with monkeypatch.context() as paused:
+            paused.setattr(feed.ConsoleFeed, "_send_changes", skip_period)
+            trade(console, "100.01")
+            console.expect(last_price, "100.01")
+            console.set("#symbol", "ELM")
+            page.wait(lambda: any(b"unsubscribe" in one for one in traffic.messages))
+            trade(console, "100.00")
+        console.expect(last_price, "100.00")
+
+    with_console(page, check)
+
+
 def test_the_admin_page_reads_only_what_may_have_changed(page, traffic):
     def expect_account(console, column, text):
         page.wait(lambda: page.run(PASS_TIME) or any(

@@ -19,6 +19,7 @@ class _Quote(NamedTuple):
     view: InstrumentView
     phase: int
     last_price: int
+    market_seq: int
     encoded: msgspec.Raw
 
 
@@ -35,10 +36,13 @@ class Quotes:
         view, reader = self._venue.names.symbols[symbol], self._venue.reader
         phase = reader.phases.get(view.instrument_id, view.phase)
         last_price = reader.last_prices.get(view.instrument_id, view.last_price)
+        market = reader.instruments.get(view.instrument_id)
+        market_seq = market.next_seq if market else 0
         if known := self._known.get(symbol):
-            # An equal new row counts as a change. An operator may have set the last price back,
-            # after a trade that a console has received on the channel `market`.
-            if known.view is view and known.phase == phase and known.last_price == last_price:
+            # Any event on the channel `market` counts as a change, even if the quote is equal
+            # again. A console may have taken a price or phase from that channel and then left it.
+            is_equal = known.phase == phase and known.last_price == last_price
+            if is_equal and known.view is view and known.market_seq == market_seq:
                 return known.encoded
             self._changed.add(symbol)
         prices = (
@@ -46,7 +50,7 @@ class Quotes:
             for price in (last_price, view.reference_price)
         )
         encoded = msgspec.Raw(msgspec.json.encode([words.PHASES[phase], *prices]))
-        self._known[symbol] = _Quote(view, phase, last_price, encoded)
+        self._known[symbol] = _Quote(view, phase, last_price, market_seq, encoded)
         return encoded
 
     def take_changes(self, shown: Iterable[str]) -> frozenset[str]:
