@@ -3,6 +3,7 @@
 import asyncio
 import json
 import re
+import threading
 from contextlib import contextmanager
 
 import pytest
@@ -195,9 +196,10 @@ def test_changes_arrive_without_polling(page, traffic, monkeypatch):
 
 def test_a_quote_that_returns_within_one_period_of_the_feed_is_shown(page, traffic, monkeypatch):
     """The console sees a price on the channel `market`, and leaves before the price returns."""
+    has_paused = threading.Event()
 
-    async def skip_period(self):
-        pass
+    async def skip_period(_feed):
+        has_paused.set()
 
     def trade(console, price):
         console.order("SELL", 10, price, account="B1")
@@ -213,6 +215,7 @@ def test_a_quote_that_returns_within_one_period_of_the_feed_is_shown(page, traff
         console.expect(last_price, "100.00")
         with monkeypatch.context() as paused:
             paused.setattr(feed.ConsoleFeed, "_send_changes", skip_period)
+            page.wait(has_paused.is_set)
             trade(console, "100.01")
             console.expect(last_price, "100.01")
             console.set("#symbol", "ELM")

@@ -1,7 +1,7 @@
 """The phase, last price and reference price of the instruments that consoles show.
 
 The console's feed calls this module. A quote comes from the events that the gateway reads anyway,
-so it needs no request to a node. Each state of a quote is encoded once for all consoles.
+so it needs no request to a node. All consoles share the encoding of a quote.
 """
 
 from collections.abc import Iterable
@@ -54,7 +54,7 @@ class Quotes:
         return encoded
 
     def take_changes(self, shown: Iterable[str]) -> frozenset[str]:
-        """Read these symbols. Return all whose quote has changed since the previous call."""
+        """Read these symbols. Return all whose quote may have changed since the last call."""
         for symbol in shown:
             self.read(symbol)
         changed, self._changed = self._changed, set()
