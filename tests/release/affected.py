@@ -86,7 +86,8 @@ class Sources:
         elif file.suffix == ".md":
             return [f"(?<!/){re.escape(path.lower())}", _quoted_path(file.name), re.escape("*.md")]
         else:
-            words = {file.name, file.parent.name} - {"", "tests"}
+            # Every test's own name contains "test", which is no mention of `scripts/test`.
+            words = {file.name, file.parent.name} - {"", "test", "tests"}
         return [re.escape(word.lower()) for word in sorted(words)]
 
     def _listed_for(self, path: str) -> set[str]:

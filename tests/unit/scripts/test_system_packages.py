@@ -5,6 +5,7 @@ import pty
 import shutil
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -186,3 +187,11 @@ def test_the_ci_list_continues_after_a_failure_in_the_quick_environment(clone):
 def test_options_that_would_have_no_effect_are_rejected(clone, options):
     assert clone.run(*options, selection=()).returncode == 2
     assert not clone.calls
+
+
+def test_the_release_run_installs_the_compiler_for_macos(clone):
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+    extras = project["optional-dependencies"]
+    [extra] = [name for name, packages in extras.items() if "ziglang" in " ".join(packages)]
+    clone.run("--release", "--no-system", selection=())
+    assert f"setup --{extra} --no-system" in clone.calls

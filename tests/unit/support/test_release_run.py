@@ -235,6 +235,7 @@ def test_a_failure_is_not_hidden_by_an_earlier_pass(tmp_path):
     ("changed", "text"),
     [
         ("gateways/http/web/admin.js", "def test_the_http_page(): pass"),
+        ("scripts/test", 'SCRIPT = ROOT / "scripts" / "test"'),
         ("docs/reference/health.md", 'PAGE = DOCS / "reference" / "health.md"'),
         ("docs/reference/health.md", 'PAGES = [f"{name}.md" for name in ["reference/health"]]'),
         ("docs/reference/health.md", 'PAGE = Path("health").with_suffix(".md")'),
