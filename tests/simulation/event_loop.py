@@ -55,6 +55,7 @@ class Wire(asyncio.Transport):
         self._is_reading = True
         self._is_closing = False
         self._is_told = False
+        self._is_end_unread = False
         self._high_bytes = _WRITE_HIGH_BYTES
         self._is_paused = False
         end.take, end.on_closed, end.on_room = self._take, self._lost, self._room
@@ -108,7 +109,7 @@ class Wire(asyncio.Transport):
     def resume_reading(self) -> None:
         """Go on."""
         self._is_reading = True
-        self._loop.call_soon(self._read)
+        self._loop.call_soon(self._read_to_end if self._is_end_unread else self._read)
         self._end.peer.resume()
 
     # ---- the network
@@ -121,8 +122,10 @@ class Wire(asyncio.Transport):
         return True
 
     def _lost(self, reason: str) -> None:
-        error = None if reason.startswith("closed") else ConnectionResetError(reason)
-        self._soon(lambda: self._tell(error))
+        if reason.startswith("closed"):
+            self._soon(self._read_to_end)
+        else:
+            self._soon(lambda: self._tell(ConnectionResetError(reason)))
 
     def _room(self) -> None:
         if self._is_paused and self.get_write_buffer_size() < self._high_bytes // 4:
@@ -145,6 +148,13 @@ class Wire(asyncio.Transport):
                     data = data[len(piece) :]
             else:
                 cast("asyncio.Protocol", self._protocol).data_received(data)
+
+    def _read_to_end(self) -> None:
+        """An orderly close follows the data, so a transport does not see it while it is paused."""
+        self._read()
+        self._is_end_unread = not self._is_reading
+        if self._is_reading:
+            self._tell(None)
 
     def _tell(self, error: Exception | None) -> None:
         self._read()
