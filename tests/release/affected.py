@@ -11,13 +11,14 @@ from functools import cached_property
 from pathlib import Path, PurePosixPath
 from typing import Final
 
-# A change to the engine, the log or the build can affect every test.
+# A change to the engine, the log or the build can affect every test. The build includes
+# scripts/test, which provides the tools and the environment of all tests.
 NEED_A_WHOLE_RUN: Final = (
     "oms/_core/", "oms/reference/", "oms/messages/", "oms/bounds.py",
     "oms/replication/", "oms/plane/", "oms/node/", "oms/transport/", "oms/runtime/paced_writer.py",
     "setup.py", "pyproject.toml", "requirements.lock", "MANIFEST.in", "scripts/setup",
     "scripts/build_cache/", "scripts/release", "scripts/requirements.py", "scripts/arm64.py",
-    "scripts/system_packages.sh",
+    "scripts/system_packages.sh", "scripts/test",
 )  # fmt: skip
 _COMPILED: Final = (".pyx", ".pxd", ".pxi", ".h")
 _PRODUCT: Final = ("oms", "gateways", "pytest_quorate")
@@ -86,8 +87,7 @@ class Sources:
         elif file.suffix == ".md":
             return [f"(?<!/){re.escape(path.lower())}", _quoted_path(file.name), re.escape("*.md")]
         else:
-            # Every test's own name contains "test", which is no mention of `scripts/test`.
-            words = {file.name, file.parent.name} - {"", "test", "tests"}
+            words = {file.name, file.parent.name} - {"", "tests"}
         return [re.escape(word.lower()) for word in sorted(words)]
 
     def _listed_for(self, path: str) -> set[str]:

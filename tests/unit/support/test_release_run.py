@@ -235,7 +235,6 @@ def test_a_failure_is_not_hidden_by_an_earlier_pass(tmp_path):
     ("changed", "text"),
     [
         ("gateways/http/web/admin.js", "def test_the_http_page(): pass"),
-        ("scripts/test", 'SCRIPT = ROOT / "scripts" / "test"'),
         ("docs/reference/health.md", 'PAGE = DOCS / "reference" / "health.md"'),
         ("docs/reference/health.md", 'PAGES = [f"{name}.md" for name in ["reference/health"]]'),
         ("docs/reference/health.md", 'PAGE = Path("health").with_suffix(".md")'),
@@ -254,7 +253,13 @@ def test_a_file_without_importers_affects_the_tests_that_use_it(tmp_path, change
 
 
 @pytest.mark.parametrize(
-    "changed", ["oms/wire/fix_reports.pyx", "oms/transport/sockets.py", "scripts/requirements.py"]
+    "changed",
+    [
+        "oms/wire/fix_reports.pyx",
+        "oms/transport/sockets.py",
+        "scripts/requirements.py",
+        "scripts/test",
+    ],
 )
 def test_compiled_code_the_transport_and_the_build_need_a_whole_run(tmp_path, changed):
     with pytest.raises(WholeRunNeeded, match="belongs to the engine, the log or the build"):
