@@ -1,6 +1,7 @@
 """The API's own description, and a tool that tries everything that it allows and forbids."""
 
 import asyncio
+import re
 import shutil
 import sys
 from pathlib import Path
@@ -27,6 +28,13 @@ pytestmark = [
 ]
 
 
+def findings_first(report):
+    """A long run prints only the first lines of a failure, so these must name the cause."""
+    heading = re.search(r"(?m)^=+ (ERRORS|FAILURES) =+$", report)
+    start = heading.start() if heading else 0
+    return report[start:] + report[:start]
+
+
 async def fuzz(api, token, *selection):
     asked = await asyncio.create_subprocess_exec(
         str(TOOL), "run", f"http://127.0.0.1:{api.server.port}/openapi.json",
@@ -36,7 +44,7 @@ async def fuzz(api, token, *selection):
         stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.STDOUT,
     )  # fmt: skip
     said, _ = await asyncio.wait_for(asked.communicate(), 280)
-    assert asked.returncode == 0, said.decode()
+    assert asked.returncode == 0, findings_first(said.decode())
 
 
 def test_every_answer_is_documented_and_none_is_a_fault(monkeypatch):
