@@ -129,12 +129,15 @@ class FaultPoints:
         setattr(owner, name, wrapped)
 
     def _hurry(self, writer: JournalWriter, *_record: object) -> None:
-        """Begin or request the next segment early."""
-        if self._switch.place in _IN_WRITE:
-            if writer._is_next_ready(hurry=True):  # noqa: SLF001
-                writer._next_segment()  # noqa: SLF001
-            elif self._switch.place == Place.SEGMENT_WANTED:
-                self._switch.disarm()
+        """Begin or request the next segment early.
+
+        A full disk regains room if the node deletes a file, such as an incomplete archive.
+        Segments are therefore requested until one does not fit.
+        """
+        if self._switch.place == Place.SEGMENT_WANTED and writer.is_low:
+            self._switch.disarm()
+        if self._switch.place in _IN_WRITE and writer._is_next_ready(hurry=True):  # noqa: SLF001
+            writer._next_segment()  # noqa: SLF001
 
     def _note_full(self, writer: JournalWriter) -> bool:
         self._full = writer

@@ -1,13 +1,17 @@
 """The switch of `oms chaos`: a page of shared memory that makes a node die at a chosen place."""
 
+import errno
 import os
 import signal
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 from oms.chaos.fault_node import FaultPoints, switch_of
 from oms.chaos.switch import FOLDER, Blow, Place, Switch, path_of
+from oms.runtime import system
+from tests.support.journals import make
 
 IMPORTS = (
     "from oms.chaos.fault_node import FaultPoints, switch_of; from oms.chaos.switch import Place; "
@@ -73,4 +77,26 @@ def test_a_clock_is_wrong_by_what_was_told(tmp_path: Path) -> None:
         told.skew_ns = skew_ns
         assert node.skew_ns == skew_ns
     node.close()
+    told.close()
+
+
+def test_a_full_disk_is_noticed_although_the_node_has_freed_some_room(tmp_path, monkeypatch):
+    """A new node deletes its incomplete archive when the disk fills, and two more segments fit."""
+    told, journal = switch(tmp_path), make(tmp_path / "journal")
+    fitting = [system.allocate] * 2
+
+    def allocate(descriptor, size):
+        if not fitting:
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+        fitting.pop()(descriptor, size)
+
+    monkeypatch.setattr(system, "allocate", allocate)
+    told.arm(Place.SEGMENT_WANTED)
+    deadline = time.monotonic() + 30
+    while told.place != Place.NOWHERE and time.monotonic() < deadline:
+        FaultPoints(told)._hurry(journal._writer)
+        time.sleep(0.001)
+    is_low = journal.is_low
+    journal.close()
+    assert (is_low, fitting, told.place) == (True, [], Place.NOWHERE)
     told.close()
