@@ -72,7 +72,7 @@ async def fill(due: DueFault, *names: str, is_over: Callable[[], bool] = lambda:
             lambda statuses: all(
                 item.room != "ample" for item in statuses if item.node_id in names
             ),
-            f"{' '.join(names)} did not notice that the disk is full",
+            f"a node did not notice that its disk is full (filled: {' '.join(names)})",
         )
         noticed_s = time.monotonic() - began
         await asyncio.gather(asyncio.sleep(lasts_s), _wait_until(is_over))

@@ -131,11 +131,11 @@ class FaultPoints:
     def _hurry(self, writer: JournalWriter, *_record: object) -> None:
         """Begin or request the next segment early.
 
-        A full disk regains room if the node deletes a file, such as an incomplete archive.
-        Segments are therefore requested until one does not fit.
+        A full disk regains room if the node deletes a file, such as a partly fetched one.
+        Segments are therefore requested whenever the journal is not short of room.
         """
         if self._switch.place == Place.SEGMENT_WANTED and writer.is_low:
-            self._switch.disarm()
+            return
         if self._switch.place in _IN_WRITE and writer._is_next_ready(hurry=True):  # noqa: SLF001
             writer._next_segment()  # noqa: SLF001
 

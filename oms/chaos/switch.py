@@ -29,7 +29,7 @@ class Place(IntEnum):
     SNAPSHOT_NAMED = 8  # the name is not on disk
     SEGMENT_BEGUN = 9  # the next segment's header is written and not synced
     SEGMENT_READY = 10  # it is synced, and no record is behind it
-    SEGMENT_WANTED = 11  # not for kills: requests a segment, so that a full disk is noticed
+    SEGMENT_WANTED = 11  # not for kills: requests segments, so that a full disk is noticed
 
 
 @unique

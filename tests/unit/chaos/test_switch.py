@@ -81,7 +81,7 @@ def test_a_clock_is_wrong_by_what_was_told(tmp_path: Path) -> None:
 
 
 def test_a_full_disk_is_noticed_although_the_node_has_freed_some_room(tmp_path, monkeypatch):
-    """A new node deletes its incomplete archive when the disk fills, and two more segments fit."""
+    """A new node deletes a partly fetched file when the disk fills, and two more segments fit."""
     told, journal = switch(tmp_path), make(tmp_path / "journal")
     fitting = [system.allocate] * 2
 
@@ -93,10 +93,10 @@ def test_a_full_disk_is_noticed_although_the_node_has_freed_some_room(tmp_path, 
     monkeypatch.setattr(system, "allocate", allocate)
     told.arm(Place.SEGMENT_WANTED)
     deadline = time.monotonic() + 30
-    while told.place != Place.NOWHERE and time.monotonic() < deadline:
+    while not journal.is_low and time.monotonic() < deadline:
         FaultPoints(told)._hurry(journal._writer)
         time.sleep(0.001)
     is_low = journal.is_low
     journal.close()
-    assert (is_low, fitting, told.place) == (True, [], Place.NOWHERE)
+    assert (is_low, fitting, told.place) == (True, [], Place.SEGMENT_WANTED)
     told.close()
