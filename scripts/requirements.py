@@ -9,19 +9,15 @@ import tomllib
 from pathlib import Path
 
 _PYPROJECT = Path(__file__).parent.parent / "pyproject.toml"
-_USERS_EXTRAS = ("grpc", "gym", "notebook", "parquet", "postgres")
 
 
-def requirements(extra: str, *, is_oldest: bool = False) -> list[str]:
+def requirements(extra: str) -> list[str]:
     """Return what building and running Quorate requires, and what `extra` adds if it is given."""
     document = tomllib.loads(_PYPROJECT.read_text())
     project = document["project"]
     extras = project["optional-dependencies"]
     wanted = document["build-system"]["requires"] + project["dependencies"]
-    if is_oldest:
-        wanted += [requirement for name in _USERS_EXTRAS for requirement in extras[name]]
-        wanted = [oldest(requirement) for requirement in wanted]
-    elif extra:
+    if extra:
         wanted += extras[extra]
     return with_extras(wanted, project["name"], extras)
 
@@ -38,19 +34,11 @@ def with_extras(wanted: list[str], name: str, extras: dict[str, list[str]]) -> l
     return list(dict.fromkeys(found))
 
 
-def oldest(requirement: str) -> str:
-    """Allow only the lowest release series: `numpy>=1.26,<3` becomes `numpy==1.26.*`."""
-    return re.sub(r">=(\d+)(\.\d+)?[^;]*", lambda low: f"=={low[1]}{low[2] or '.0'}.*", requirement)
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--extra", default="", help="also print what this extra requires")
-    parser.add_argument(
-        "--oldest", action="store_true", help="print the oldest versions that a user may have"
-    )
     options = parser.parse_args()
-    print("\n".join(requirements(options.extra, is_oldest=options.oldest)))
+    print("\n".join(requirements(options.extra)))
 
 
 if __name__ == "__main__":

@@ -64,5 +64,11 @@ def with_options(  # type: ignore[explicit-any]  # any verb
     for name, one in own.items():
         its = options.values() if name == "wanted" else [one]
         listed += [option.replace(kind=one.kind) for option in its]
-    verb_with_options.__signature__ = inspect.Signature(listed)  # type: ignore[attr-defined]
+    declare_parameters(verb_with_options, listed)
     return verb_with_options
+
+
+def declare_parameters(function: object, parameters: list[inspect.Parameter]) -> None:
+    """Replace a function's parameters for Typer, which reads the signature and the annotations."""
+    function.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
+    function.__annotations__ = {one.name: one.annotation for one in parameters}

@@ -9,10 +9,10 @@ import contextlib
 import gzip
 import io
 import lzma
-import sys
 import zipfile
 import zlib
 from collections.abc import Callable, Iterator
+from compression import zstd
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 from typing import Final, TextIO, cast
@@ -121,15 +121,6 @@ def unpacked(raw: io.BufferedReader, name: str, member: str) -> Iterator[OpenedF
 
 @contextlib.contextmanager
 def _open_zstd(stream: io.BufferedReader) -> Iterator[io.BufferedIOBase]:
-    try:
-        if sys.version_info >= (3, 14):
-            from compression import zstd  # noqa: PLC0415 - Python may have been built without it
-        else:
-            from backports import zstd  # noqa: PLC0415 - as above
-    except ImportError as error:
-        why = "the file is compressed with Zstandard, for which this Python has no module"
-        do = "run `pip install backports.zstd`, or extract the file (zstd -d FILE)"
-        raise UnreadableFile(why, do) from error
     options: dict[int, int] = {zstd.DecompressionParameter.window_log_max: _ZSTD_WINDOW_LOG_MAX}
     try:
         yield zstd.ZstdFile(stream, options=options)

@@ -4,11 +4,8 @@ Called by `venue.py`, which takes them, and by `why/log.py`, which starts from t
 bounded: at the limit, every second snapshot is dropped and the distance between two is doubled.
 """
 
-import sys
 from bisect import bisect_left, insort
-from contextlib import suppress
-from importlib import import_module
-from types import ModuleType
+from compression import zstd
 from typing import Final
 
 import msgspec
@@ -29,12 +26,7 @@ class Moment(msgspec.Struct, frozen=True, array_like=True):
 
     def restore(self, engine: Engine) -> None:
         is_compressed = self.state.startswith(_ZSTANDARD)
-        engine.restore(_zstd().decompress(self.state) if is_compressed else self.state)
-
-
-def _zstd() -> ModuleType:
-    """Most markets never take a snapshot, and do not pay for the import."""
-    return import_module("compression.zstd" if sys.version_info >= (3, 14) else "backports.zstd")
+        engine.restore(zstd.decompress(self.state) if is_compressed else self.state)
 
 
 class KeptMoments:
@@ -54,10 +46,7 @@ class KeptMoments:
 
     def keep(self, engine: Engine, end: int) -> None:
         """Take a snapshot of an engine that has applied the first `end` bytes of the log."""
-        state = engine.snapshot()
-        with suppress(ImportError):  # Python can be built without Zstandard.
-            state = _zstd().compress(state, 1)
-        moment = Moment(end, engine.last_timestamp_ns, state)
+        moment = Moment(end, engine.last_timestamp_ns, zstd.compress(engine.snapshot(), 1))
         insort(self.found, moment, key=lambda one: one.end)
         while len(self.found) > 1 and sum(len(one.state) for one in self.found) > KEPT_BYTES_MAX:
             del self.found[-2::-2]

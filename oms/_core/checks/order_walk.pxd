@@ -7,6 +7,8 @@ pegs, dormant orders. Nothing may change during a walk.
 
 from libc.stdint cimport uint32_t
 
+from libc.string cimport memset
+
 from oms._core.books.dormant cimport DORMANT_LISTS
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start
 from oms._core.books.peg_list cimport first_suspended, next_suspended
@@ -34,6 +36,7 @@ cdef inline uint32_t first_order(
     OrderWalk* walk, const State* state, uint32_t instrument_id, uint32_t part
 ) noexcept nogil:
     """Start a walk over one of the parts. Returns the first order's slot; 0: there is none."""
+    memset(walk, 0, sizeof(OrderWalk))
     walk.state = <State*>state
     walk.instrument_id = instrument_id
     walk.part = part
@@ -41,7 +44,6 @@ cdef inline uint32_t first_order(
         return first_waiting(&walk.stops, &state.triggers, instrument_id)
     if part == SUSPENDED:
         return first_suspended(&state.pegs, instrument_id)
-    walk.ladder = 0
     if part == DORMANT:
         return next_dormant_list(walk)
     level_start(&walk.levels, &state.levels, ladder_at(walk.state, instrument_id, 0))

@@ -308,10 +308,9 @@ cdef inline bint is_replace_accepted(
     """Like `passes_checks`. A pure reduction has no limits on its size, and keeps its valuation."""
     cdef uint32_t account_id = state.pool.orders[slot].account_id
     cdef bint lowers = only_lowers(state, slot, record)
-    cdef SizeLimits others
+    cdef SizeLimits others = SizeLimits(INT64_MAX, INT64_MAX, INT64_MAX, INT64_MAX, 0)
     cdef bint is_accepted
     if lowers:
-        others = SizeLimits(INT64_MAX, INT64_MAX, INT64_MAX, INT64_MAX, 0)
         swap_limits(state, account_id, &others)
     is_accepted = passes_checks(state, session, slot, terms, record)
     if lowers:

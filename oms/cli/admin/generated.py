@@ -18,7 +18,7 @@ from oms.admin.operations import OPERATIONS
 from oms.cli.admin import trader_import, user
 from oms.cli.admin.administrator import perform
 from oms.cli.admin.verbs import GROUPS
-from oms.cli.options import Data
+from oms.cli.options import Data, declare_parameters
 
 if TYPE_CHECKING:  # as in later.py
     from typer._click.core import Context
@@ -95,8 +95,7 @@ def command_function(  # type: ignore[explicit-any]  # Typer reads the signature
         run(data, values)
 
     data = inspect.Parameter("data", _KEYWORD, annotation=Data)
-    signature = inspect.Signature([data, *_parameters(kind), *more])
-    command.__signature__ = signature  # type: ignore[attr-defined]
+    declare_parameters(command, [data, *_parameters(kind), *more])
     command.__doc__ = kind.__doc__
     return command
 

@@ -12,6 +12,7 @@ from typing import Annotated, Final, NamedTuple
 
 import typer
 
+from oms.cli.options import declare_parameters
 from oms.cli.report.command import ReportCommand
 from oms.cli.report.output import FORMS, TABLE_ROWS_MAX, Rows, output
 from oms.cli.report.places import (
@@ -104,9 +105,7 @@ def _add(name: str, *lacks: str) -> None:
         _write_report(name, Asked(**given))  # type: ignore[arg-type]  # Typer has converted them
 
     options = inspect.signature(Asked).parameters.values()
-    verb.__signature__ = inspect.Signature(  # type: ignore[attr-defined]
-        [option for option in options if option.name not in lacks]
-    )
+    declare_parameters(verb, [option for option in options if option.name not in lacks])
     app.command(name, cls=ReportCommand, help=report.summary)(verb)
 
 

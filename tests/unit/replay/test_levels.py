@@ -2,7 +2,7 @@
 
 import gzip
 import io
-import sys
+from compression import zstd
 import zipfile
 
 import pytest
@@ -28,11 +28,6 @@ from tests.unit.replay.level_data import (
     top,
 )
 from tests.unit.replay.recordings import LINES, RESULT, itch_day, result, written
-
-if sys.version_info >= (3, 14):
-    from compression import zstd
-else:
-    from backports import zstd
 
 MODELS = list(level_orders.QUEUE_MODELS)
 LAST = "9000 false ask 102 1"
@@ -258,13 +253,6 @@ def test_orders_may_be_compressed_with_zstandard_in_several_frames(tmp_path, con
     assert result(read(written(tmp_path, "day.zst", packed))) == RESULT
     with pytest.raises(SettingsError, match="check that the file is complete"):
         read(written(tmp_path, "cut.zst", packed[:-5]))
-
-
-def test_a_python_without_zstandard_gets_a_remedy(tmp_path, monkeypatch):
-    path = written(tmp_path, "day.zst", zstd.compress(LINES.encode()))
-    monkeypatch.setitem(sys.modules, zstd.__name__.partition(".")[0], None)
-    with pytest.raises(SettingsError, match=r"pip install backports\.zstd"):
-        read(path)
 
 
 def test_a_long_symbol_selects_its_rows_and_is_shortened_for_the_venue(tmp_path):
