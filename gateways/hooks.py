@@ -4,8 +4,6 @@ The classes here are the defaults, which change nothing. `gateways/testvenue` ov
 hooks run once, when a server or a connection is created, so they cost an order nothing.
 """
 
-from __future__ import annotations
-
 import contextlib
 from typing import TYPE_CHECKING, Final, Literal
 

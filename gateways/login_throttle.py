@@ -39,7 +39,7 @@ class Source(NamedTuple):
     credential: str
 
     @classmethod
-    def of(cls, user: str, address: str, credential: str = "password") -> "Source":
+    def of(cls, user: str, address: str, credential: str = "password") -> Source:
         """Return the same source for every spelling of the user's name."""
         return cls(user.strip("\0").strip().upper()[:NAME_LENGTH_MAX], address, credential)
 

@@ -113,7 +113,7 @@ class Subscriber:
         self.socket.send_multipart([bytes(8), msgspec.msgpack.encode(request)])
 
 
-def subscribe(pipe: "Connection[Arrivals, Job]") -> None:
+def subscribe(pipe: Connection[Arrivals, Job]) -> None:
     """For each case, report when the last subscriber has received each fill."""
     while True:
         case, node, folder, fills = pipe.recv()
@@ -135,7 +135,7 @@ def subscribe(pipe: "Connection[Arrivals, Job]") -> None:
 
 
 def run_case(
-    trader: Trader, pipe: "Connection[Job, Arrivals]", case: Case, fills: int
+    trader: Trader, pipe: Connection[Job, Arrivals], case: Case, fills: int
 ) -> dict[str, float]:
     """Return the medians of one case, in microseconds."""
     pipe.recv()

@@ -174,7 +174,7 @@ def run_all(traders: list[Trader], action: Action, count: int) -> None:
 
 async def _run_batch(traders: list[Trader], action: Action, batch: range) -> None:
     shares = (len(batch[number :: len(traders)]) for number in range(len(traders)))
-    await asyncio.gather(*map(action, traders, shares))
+    await asyncio.gather(*map(action, traders, shares, strict=True))
 
 
 def config_of(account_count: int) -> VenueConfig:

@@ -180,7 +180,7 @@ def describe_commit() -> str:
     words = ["git", "describe", "--always", "--dirty"]
     try:
         return subprocess.check_output(words, cwd=ROOT, text=True, stderr=subprocess.PIPE).strip()
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return "unknown"
 
 

@@ -90,7 +90,7 @@ def test_every_released_name_accepts_its_released_arguments():
         try:
             value = getattr(importlib.import_module(module), name)
             present = public_names.form(members(value)[member] if member else value)
-        except (AttributeError, KeyError):
+        except AttributeError, KeyError:
             broken.append(f"{path} is missing")
         else:
             if not is_compatible(released, present):

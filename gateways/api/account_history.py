@@ -44,7 +44,7 @@ class Turnover(NamedTuple):
     sold_value: int = 0
     fees: int = 0
 
-    def plus(self, event: Event, quantity_scale: int, sign: int = 1) -> "Turnover":
+    def plus(self, event: Event, quantity_scale: int, sign: int = 1) -> Turnover:
         """Add an execution or a bust. With `sign` -1, take it out again."""
         qty = sign * (event.qty if event.kind == EXECUTED else -event.qty)
         value, fees = qty * event.price, self.fees + sign * event.fee

@@ -13,7 +13,7 @@ class Cutoff(NamedTuple):
     event_seq: int
     time_ns: int
 
-    def including(self, event_seq: int, time_ns: int) -> "Cutoff":
+    def including(self, event_seq: int, time_ns: int) -> Cutoff:
         return Cutoff(max(self.event_seq, event_seq), max(self.time_ns, time_ns))
 
 

@@ -5,26 +5,23 @@ several allocations, and one more turn of the loop to close it.
 """
 
 import asyncio
-from typing import Generic, TypeVar
-
-_T = TypeVar("_T")
 
 
-class Deadlines(Generic[_T]):
+class Deadlines[T]:
     """Futures that get the result None if they have no other result in time."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
         self._loop = loop
-        self._due_s: dict[asyncio.Future[_T | None], float] = {}
+        self._due_s: dict[asyncio.Future[T | None], float] = {}
         self._timer: asyncio.TimerHandle | None = None
         self._timer_due_s = 0.0
 
-    def add(self, future: asyncio.Future[_T | None], within_s: float) -> None:
+    def add(self, future: asyncio.Future[T | None], within_s: float) -> None:
         self._due_s[future] = due_s = self._loop.time() + within_s
         if self._timer is None or due_s < self._timer_due_s:
             self._set_timer(due_s)
 
-    def remove(self, future: asyncio.Future[_T | None]) -> None:
+    def remove(self, future: asyncio.Future[T | None]) -> None:
         self._due_s.pop(future, None)
 
     def _set_timer(self, due_s: float) -> None:

@@ -8,7 +8,7 @@ import re
 import tomllib
 from collections import Counter
 from importlib import resources
-from typing import Final, Literal, TypeVar, get_args, get_origin, get_type_hints
+from typing import Final, Literal, get_args, get_origin, get_type_hints
 from urllib.parse import parse_qsl
 
 import msgspec
@@ -29,7 +29,6 @@ _WHERE: Final = re.compile(r" - at `(?:key in )?\$(.*)`$")
 _UNKNOWN: Final = re.compile(r"unknown field `(.+)`")
 _MISSING: Final = re.compile(r"missing required field `(.+)`")
 _ENUM: Final = re.compile(r"Invalid enum value (.+)")
-_T = TypeVar("_T", bound=msgspec.Struct)
 _by_key = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
 
 
@@ -80,12 +79,12 @@ _IN_WORDS: Final = (
 _OURS: Final = others_words("fields")
 
 
-def read_json(text: bytes, decoder: msgspec.json.Decoder[_T]) -> _T:
+def read_json[T: msgspec.Struct](text: bytes, decoder: msgspec.json.Decoder[T]) -> T:
     """Decode a request: an object in which no key is repeated, at any depth. Raises: Refusal."""
     try:
         found = decoder.decode(text)
     except msgspec.ValidationError as error:
-        raise wrong(str(error), decoder.type) from None
+        raise wrong(str(error), cast("type[T]", decoder.type)) from None
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise Refusal("MALFORMED", f"the request is not valid JSON: {error}") from None
     if text.count(b":") != len(_by_key(text)):  # A key is repeated, or a value contains a colon.

@@ -8,7 +8,7 @@ difference between the two is the day's profit.
 from collections.abc import Awaitable, Callable
 from decimal import Decimal
 from fractions import Fraction
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from oms.gateways.api.account_history import AccountHistory, Turnover
 from oms.gateways.api.problems import Refusal
@@ -18,7 +18,6 @@ from oms.messages.views import AccountView, InstrumentView, PositionView
 from oms.messages.words import MONEY_DIGITS
 
 _ATTEMPTS_MAX: Final = 5
-_T = TypeVar("_T")
 
 
 def money(units: int | Fraction) -> Decimal:
@@ -96,7 +95,7 @@ async def holdings_of(
     ]
 
 
-async def read_between_actions(venue: Venue, query: Callable[[], Awaitable[_T]]) -> _T:
+async def read_between_actions[T](venue: Venue, query: Callable[[], Awaitable[T]]) -> T:
     """Repeat a query if a corporate action takes effect while it runs. Raises: Refusal.
 
     The query could otherwise value the shares from before a split at the price after it.

@@ -6,7 +6,7 @@ with those that it has dropped, which the database provides. A list that may lac
 
 import sqlite3
 from collections.abc import AsyncIterator
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 from msgspec import Meta
 from msgspec.structs import replace
@@ -26,7 +26,6 @@ from oms.history.standings import standing_of
 from oms.messages.order import OrderState
 
 Cursor = Annotated[int, Meta(ge=0, le=(1 << 62))]
-_T = TypeVar("_T")
 
 
 class ExecutionsWanted(NoParameters, frozen=True, kw_only=True):
@@ -221,7 +220,7 @@ async def _kept_executions(
     return found
 
 
-def _lowest_key(kept: dict[int, _T], query: DayQuery) -> int:
+def _lowest_key[T](kept: dict[int, T], query: DayQuery) -> int:
     """Return a key below which no row can be on the page."""
     if not query.is_newest_first:
         return query.cursor
@@ -246,7 +245,7 @@ async def _dropped_rows(
     return rows, not is_complete
 
 
-def _page(rows: dict[int, _T], query: DayQuery) -> tuple[list[_T], str | None]:
+def _page[T](rows: dict[int, T], query: DayQuery) -> tuple[list[T], str | None]:
     """Return the first rows in the order of their keys, and the next page's cursor."""
     keys = sorted(rows, reverse=query.is_newest_first)[: query.limit]
     return [rows[key] for key in keys], str(keys[-1]) if len(rows) > len(keys) else None

@@ -41,7 +41,7 @@ class _Entry:
 
     number: int
     text: bytes
-    next: "_Entry | None" = None
+    next: _Entry | None = None
 
 
 class Broadcast:
@@ -55,11 +55,11 @@ class Broadcast:
         self.caught_up: dict[Outbox, None] = {}
         self._last = _Entry(0, b"")
 
-    def add(self, outbox: "Outbox") -> None:
+    def add(self, outbox: Outbox) -> None:
         self.outboxes.add(outbox)
         self.caught_up[outbox] = None
 
-    def remove(self, outbox: "Outbox") -> None:
+    def remove(self, outbox: Outbox) -> None:
         """The outbox keeps the messages so far."""
         outbox.collect()
         self.outboxes.remove(outbox)

@@ -174,7 +174,7 @@ def _part_of_hour(block: _Block, row: int, first_minute: int, end_minute: int) -
 
 
 def _aggregate(
-    columns: Columns, rows: "slice[int, int, None] | tuple[int, slice[int, int, None]]"
+    columns: Columns, rows: slice[int, int, None] | tuple[int, slice[int, int, None]]
 ) -> _Part:
     """The sums use Python's integers, because the value of many hours can exceed 64 bits."""
     opens, highs, lows, closes, qtys, values, counts = (one[rows].tolist() for one in columns)

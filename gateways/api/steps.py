@@ -8,7 +8,7 @@ import asyncio
 from collections.abc import AsyncIterator, Iterable
 from functools import lru_cache
 from time import perf_counter, thread_time
-from typing import Final, TypeVar
+from typing import Final
 
 from oms.bounds import EVENT_BYTES
 
@@ -16,8 +16,6 @@ STEP_S: Final = 0.0008  # An order can wait for a step twice: as a request, and 
 PAUSE_TURNS: Final = 4  # A request needs several turns of the loop from its socket to the leader.
 BUSY_STEP_S_MAX: Final = 0.01
 _RUN_BYTES: Final = 8 * EVENT_BYTES
-
-_T = TypeVar("_T")
 
 
 class Steps:
@@ -40,7 +38,7 @@ class Steps:
         self._end_s = perf_counter() + max(STEP_S, min(others_s, BUSY_STEP_S_MAX))
 
 
-async def in_steps(items: Iterable[_T]) -> AsyncIterator[_T]:
+async def in_steps[T](items: Iterable[T]) -> AsyncIterator[T]:
     """Yield the items, and pause between two of them when the caller has used a step's time.
 
     Events are applied during a pause, so `items` must not be a table that they change.

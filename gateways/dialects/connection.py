@@ -8,7 +8,7 @@ import abc
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from functools import partial
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import msgspec
 
@@ -25,7 +25,6 @@ from oms.gateways.dialects.table import DialectRequest
 STREAMS_MAX: Final = 1_024  # Bots open a second connection only above Binance's limit.
 BEHIND_MS: Final = 20  # An event is delayed so long, so that the response arrives first.
 _AGAIN_S: Final = 0.2
-_T = TypeVar("_T")
 encode = msgspec.json.Encoder().encode
 JsonMessage = dict[str, Any]  # type: ignore[explicit-any]  # JSON
 
@@ -104,7 +103,7 @@ async def wait_for_answer(request: DialectRequest, happened_ms: int) -> None:
     await asyncio.sleep(max(0, happened_ms + BEHIND_MS - queries.now_ms(request)) / 1_000)
 
 
-async def ask_until_answered(question: Callable[[], Awaitable[_T]]) -> _T:
+async def ask_until_answered[T](question: Callable[[], Awaitable[T]]) -> T:
     """Ask again until a node answers: later messages build on this answer."""
     while True:
         try:

@@ -22,7 +22,7 @@ class Subscriber(Connection):
     """The connection of a market data client."""
 
     session: Session
-    _shared: "Server"
+    _shared: Server
     _is_login_logged = False
 
     def buffer_updated(self, nbytes: int) -> None:

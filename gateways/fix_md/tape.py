@@ -93,5 +93,5 @@ class Tape:
 
         return bisect_left(range(bust), match_ids[bust], key=latest_match_id)
 
-    def _column(self, word: int) -> "memoryview[int]":
+    def _column(self, word: int) -> memoryview[int]:
         return self._book.trades_view().cast("q")[word::_WORDS]

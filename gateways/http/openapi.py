@@ -98,7 +98,7 @@ def _declared_description(schema: Json) -> str:
     """The description in a field's annotation, if it is a sentence and not only a format's name."""
     choices = schema.get("anyOf", [])
     assert isinstance(choices, list)
-    texts = (one.get("description", "") for one in (schema, *choices))
+    texts = (str(one.get("description", "")) for one in (schema, *choices))
     return next((text for text in texts if text.endswith(".")), "")
 
 
@@ -181,7 +181,8 @@ def _not_null(schema: Json) -> Json:
     kinds = schema.get("anyOf")
     if not isinstance(kinds, list):
         return schema
-    return next(kind for kind in kinds if kind.get("type") != "null")
+    found: Json = next(kind for kind in kinds if kind.get("type") != "null")
+    return found
 
 
 def _ref_to(kind: type) -> Json:

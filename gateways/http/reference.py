@@ -57,10 +57,10 @@ class _Schema(msgspec.Struct, rename="camel"):
     type: str = ""
     ref: str = msgspec.field(default="", name="$ref")
     enum: list[str] = []
-    any_of: "list[_Schema]" = []
-    items: "_Schema | None" = None
-    properties: "dict[str, _Schema]" = {}
-    additional_properties: "_Schema | bool" = False
+    any_of: list[_Schema] = []
+    items: _Schema | None = None
+    properties: dict[str, _Schema] = {}
+    additional_properties: _Schema | bool = False
     required: list[str] = []
     minimum: int | float | None = None
     maximum: int | float | None = None

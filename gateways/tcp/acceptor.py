@@ -107,7 +107,7 @@ class Acceptor:
         """Accept one connection per event loop iteration, so that a flood delays no order."""
         try:
             client, peer = listening.accept()
-        except (BlockingIOError, ConnectionAbortedError):
+        except BlockingIOError, ConnectionAbortedError:
             return
         except OSError as error:
             self._log.warning("accept_failed", reason=str(error))

@@ -58,5 +58,5 @@ class WebSocketRequests:
 def _read(message: Message) -> _Envelope:
     try:
         return _decode(message.get("text") or message.get("bytes") or b"")
-    except (msgspec.DecodeError, UnicodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeError, RecursionError:
         return _Envelope()

@@ -1,7 +1,7 @@
 """Reports the payments, changed orders and overdrawn accounts of a corporate action or bust."""
 
 from collections.abc import Callable, Iterable
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 import msgspec
 
@@ -21,15 +21,15 @@ from oms.messages.reasons import CancelReason, RestatedReason
 _RESTATEMENTS: Final = frozenset({RestatedReason.SPLIT, RestatedReason.DIVIDEND})
 _CANCELS: Final = frozenset({CancelReason.SPLIT, CancelReason.DIVIDEND, CancelReason.DELISTED})
 
-_R = TypeVar("_R", bound=Result)
-
 
 class _Counts(NamedTuple):
     restated: int
     canceled: int
 
 
-def send_and_count(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_R]], _R]) -> _R:
+def send_and_count[R: Result](
+    session: AdminSession, plan: Plan[R], send: Callable[[Plan[R]], R]
+) -> R:
     """Send a plan, and complete the notes of a corporate action from its events.
 
     A dividend or delisting gets the total of its payments and the number of changed orders. The
@@ -63,7 +63,7 @@ def send_and_count(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_
     return msgspec.structs.replace(result, notes=tuple(notes))
 
 
-def _send_bust(session: AdminSession, plan: Plan[_R], send: Callable[[Plan[_R]], _R]) -> _R:
+def _send_bust[R: Result](session: AdminSession, plan: Plan[R], send: Callable[[Plan[R]], R]) -> R:
     before = session.read(link.GetStatus(), link.Status).event_seq
     result = send(plan)
     inquiry = deficits.after_command(first_seq=before + 1, applied_seq=result.event_seq)
@@ -80,7 +80,7 @@ def _inquire(session: AdminSession, inquiry: deficits.Inquiry) -> list[str]:
                 read = inquiry.send(session.read(*read))
     except StopIteration as end:
         return list(end.value)
-    except (AdminRejected, AdminUnavailable):  # An error would hide that the command was applied.
+    except AdminRejected, AdminUnavailable:  # An error would hide that the command was applied.
         return [deficits.NOT_CHECKED]
 
 

@@ -13,7 +13,7 @@ import typing
 from collections.abc import Mapping
 from dataclasses import dataclass
 from decimal import Decimal
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 from msgspec import Meta
@@ -29,8 +29,6 @@ DIGITS: Final = "^[0-9]{1,20}$"  # An integer can also be given as a string of t
 _EXAMPLE: Final = "Example: "
 _OPTION: Final = re.compile(r"`[^`]*`|(?<!\w)'[^']*'|--[a-z][a-z-]*")
 _FIELD_IN_MESSAGE: Final = re.compile(r"at `\$\.(\w+)|field `([^`]*)`")
-
-_D = TypeVar("_D", bound=Definition)
 
 
 def described(
@@ -144,7 +142,9 @@ def with_field_names(kind: type[Definition], text: str) -> str:
     return _OPTION.sub(lambda match: names.get(match[0], match[0]), text)
 
 
-def parse(kind: type[_D], values: Mapping[str, object], *, is_text: bool = False) -> _D:
+def parse[D: Definition](
+    kind: type[D], values: Mapping[str, object], *, is_text: bool = False
+) -> D:
     """Validate input. With `is_text`, numbers and booleans are strings. Raises: InvalidField."""
     values = dict(values)
     for field in fields_of(kind):

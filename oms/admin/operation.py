@@ -17,7 +17,7 @@ error can suggest other names. A query has the steps 1, 3 and 4, and then `answe
 import enum
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Annotated, ClassVar, Generic, NamedTuple, TypeVar
+from typing import Annotated, ClassVar, NamedTuple
 
 import msgspec
 from msgspec import Meta
@@ -84,11 +84,6 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     event_seq: Annotated[int, Meta(description="The number of an event that records it.")] = 0
 
 
-_R_co = TypeVar("_R_co", bound=Result, covariant=True)
-_A_co = TypeVar("_A_co", covariant=True)
-_V = TypeVar("_V", bound=msgspec.Struct)
-
-
 class Step(NamedTuple):
     """Commands that belong together, and the sentence that reports them."""
 
@@ -97,11 +92,11 @@ class Step(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Plan(Generic[_R_co]):
+class Plan[R: Result]:
     """The commands of an operation, and its result once all of them are applied."""
 
     steps: Sequence[Step]
-    details: _R_co  # The result without its message.
+    details: R  # The result without its message.
 
     def __post_init__(self) -> None:
         """Reject a number that does not fit its command, before any command is sent."""
@@ -121,7 +116,7 @@ class Plan(Generic[_R_co]):
     def sentence(self) -> str:
         return "; ".join(step.sentence for step in self.steps)
 
-    def result(self, event_seq: int, notes: Sequence[str] = ()) -> _R_co:
+    def result(self, event_seq: int, notes: Sequence[str] = ()) -> R:
         """Return the result. `notes` are those that only the engine's answers could give."""
         all_notes = (*notes, *self.details.notes)
         return msgspec.structs.replace(
@@ -193,7 +188,7 @@ class Facts:
     def names(self) -> Names:
         return Names(self.directory)
 
-    def views(self, kind: type[_V]) -> list[_V]:
+    def views[V: msgspec.Struct](self, kind: type[V]) -> list[V]:
         """Return the responses of one type."""
         return [answer for answer in self.answers if isinstance(answer, kind)]
 
@@ -217,7 +212,7 @@ class Definition(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_onl
         return ()
 
 
-class Operation(Definition, Generic[_R_co], frozen=True, kw_only=True):
+class Operation[R: Result](Definition, frozen=True, kw_only=True):
     """An operation that changes the venue. Its type parameter is the type of its result."""
 
     is_slow: ClassVar[bool] = False  # Whether `prepare` must be kept off an event loop.
@@ -226,14 +221,14 @@ class Operation(Definition, Generic[_R_co], frozen=True, kw_only=True):
         """Do the slow and random work, once for any number of plans. Raises: InvalidField."""
         return Prepared()
 
-    def plan(self, facts: Facts) -> Plan[_R_co]:
+    def plan(self, facts: Facts) -> Plan[R]:
         """Return the commands and the result. Raises: InvalidField, CommandRejected."""
         raise NotImplementedError
 
 
-class Query(Definition, Generic[_A_co], frozen=True, kw_only=True):
+class Query[A](Definition, frozen=True, kw_only=True):
     """A query that changes nothing. Its type parameter is the type of its answer."""
 
-    def answer(self, facts: Facts) -> _A_co:
+    def answer(self, facts: Facts) -> A:
         """Return the answer, which contains no credentials. Raises: InvalidField."""
         raise NotImplementedError

@@ -10,7 +10,7 @@ import os
 import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Final, Protocol, Self, TypeVar
+from typing import Final, Protocol, Self
 
 import msgspec
 import zmq
@@ -24,8 +24,6 @@ from oms.transport.watchdog import Watchdog
 
 CONNECT_POLL_S: Final = 0.005
 _LOOK_MS: Final = 10  # The time between two checks of a deadline that the network may extend.
-
-_T = TypeVar("_T", bound=msgspec.Struct)
 
 
 class NoAnswer(Exception):
@@ -55,7 +53,9 @@ class Asks(Protocol):
     def node_ids(self) -> list[str]:
         """The names of all nodes."""
 
-    def ask(self, node_id: str, request: link.Request, answer: type[_T], timeout_s: float) -> _T:
+    def ask[T: msgspec.Struct](
+        self, node_id: str, request: link.Request, answer: type[T], timeout_s: float
+    ) -> T:
         """Send one request to one node and return its answer."""
 
 
@@ -85,15 +85,17 @@ class NodeRequests:
     def node_ids(self) -> list[str]:
         return list(self._sockets)
 
-    def ask(self, node_id: str, request: link.Request, answer: type[_T], timeout_s: float) -> _T:
+    def ask[T: msgspec.Struct](
+        self, node_id: str, request: link.Request, answer: type[T], timeout_s: float
+    ) -> T:
         """Send one request to one node. Raises: NoAnswer, NotTheLeader, RequestRefused."""
         if node_id not in self._sockets:
             raise NoAnswer(f"{node_id} is not a node of the cluster")
         return next(self.ask_each(node_id, [request], answer, timeout_s))
 
-    def ask_each(
-        self, node_id: str, requests: Sequence[link.Request], answer: type[_T], timeout_s: float
-    ) -> Iterator[_T]:
+    def ask_each[T: msgspec.Struct](
+        self, node_id: str, requests: Sequence[link.Request], answer: type[T], timeout_s: float
+    ) -> Iterator[T]:
         """Send all requests to one node, and then yield the answers in order. Raises: as `ask`."""
         connecting, request_ids = Deadline(timeout_s), []
         for request in requests:
@@ -105,13 +107,13 @@ class NodeRequests:
         for request_id in request_ids:
             yield self._receive(node_id, request_id, answer, deadline)
 
-    def ask_all(
+    def ask_all[T: msgspec.Struct](
         self,
         request: link.Request,
-        answer: type[_T],
+        answer: type[T],
         timeout_s: float,
         node_ids: Sequence[str] | None = None,
-    ) -> dict[str, _T | None]:
+    ) -> dict[str, T | None]:
         """Ask all nodes, or the named ones, at once; None for each without an answer in time."""
         asked = self.node_ids if node_ids is None else list(node_ids)
         connecting = {node_id: Deadline(timeout_s / 2) for node_id in asked}
@@ -125,11 +127,11 @@ class NodeRequests:
                     del connecting[node_id]
             if connecting:
                 time.sleep(CONNECT_POLL_S)
-        answers: dict[str, _T | None] = dict.fromkeys(asked)
+        answers: dict[str, T | None] = dict.fromkeys(asked)
         for node_id, (request_id, deadline) in sent.items():
             try:
                 answers[node_id] = self._receive(node_id, request_id, answer, deadline)
-            except (NoAnswer, RequestRefused):
+            except NoAnswer, RequestRefused:
                 continue
         return answers
 
@@ -202,7 +204,9 @@ class NodeRequests:
         self._watchdogs[node_id].expect(time.monotonic_ns())
         return frames[0] if send(socket, frames) else None
 
-    def _receive(self, node_id: str, request_id: bytes, answer: type[_T], deadline: Deadline) -> _T:
+    def _receive[T: msgspec.Struct](
+        self, node_id: str, request_id: bytes, answer: type[T], deadline: Deadline
+    ) -> T:
         socket = self._sockets[node_id]
         while True:
             while not socket.poll(max(_LOOK_MS, round(deadline.left_s * 1000)), zmq.POLLIN):
@@ -214,7 +218,7 @@ class NodeRequests:
                 return _decode(node_id, reply, answer)
 
 
-def _decode(node_id: str, reply: Reply, answer: type[_T]) -> _T:
+def _decode[T: msgspec.Struct](node_id: str, reply: Reply, answer: type[T]) -> T:
     _, code, body = reply
     if code == link.ANSWER:
         return msgspec.msgpack.decode(body, type=answer)

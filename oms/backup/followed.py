@@ -45,7 +45,7 @@ class End(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     sha256: str = hashlib.sha256().hexdigest()
     checksum: str = ""  # Of all other fields.
 
-    def with_checksum(self) -> "End":
+    def with_checksum(self) -> End:
         fields = msgspec.json.encode(msgspec.structs.replace(self, checksum=""))
         return msgspec.structs.replace(self, checksum=hashlib.sha256(fields).hexdigest())
 
@@ -71,7 +71,7 @@ def read_end(backup: Path, kept: Backup) -> End:
     return end
 
 
-def check_entries(backup: Path, kept: Backup, end: End) -> "hashlib._Hash":
+def check_entries(backup: Path, kept: Backup, end: End) -> hashlib._Hash:
     """Compare the entries with their checksum, and return the hash. Raises: SettingsError."""
     content = hashlib.sha256()
     if not kept.is_followed:

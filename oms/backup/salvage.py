@@ -102,7 +102,7 @@ class Salvage:
                     check_excerpt(path)
                 elif SEGMENT.fullmatch(path.name) and path.parent != self._copy.journal:
                     header_of(path)
-            except (OSError, SnapshotDamaged):
+            except OSError, SnapshotDamaged:
                 self._remove(path)
         *earlier, following = segments_of(node)
         for path in reversed(earlier):

@@ -86,7 +86,7 @@ class PlainSubscriber:
             dealer.curve_serverkey = self._read(f"node-{node.node_id}.public")
             dealer.curve_publickey = self._read("login.public")
             dealer.curve_secretkey = self._read("login.secret")
-        except (FileNotFoundError, msgspec.DecodeError, zmq.ZMQError):
+        except FileNotFoundError, msgspec.DecodeError, zmq.ZMQError:
             return None
         dealer.routing_id = os.urandom(16).hex().encode()
         dealer.immediate, dealer.sndtimeo = 1, CONNECT_MS

@@ -190,7 +190,7 @@ def orders(data: Folder, *, user: User = "", as_json: JsonLines = False) -> None
 
 
 @contextlib.contextmanager
-def _counterparty(data: Path) -> Iterator["Counterparty"]:
+def _counterparty(data: Path) -> Iterator[Counterparty]:
     from oms.local.venue import LocalVenue
 
     with contextlib.closing(LocalVenue.open(data)) as venue:
@@ -200,7 +200,7 @@ def _counterparty(data: Path) -> Iterator["Counterparty"]:
 @contextlib.contextmanager
 def _order(
     data: Path, order: str, user: str, *, is_order_id: bool, as_json: bool
-) -> Iterator["ControlledOrder"]:
+) -> Iterator[ControlledOrder]:
     """Find an order, and print it after the action."""
     if is_order_id and not (order.isascii() and order.isdigit()):
         raise typer.BadParameter(f"{order!r} is not an order ID", param_hint="ORDER")
@@ -221,7 +221,7 @@ def _pairs(levels: Sequence[str]) -> list[tuple[str, str]]:
     return pairs
 
 
-def _print(found: Sequence["OrderSnapshot"], *, as_json: bool) -> None:
+def _print(found: Sequence[OrderSnapshot], *, as_json: bool) -> None:
     import msgspec
 
     from oms.local.testvenue.counterparty_controls import describe

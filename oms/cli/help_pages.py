@@ -26,7 +26,7 @@ class ContextWithManual(typer.Context):
         return "\n".join([super().get_help(), "", "Manual:", *(f"  {page}" for page in pages)])
 
 
-def cite_manual(command: "Command") -> None:
+def cite_manual(command: Command) -> None:
     """Add the paths to the help of a command and of all its subcommands."""
     command.context_class = ContextWithManual
     for subcommand in getattr(command, "commands", {}).values():

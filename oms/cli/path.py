@@ -100,13 +100,13 @@ def list_paths(data: Folder, *, as_json: JsonLines = False) -> None:
         typer.echo("no path has been started")
 
 
-def _paths(data: Path) -> "PricePaths":
+def _paths(data: Path) -> PricePaths:
     from oms.local.venue import LocalVenue
 
     return LocalVenue.open(data).paths
 
 
-def _print(status: "PathStatus", *, as_json: bool) -> None:
+def _print(status: PathStatus, *, as_json: bool) -> None:
     import msgspec
 
     from oms.testvenue.price_paths.bodies import describe

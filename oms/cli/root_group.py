@@ -26,14 +26,14 @@ class RootGroup(TyperGroup):
 
     context_class = ContextWithManual
 
-    def format_commands(self, ctx: "Context", formatter: "HelpFormatter") -> None:  # noqa: ARG002
+    def format_commands(self, ctx: Context, formatter: HelpFormatter) -> None:  # noqa: ARG002
         """List the commands in their sections, with all summaries in one column."""
         width = max(map(len, self.commands))
         for title, commands in groupby(self.commands.values(), _section_of):
             with formatter.section(title):
                 formatter.write_dl([(f"{one.name:{width}}", one.help or "") for one in commands])
 
-    def parse_args(self, ctx: "Context", args: list[str]) -> list[str]:
+    def parse_args(self, ctx: Context, args: list[str]) -> list[str]:
         """Handle the first word that is in the place of a command, but is not one."""
         place = self._first_unknown(args)
         if place is None:
@@ -48,7 +48,7 @@ class RootGroup(TyperGroup):
             _context_of(ctx, known).fail(f"Missing command before {option}, as in `{example}`.")
         return super().parse_args(ctx, args)
 
-    def invoke(self, ctx: "Context") -> object:
+    def invoke(self, ctx: Context) -> object:
         """Name the environment variable if a command lacks its venue."""
         try:
             return super().invoke(ctx)
@@ -71,7 +71,7 @@ class RootGroup(TyperGroup):
             return words[: count + 1]  # The group reports the unknown command.
         return [*words[:count], "--help"]
 
-    def _follow(self, words: list[str]) -> tuple[int, "Command"]:
+    def _follow(self, words: list[str]) -> tuple[int, Command]:
         """Return the number of leading words that are commands, and the last of these commands."""
         command: Command = self
         for count, word in enumerate(words):
@@ -81,11 +81,11 @@ class RootGroup(TyperGroup):
         return len(words), command
 
 
-def _section_of(command: "Command") -> str:
+def _section_of(command: Command) -> str:
     return str(getattr(command, "rich_help_panel", None))
 
 
-def _context_of(context: "Context", groups: list[str]) -> "Context":
+def _context_of(context: Context, groups: list[str]) -> Context:
     """Return the context of a nested group, so that an error shows that group's usage."""
     for name in groups:
         assert isinstance(context.command, TyperGroup)

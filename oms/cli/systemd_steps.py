@@ -46,7 +46,7 @@ def run(steps: Sequence[str], units: Sequence[str]) -> None:
     print("the services are running")
 
 
-def _execute(step: str) -> "subprocess.CompletedProcess[str]":
+def _execute(step: str) -> subprocess.CompletedProcess[str]:
     program, *arguments = shlex.split(step)
     command = module_command("oms.cli.main") if program == "oms" else [program]
     try:

@@ -8,13 +8,13 @@ becomes a plain number once that factor has converted the units. No value is eve
 import operator
 from collections.abc import Callable
 from decimal import Decimal
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 # A conversion has the factor 0.0001. The margin allows a markup in the same step.
 _MARKUP_MAX: Final = 5
 _DIVISIONS: Final = (operator.truediv, operator.floordiv)
 # The result of an operator depends on the types of both operands.
-_Dynamic: TypeAlias = Any  # type: ignore[explicit-any]
+type _Dynamic = Any  # type: ignore[explicit-any]
 _Operation = Callable[[_Dynamic, _Dynamic], _Dynamic]
 
 
@@ -44,7 +44,7 @@ def compute(operation: _Operation, left: object, right: object) -> _Dynamic:
         return result
     try:
         return _mark(result, _factor_after(operation, left, right))
-    except (ArithmeticError, ValueError):  # An operand is outside the range of a float.
+    except ArithmeticError, ValueError:  # An operand is outside the range of a float.
         return result
 
 

@@ -1,7 +1,6 @@
 """Turns a program's arguments into checked orders, which `session.py` then submits."""
 
 from collections.abc import Callable, Mapping
-from typing import Generic, TypeVar
 
 from oms.client import amendments
 from oms.client.argument_checks import check_new_order, check_strictly
@@ -14,10 +13,8 @@ from oms.client.terms import CROSS_OF_TIME, NO_TERMS, SIDE_OF_CODE, Terms, side_
 from oms.messages.enums import Side
 from oms.wire import ouch_messages as m
 
-OrderT = TypeVar("OrderT", bound=Order)
 
-
-class Drafts(Generic[OrderT]):
+class Drafts[OrderT: Order]:
     """Makes the orders of one session. A wrong argument raises ValueError."""
 
     def __init__(self, make_order: Callable[[int], OrderT], scales: Scales) -> None:

@@ -56,7 +56,7 @@ def with_amounts(message: Outbound, amounts: tuple[int, int]) -> Outbound:
     if Tag.REJECT_REASON in numbers_of(message.appendage):
         return message
     reason = Option(Tag.REJECT_REASON, RejectReason.INSUFFICIENT_CASH)
-    added = build_appendage([reason, *map(Option, _FIGURE_TAGS, amounts)])
+    added = build_appendage([reason, *map(Option, _FIGURE_TAGS, amounts, strict=False)])
     return replace(message, appendage=(message.appendage or b"") + added)
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 
@@ -10,12 +10,10 @@ from oms.config.toml_files import MISPLACED_KEY, convert, parse_toml, read_utf8
 from oms.config.venue import VenueConfig
 from oms.errors import InvalidConfiguration
 
-_T = TypeVar("_T")
-
 _READ_VENUE: Final = "docs/configuration.md"
 
 
-def load(path: Path, kind: type[_T]) -> _T:
+def load[T](path: Path, kind: type[T]) -> T:
     try:
         return convert(parse_toml(read_utf8(path)), kind)
     except (OSError, ValueError) as error:
@@ -44,7 +42,7 @@ def as_its_owner(path: Path) -> str:
     return f"run the command as the file's owner, or give a service its files with {command}"
 
 
-def venue_config(source: "VenueConfig | Path | str | Mapping[str, object]") -> VenueConfig:
+def venue_config(source: VenueConfig | Path | str | Mapping[str, object]) -> VenueConfig:
     """Load or build the configuration of a new venue.
 
     Args:

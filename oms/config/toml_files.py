@@ -9,13 +9,12 @@ import tomllib
 from collections.abc import Mapping
 from difflib import get_close_matches
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 import msgspec.inspect
 
 MISPLACED_KEY = "this key belongs at the top level"
-_T = TypeVar("_T")
 
 _BYTE_ORDER_MARK: Final = b"\xef\xbb\xbf"  # Windows Notepad writes it; it means UTF-8
 _UTF_16_MARKS: Final = (b"\xff\xfe", b"\xfe\xff")
@@ -65,7 +64,7 @@ def parse_toml(text: str) -> dict[str, object]:
         raise ValueError(f"{error}: `{line}`. {cause}") from None
 
 
-def convert(data: object, kind: type[_T]) -> _T:
+def convert[T](data: object, kind: type[T]) -> T:
     """Check data and convert it to `kind`. Raises: ValueError with the place in words."""
     try:
         return msgspec.convert(data, kind, strict=True)

@@ -15,7 +15,7 @@ def read_probe(output: str, symbols: Collection[str]) -> Position:
     """Raises: ValueError, with a message that names the cause."""
     try:
         printed = json.loads(output, parse_float=str, parse_int=str)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         printed = None
     if not isinstance(printed, dict):
         raise ValueError(  # noqa: TRY004 - the text is invalid, not the type of an argument

@@ -19,7 +19,7 @@ class AmountTexts(NamedTuple):
     price_factor: int = 1
 
     @classmethod
-    def of(cls, quantity_scale: int, units: ScaledUnits | None) -> "AmountTexts":
+    def of(cls, quantity_scale: int, units: ScaledUnits | None) -> AmountTexts:
         if units is None:
             return cls(SCALE - quantity_scale, quantity_scale)
         return cls(units.price_decimals, units.quantity_decimals, units.price_factor)

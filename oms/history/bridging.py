@@ -53,7 +53,7 @@ def _first_missing_date(store: Store, before: Progress | None) -> int:
         return last
     try:
         following = date(last // 10_000, last // 100 % 100, last % 100) + timedelta(days=1)
-    except (ValueError, OverflowError):  # The engine accepts any ascending numbers as dates.
+    except ValueError, OverflowError:  # The engine accepts any ascending numbers as dates.
         return last + 1
     return following.year * 10_000 + following.month * 100 + following.day
 

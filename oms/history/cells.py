@@ -66,7 +66,7 @@ def formatter(
 
         return convert
 
-    converters = list(map(converter, kinds, digits or repeat(_DIGITS)))
+    converters = list(map(converter, kinds, digits or repeat(_DIGITS), strict=False))
 
     def texts(row: Iterable[Value]) -> list[str | None]:
         pairs = zip(converters, row, strict=True)

@@ -54,7 +54,7 @@ def date_of(value: Value) -> date | None:
 @contextlib.contextmanager
 def parquet_writer(file: BinaryIO, report: Report) -> Iterator[Callable[[list[pa.Array]], None]]:
     """Yield a function that appends rows, which it takes as one array for each column."""
-    types = map(_type_of, report.columns.values(), report.decimals)
+    types = map(_type_of, report.columns.values(), report.decimals, strict=True)
     schema = pa.schema(zip(report.columns, types, strict=True))
     rising = [name for name, kind in report.columns.items() if kind in _RISING]
     repeating = [name for name in report.columns if name not in {*rising, "client_order_id"}]
@@ -62,7 +62,7 @@ def parquet_writer(file: BinaryIO, report: Report) -> Iterator[Callable[[list[pa
 
         def write(columns: list[pa.Array]) -> None:
             if set(report.decimals) != {SCALE}:
-                columns = list(map(_with_decimals, columns, report.decimals))
+                columns = list(map(_with_decimals, columns, report.decimals, strict=True))
             writer.write_batch(pa.record_batch(columns, schema=schema))
 
         yield write

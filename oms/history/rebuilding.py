@@ -66,6 +66,6 @@ def _can_resume(path: Path, cluster_id: str, entries: Entries, adopt: Adopt) -> 
                 return False
             adopt(store)
             open_projector(store, cluster_id, entries)
-    except (StorageError, sqlite3.DatabaseError):
+    except StorageError, sqlite3.DatabaseError:
         return False
     return True

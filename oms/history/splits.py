@@ -44,7 +44,7 @@ class Quantities(NamedTuple):
     canceled: int = 0
     busted: int = 0
 
-    def after(self, ratio: Ratio, unit: int) -> "Quantities":
+    def after(self, ratio: Ratio, unit: int) -> Quantities:
         """Convert to new shares, rounded down to `unit`, the instrument's smallest quantity."""
         kept, canceled, busted = (
             amount // unit * ratio.new_shares // ratio.old_shares * unit

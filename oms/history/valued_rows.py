@@ -72,7 +72,7 @@ def valued_rows(
 
 
 def _change_for(
-    report: Report, search: Search, trading: "_Trading"
+    report: Report, search: Search, trading: _Trading
 ) -> Callable[[_Row, Value], list[_Row]]:
     if report is STATEMENT:
         return _Statement(search, trading).rows

@@ -41,7 +41,7 @@ class Broker:
         # The side and instrument of each changed order as it was sent, by session and number.
         self._sent: dict[tuple[int, int], tuple[int, int]] = {}
 
-    def copy(self) -> "Broker":
+    def copy(self) -> Broker:
         other = copy(self)
         other._sent = dict(self._sent)  # noqa: SLF001 - it is of this class
         return other

@@ -7,7 +7,7 @@ valued at the midpoint of the recording without the agent. The agent cannot move
 from abc import ABC, abstractmethod
 from numbers import Real
 from pathlib import Path
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 import numpy as np
 import numpy.typing as npt
@@ -27,7 +27,6 @@ __all__ = ["ExecutionEnv", "MarketMakingEnv", "TradingEnv"]
 Observation = npt.NDArray[np.float32]
 Info = dict[str, object]
 Source = RecordedDay | Path | str | None
-Action = TypeVar("Action")
 
 TICKS_SCALE: Final = 10  # A distance of so many ticks is observed as 0.5.
 LEVELS: Final = 5  # whose imbalance is observed
@@ -36,7 +35,7 @@ _MS: Final = 1_000_000
 _NS: Final = 1_000_000_000
 
 
-class TradingEnv(gymnasium.Env[Observation, Action], ABC, Generic[Action]):
+class TradingEnv[Action](gymnasium.Env[Observation, Action], ABC):
     """The base class of an environment. A subclass sets the two spaces, `act` and `observe`.
 
     Each episode plays its own fork of the day, from a random time that the seed determines. Pass

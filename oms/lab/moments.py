@@ -37,7 +37,7 @@ class KeptMoments:
         self.every_bytes = EVERY_BYTES
         self.due_bytes = EVERY_BYTES  # the length of `Venue.log` at which the next one is taken
 
-    def copy(self) -> "KeptMoments":
+    def copy(self) -> KeptMoments:
         """A copy for a fork, which shares the snapshots themselves."""
         other = KeptMoments()
         other.found = self.found.copy()

@@ -79,7 +79,7 @@ def save_chart(path: Path, drawing: str) -> None:
     save(path, [drawing.encode()], is_chart)
 
 
-def description_of(time_zone: str, units: "Units | None", terms: "Sequence[Terms]") -> Description:
+def description_of(time_zone: str, units: Units | None, terms: Sequence[Terms]) -> Description:
     """The description in a log's header. Only a recorded day has scaled units and terms."""
     scaled = None if units is None else ScaledUnits(*astuple(units))
     return Description(time_zone, scaled, tuple(SavedTerms(**asdict(one)) for one in terms))

@@ -62,7 +62,7 @@ class Table(dict[str, Column]):
             (name, one.column() if isinstance(one, Times) else one) for name, one in columns.items()
         )
 
-    def to_pandas(self) -> "pd.DataFrame":
+    def to_pandas(self) -> pd.DataFrame:
         """Convert the table to pandas, which must be installed.
 
         Returns:
@@ -76,7 +76,7 @@ class Table(dict[str, Column]):
         }
         return pd.DataFrame({name: times.get(name, one) for name, one in self.items()})
 
-    def to_polars(self) -> "pl.DataFrame":
+    def to_polars(self) -> pl.DataFrame:
         """Convert the table to Polars, which must be installed.
 
         Returns:
@@ -93,7 +93,7 @@ class Table(dict[str, Column]):
     def __repr__(self) -> str:
         rows = self._texts()
         widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-        lines = ["  ".join(map(str.rjust, row, widths)).rstrip() for row in rows]
+        lines = ["  ".join(map(str.rjust, row, widths, strict=True)).rstrip() for row in rows]
         return "\n".join([*lines, *self._footer()])
 
     def _repr_html_(self) -> str:

@@ -158,7 +158,7 @@ def _take_cluster_key(issued: Path, own: Path, *, is_rotating: bool) -> None:
 def _public_of(secret: bytes) -> bytes | None:
     try:
         return zmq.curve_public(secret.strip())
-    except (ValueError, zmq.ZMQError):
+    except ValueError, zmq.ZMQError:
         return None
 
 

@@ -7,7 +7,7 @@ file changes nothing, and prevents the start.
 import os
 from collections.abc import Collection
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 
@@ -27,7 +27,6 @@ _SET_BY: Final = {
     "listen": "--listen",
     "metrics": "--metrics",
 }
-_Settings = TypeVar("_Settings", NodeSettings, GatewaySettings)
 
 
 def apply_to_node(issued: Path, folder: DataFolder, node_id: str) -> None:
@@ -54,7 +53,9 @@ def unused_files(issued: Path, processes: Collection[str]) -> list[Path]:
     return [file for file in files if file.name.removesuffix(_SUFFIX) not in processes]
 
 
-def _overridden(present: _Settings, file: Path) -> _Settings:
+def _overridden[Settings: (NodeSettings, GatewaySettings)](
+    present: Settings, file: Path
+) -> Settings:
     if not os.path.lexists(file):
         return present
     try:

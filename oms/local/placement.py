@@ -52,7 +52,7 @@ def deviating(venue: VenueLayout, placements: Mapping[str, Placement]) -> list[s
         return [name for name in node_ids if _is_pinned_without_key(venue, name, placements)]
     try:
         cores = topology.read_cores()
-    except (OSError, ValueError):  # The reserved CPUs can still be compared, without siblings.
+    except OSError, ValueError:  # The reserved CPUs can still be compared, without siblings.
         cores = []
     matching = dict(zip(node_ids, reservation.matching, strict=False))
     return misplaced(placements, matching, cores)

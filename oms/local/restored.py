@@ -13,7 +13,7 @@ import os
 from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 
@@ -30,7 +30,6 @@ from oms.transport import keys
 GATEWAY_PLACES: Final = ("nodes", "keys", "metrics")
 NODE_PLACES: Final = (*GATEWAY_PLACES, "data", "genesis")
 _READ: Final = "docs/disaster-recovery.md, Restore onto three hosts"
-_Settings = TypeVar("_Settings", NodeSettings, GatewaySettings)
 
 
 class _File(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -104,12 +103,16 @@ def install_node(host: Path, settings: NodeSettings) -> None:
     sync_folder(host)
 
 
-def take_settings(file: Path, former: _Settings, *, except_for: Sequence[str]) -> None:
+def take_settings[Settings: (NodeSettings, GatewaySettings)](
+    file: Path, former: Settings, *, except_for: Sequence[str]
+) -> None:
     """Give a new settings file the values that its process had before the restore."""
     write_whole(file, to_toml(_merged(load(file, type(former)), former, except_for)))
 
 
-def _merged(new: _Settings, old: _Settings, except_for: Sequence[str]) -> _Settings:
+def _merged[Settings: (NodeSettings, GatewaySettings)](
+    new: Settings, old: Settings, except_for: Sequence[str]
+) -> Settings:
     own = {name: getattr(new, name) for name in except_for}
     if not old.metrics:  # A port that the operator has closed stays closed.
         own["metrics"] = ""

@@ -20,7 +20,7 @@ NEW_NAMES_S: Final = 0.05  # Within this time, the gateways fetch a changed dire
 class VenueHost:
     """The `oms.admin.performer.Host` of a `LocalVenue`."""
 
-    def __init__(self, venue: "LocalVenue") -> None:
+    def __init__(self, venue: LocalVenue) -> None:
         self._venue = venue
 
     def session(self) -> AdminSession:
@@ -48,7 +48,7 @@ def api_secrets_in(folder: Path) -> ApiSecrets:
     return ApiSecrets(number, functools.partial(keys.api_secret, folder, number))
 
 
-def check_majority(venue: "LocalVenue") -> None:
+def check_majority(venue: LocalVenue) -> None:
     """Raises: AdminUnavailable at once when less than a majority runs or can be reached."""
     majority = len(venue.nodes) // 2 + 1
     if venue.folder.is_operators:

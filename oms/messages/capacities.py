@@ -56,7 +56,7 @@ def key_of(table: Table) -> str:
     return f"{table.name.lower()}_max"
 
 
-def raises_only_client_order_ids(command: "SetCapacity") -> bool:
+def raises_only_client_order_ids(command: SetCapacity) -> bool:
     """Return whether the command raises no capacity other than that of the client order IDs.
 
     Every rule version can apply such a command, and it needs no rebuild of the state.

@@ -16,7 +16,7 @@ from decimal import (
     localcontext,
 )
 from functools import wraps
-from typing import Final, ParamSpec, TypeVar
+from typing import Final
 
 from oms.bounds import MONEY_MAX
 
@@ -37,15 +37,13 @@ _STANDARD: Final = Context(
 _EXACT: Final = _STANDARD.copy()
 _EXACT.prec = 2 * _DIGITS_MAX
 _EXACT.traps[Inexact] = True
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
 
 
-def in_own_context(function: Callable[_P, _T]) -> Callable[_P, _T]:
+def in_own_context[**P, T](function: Callable[P, T]) -> Callable[P, T]:
     """Run a function with Python's default decimal settings. It must not be a generator."""
 
     @wraps(function)
-    def call(*args: _P.args, **kwargs: _P.kwargs) -> _T:
+    def call(*args: P.args, **kwargs: P.kwargs) -> T:
         with localcontext(_STANDARD):
             return function(*args, **kwargs)
 

@@ -9,7 +9,7 @@ directory, those fields can therefore be stale.
 from collections import deque
 from collections.abc import Iterable, Iterator
 from enum import Enum, auto
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -26,7 +26,6 @@ CHANGES_MAX: Final = 4_096
 
 # In a DIRECTORY_CHANGED event, `order_id` is the changed row's ID and `qty` is the command's kind.
 _CHANGE: Final = pick("event_seq", "order_id", "qty")
-_Row = TypeVar("_Row")
 
 
 class Rows(Enum):
@@ -178,7 +177,7 @@ def patched(whole: Directory, part: Directory) -> Directory | None:
     return result if counts_of(result) == part.counts else None
 
 
-def _patched(rows: list[_Row], changed: list[_Row], field: str) -> list[_Row]:
+def _patched[Row](rows: list[Row], changed: list[Row], field: str) -> list[Row]:
     """Return `rows` with the `changed` rows replaced or appended, by the ID in `field`.
 
     A row whose ID would leave a gap is omitted, so the caller finds too few rows.

@@ -9,7 +9,7 @@ from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from enum import IntFlag
 from operator import attrgetter
-from typing import Annotated, Final, TypeVar
+from typing import Annotated, Final
 
 import msgspec
 
@@ -29,7 +29,6 @@ from oms.messages.views import (
 NAMES_MAX: Final = 64
 
 _Names = Annotated[tuple[str, ...], msgspec.Meta(max_length=NAMES_MAX)]
-_Row = TypeVar("_Row")
 
 
 class Also(IntFlag):
@@ -126,7 +125,7 @@ def credential_keys(users: Iterable[UserView], kind: int) -> list[tuple[bytes, i
     ]
 
 
-def _row_in(rows: Sequence[_Row], field: str, row_id: int) -> _Row | None:
+def _row_in[Row](rows: Sequence[Row], field: str, row_id: int) -> Row | None:
     id_of = attrgetter(field)
     place = bisect_left(rows, row_id, key=id_of)
     return rows[place] if place < len(rows) and id_of(rows[place]) == row_id else None
@@ -218,5 +217,5 @@ def _named(rows: Sequence[object], names: Iterable[str], field: str = "name") ->
     return {number for number, row in enumerate(rows, 1) if name_key(getattr(row, field)) in keys}
 
 
-def _rows(rows: Sequence[_Row], ids: set[int]) -> list[_Row]:
+def _rows[Row](rows: Sequence[Row], ids: set[int]) -> list[Row]:
     return [row for number, row in enumerate(rows, 1) if number in ids]

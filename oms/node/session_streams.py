@@ -47,7 +47,7 @@ class Run(NamedTuple):
     """A session's events with consecutive sequence numbers. Shape: a file, and positions in it."""
 
     file: EventFile | EventLog
-    positions: "array[int]"
+    positions: array[int]
     trading_date: int = 0  # The trading date is 0 if it is unknown.
 
     def event(self, place: int) -> Event:
@@ -162,7 +162,7 @@ def runs_before(
         yield from earlier.runs(session_id)
 
 
-def _cut_off(run: "array[int]", position: int) -> "array[int]":
+def _cut_off(run: array[int], position: int) -> array[int]:
     """Remove the positions from `position` on, which belong to the new day, and return them."""
     place = bisect_left(run, position)
     rest = run[place:]

@@ -73,7 +73,7 @@ class FixNumbers:
         elif options & LogoutOption.OLD_NUMBERS and self.is_begun:
             self.is_begun, self.old_msg_seq = False, 0
 
-    def judge(self, logon: "Logon", clock: "Clock") -> int:
+    def judge(self, logon: Logon, clock: Clock) -> int:
         """Decide whether a FIX Logon is rejected before the session is logged in.
 
         Returns the `Opening` flags of the rejection, or 0 if the Logon proceeds to a login.
@@ -98,7 +98,7 @@ class FixNumbers:
             self.has_reset |= logon.number == 1 and not logon.options & LoginOption.POSS_DUP
         return Opening.DECIDED | Opening.REJECTED | (Opening.WOULD_RESTART if may_restart else 0)
 
-    def needs_warning(self, logon: "Logon", clock: "Clock") -> bool:
+    def needs_warning(self, logon: Logon, clock: Clock) -> bool:
         """Return whether an accepted Logon gets the warning REPORTS_MISSING for its numbers alone.
 
         The warning is then sent even if the venue has delivered every report.
@@ -114,10 +114,10 @@ class FixNumbers:
             return not self._is_reset_expected(clock)
         return (self.is_begun or logon.heard > 0) and (self.has_reset or self.low_msg_seq > 0)
 
-    def _is_reset_expected(self, clock: "Clock") -> bool:
+    def _is_reset_expected(self, clock: Clock) -> bool:
         return self.has_continued or not clock.is_day_open
 
-    def log_in(self, logon: "Logon", clock: "Clock", *, may_guess: bool) -> bool:
+    def log_in(self, logon: Logon, clock: Clock, *, may_guess: bool) -> bool:
         """Process a FIX Logon, and return whether the session's sequence numbers restart.
 
         The flags that describe the decision are stored in `opening`.
@@ -162,7 +162,7 @@ class FixNumbers:
             self.opening |= Opening.CONTINUES
         return restarts
 
-    def _accept(self, logon: "Logon", clock: "Clock") -> None:
+    def _accept(self, logon: Logon, clock: Clock) -> None:
         """Update the state for an accepted Logon of a session whose sequence numbers are in use.
 
         The client's FIX engine may have reset for the next day unnoticed, and then counted up to
@@ -178,7 +178,7 @@ class FixNumbers:
             self.low_msg_seq = 0
         self.has_continued = self.has_reset = False
 
-    def _follow_retries(self, logon: "Logon") -> None:
+    def _follow_retries(self, logon: Logon) -> None:
         """Clear `low_msg_seq`, unless this Logon can be the next retry of a too-low Logon.
 
         A too-low Logon with number 1 is always forgotten, because a client that has counted only
@@ -187,7 +187,7 @@ class FixNumbers:
         if not 1 < self.low_msg_seq < logon.number <= self.old_msg_seq:
             self.low_msg_seq = 0
 
-    def _infer_reset(self, logon: "Logon", *, is_stale: bool) -> bool:
+    def _infer_reset(self, logon: Logon, *, is_stale: bool) -> bool:
         number, expected, low = logon.number, logon.heard + 1, self.low_msg_seq
         is_low = 0 < number < expected
         is_counting_up = is_low and 0 < low < number and 2 * low <= expected
@@ -209,7 +209,7 @@ class FixNumbers:
         self.low_msg_seq = number if is_low else 0
         return False
 
-    def _begin(self, logon: "Logon") -> None:
+    def _begin(self, logon: Logon) -> None:
         """Decide from the first Logon after a restart whether the client uses the new numbers.
 
         A client that has kept its old sequence numbers cannot be far below its last one. If the

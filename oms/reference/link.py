@@ -21,7 +21,7 @@ class Holds(NamedTuple):
     open_sell_qty: int = 0
     held_qty: int = 0
 
-    def less(self, other: "Holds") -> "Holds":
+    def less(self, other: Holds) -> Holds:
         return Holds(*(mine - its for mine, its in zip(self, other, strict=True)))
 
 

@@ -89,19 +89,19 @@ def parquet_table(file: OpenedFile, name: str, *, has_index: bool = True) -> Tab
     if not has_index:
         schema = without_index(schema)
 
-    def batches(fields: list[str], size: int) -> Iterator["pa.RecordBatch"]:
+    def batches(fields: list[str], size: int) -> Iterator[pa.RecordBatch]:
         yield from source.iter_batches(size, columns=fields, use_threads=False)
 
     return _table(schema, rows, batches, name, "Parquet file")
 
 
-def arrow_table(data: "pa.Table | pa.RecordBatch", name: str) -> Table:
+def arrow_table(data: pa.Table | pa.RecordBatch, name: str) -> Table:
     """The table of Arrow data, which is read like a Parquet file. Raises: SettingsError."""
     import pyarrow as pa  # noqa: PLC0415 - optional
 
     table = pa.Table.from_batches([data]) if isinstance(data, pa.RecordBatch) else data
 
-    def batches(fields: list[str], size: int) -> Iterator["pa.RecordBatch"]:
+    def batches(fields: list[str], size: int) -> Iterator[pa.RecordBatch]:
         chosen = table.select(fields)
         for start in range(0, len(chosen), size):
             yield from chosen.slice(start, size).combine_chunks().to_batches()
@@ -109,7 +109,7 @@ def arrow_table(data: "pa.Table | pa.RecordBatch", name: str) -> Table:
     return _table(table.schema, len(table), batches, name, "Arrow table")
 
 
-def _table(schema: "pa.Schema", rows: int, batches: _Batches, name: str, form: str) -> Table:
+def _table(schema: pa.Schema, rows: int, batches: _Batches, name: str, form: str) -> Table:
     stored = stored_index(schema, rows)
     refuse_column_levels(stored.column_levels, name)
     own = [field for field in schema.names if field not in stored.sources]
@@ -151,7 +151,7 @@ def _table(schema: "pa.Schema", rows: int, batches: _Batches, name: str, form: s
     return index.checked(Table(name, names, blocks, time_zone, rows))
 
 
-def _is_label(kind: "pa.DataType") -> bool:
+def _is_label(kind: pa.DataType) -> bool:
     from pyarrow import types  # noqa: PLC0415 - optional
 
     return not (types.is_nested(kind) or types.is_temporal(kind))
@@ -172,7 +172,7 @@ def _labels(batches: _Batches, fields: Mapping[str, str], places: Integers) -> d
     return {column: encoded(texts) for column, texts in cells.items()}
 
 
-def _zone(schema: "pa.Schema", batches: _Batches, field: str) -> str:
+def _zone(schema: pa.Schema, batches: _Batches, field: str) -> str:
     """The time zone of a field's type, or else that of its first text."""
     if zone := getattr(schema.field(field).type, "tz", None):
         return zone_of_time(f"2024-01-01 00:00:00{zone}") if zone[0] in "+-" else str(zone)
@@ -195,7 +195,7 @@ def _refusing_damage(name: str, form: str) -> Iterator[None]:
         raise refusal(name, why, do) from error
 
 
-def _column(array: "pa.Array") -> Column | Texts:
+def _column(array: pa.Array) -> Column | Texts:
     """Convert an array. A null becomes NaN, NaT or an empty text."""
     from pyarrow import types  # noqa: PLC0415 - optional
 
@@ -223,7 +223,7 @@ def _column(array: "pa.Array") -> Column | Texts:
     return Texts(distinct, codes)
 
 
-def _values(array: "pa.Array", dtype: str, null: float | str) -> Column:
+def _values(array: pa.Array, dtype: str, null: float | str) -> Column:
     values = np.frombuffer(array.buffers()[1], dtype, array.offset + len(array))[array.offset :]
     if array.null_count:
         values = values.copy()
@@ -231,6 +231,6 @@ def _values(array: "pa.Array", dtype: str, null: float | str) -> Column:
     return values
 
 
-def _nulls(array: "pa.Array") -> Mask:
+def _nulls(array: pa.Array) -> Mask:
     bits = np.unpackbits(np.frombuffer(array.buffers()[0], np.uint8), bitorder="little")
     return ~bits[array.offset :][: len(array)].astype(bool)

@@ -41,7 +41,7 @@ class Texts:
     distinct: Sequence[str]  # Some of them may not occur in any row.
     codes: npt.NDArray[np.intp]
 
-    def __getitem__(self, rows: Mask | npt.NDArray[np.int64]) -> "Texts":
+    def __getitem__(self, rows: Mask | npt.NDArray[np.int64]) -> Texts:
         return Texts(self.distinct, self.codes[rows])
 
 

@@ -184,7 +184,7 @@ def _parse_with_numpy(text: str, header: Header, dtypes: Mapping[int, str]) -> C
                 lines, np.dtype(fields), delimiter=header.separator, comments=None, quotechar='"',
                 ndmin=1,
             )  # fmt: skip
-    except (ValueError, Warning):
+    except ValueError, Warning:
         return None
     if len(rows) != len(lines):  # A line is empty, or a quote spans several lines.
         return None

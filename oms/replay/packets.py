@@ -50,7 +50,8 @@ class PacketForms:
         self, ordinals: Integers, *, is_sell: npt.NDArray[np.bool_], is_ioc: npt.NDArray[np.bool_]
     ) -> Integers:
         count = len(self._firms)
-        return FIRST_ORDER + (is_sell * 2 + is_ioc) * count + ordinals % count
+        forms: Integers = FIRST_ORDER + (is_sell * 2 + is_ioc) * count + ordinals % count
+        return forms
 
     def offsets(self, forms: Integers) -> Integers:
         """The start of each packet in the buffer, and the end of the last."""

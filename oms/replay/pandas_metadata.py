@@ -47,7 +47,7 @@ class _Metadata(msgspec.Struct):
     columns: list[_Field] = []
 
 
-def stored_index(schema: "pa.Schema", rows: int) -> StoredIndex:
+def stored_index(schema: pa.Schema, rows: int) -> StoredIndex:
     """Metadata that does not fit the data is ignored, because other programs copy it unchanged."""
     metadata = _Metadata()
     with contextlib.suppress(msgspec.DecodeError, UnicodeError):
@@ -69,12 +69,12 @@ def stored_index(schema: "pa.Schema", rows: int) -> StoredIndex:
     return found
 
 
-def has_texts(schema: "pa.Schema", field: str) -> bool:
+def has_texts(schema: pa.Schema, field: str) -> bool:
     kind = str(schema.types[schema.names.index(field)])
     return "string" in kind or "dictionary" in kind
 
 
-def without_index(schema: "pa.Schema") -> "pa.Schema":
+def without_index(schema: pa.Schema) -> pa.Schema:
     """The schema of the columns alone."""
     for field in stored_index(schema, 0).sources:
         if isinstance(field, str):

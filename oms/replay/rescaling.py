@@ -6,7 +6,7 @@ skipped and counted if the new units cannot hold its price.
 
 from decimal import Decimal
 from fractions import Fraction
-from typing import Final, TypeVar
+from typing import Final
 
 import numpy as np
 from msgspec.structs import replace
@@ -29,8 +29,6 @@ OFF_TICK_WITHOUT_SIDE: Final = "hidden executions between two ticks that have no
 OFF_TICK_SHARE_MAX: Final = 0.001  # of the orders
 CENT: Final = DOLLAR // 100
 
-_Data = TypeVar("_Data", bound=Converted)
-
 
 def near_the_market(kinds: Integers, prices: Floats) -> Mask:
     """Which messages have a price near the executions, or near the median of the new orders."""
@@ -42,7 +40,7 @@ def near_the_market(kinds: Integers, prices: Floats) -> Mask:
     return PriceRange(market.min(initial=np.inf), market.max(initial=0)).is_near(prices)
 
 
-def with_increments(data: _Data, increments: Increments, name: str) -> _Data:
+def with_increments[Data: Converted](data: Data, increments: Increments, name: str) -> Data:
     """Apply a stated tick and lot, unless the reader has done so. Raises: SettingsError."""
     tick, lot = increments
     if tick is not None and data.units.price(float(data.tick or 0)) != float(tick):
@@ -55,7 +53,7 @@ def with_increments(data: _Data, increments: Increments, name: str) -> _Data:
     return data
 
 
-def in_finer_units(data: _Data, units: Units) -> _Data | None:
+def in_finer_units[Data: Converted](data: Data, units: Units) -> Data | None:
     """The same data, tick and lot. None: the units cannot hold a price or a size."""
     ratio = price_unit(data.units) / price_unit(units)
     if ratio != 1:
@@ -77,7 +75,7 @@ def in_finer_units(data: _Data, units: Units) -> _Data | None:
     return replace(data, messages=messages, best=best, units=units, lot=data.lot * factor)
 
 
-def with_engine_prices(data: _Data, increments: Increments, name: str) -> _Data:
+def with_engine_prices[Data: Converted](data: Data, increments: Increments, name: str) -> Data:
     """Convert finer prices to the usual units, or to those that the orders near the market need.
 
     Raises: SettingsError.
@@ -95,7 +93,7 @@ def with_engine_prices(data: _Data, increments: Increments, name: str) -> _Data:
     return _repriced(data, units)
 
 
-def with_price_unit(data: _Data, units: Units | None, name: str) -> _Data:
+def with_price_unit[Data: Converted](data: Data, units: Units | None, name: str) -> Data:
     """Convert to a price unit that holds the tick, even if some rows have finer prices.
 
     A hidden execution is rounded in the same direction as the limit of its aggressor. Orders with
@@ -122,7 +120,7 @@ def with_price_unit(data: _Data, units: Units | None, name: str) -> _Data:
     return _repriced(data, units)
 
 
-def _repriced(data: _Data, units: Units) -> _Data:
+def _repriced[Data: Converted](data: Data, units: Units) -> Data:
     """The data with the price unit of `units`. The caller must convert the tick.
 
     The price of a hidden execution is rounded down if it is finer than that unit.
@@ -148,14 +146,14 @@ def _repriced(data: _Data, units: Units) -> _Data:
     return without_far_orders(data, is_kept)
 
 
-def without_far_orders(data: _Data, is_kept: Mask) -> _Data:
+def without_far_orders[Data: Converted](data: Data, is_kept: Mask) -> Data:
     if is_kept.all():
         return data
     count = int(np.count_nonzero(data.messages["kind"][~is_kept] == Kind.NEW))
     return replace(data, messages=data.messages[is_kept]).with_skipped({FAR_ORDERS: count})
 
 
-def with_sizes(data: _Data, sizes: Floats) -> _Data:
+def with_sizes[Data: Converted](data: Data, sizes: Floats) -> Data:
     """Write these decimal sizes into the messages, rounded to the lot of the data."""
     messages, units = data.messages, data.units
     rounding = Rounding(units.quantity_text(data.lot), ORDER_QTY_MAX // data.lot)
@@ -171,7 +169,7 @@ def with_sizes(data: _Data, sizes: Floats) -> _Data:
     ).with_skipped({BELOW_A_LOT: int(np.count_nonzero(is_lost))})
 
 
-def _with_lot(data: _Data, lot: Decimal, name: str) -> _Data:
+def _with_lot[Data: Converted](data: Data, lot: Decimal, name: str) -> Data:
     old = data.units
     decimals = max(old.quantity_decimals, scaling.decimals_of(lot))
     sizes = old.quantity(data.messages["size"].astype(np.float64))

@@ -265,7 +265,7 @@ def shifted(values: Floats, decimals: int) -> Floats:
     return values * 10.0**decimals if decimals >= 0 else values / 10.0**-decimals
 
 
-def blocks_of(count: int) -> Iterator["slice[int, int, None]"]:
+def blocks_of(count: int) -> Iterator[slice[int, int, None]]:
     """Slices that keep the temporary arrays of a calculation small."""
     return (slice(start, start + BLOCK) for start in range(0, count, BLOCK))
 

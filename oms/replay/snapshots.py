@@ -45,7 +45,7 @@ def snapshot_rows(
     starts = np.flatnonzero(is_snapshot & np.append(True, differs))
     stops = np.flatnonzero(is_snapshot & np.append(differs, True)) + 1
     if arrived_ns is None or not (starts[1:] == stops[:-1]).any():
-        return list(map(range, starts.tolist(), stops.tolist()))
+        return list(map(range, starts.tolist(), stops.tolist(), strict=True))
     bids, asks = is_snapshot & is_bid, is_snapshot & ~is_bid
     columns = (
         starts, stops, times_ns[starts], arrived_ns[starts],
@@ -54,7 +54,7 @@ def snapshot_rows(
         np.minimum.reduceat(np.where(asks, prices, np.inf), starts),
         np.maximum.reduceat(np.where(asks, prices, -np.inf), starts),
     )  # fmt: skip
-    parts = map(_Part, *(column.tolist() for column in columns))
+    parts = map(_Part, *(column.tolist() for column in columns), strict=True)
     found, snapshot = [], next(parts)
     for part in parts:
         if _continues(snapshot, part):

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
-from typing import Final, Protocol, TypeVar
+from typing import Final, Protocol
 
 import numpy as np
 import numpy.typing as npt
@@ -37,7 +37,6 @@ __all__ = [
 ]
 
 Floats = npt.NDArray[np.float64]
-_Number = TypeVar("_Number", np.float64, np.int64, np.uint64)
 
 NUMBER_END: Final = 1e30
 TIME_COLUMNS: Final = ("time", "timestamp", "ts_event")
@@ -89,7 +88,7 @@ class Block:
     def __len__(self) -> int:
         return len(self.places)
 
-    def only(self, rows: Mask | Integers) -> "Block":
+    def only(self, rows: Mask | Integers) -> Block:
         columns = {name: column[rows] for name, column in self.columns.items()}
         return replace(self, columns=columns, places=self.places[rows])
 
@@ -171,7 +170,7 @@ class Block:
                 lack_zones = map(_lacks_zone, texts.distinct)
             else:
                 times = _times_of_moments(moments)[texts.codes]
-                lack_zones = map(operator.eq, bare, texts.distinct)
+                lack_zones = map(operator.eq, bare, texts.distinct, strict=True)
             if has_local_zone:
                 is_local = np.fromiter(lack_zones, bool, len(bare))[texts.codes]
         elif cells.dtype.kind == "M":
@@ -213,16 +212,16 @@ class Block:
             do = "use the original file, because a spreadsheet has rounded this column"
         return refusal(self.name, f"{place} is {printed(text)}, not {expected}", do)
 
-    def _each(
-        self, column: str, read: Callable[[str], float], expected: str, dtype: type[_Number]
-    ) -> npt.NDArray[_Number]:
+    def _each[Number: (np.float64, np.int64, np.uint64)](
+        self, column: str, read: Callable[[str], float], expected: str, dtype: type[Number]
+    ) -> npt.NDArray[Number]:
         """Interpret each distinct text once."""
         texts = self.texts(column)
         values, is_valid = np.zeros(len(texts.distinct), dtype), np.ones(len(texts.distinct), bool)
         for code in np.flatnonzero(np.bincount(texts.codes)).tolist():
             try:
                 values[code] = read(texts.distinct[code].strip())
-            except (KeyError, ValueError):
+            except KeyError, ValueError:
                 is_valid[code] = False
         if not is_valid.all():
             self.require(is_valid[texts.codes], column, expected)
@@ -239,7 +238,7 @@ class Table:
     time_zone: str = "UTC"  # in which the table states its times
     rows: int = 0  # 0: unknown
 
-    def renamed(self, names: Sequence[str]) -> "Table":
+    def renamed(self, names: Sequence[str]) -> Table:
         """The same table with other names for its columns. Raises: SettingsError."""
         self.require(self.names, "")
         old = dict(zip(names, self.names, strict=True))
@@ -250,7 +249,7 @@ class Table:
 
         return replace(self, names=names, blocks=blocks)
 
-    def in_zone(self, local_zone: str) -> "Table":
+    def in_zone(self, local_zone: str) -> Table:
         """The same table, whose times without a zone are in `local_zone`."""
 
         def blocks(types: CellTypes) -> Iterator[Block]:
@@ -321,7 +320,7 @@ def _bare_moments(texts: Sequence[str]) -> Column | None:
         with warnings.catch_warnings():
             warnings.simplefilter("error")  # numpy warns about other time zones
             return np.array(texts, "datetime64[ns]")
-    except (ValueError, Warning):
+    except ValueError, Warning:
         return None
 
 

@@ -6,7 +6,7 @@ large prices, is scaled so that it fits. `scaling.py` chooses them.
 """
 
 from fractions import Fraction
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 import numpy as np
@@ -15,8 +15,6 @@ import numpy.typing as npt
 from oms.messages.decimals import fixed_text
 
 USUAL_DECIMALS: Final = 4  # of prices and money on a venue
-
-_Amount = TypeVar("_Amount", float, npt.NDArray[np.float64])
 
 
 class Units(msgspec.Struct, frozen=True):
@@ -44,15 +42,15 @@ class Units(msgspec.Struct, frozen=True):
         is_usual = self.money_decimals == USUAL_DECIMALS and self.price_decimals >= 0
         return max(self.quantity_decimals, 0) if is_usual else 0
 
-    def price(self, units: _Amount) -> _Amount:
+    def price[Amount: (float, npt.NDArray[np.float64])](self, units: Amount) -> Amount:
         """Convert an integer price, or an array of them, to the unit of the data."""
         return _shifted(units * float(self.price_factor), self.price_decimals)
 
-    def quantity(self, units: _Amount) -> _Amount:
+    def quantity[Amount: (float, npt.NDArray[np.float64])](self, units: Amount) -> Amount:
         """Convert an integer quantity, or an array of them, to the unit of the data."""
         return _shifted(units, self.quantity_decimals)
 
-    def money(self, units: _Amount) -> _Amount:
+    def money[Amount: (float, npt.NDArray[np.float64])](self, units: Amount) -> Amount:
         """Convert an integer amount of money, or an array of them, to the unit of the data."""
         return _shifted(units * float(self.price_factor), self.money_decimals)
 
@@ -77,6 +75,6 @@ def decimal_text(units: int, decimals: int) -> str:
     return fixed_text(units, decimals, ",")
 
 
-def _shifted(units: _Amount, decimals: int) -> _Amount:
+def _shifted[Amount: (float, npt.NDArray[np.float64])](units: Amount, decimals: int) -> Amount:
     # Powers of ten above 1 are exact floats, so each result is the float nearest to the decimal.
     return units / 10.0**decimals if decimals >= 0 else units * 10.0**-decimals

@@ -329,7 +329,7 @@ class LocalFiles:
     def names(self, directory: str) -> list[str]:
         try:
             return sorted(path.name for path in (self._node / directory).iterdir())
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             return []
 
     def header(self, name: str) -> bytes:

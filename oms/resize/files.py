@@ -10,7 +10,7 @@ new-nodes/         the secret keys of new nodes, and the copies of the log for t
 import contextlib
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 
@@ -22,7 +22,6 @@ from oms.resize.plan import READ, Resize, rejected
 RESIZES_FILE: Final = "resize.json"
 FINISHED_FILE: Final = "resized.txt"
 NEW_NODES: Final = "new-nodes"
-_T = TypeVar("_T")
 
 
 class Progress(msgspec.Struct, frozen=True):
@@ -46,7 +45,7 @@ def read_resizes(folder: DataFolder) -> list[Resize]:
     return resizes
 
 
-def read_json(path: Path, kind: type[_T]) -> _T | None:
+def read_json[T](path: Path, kind: type[T]) -> T | None:
     """Return None if the file does not exist. Raises: StorageError."""
     try:
         return msgspec.json.decode(path.read_bytes(), type=kind)

@@ -90,5 +90,5 @@ def _threads(pid: int) -> list[int]:
         return []
     try:
         return [int(entry.name) for entry in Path(f"/proc/{pid}/task").iterdir()]
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return []

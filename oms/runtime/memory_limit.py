@@ -92,7 +92,7 @@ def _clear_frames(trace: TracebackType | None) -> None:
     while trace is not None:
         try:  # noqa: SIM105 - `suppress` would need memory.
             trace.tb_frame.clear()
-        except (RuntimeError, MemoryError):  # The frame is still running.
+        except RuntimeError, MemoryError:  # The frame is still running.
             pass
         trace = trace.tb_next
 

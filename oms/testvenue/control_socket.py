@@ -11,7 +11,7 @@ import contextlib
 import socket
 from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 
@@ -19,7 +19,6 @@ from oms.runtime.system import short_socket_path
 
 GREETING: Final = b"ready\n"
 _REPLY_BYTES_MAX: Final = 16 << 20
-_T = TypeVar("_T")
 
 Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 Serve = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None] | None]
@@ -70,9 +69,9 @@ async def connect(path: Path) -> Streams | None:
         return None
 
 
-async def exchange(
-    streams: Streams, request: msgspec.Struct, reply: type[_T], timeout_s: float
-) -> _T:
+async def exchange[T](
+    streams: Streams, request: msgspec.Struct, reply: type[T], timeout_s: float
+) -> T:
     """Send a request, return its reply, and close the connection. Raises: NoReply."""
     reader, writer = streams
     with contextlib.closing(writer):
@@ -98,10 +97,10 @@ class BlockingConnection:
             with short_socket_path(path) as name:
                 self._socket.connect(name)
             return not expects_greeting or self._reader.readline() == GREETING
-        except (FileNotFoundError, ConnectionError):
+        except FileNotFoundError, ConnectionError:
             return False
 
-    def exchange(self, request: msgspec.Struct, reply: type[_T], timeout_s: float) -> _T:
+    def exchange[T](self, request: msgspec.Struct, reply: type[T], timeout_s: float) -> T:
         """Send a request, and return its reply. Raises: NoReply."""
         self._socket.settimeout(timeout_s)
         try:

@@ -27,10 +27,10 @@ class Dial:
     update_at_ns: int = 0
 
 
-DIALS: Final["WeakKeyDictionary[zmq.Socket[bytes], Dial]"] = WeakKeyDictionary()
+DIALS: Final[WeakKeyDictionary[zmq.Socket[bytes], Dial]] = WeakKeyDictionary()
 
 
-def must_replace(socket: "zmq.Socket[bytes]", watchdog: Watchdog, now_ns: int) -> bool:
+def must_replace(socket: zmq.Socket[bytes], watchdog: Watchdog, now_ns: int) -> bool:
     """Whether the socket's host has a new address, or its connection has been silent too long."""
     update(socket, now_ns)
     is_overdue = watchdog.is_overdue(now_ns)
@@ -43,7 +43,7 @@ def must_replace(socket: "zmq.Socket[bytes]", watchdog: Watchdog, now_ns: int) -
     return watchdog.expire(now_ns)
 
 
-def update(socket: "zmq.Socket[bytes]", now_ns: int) -> None:
+def update(socket: zmq.Socket[bytes], now_ns: int) -> None:
     """Periodically read the events of the socket's monitor, if any, so they do not accumulate."""
     dial = DIALS.get(socket)
     if dial is not None and dial.traffic is not None and now_ns >= dial.update_at_ns:
@@ -51,12 +51,12 @@ def update(socket: "zmq.Socket[bytes]", now_ns: int) -> None:
         dial.traffic.update()
 
 
-def is_unresolved(socket: "zmq.Socket[bytes]") -> bool:
+def is_unresolved(socket: zmq.Socket[bytes]) -> bool:
     dial = DIALS.get(socket)
     return dial is not None and dial.address is None
 
 
-def has_moved(socket: "zmq.Socket[bytes]") -> bool:
+def has_moved(socket: zmq.Socket[bytes]) -> bool:
     """Return whether the socket's host now has another address.
 
     This starts DNS lookups, so call it only when the connection seems to have failed.
@@ -65,20 +65,20 @@ def has_moved(socket: "zmq.Socket[bytes]") -> bool:
     return dial is not None and names.look_up(dial.host) != dial.address
 
 
-def is_receiving(socket: "zmq.Socket[bytes]", within_ns: int) -> bool:
+def is_receiving(socket: zmq.Socket[bytes], within_ns: int) -> bool:
     """Return whether a monitored socket has recently received a message, or a part of one."""
     dial = DIALS.get(socket)
     return bool(dial and dial.traffic and dial.traffic.is_receiving(within_ns / 1e9))
 
 
-def round_trip_ns(socket: "zmq.Socket[bytes]") -> int:
+def round_trip_ns(socket: zmq.Socket[bytes]) -> int:
     """Return the round trip time of a monitored socket, or 0 while it has no connection."""
     dial = DIALS.get(socket)
     readings = dial.traffic.readings() if dial and dial.traffic else {}
     return round(1e9 * min((one.round_trip_s for one in readings.values()), default=0.0))
 
 
-def stop_measuring(socket: "zmq.Socket[bytes]") -> None:
+def stop_measuring(socket: zmq.Socket[bytes]) -> None:
     """Close the socket's monitor, if it has one. This must precede the closing of the socket."""
     dial = DIALS.get(socket)
     if dial is not None and dial.traffic is not None:
@@ -90,7 +90,7 @@ def stop_measuring(socket: "zmq.Socket[bytes]") -> None:
         dial.traffic = None
 
 
-def close(socket: "zmq.Socket[bytes]") -> None:
+def close(socket: zmq.Socket[bytes]) -> None:
     """Close a ZeroMQ socket, and first its monitor if it has one."""
     stop_measuring(socket)
     socket.close(0)

@@ -40,7 +40,7 @@ class Traffic:
     A socket has two connections while the server's key is being changed.
     """
 
-    def __init__(self, monitor: "zmq.Socket[bytes]") -> None:
+    def __init__(self, monitor: zmq.Socket[bytes]) -> None:
         self.monitor = monitor
         self._opened_count = 0
         self._numbers: dict[int, int] = {}  # The serial number of each connection, by descriptor.
@@ -76,7 +76,7 @@ def _read(fd: int) -> Reading | None:
             return _measure(borrowed)
         finally:
             borrowed.detach()
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         return None
 
 

@@ -1,19 +1,15 @@
 """Skips the events that an HTTP or gRPC gateway does not subscribe to, but records prices."""
 
 from collections.abc import Callable
-from typing import TypeVar
 
 from oms.messages.order import OrderState
 
-_Topic = TypeVar("_Topic")
-_Handler = TypeVar("_Handler")
-
-def next_followed(
+def next_followed[Topic, Handler](
     data: bytes,
     offset: int,
-    accounts: dict[int, _Topic],
-    instruments: dict[int, _Topic],
-    handlers: dict[int, _Handler],
+    accounts: dict[int, Topic],
+    instruments: dict[int, Topic],
+    handlers: dict[int, Handler],
     tops: dict[int, tuple[int, int]],
     last_prices: dict[int, int],
     /,

@@ -1,21 +1,19 @@
 """Sorted tables with integer keys, in which the HTTP and gRPC gateways find an account's orders."""
 
 from collections.abc import Callable, Iterator
-from typing import Final, Generic, TypeVar
-
-_T = TypeVar("_T")
+from typing import Final
 
 PAGE_KEYS_MAX: Final[int]
 
-class PagedMap(Generic[_T]):
+class PagedMap[T]:
     """A sorted map that is stored as many small dictionaries. Its values must not be None."""
 
     def __len__(self) -> int: ...
     def __iter__(self) -> Iterator[int]: ...
-    def get(self, key: int) -> _T | None: ...
-    def put(self, key: int, value: _T) -> None: ...
-    def pop(self, key: int) -> _T | None: ...
-    def beyond(self, key: int, *, is_descending: bool = False) -> Iterator[_T]:
+    def get(self, key: int) -> T | None: ...
+    def put(self, key: int, value: T) -> None: ...
+    def pop(self, key: int) -> T | None: ...
+    def beyond(self, key: int, *, is_descending: bool = False) -> Iterator[T]:
         """Yield the values of the keys above `key`, ascending, or of those below it, descending."""
 
 class SortedPairs:

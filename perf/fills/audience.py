@@ -74,7 +74,7 @@ def listening(audience: Audience) -> Iterator[Callable[[], Run]]:
         process.join()
 
 
-def _listen(audience: Audience, pipe: "Connection[Run, None]") -> None:
+def _listen(audience: Audience, pipe: Connection[Run, None]) -> None:
     poller, by_fd = select.epoll(), {}
     for subject in audience.subjects:
         subscriber = _Subscriber(audience, subject)

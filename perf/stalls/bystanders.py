@@ -74,7 +74,7 @@ def bystanders(
         try:
             here.send((began_s, time.monotonic()))
             latencies: Latencies = here.recv()
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             raise NoFigure("the other members could not trade") from None
         return latencies
 
@@ -86,7 +86,7 @@ def bystanders(
 
 
 def _trade(
-    turns: Sequence[Trader], rate: int, pipe: "Connection[Latencies, tuple[float, float]]"
+    turns: Sequence[Trader], rate: int, pipe: Connection[Latencies, tuple[float, float]]
 ) -> None:
     gc.disable()
     traders = {one.connection.fileno(): one for one in turns}

@@ -140,5 +140,5 @@ def _matches(tag: int, expected: bytes, received: bytes, variables: Variables) -
         return False
     try:
         return Decimal(expected.decode()) == Decimal(received.decode())
-    except (InvalidOperation, UnicodeDecodeError):
+    except InvalidOperation, UnicodeDecodeError:
         return False

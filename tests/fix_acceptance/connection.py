@@ -89,5 +89,5 @@ class Connection:
             return None
         try:
             return self._socket.recv(1 << 16)
-        except (ConnectionResetError, BrokenPipeError):
+        except ConnectionResetError, BrokenPipeError:
             return b""

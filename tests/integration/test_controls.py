@@ -208,7 +208,7 @@ def test_the_gateway_that_carries_the_request_is_restarted_but_not_killed(venue,
     def listed():
         try:
             return root.get("/v1/test/processes").body.get("processes")
-        except (OSError, http.client.HTTPException):
+        except OSError, http.client.HTTPException:
             return None
 
     pids = {one["name"]: one["pid"] for one in until(listed)}

@@ -49,7 +49,7 @@ def threads(data):
         for task in Path(f"/proc/{pid}/task").iterdir():
             try:
                 listed = (task / "status").read_text().partition("Cpus_allowed_list:")[2]
-            except (FileNotFoundError, ProcessLookupError):  # The thread has exited.
+            except FileNotFoundError, ProcessLookupError:  # The thread has exited.
                 continue
             found.append((name, task.name == str(pid), parse_cpus(listed.split()[0])))
     return found

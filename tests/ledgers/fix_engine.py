@@ -34,7 +34,7 @@ class FixEngine:
         self._sent, self._expected = 0, 1
         self._store: dict[int, tuple[str, str]] = {}
 
-    def saved(self, deliver: Callable[[Message], None]) -> "FixEngine":
+    def saved(self, deliver: Callable[[Message], None]) -> FixEngine:
         """Return an engine without a connection that starts from a copy of this engine's store."""
         twin = copy.copy(self)
         twin._store, twin._deliver, twin.line = dict(self._store), deliver, None

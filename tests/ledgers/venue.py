@@ -74,7 +74,7 @@ class ApiGateway(HttpGateway):
 class Gateway(LoopProcess):
     KINDS: Final = {"binary": OuchGateway, "fix": FixGateway, "http": ApiGateway}
 
-    def __init__(self, venue: "Venue", kind: str, settings: GatewaySettings) -> None:
+    def __init__(self, venue: Venue, kind: str, settings: GatewaySettings) -> None:
         super().__init__(venue.seams, settings.name)
         self.kind = kind
         self.port = int(settings.listen.rpartition(":")[2])
@@ -98,7 +98,7 @@ class Operator(Asker):
 
     node_ids: Final = ["n1"]
 
-    def __init__(self, venue: "Venue", routers: dict[str, str], keys: Path) -> None:
+    def __init__(self, venue: Venue, routers: dict[str, str], keys: Path) -> None:
         super().__init__(venue.seams, "operator", routers)
         self._venue = venue
         self._secrets = api_secrets_in(keys)
@@ -108,7 +108,7 @@ class Operator(Asker):
             sleep=lambda seconds: venue.wait(int(seconds * SECOND)),
         )
 
-    def work(self) -> Generator[int, None, None]:
+    def work(self) -> Generator[int]:
         while True:
             yield NEVER
 

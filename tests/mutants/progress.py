@@ -38,7 +38,7 @@ def is_last(check: str) -> bool:
     return check == os.environ.get(LAST_VARIABLE)
 
 
-def pytest_collection_finish(session: "pytest.Session") -> None:
+def pytest_collection_finish(session: pytest.Session) -> None:
     for count, item in enumerate(session.items, 1):
         if is_last(item.nodeid):
             del session.items[count:]
@@ -49,7 +49,7 @@ def pytest_runtest_logstart(nodeid: str) -> None:
     start(nodeid)
 
 
-def pytest_runtest_logreport(report: "pytest.TestReport") -> None:
+def pytest_runtest_logreport(report: pytest.TestReport) -> None:
     if report.failed:
         is_timeout = "Failed: Timeout" in report.longreprtext
         record("timeout" if is_timeout else "failed", report.nodeid)

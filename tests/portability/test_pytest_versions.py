@@ -133,11 +133,8 @@ def run_with(tmp_path_factory):
             fetched([*install, "--target", str(libraries), *pins], folder)
         for name, text in files.items():
             (folder / f"{name}.py").write_text(text)
-        if sys.version_info >= (
-            3,
-            12,
-        ):  # The old versions rewrite assertions with deprecated nodes.
-            options = (*options, "--assert=plain", "-Wignore:ast.:DeprecationWarning")
+        # The old versions rewrite assertions with deprecated nodes.
+        options = (*options, "--assert=plain", "-Wignore:ast.:DeprecationWarning")
         done = attempt(
             folder, sys.executable, "-m", "pytest", "-q", "-Werror", "--cache-clear", *options,
             PYTHONPATH=f"{libraries}{os.pathsep}{ROOT}", PYTEST_DISABLE_PLUGIN_AUTOLOAD="1",

@@ -23,7 +23,7 @@ def is_empty(node: Member) -> bool:
     """Return whether a node has no vote, or has never taken part in a term."""
     try:
         vote = read_vote(node.folder / "journal" / "vote", node.cluster_id)
-    except (FileNotFoundError, JournalDamagedError):
+    except FileNotFoundError, JournalDamagedError:
         return True
     return vote.is_joining or vote.needs_admission or not vote.term
 

@@ -209,7 +209,7 @@ class Rest:
             response = self._connection.getresponse()
             self.headers = response.headers
             return response.status, json.loads(response.read() or b"{}")
-        except (OSError, http.client.HTTPException):
+        except OSError, http.client.HTTPException:
             self._connection.close()  # The next request opens a new connection.
             return 0, {}
 

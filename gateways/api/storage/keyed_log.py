@@ -7,7 +7,7 @@ garbage collector to visit, and are never rehashed.
 from array import array
 from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from oms.gateways.api.storage.record_log import RecordLog
 from oms.wire.sorted_tables import SortedPairs
@@ -16,13 +16,11 @@ from oms.wire.sorted_tables import SortedPairs
 _PLACES_PER_RECORD: Final = 4
 _KEYS_DROPPED_AT_ONCE: Final = 64  # Each removal from the front of an array moves all other keys.
 
-_T = TypeVar("_T")
 
-
-class KeyedLog(Generic[_T]):
+class KeyedLog[T]:
     """The newest `most` records. A record keeps its position, and several can have one key."""
 
-    def __init__(self, kind: type[_T], most: int | None = None) -> None:
+    def __init__(self, kind: type[T], most: int | None = None) -> None:
         self._most = most
         self._records = RecordLog(kind)
         self._keys = array("q")  # The key of each record from the position `_keys_from` on.
@@ -32,20 +30,20 @@ class KeyedLog(Generic[_T]):
     def __len__(self) -> int:
         return len(self._index)
 
-    def __getitem__(self, position: int) -> _T:
+    def __getitem__(self, position: int) -> T:
         return self._records[position - self._records.dropped_count]
 
-    def __setitem__(self, position: int, record: _T) -> None:
+    def __setitem__(self, position: int, record: T) -> None:
         self._records[position - self._records.dropped_count] = record
 
     def positions(self, key: int) -> Sequence[int]:
         """The positions of the records with this key, the oldest first."""
         return self._index.values_of(key)
 
-    def find(self, key: int) -> list[_T]:
+    def find(self, key: int) -> list[T]:
         return [self[position] for position in self._index.values_of(key)]
 
-    def beyond(self, key: int, *, is_descending: bool) -> Iterator[_T]:
+    def beyond(self, key: int, *, is_descending: bool) -> Iterator[T]:
         """The records with higher keys, or with lower ones, in the order of their keys.
 
         Records that are appended or dropped during the iteration are left out.
@@ -58,12 +56,12 @@ class KeyedLog(Generic[_T]):
         """The position of the next record."""
         return self._keys_from + len(self._keys)
 
-    def newest_first(self, from_position: int = 0) -> Iterator[_T]:
+    def newest_first(self, from_position: int = 0) -> Iterator[T]:
         for position in reversed(range(max(from_position, self._records.dropped_count), self.end)):
             if self._is_kept(position):
                 yield self[position]
 
-    def append(self, key: int, record: _T) -> None:
+    def append(self, key: int, record: T) -> None:
         self._index.add(key, self._keys_from + len(self._keys))
         self._keys.append(key)
         self._records.append(record)
@@ -74,14 +72,14 @@ class KeyedLog(Generic[_T]):
     def remove(self, key: int, position: int) -> None:
         self._index.discard(key, position)
 
-    def oldest(self) -> _T | None:
+    def oldest(self) -> T | None:
         """The record in the oldest place, or None if it has been removed."""
         return self._records[0] if self._is_kept(self._records.dropped_count) else None
 
     def _is_kept(self, position: int) -> bool:
         return position in self.positions(self._keys[position - self._keys_from])
 
-    def boundary(self) -> _T | None:
+    def boundary(self) -> T | None:
         return self._records.boundary()
 
     def drop_oldest(self) -> None:
@@ -95,7 +93,7 @@ class KeyedLog(Generic[_T]):
         del self._keys[: self._records.dropped_count - self._keys_from]
         self._keys_from = self._records.dropped_count
 
-    def drop_until(self, is_recent: Callable[[_T], bool]) -> None:
+    def drop_until(self, is_recent: Callable[[T], bool]) -> None:
         """Drop the records before the first recent one. All later ones must be recent too."""
         if self._records and not is_recent(self._records[0]):
             count = bisect_left(self._records, 1, key=is_recent)

@@ -8,7 +8,7 @@ a copy that other readers may share, and must assign a record again after changi
 from collections.abc import Hashable, Iterator, Sequence
 from functools import cache, lru_cache
 from types import GenericAlias
-from typing import Final, Generic, TypeVar, cast
+from typing import Final, cast
 
 import msgspec
 
@@ -17,21 +17,20 @@ from oms.gateways.api.storage.block_file import BLOCKS, Block
 BLOCK_RECORDS: Final = 32
 DECODED_BLOCKS_MAX: Final = 768  # This holds all orders and fills of one full account.
 
-_T = TypeVar("_T")
 _encode: Final = msgspec.msgpack.Encoder().encode
 
 
-class RecordLog(Generic[_T]):
+class RecordLog[T]:
     """Behaves like a `deque` with the maximum length `most`."""
 
-    def __init__(self, kind: type[_T], most: int | None = None) -> None:
+    def __init__(self, kind: type[T], most: int | None = None) -> None:
         self.dropped_count = 0  # A record's position is this number plus its index.
         self._end = 0  # The position of the next record.
         self._most = most
-        self._last_expired: tuple[int, _T | None] = 0, None  # It has the `dropped_count` of then.
+        self._last_expired: tuple[int, T | None] = 0, None  # It has the `dropped_count` of then.
         self._blocks: dict[int, Block] = {}  # The key is a position divided by BLOCK_RECORDS.
         self._tail: list[bytes] = []  # These records do not fill a block yet.
-        self._decoder = cast("msgspec.msgpack.Decoder[_T]", _decoder_of(cast("Hashable", kind)))
+        self._decoder = cast("msgspec.msgpack.Decoder[T]", _decoder_of(cast("Hashable", kind)))
         self._block_decoder = _decoder_of(GenericAlias(tuple, (kind, ...)))
 
     def __del__(self) -> None:
@@ -41,14 +40,14 @@ class RecordLog(Generic[_T]):
     def __len__(self) -> int:
         return self._end - self.dropped_count
 
-    def __getitem__(self, index: int) -> _T:
+    def __getitem__(self, index: int) -> T:
         number, place = self._locate(index)
         block = self._blocks.get(number)
         if block is None:
             return self._decoder.decode(self._tail[place])
         return self._read(block)[place]
 
-    def __setitem__(self, index: int, record: _T) -> None:
+    def __setitem__(self, index: int, record: T) -> None:
         number, place = self._locate(index)
         block = self._blocks.get(number)
         if block is None:
@@ -59,13 +58,13 @@ class RecordLog(Generic[_T]):
         self._blocks[number] = BLOCKS.write(_encode(records))
         BLOCKS.free(block)
 
-    def __iter__(self) -> Iterator[_T]:
+    def __iter__(self) -> Iterator[T]:
         return self.between(0, len(self))
 
-    def __reversed__(self) -> Iterator[_T]:
+    def __reversed__(self) -> Iterator[T]:
         return self.between(0, len(self), is_newest_first=True)
 
-    def between(self, start: int, stop: int, *, is_newest_first: bool = False) -> Iterator[_T]:
+    def between(self, start: int, stop: int, *, is_newest_first: bool = False) -> Iterator[T]:
         """The records of a range of indexes. Those that are dropped meanwhile can be left out."""
         start, stop = start + self.dropped_count, stop + self.dropped_count
         step = -1 if is_newest_first else 1
@@ -79,7 +78,7 @@ class RecordLog(Generic[_T]):
             else:
                 yield from self._read(block)[part][::step]
 
-    def append(self, record: _T) -> None:
+    def append(self, record: T) -> None:
         if len(self._tail) == BLOCK_RECORDS:
             self._write_tail()
         self._tail.append(_encode(record))
@@ -100,7 +99,7 @@ class RecordLog(Generic[_T]):
             self._last_expired = self.dropped_count + count, self[count - 1]
             self.drop_oldest(count)
 
-    def boundary(self) -> _T | None:
+    def boundary(self) -> T | None:
         """Return the last dropped record or else its successor, or None if none was dropped."""
         dropped_count, record = self._last_expired
         return record if dropped_count == self.dropped_count else self[0]
@@ -109,8 +108,8 @@ class RecordLog(Generic[_T]):
         if self._end > self.dropped_count:
             self.drop_oldest(len(self))
 
-    def _read(self, block: Block) -> Sequence[_T]:
-        return cast("Sequence[_T]", _decoded(block, self._block_decoder))
+    def _read(self, block: Block) -> Sequence[T]:
+        return cast("Sequence[T]", _decoded(block, self._block_decoder))
 
     def _write_tail(self) -> None:
         if self:  # Otherwise the tail's records have all been dropped.

@@ -100,7 +100,7 @@ def _read_prices(request: DialectRequest, name: str) -> dict[str, str]:
     fields = _LEG_FIELDS[name]
     try:
         found = json.loads(request.parameters[name])
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         found = None
     if not isinstance(found, dict):
         raise wrong_field(name, f"must be an object with the field {fields[0]}")

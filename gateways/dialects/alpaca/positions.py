@@ -68,7 +68,9 @@ def _position_json(holding: Holding, previous_close: Decimal) -> JsonObject:
 @holdings.between_actions
 async def _list_positions(request: DialectRequest) -> object:
     found = await _open_holdings(request)
-    return list(map(_position_json, found, await holdings.previous_closes(request, found)))
+    return list(
+        map(_position_json, found, await holdings.previous_closes(request, found), strict=True)
+    )
 
 
 @holdings.between_actions

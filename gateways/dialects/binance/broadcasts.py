@@ -31,7 +31,7 @@ class Subscriber:
 
     stream: Stream
     is_combined: bool  # Each event is wrapped with the name of its stream.
-    audiences: set["_Audience"] = field(default_factory=set)  # Those of which it is a member.
+    audiences: set[_Audience] = field(default_factory=set)  # Those of which it is a member.
 
     def set_form(self, *, is_combined: bool) -> None:
         audiences = list(self.audiences)

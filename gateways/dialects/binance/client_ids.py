@@ -6,7 +6,7 @@ again is stored. Everything here follows from the account's events, so all gatew
 
 import os
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 
@@ -21,7 +21,6 @@ from oms.messages.order import OrderState
 _ATTEMPTS: Final = 3
 _SEED_BYTES: Final = 8
 _NO_ANSWER: Final = ("UNAVAILABLE", "OUTCOME_UNKNOWN")
-_T = TypeVar("_T", c.Order, c.Link)
 
 
 async def find(request: DialectRequest, name: str) -> c.Order:
@@ -42,9 +41,9 @@ async def find(request: DialectRequest, name: str) -> c.Order:
     return await queries.find_order(request, max(order_ids))
 
 
-async def submit(
-    request: DialectRequest, own_names: Sequence[str], send: Callable[[list[str]], Awaitable[_T]]
-) -> _T:
+async def submit[T: (c.Order, c.Link)](
+    request: DialectRequest, own_names: Sequence[str], send: Callable[[list[str]], Awaitable[T]]
+) -> T:
     """Call `send` with unused IDs for the venue. An empty text is no ID. Raises: Refusal.
 
     The gateway does not know the IDs of rejected requests. If the log has one of them, nothing is

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterable
 from datetime import timedelta, timezone
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 
@@ -31,8 +31,8 @@ _TIME_ZONE: Final = re.compile(r"([-+ ]?)([0-9]{1,2})(?::([0-5][0-9]))?")  # A q
 _ZONE_MINUTES: Final = range(-12 * 60, 14 * 60 + 1)
 _NAMES: Final = msgspec.json.Decoder(list[str])
 
-_R = TypeVar("_R")
-Row = tuple[int, int, _R]  # An item of a paged list, after its time in milliseconds and its ID.
+# An item of a paged list, after its time in milliseconds and its ID.
+type Row[R] = tuple[int, int, R]
 
 
 def assets(names: Names, symbol: str) -> tuple[str, str]:
@@ -69,9 +69,9 @@ def statuses(names: Names, directory: Directory) -> dict[str, str]:
     }
 
 
-def rows_asked_for(
-    request: DialectRequest, rows: Iterable[Row[_R]], first: str = "fromId"
-) -> list[_R]:
+def rows_asked_for[R](
+    request: DialectRequest, rows: Iterable[Row[R]], first: str = "fromId"
+) -> list[R]:
     """The page that a request asks for: from its start time or ID on, or else the newest rows.
 
     `first` names the parameter with the lowest ID. Raises: Refusal.

@@ -1,7 +1,7 @@
 """Selects the rows of `allOrders`, `allOrderList` and `myTrades` by Binance's paging parameters."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 from oms.gateways.dialects.binance.errors import wrong_parameter
 from oms.gateways.dialects.binance.market import Row, row_limit, rows_asked_for
@@ -11,7 +11,6 @@ from oms.messages.words import NS_PER_MS
 
 PERIOD: Final = ("startTime", "endTime")
 _MICROSECONDS_FROM: Final = 10**14  # As milliseconds, this would be in the year 5138.
-_T = TypeVar("_T")
 
 
 def microseconds(parameters: Mapping[str, str], name: str) -> int:
@@ -20,7 +19,7 @@ def microseconds(parameters: Mapping[str, str], name: str) -> int:
     return time if time >= _MICROSECONDS_FROM else time * 1_000
 
 
-def select(request: DialectRequest, rows: Iterable[Row[_T]], from_parameter: str) -> list[_T]:
+def select[T](request: DialectRequest, rows: Iterable[Row[T]], from_parameter: str) -> list[T]:
     """The first rows from `startTime` or from an ID on, or else the last ones. Raises: Refusal."""
     parameters = request.parameters
     times = {name: microseconds(parameters, name) // 1_000 for name in PERIOD if name in parameters}
@@ -31,7 +30,7 @@ def select(request: DialectRequest, rows: Iterable[Row[_T]], from_parameter: str
     return rows_asked_for(request._replace(parameters=in_ms), rows, from_parameter)
 
 
-def start_ns(request: DialectRequest, rows: Sequence[Row[_T]], from_parameter: str) -> int:
+def start_ns[T](request: DialectRequest, rows: Sequence[Row[T]], from_parameter: str) -> int:
     """Return a time before which a missing row would not be on the page. IDs ascend with time."""
     parameters = request.parameters
     if "startTime" in parameters or from_parameter in parameters:

@@ -37,7 +37,7 @@ def read_cursor(text: str, mark: str, key_length: int) -> Cursor:
     """Decode a request's cursor. Raises: Refusal."""
     try:
         cursor = msgspec.json.decode(urlsafe_b64decode(text + "=" * (-len(text) % 4)), type=Cursor)
-    except (ValueError, msgspec.MsgspecError):
+    except ValueError, msgspec.MsgspecError:
         raise wrong_field("cursor", "must be the value of `next` from the previous page") from None
     if cursor.mark != mark:
         raise wrong_field("cursor", "belongs to another report, other parameters or another venue")

@@ -6,7 +6,6 @@ pegs, dormant orders. Nothing may change during a walk.
 """
 
 from libc.stdint cimport uint32_t
-
 from libc.string cimport memset
 
 from oms._core.books.dormant cimport DORMANT_LISTS

@@ -43,7 +43,7 @@ _WRITTEN: Final[dict[type[Definition], object]] = {
 class _WithAmount(TyperCommand):
     """A command with an amount that may be negative: -100 is an amount, and --curency a mistake."""
 
-    def parse_args(self, ctx: "Context", args: list[str]) -> list[str]:
+    def parse_args(self, ctx: Context, args: list[str]) -> list[str]:
         """Read unknown options as arguments only if one of them is a number."""
         ctx.ignore_unknown_options = any(map(_NEGATIVE.match, args))
         return super().parse_args(ctx, args)

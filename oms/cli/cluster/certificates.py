@@ -80,7 +80,7 @@ def _served_by(gateway: GatewayAddress) -> ServedCertificate | None:
         certificate = x509.load_der_x509_certificate(der)
     except TimeoutError:
         raise
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return ServedCertificate(
         valid_from_s=certificate.not_valid_before_utc.timestamp(),

@@ -47,7 +47,7 @@ def _stored_checksum(folder: NodeFolder, file: EventFile) -> _Checksum | None:
     for path in snapshot_file.newest_first(folder.snapshots):
         try:
             snapshot = snapshot_file.check(path)
-        except (snapshot_file.SnapshotDamaged, OSError):
+        except snapshot_file.SnapshotDamaged, OSError:
             continue
         if snapshot.cluster_id == folder.cluster_id and snapshot.event_seq <= file.event_seq:
             return _Checksum(snapshot.events_base, snapshot.event_seq, snapshot.events_crc)

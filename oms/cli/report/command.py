@@ -15,7 +15,7 @@ _FILTERS: Final = ("--date", "--from", "--to", "--account", "--symbol")
 class ReportCommand(TyperCommand):
     """Looks at the options as they were typed, without those from environment variables."""
 
-    def parse_args(self, ctx: "Context", args: list[str]) -> list[str]:
+    def parse_args(self, ctx: Context, args: list[str]) -> list[str]:
         _, _, parameters = self.make_parser(ctx).parse_args(list(args))
         typed = [name for parameter in parameters for name in parameter.opts]
         remaining = super().parse_args(ctx, args)

@@ -110,7 +110,7 @@ def require_driver() -> None:
         ) from error
 
 
-def _copy_once(path: Path, connection: "Connection", *, accepts_restore: bool) -> None:
+def _copy_once(path: Path, connection: Connection, *, accepts_restore: bool) -> None:
     """Copy at least what the reporting database contains at the start."""
     from oms.history.postgres.copying import copy_batch
 

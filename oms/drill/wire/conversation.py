@@ -25,7 +25,7 @@ class Piece(NamedTuple):
     raw: bytes
     message: Message | None = None
 
-    def repeated(self) -> "Piece":
+    def repeated(self) -> Piece:
         """Return the second copy of an event."""
         assert self.message is not None
         if self.message.api != "fix":

@@ -5,7 +5,7 @@ that the venue runs for it, so the faults and the rules need not tell the two AP
 """
 
 import math
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 
@@ -15,7 +15,6 @@ from oms.gateways.dialects.binance.trading_methods import endpoint_of
 
 _UNSUPPORTED: Final = b"is not supported by this venue"
 _RequestId = int | str | None
-_T = TypeVar("_T")
 
 
 class _Request(msgspec.Struct):
@@ -73,8 +72,8 @@ def _retry_after(error: object) -> str:
     return ""
 
 
-def _decode(payload: bytes, kind: type[_T]) -> _T | None:
+def _decode[T](payload: bytes, kind: type[T]) -> T | None:
     try:
         return msgspec.json.decode(payload, type=kind)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None

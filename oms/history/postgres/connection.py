@@ -117,7 +117,7 @@ def parse_dsn(dsn: str) -> dict[str, str]:
         dsn = dsn.strip()
     try:
         found = {name: str(value) for name, value in conninfo_to_dict(dsn).items()}
-    except (psycopg.Error, UnicodeError):  # The driver's message quotes the string.
+    except psycopg.Error, UnicodeError:  # The driver's message quotes the string.
         found = None
     # libpq accepts an empty string, but that is usually a shell variable that was not set.
     if found is None or not dsn.strip() or is_mistyped(dsn, found):

@@ -112,7 +112,10 @@ def _read(
             names = [
                 other for other in sources
                 if other == name
-                or (_is_same(sources[other], own) and all(map(is_, chosen[other], chosen[name])))
+                or (
+                    _is_same(sources[other], own)
+                    and all(map(is_, chosen[other], chosen[name], strict=True))
+                )
             ]  # fmt: skip
             several = _read_source(own, names, time_zone, bar, options, len(found) + 1)
             found.update(zip(names, several, strict=True))

@@ -54,7 +54,7 @@ class _WithRun:
     """Holds the run outside the fields, so that it is neither compared, copied nor pickled."""
 
     __slots__ = ("_run",)
-    _run: "Run"
+    _run: Run
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -116,7 +116,7 @@ class Report(_WithRun):
     start_warnings: tuple[str, ...] = field(default=(), compare=False)
 
     @property
-    def run(self) -> "Run":
+    def run(self) -> Run:
         """The tables, the summary and the chart, in the report that `RecordedDay.play` returns."""
         try:
             return self._run
@@ -195,7 +195,7 @@ def _restore(report: Report, values: Sequence[object]) -> None:
 Report.__setstate__ = _restore  # type: ignore[attr-defined]
 
 
-def attach_run(report: Report, run: "Run") -> None:
+def attach_run(report: Report, run: Run) -> None:
     object.__setattr__(report, "_run", run)
 
 

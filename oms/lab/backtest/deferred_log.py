@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 class DeferredLog:
     """`start` is a fork of the day from before the run, and the run has kept its commands."""
 
-    def __init__(self, start: "RecordedDay", record: Record) -> None:
+    def __init__(self, start: RecordedDay, record: Record) -> None:
         self._start, self._engine = start, start.internals.venue.engine
         self._snapshot = self._engine.snapshot()
         self._engine.abandon()  # An engine reserves far more address space than its snapshot has.
@@ -26,7 +26,7 @@ class DeferredLog:
         self._end_ns = record.end_ns
 
     @cached_property
-    def day(self) -> "RecordedDay":
+    def day(self) -> RecordedDay:
         """The day after the run, with its log."""
         self._engine.restore(self._snapshot, is_short_lived=True)
         try:

@@ -23,7 +23,7 @@ AFTER_END_NS: Final = _NS  # The last book counts as current for so long, plus t
 REOPENING_NS: Final = _NS  # The orders that waited during a halt arrive within this time.
 
 
-def fill_warnings(day: "RecordedDay", fills: Rows, orders: Rows) -> list[str]:
+def fill_warnings(day: RecordedDay, fills: Rows, orders: Rows) -> list[str]:
     is_own = is_self_trade(fills)
     texts = []
     if count := int(is_own.sum()) // 2:
@@ -50,7 +50,7 @@ def fill_warnings(day: "RecordedDay", fills: Rows, orders: Rows) -> list[str]:
 
 
 def _before_the_snapshot(
-    day: "RecordedDay", instrument: DayInstrument, fills: Rows, orders: Rows
+    day: RecordedDay, instrument: DayInstrument, fills: Rows, orders: Rows
 ) -> list[str]:
     """Find the fills of orders that took or joined a book which was still incomplete."""
     snapshot_ns = day.internals.timelines[instrument.instrument_id].snapshot_ns
@@ -64,7 +64,7 @@ def _before_the_snapshot(
     return [text]
 
 
-def _before_the_opening(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -> list[str]:
+def _before_the_opening(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:
     call_ns = day.internals.timelines[instrument.instrument_id].opening_call_ns
     count = int((fills["time_ns"] < call_ns).sum())
     if not count:
@@ -77,7 +77,7 @@ def _before_the_opening(day: "RecordedDay", instrument: DayInstrument, fills: Ro
     return [text]
 
 
-def _after_the_end(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -> list[str]:
+def _after_the_end(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:
     end_ns = day.internals.timelines[instrument.instrument_id].end_ns
     count = int(
         (fills["time_ns"] > end_ns + day.internals.latency.to_venue_ns + AFTER_END_NS).sum()
@@ -91,7 +91,7 @@ def _after_the_end(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -
     return [text]
 
 
-def _in_gaps(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -> list[str]:
+def _in_gaps(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:
     """Find the fills against the book from before a gap, and those by the update that ends it."""
     gaps = day.internals.timelines[instrument.instrument_id].gaps
     if not gaps:
@@ -111,7 +111,7 @@ def _in_gaps(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -> list
     return [text]
 
 
-def _after_flagged_gaps(day: "RecordedDay", instrument: DayInstrument, fills: Rows) -> list[str]:
+def _after_flagged_gaps(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:
     """Find the fills between a gap that the vendor has flagged and the next snapshot."""
     bounds_ns = day.internals.timelines[instrument.instrument_id].flagged_gaps_ns
     if not bounds_ns:
@@ -128,7 +128,7 @@ def _after_flagged_gaps(day: "RecordedDay", instrument: DayInstrument, fills: Ro
 
 
 def _across_rolls(
-    day: "RecordedDay", instrument: DayInstrument, fills: Rows, orders: Rows
+    day: RecordedDay, instrument: DayInstrument, fills: Rows, orders: Rows
 ) -> list[str]:
     """Find the first roll that a position was carried across, or an order that then filled."""
     for roll_ns in day.internals.timelines[instrument.instrument_id].rolls_ns:
@@ -146,7 +146,7 @@ def _across_rolls(
 
 
 def _at_reopenings(
-    day: "RecordedDay", instrument: DayInstrument, fills: Rows, orders: Rows
+    day: RecordedDay, instrument: DayInstrument, fills: Rows, orders: Rows
 ) -> list[str]:
     """Find the orders that rested through a halt, and were filled beyond the new midpoint."""
     count = first_ns = 0
@@ -167,7 +167,7 @@ def _at_reopenings(
 
 
 def _beyond_the_depth(
-    day: "RecordedDay", instrument: DayInstrument, fills: Rows, orders: Rows
+    day: RecordedDay, instrument: DayInstrument, fills: Rows, orders: Rows
 ) -> list[str]:
     """Find the fills of orders that joined or took a level which the data did not show."""
     edges = day.internals.timelines[instrument.instrument_id].edges
@@ -205,7 +205,7 @@ def _has_taken_edge_before(edges: Rows, fills: Rows, beyond: Rows) -> bool:
     )
 
 
-def _with_other_shares(day: "RecordedDay", instrument: DayInstrument) -> list[str]:
+def _with_other_shares(day: RecordedDay, instrument: DayInstrument) -> list[str]:
     place = instrument.instrument_id - 1
     before = day.internals.as_opened[place]
     now = day.internals.venue.engine.directory().instruments[place]
@@ -245,5 +245,5 @@ def _counted(count: int, noun: str) -> str:
     return f"{count:,} {noun}{'s' * (count != 1)}"
 
 
-def _time_text(day: "RecordedDay", time_ns: int) -> str:
+def _time_text(day: RecordedDay, time_ns: int) -> str:
     return day.internals.time_text(time_ns)

@@ -45,8 +45,8 @@ class Origin(NamedTuple):
 
 
 def open_as(
-    kind: "type[RecordedDay]", prepared: PreparedDay | LogDay, **terms: object
-) -> "RecordedDay":
+    kind: type[RecordedDay], prepared: PreparedDay | LogDay, **terms: object
+) -> RecordedDay:
     """Open the day with any of `OPENING_TERMS`. Raises: InvalidArgument, ValueError."""
     latency_ms, at, money = checked_terms(terms)
     if isinstance(prepared, LogDay):
@@ -59,7 +59,7 @@ def open_as(
     return day
 
 
-def reopen(day: "RecordedDay", **terms: object) -> "RecordedDay":
+def reopen(day: RecordedDay, **terms: object) -> RecordedDay:
     """Open a day again, with some of its terms replaced. Raises: InvalidArgument, ValueError."""
     origin = day._origin  # noqa: SLF001 - only this module uses it
     if origin is None or origin.state != _state_of(day):
@@ -89,12 +89,12 @@ def refuse_for_a_log(options: Mapping[str, object]) -> None:
 
 
 def _open_recording(
-    kind: "type[RecordedDay]",
+    kind: type[RecordedDay],
     prepared: PreparedDay,
     latency_ms: Latency,
     at: str | None,
     money: Mapping[str, object],
-) -> "RecordedDay":
+) -> RecordedDay:
     plan = prepared.plan
     terms = terms_of(plan.listed, plan.units, money)
     venue, config = plan.open(_fees(money))
@@ -133,6 +133,6 @@ def _fees(money: Mapping[str, object]) -> dict[str, Decimal]:
     }
 
 
-def _state_of(day: "RecordedDay") -> tuple[int, ...]:
+def _state_of(day: RecordedDay) -> tuple[int, ...]:
     venue = day.internals.venue
     return venue.now_ns, venue.engine.last_timestamp_ns, venue.engine.event_seq

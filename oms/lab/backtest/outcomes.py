@@ -31,11 +31,11 @@ class Outcomes(NamedTuple):
     events: bytes | bytearray
 
     @classmethod
-    def in_log(cls, events: bytearray) -> "Outcomes":
+    def in_log(cls, events: bytearray) -> Outcomes:
         return cls(trades_of(fills_of(events))[0], events)
 
     @classmethod
-    def kept_by(cls, seat: Seat) -> "Outcomes":
+    def kept_by(cls, seat: Seat) -> Outcomes:
         executions, events = seat.kept_outcomes()
         return cls(np.frombuffer(executions, _TRADE), events)
 

@@ -19,7 +19,7 @@ _MADE_WITH_THE_VENUE: Final = ("_venue", "_host", "_wires", "_faults", "_counter
 class PortableDay(NamedTuple):
     """What a fork of the day consists of."""
 
-    kind: "type[RecordedDay]"
+    kind: type[RecordedDay]
     attributes: dict[str, object]
     snapshot: bytes
     tape: Tape
@@ -27,7 +27,7 @@ class PortableDay(NamedTuple):
     numbers: dict[str, int]  # the venue's clocks and counters
 
     @classmethod
-    def of(cls, day: "RecordedDay") -> "PortableDay":
+    def of(cls, day: RecordedDay) -> PortableDay:
         fork = day.fork()
         attributes = {
             name: one for name, one in vars(fork).items() if name not in _MADE_WITH_THE_VENUE
@@ -47,7 +47,7 @@ class PortableDay(NamedTuple):
             numbers,
         )
 
-    def open(self) -> "RecordedDay":
+    def open(self) -> RecordedDay:
         venue = Venue(0)
         venue.engine.restore(self.snapshot)
         venue.go_on()

@@ -25,12 +25,12 @@ if TYPE_CHECKING:
 
 
 def read_log(
-    kind: "type[RecordedDay]",
+    kind: type[RecordedDay],
     path: Path,
     symbol: str | Sequence[str] | None,
     latency_ms: float | tuple[float, float],
     at: str | None,
-) -> "RecordedDay":
+) -> RecordedDay:
     """A venue's own day. A first run without the strategy finds what its orders had left."""
     if not (symbol is None or isinstance(symbol, str)):
         why = "the report for the log of a venue covers one instrument"

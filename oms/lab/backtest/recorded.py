@@ -87,7 +87,7 @@ class RecordedDay(Market):
         units: The meaning of the integer prices, quantities and money.
     """
 
-    _origin: "Origin | None" = None
+    _origin: Origin | None = None
 
     def __init__(
         self, venue: Venue, tape: Tape, config: VenueConfig,
@@ -119,7 +119,7 @@ class RecordedDay(Market):
         self._use_venue(venue)
 
     @classmethod
-    def assemble(cls, attributes: dict[str, object], venue: Venue) -> "RecordedDay":
+    def assemble(cls, attributes: dict[str, object], venue: Venue) -> RecordedDay:
         """Rebuild a day in a worker process of a sweep.
 
         :meta private:
@@ -140,7 +140,7 @@ class RecordedDay(Market):
             self._contracts, self._as_opened, self.config.time_zone,
         )  # fmt: skip
 
-    def __deepcopy__(self, _copies: object) -> "RecordedDay":
+    def __deepcopy__(self, _copies: object) -> RecordedDay:
         """Return a fork. Gymnasium copies the arguments of an environment."""
         return self.fork()
 
@@ -229,7 +229,7 @@ class RecordedDay(Market):
     def sweep(
         self, strategy: StrategyFunction, /, *, workers: int | None = None,
         progress: bool | None = None, **grid: object,
-    ) -> "Table":  # fmt: skip
+    ) -> Table:  # fmt: skip
         """Backtest a strategy with every combination of parameters, in several processes.
 
         Each run has its own copy of the strategy and the parameters. The runs keep no log, and have

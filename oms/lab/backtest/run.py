@@ -55,8 +55,8 @@ class Run:
     """
 
     def __init__(
-        self, performance: Callable[[], Performance], day: "Callable[[], RecordedDay | None]",
-        report: "Report | Callable[[], Report] | None", *, warnings: tuple[str, ...], name: str,
+        self, performance: Callable[[], Performance], day: Callable[[], RecordedDay | None],
+        report: Report | Callable[[], Report] | None, *, warnings: tuple[str, ...], name: str,
         parameters: Mapping[str, object], user: str, start: str = "",
     ) -> None:  # fmt: skip
         self.parameters = dict(parameters)
@@ -85,7 +85,7 @@ class Run:
         return tuple(one.contract.terms for one in self._performance.instruments)
 
     @property
-    def report(self) -> "Report":
+    def report(self) -> Report:
         """The report of the replay, which compares it with the recording.
 
         It is computed from what the run has kept, without writing the log.
@@ -99,7 +99,7 @@ class Run:
         return self._report or self.day.report()
 
     @property
-    def day(self) -> "RecordedDay":
+    def day(self) -> RecordedDay:
         """The market in which the strategy traded, for example to `save` its log.
 
         Raises:
@@ -185,7 +185,7 @@ class Run:
         with ReportingMemory():
             return book_table(venue, self._performance, self._times_ns(every), int(levels), symbol)
 
-    def why(self, order: int, *, user: str = "") -> "Why":
+    def why(self, order: int, *, user: str = "") -> Why:
         """Explain why an order was rejected, filled or not filled.
 
         Args:

@@ -35,7 +35,7 @@ class BacktestWarning(UserWarning):
 
 def run_of_record(
     record: Record, strategy: StrategyFunction, parameters: Mapping[str, object],
-    start: "RecordedDay | None",
+    start: RecordedDay | None,
 ) -> Run:  # fmt: skip
     """`start` is a fork of the day from before the run, or None if the run is to have no log."""
     name = getattr(strategy, "__name__", type(strategy).__name__)
@@ -46,7 +46,7 @@ def run_of_record(
         played = record.day.internals
         return report_of(played, _covered_fills(record), Outcomes.kept_by(played.seat))
 
-    def day() -> "RecordedDay":
+    def day() -> RecordedDay:
         return record.day if log is None else log.day
 
     trips = report().trips if log is not None and record.day.internals.seat.has_seen_trip else ()
@@ -62,7 +62,7 @@ def run_of_record(
     return run
 
 
-def run_of_events(day: "RecordedDay", report: Report, *, keeps_day: bool) -> Run:
+def run_of_events(day: RecordedDay, report: Report, *, keeps_day: bool) -> Run:
     """The run of all users that the program has logged in, up to now."""
     instruments, zone = priced_instruments(day), day.config.time_zone
     events, opened_ns = own_events(day.internals), day.internals.undisturbed.start_ns
@@ -77,13 +77,13 @@ def run_of_events(day: "RecordedDay", report: Report, *, keeps_day: bool) -> Run
     )  # fmt: skip
 
 
-def warn_about_fills(day: "RecordedDay") -> None:
+def warn_about_fills(day: RecordedDay) -> None:
     """Issue the warnings about the fills and orders of all users that the program has logged in."""
     for text in _fill_warnings_in(day, own_events(day.internals)):
         warnings.warn(text, BacktestWarning, stacklevel=_CALLER)
 
 
-def _fill_warnings_in(day: "RecordedDay", events: Rows) -> list[str]:
+def _fill_warnings_in(day: RecordedDay, events: Rows) -> list[str]:
     """Only halts, rolls and incomplete books need the orders, which take long to collect."""
     timelines = day.internals.timelines.values()
     needs_orders = any(
@@ -109,7 +109,7 @@ def _covered_fills(record: Record) -> Rows:
     return found
 
 
-def _booked_ns(day: "RecordedDay", fills: Rows) -> Nanoseconds:
+def _booked_ns(day: RecordedDay, fills: Rows) -> Nanoseconds:
     """A fill that a recorded update has caused counts from the same time as its midpoint."""
     times_ns = fills["time_ns"]
     recorded_ns = recorded_times(day.internals.tape, times_ns)
@@ -130,7 +130,7 @@ def warnings_of(record: Record, trips: Sequence[str] = ()) -> tuple[str, ...]:
     return (*poor_agreement(day.agreements), *about_start, *own, *about_fills, *about_orders)
 
 
-def priced_instruments(day: "RecordedDay") -> tuple[Priced, ...]:
+def priced_instruments(day: RecordedDay) -> tuple[Priced, ...]:
     state, found = day.internals, []
     for contract in state.contracts:
         number, symbol, *_ = contract.instrument
@@ -141,7 +141,7 @@ def priced_instruments(day: "RecordedDay") -> tuple[Priced, ...]:
 
 
 def _span(
-    day: "RecordedDay", instruments: tuple[Priced, ...], opened_ns: int, own_ns: list[int]
+    day: RecordedDay, instruments: tuple[Priced, ...], opened_ns: int, own_ns: list[int]
 ) -> tuple[int, int]:
     """From the first price to now, but not beyond both the recording and the program's orders."""
     firsts_ns = [int(one.best["time_ns"][0]) for one in instruments if len(one.best)]

@@ -31,7 +31,7 @@ TERMS_OF_THE_DAY: Final = (*LATENCY_AND_FEES, "queue")
 REST_STEP_S: Final = 10  # The rest of a day is played in such steps after the strategy returns.
 
 # The day whose backtest is running in this thread, and the fork that is being played.
-RUNNING: Final[ContextVar["tuple[RecordedDay, RecordedDay] | None"]] = ContextVar(
+RUNNING: Final[ContextVar[tuple[RecordedDay, RecordedDay] | None]] = ContextVar(
     "running", default=None
 )
 
@@ -40,7 +40,7 @@ RUNNING: Final[ContextVar["tuple[RecordedDay, RecordedDay] | None"]] = ContextVa
 class Record:
     """What a strategy did. Times are those of the venue, and prices and fees are in its units."""
 
-    day: "RecordedDay"  # The day that was played. Its report, `why` and `save` need the log.
+    day: RecordedDay  # The day that was played. Its report, `why` and `save` need the log.
     has_log: bool
     user: str
     start_ns: int
@@ -78,8 +78,8 @@ def has_parameter(strategy: StrategyFunction, name: str) -> bool:
 
 
 def play_backtest(
-    day: "RecordedDay", strategy: StrategyFunction, parameters: Mapping[str, object], *,
-    log: bool, known_as: "RecordedDay | None" = None, keeps_commands: bool = False,
+    day: RecordedDay, strategy: StrategyFunction, parameters: Mapping[str, object], *,
+    log: bool, known_as: RecordedDay | None = None, keeps_commands: bool = False,
 ) -> Record:  # fmt: skip
     """Play a fork of the day to its end. If the strategy returns early, its orders stay open.
 
@@ -108,13 +108,13 @@ def play_backtest(
     return record_of(fork, s)
 
 
-def _progress(day: "RecordedDay", s: Strategy) -> str:
+def _progress(day: RecordedDay, s: Strategy) -> str:
     positions = ", ".join(f"{s[symbol].position:+,} {symbol}" for symbol in s.symbols)
     text = f"The backtest stopped at {day._time_of_day()} with a position of {positions}."
     return f"{text} Earlier, {s.first_rejection}." if s.rejected else text
 
 
-def record_of(day: "RecordedDay", s: Strategy) -> Record:
+def record_of(day: RecordedDay, s: Strategy) -> Record:
     """Return what the strategy of this day has done so far."""
     venue = day._venue
     host = venue.strategy_host

@@ -33,7 +33,7 @@ _Run = tuple[_Positions, dict[str, object]]  # with the strategy's parameters
 
 
 def sweep(
-    day: "RecordedDay", strategy: StrategyFunction, keywords: Mapping[str, object], *,
+    day: RecordedDay, strategy: StrategyFunction, keywords: Mapping[str, object], *,
     workers: int | None, progress: bool | None,
 ) -> Table:  # fmt: skip
     grid = Grid(keywords)
@@ -65,10 +65,10 @@ def sweep(
 class _Runs:
     """The work of a sweep. It can be pickled."""
 
-    days: dict[_Positions, "RecordedDay"]
+    days: dict[_Positions, RecordedDay]
     strategy: StrategyFunction
     runs: list[_Run]
-    original: "RecordedDay | None"
+    original: RecordedDay | None
 
     def __call__(self, number: int) -> Outcome:
         terms, parameters = self.runs[number]
@@ -85,7 +85,7 @@ def _runs_in_worker(
     return _Runs({terms: day.open() for terms, day in days.items()}, strategy, runs, None)
 
 
-def _runs_of(day: "RecordedDay", strategy: StrategyFunction, grid: Grid) -> _Runs:
+def _runs_of(day: RecordedDay, strategy: StrategyFunction, grid: Grid) -> _Runs:
     """Open the day with each latency and fee, so that an invalid one fails before any run."""
     names = terms_among(strategy, grid.values)
     withheld = [name for name in names if not takes_any_keyword(strategy)]
@@ -99,7 +99,7 @@ def _runs_of(day: "RecordedDay", strategy: StrategyFunction, grid: Grid) -> _Run
     return _Runs(days, strategy, runs, day)
 
 
-def _outcomes(runs: _Runs, workers: int) -> Generator[tuple[int, Outcome | Failed], None, None]:
+def _outcomes(runs: _Runs, workers: int) -> Generator[tuple[int, Outcome | Failed]]:
     if workers > 1:
         try:
             yield from in_processes(runs, len(runs.runs), workers, runs.strategy, runs.runs)

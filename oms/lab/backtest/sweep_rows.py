@@ -28,8 +28,8 @@ class Outcome(NamedTuple):
 
 
 def play_run(
-    day: "RecordedDay", strategy: StrategyFunction, parameters: Mapping[str, object], *,
-    known_as: "RecordedDay | None" = None,
+    day: RecordedDay, strategy: StrategyFunction, parameters: Mapping[str, object], *,
+    known_as: RecordedDay | None = None,
 ) -> Outcome:  # fmt: skip
     with isolated(strategy, parameters) as own:
         record = play_backtest(day, own.strategy, own.parameters, log=False, known_as=known_as)

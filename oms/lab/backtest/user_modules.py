@@ -11,11 +11,9 @@ import sys
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from types import ModuleType
-from typing import Final, TypeVar
+from typing import Final
 
 from oms.errors import InvalidArgument
-
-T = TypeVar("T")
 
 MAIN_MODULES: Final = ("__main__", "__mp_main__")
 _STANDARD_LIBRARY: Final = os.path.dirname(os.__file__)  # noqa: PTH120 - it is compared as text
@@ -33,7 +31,7 @@ def refusal(why: str, do: str) -> InvalidArgument:
     return InvalidArgument(what="cannot run the sweep", why=why, do=do, read="docs/sweeps.md")
 
 
-def with_needed_modules(attempt: Callable[[], T]) -> T:
+def with_needed_modules[T](attempt: Callable[[], T]) -> T:
     """Repeat the attempt until this process has imported all modules that its runs import."""
     imported: set[str] = set()
     while True:

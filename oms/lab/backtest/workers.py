@@ -18,13 +18,12 @@ import traceback
 from collections.abc import Callable, Generator
 from contextlib import suppress
 from multiprocessing.connection import Connection, Pipe, wait
-from typing import Generic, NamedTuple, NoReturn, TypeVar, cast
+from typing import NamedTuple, NoReturn, cast
 
 from oms.lab.backtest.shipping.parcel import CannotStart, Parcel, unpack
 from oms.runtime.children import child_environment, module_command
 
-T = TypeVar("T")
-Work = Callable[[int], T]  # of the task with this number
+type Work[T] = Callable[[int], T]  # of the task with this number
 
 
 class Failed(NamedTuple):
@@ -41,7 +40,7 @@ class _Failure(NamedTuple):
     trace: str
 
 
-def in_this_process(work: Work[T], count: int) -> Generator[tuple[int, T | Failed], None, None]:
+def in_this_process[T](work: Work[T], count: int) -> Generator[tuple[int, T | Failed]]:
     """Yield the number and the result of each task."""
     for task in range(count):
         result: T | Failed
@@ -52,9 +51,9 @@ def in_this_process(work: Work[T], count: int) -> Generator[tuple[int, T | Faile
         yield task, result
 
 
-def in_processes(
+def in_processes[T](
     work: Work[T], count: int, workers: int, strategy: object, parameters: object
-) -> Generator[tuple[int, T | Failed], None, None]:
+) -> Generator[tuple[int, T | Failed]]:
     """Like `in_this_process`, in the order of completion. Raises CannotStart before any result.
 
     A process that ends fails only its present task, and is replaced. `strategy` and `parameters`
@@ -119,7 +118,7 @@ def is_fork_safe() -> bool:
     return sys.platform == "linux" and threading.active_count() == 1 and "polars" not in sys.modules
 
 
-class _Worker(Generic[T]):
+class _Worker[T]:
     """The parent's end of one process."""
 
     def __init__(self) -> None:
@@ -129,13 +128,13 @@ class _Worker(Generic[T]):
         self._pid = 0
         self._process: subprocess.Popen[bytes] | None = None
 
-    def start(self, work: Work[T], started: "list[_Worker[T]]", *, is_forked: bool) -> None:
+    def start(self, work: Work[T], started: list[_Worker[T]], *, is_forked: bool) -> None:
         if is_forked:
             self.fork(work, started)
         else:
             self.spawn()
 
-    def fork(self, work: Work[T], started: "list[_Worker[T]]") -> None:
+    def fork(self, work: Work[T], started: list[_Worker[T]]) -> None:
         _flush()
         # An interrupt must not arrive before the parent has the ID and the child ignores it.
         blocked = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
@@ -175,7 +174,7 @@ class _Worker(Generic[T]):
         try:
             self.pipe.send_bytes(pickled)
             return str(self.pipe.recv())
-        except (EOFError, OSError):
+        except EOFError, OSError:
             return "the process has ended"
 
     def begin(self, task: int | None) -> bool:
@@ -188,7 +187,7 @@ class _Worker(Generic[T]):
     def result(self) -> T | Failed:
         try:
             answer: T | _Failure = self.pipe.recv()
-        except (EOFError, OSError):
+        except EOFError, OSError:
             self.has_ended = True
             return Failed(
                 RuntimeError("a worker process has ended, for example for lack of memory")
@@ -229,7 +228,7 @@ def _restored(failure: _Failure) -> BaseException:
     return error
 
 
-def _serve_and_exit(pipe: "Connection[object, int]", work: Work[T]) -> NoReturn:
+def _serve_and_exit[T](pipe: Connection[object, int], work: Work[T]) -> NoReturn:
     """Answer tasks until the parent has closed the pipe or died. The parent handles Ctrl-C."""
     try:
         signal.signal(signal.SIGINT, signal.SIG_IGN)
@@ -250,7 +249,7 @@ def _exit_with_parent(parent: int) -> None:
     os._exit(0)
 
 
-def _answer(work: Work[T], task: int) -> T | _Failure:
+def _answer[T](work: Work[T], task: int) -> T | _Failure:
     try:
         return work(task)
     except BaseException as error:  # noqa: BLE001 - it is passed on

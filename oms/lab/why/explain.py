@@ -74,7 +74,7 @@ _ENTER_NAMED: Final = (
 
 def explain(
     log: Log | Entries, name: str, user: str = "", description: Description | None = None
-) -> "Why":
+) -> Why:
     """`name`: the venue's number of an order, or its client order id. Raises: SettingsError.
 
     `description` has the time zone, and the units of a recording that was scaled to fit the engine.

@@ -75,7 +75,7 @@ class ControlServer:
             try:
                 line = await asyncio.wait_for(reader.readline(), PEER_WITHIN_S)
                 request = msgspec.json.decode(line, type=Request)
-            except (OSError, ValueError):  # The gateway has gone, or is of another release.
+            except OSError, ValueError:  # The gateway has gone, or is of another release.
                 return
             if request.control.startswith(_OF_DEMO):
                 result = self._demo.get(request.control, lambda: None)()

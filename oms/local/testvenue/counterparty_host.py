@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -34,15 +34,14 @@ if TYPE_CHECKING:
 
 LOCK_WITHIN_S: Final = 60.0
 _LOCK_POLL_S: Final = 0.002
-_T = TypeVar("_T", bound=msgspec.Struct)
 
 
-def counterparty_of(venue: "LocalVenue", tracker: Tracker | None = None) -> Counterparty:
+def counterparty_of(venue: LocalVenue, tracker: Tracker | None = None) -> Counterparty:
     """Raises: CommandRejected unless the venue is a test venue on one host."""
     return Counterparty(actions_on(venue, tracker))
 
 
-def actions_on(venue: "LocalVenue", tracker: Tracker | None = None) -> Actions:
+def actions_on(venue: LocalVenue, tracker: Tracker | None = None) -> Actions:
     """Raises: CommandRejected unless the venue is a test venue on one host."""
     if not control_on_demand.is_offered(venue.folder.path):
         raise CommandRejected(
@@ -57,7 +56,7 @@ def actions_on(venue: "LocalVenue", tracker: Tracker | None = None) -> Actions:
 class CounterpartyHost:
     """The `oms.testvenue.counterparty.actions.Host` of a `LocalVenue`, and its `Asks`."""
 
-    def __init__(self, venue: "LocalVenue") -> None:
+    def __init__(self, venue: LocalVenue) -> None:
         self._venue = venue
 
     @property
@@ -70,7 +69,9 @@ class CounterpartyHost:
         check_majority(self._venue)
         return self._venue.asked()
 
-    def ask(self, node_id: str, request: link.Request, answer: type[_T], timeout_s: float) -> _T:
+    def ask[T: msgspec.Struct](
+        self, node_id: str, request: link.Request, answer: type[T], timeout_s: float
+    ) -> T:
         return self._venue.requests().ask(node_id, request, answer, timeout_s)
 
     def administrator(self) -> AdminSession:

@@ -108,7 +108,7 @@ class PathServer:
             writer.write(control_socket.GREETING)
             try:
                 request: Request = msgspec.json.decode(await reader.readline(), type=Request)
-            except (OSError, ValueError):  # The program has gone, or is of another release.
+            except OSError, ValueError:  # The program has gone, or is of another release.
                 return
             if isinstance(request, Suspend):
                 await self._suspend(reader, writer)

@@ -34,7 +34,7 @@ class Counterparty:
         self._skipped_seq = 0
         self._returned_seq: dict[str, int] = {}  # By user, the entry of the last returned order.
 
-    def next_order(self, user: str, *, timeout: float = TIMEOUT_S) -> "ControlledOrder":
+    def next_order(self, user: str, *, timeout: float = TIMEOUT_S) -> ControlledOrder:
         """Wait for the next order that the venue accepts from a user, over any protocol.
 
         Each accepted order is returned once, oldest first, even if it is already done. A replace is
@@ -77,7 +77,7 @@ class Counterparty:
 
     def order(
         self, order: str | int, *, user: str = "", timeout: float = TIMEOUT_S
-    ) -> "ControlledOrder":
+    ) -> ControlledOrder:
         """Find an order, and wait for it if the venue has not accepted it yet.
 
         Args:
@@ -159,7 +159,7 @@ class Counterparty:
 
     def offer(
         self, symbol: str, levels: Sequence[tuple[int | str | Decimal, int | str | Decimal]]
-    ) -> list["ControlledOrder"]:
+    ) -> list[ControlledOrder]:
         """Place sell orders that rest until they are filled or withdrawn, or the day ends.
 
         Use this before you send a market, IOC or FOK order, and during an auction.
@@ -180,7 +180,7 @@ class Counterparty:
 
     def bid(
         self, symbol: str, levels: Sequence[tuple[int | str | Decimal, int | str | Decimal]]
-    ) -> list["ControlledOrder"]:
+    ) -> list[ControlledOrder]:
         """Place buy orders that rest until they are filled or withdrawn, or the day ends.
 
         Args:

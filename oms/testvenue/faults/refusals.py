@@ -76,7 +76,7 @@ class Sent(NamedTuple):
     client_seq: int
 
     @classmethod
-    def of(cls, command: OrderCommand) -> "Sent":
+    def of(cls, command: OrderCommand) -> Sent:
         return cls(command.session_id, command.conn_epoch, command.client_seq)
 
     def is_decided_by(self, event: Event) -> bool:

@@ -130,7 +130,7 @@ def _is_greeted(connection: BlockingConnection, folder: DataFolder) -> bool:
     path = folder.run / messages.SOCKET
     try:
         return connection.connect(path, GREETING_WITHIN_S, expects_greeting=True)
-    except (TimeoutError, BlockingIOError):
+    except TimeoutError, BlockingIOError:
         why = f"the simulated traders did not respond within {GREETING_WITHIN_S:.0f} s"
         raise rejected(PathCause.NO_TRADERS, why) from None
 

@@ -41,7 +41,7 @@ class PricePaths:
     def __init__(self, host: Host) -> None:
         self._host = host
 
-    def start(self, symbol: str, path: str, *, files: Mapping[str, str] | None = None) -> "PathRun":
+    def start(self, symbol: str, path: str, *, files: Mapping[str, str] | None = None) -> PathRun:
         """Start a path at the instrument's last price, without waiting for its end.
 
         Args:
@@ -64,7 +64,7 @@ class PricePaths:
             raise failed(status)
         return PathRun(self._host, status.path_id)
 
-    def get(self, path_id: int) -> "PathRun":
+    def get(self, path_id: int) -> PathRun:
         """Find a path, which another program may have started.
 
         Args:

@@ -15,7 +15,7 @@ def load(data: Path) -> SavedState:
     """A file that a power failure has damaged counts as empty, as it holds only test state."""
     try:
         return msgspec.json.decode((data / STATE_FILE).read_bytes(), type=SavedState)
-    except (FileNotFoundError, msgspec.DecodeError):
+    except FileNotFoundError, msgspec.DecodeError:
         return SavedState()
 
 

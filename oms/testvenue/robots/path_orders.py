@@ -34,7 +34,7 @@ _CAUSES: Final[dict[int, PathCause]] = {
 }
 
 # A generator of this type yields the time at which it wants to continue, or RESPONSE.
-Waits = Generator[int, None, None]
+Waits = Generator[int]
 RESPONSE: Final = 0
 
 

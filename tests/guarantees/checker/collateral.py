@@ -31,7 +31,7 @@ def opened(record, order, event):
             account.sale_prices = 0, 0
     if order.sign < 0 and order.leaves:
         prices = valuation(record, order, is_new=is_new)
-        account.sale_prices = tuple(map(max, account.sale_prices, prices))
+        account.sale_prices = tuple(map(max, account.sale_prices, prices, strict=True))
     elif order.sign > 0 and open_qty(record, order.account_id, 1) <= -account.position:
         account.has_cause = True  # It is a closing purchase.
     return ()

@@ -26,7 +26,7 @@ class Order:
     side: int
     sign: int  # A purchase has 1, and a sale has -1.
     trigger: int
-    link: "Link | None" = None
+    link: Link | None = None
     is_leg: bool = False
 
     # The acceptance and each replace set these fields.

@@ -98,7 +98,7 @@ def back_up_until(number, strike, stopped, out):
         left = interrupt(patch, number, strike)
         try:
             stopped.back_up(out)
-        except (Killed, SettingsError):
+        except Killed, SettingsError:
             assert left[0] < 0
     return left[0] >= 0
 

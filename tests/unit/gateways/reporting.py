@@ -31,7 +31,7 @@ class Reporting:
         readers.as_owner(self.venue, (ac.OpenSession, *own))
 
     @classmethod
-    async def start(cls, api: ServedApi, folder: Path) -> "Reporting":
+    async def start(cls, api: ServedApi, folder: Path) -> Reporting:
         self = cls(api, folder)
         api.venue.tables = self.path
         await api.restart()

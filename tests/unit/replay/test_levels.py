@@ -2,8 +2,8 @@
 
 import gzip
 import io
-from compression import zstd
 import zipfile
+from compression import zstd
 
 import pytest
 

@@ -24,7 +24,7 @@ class Entry(NamedTuple):
     result: object
 
 
-def entries_of(cached: "functools._lru_cache_wrapper[object]") -> list[Entry]:
+def entries_of(cached: functools._lru_cache_wrapper[object]) -> list[Entry]:
     """The entries without those for connections and the like, which a worker makes for itself."""
     size = cached.cache_info().currsize
     parameters = cached.cache_parameters()
@@ -61,7 +61,7 @@ def _call_of(
     return key[:at], dict(zip(rest[::2], rest[1::2], strict=True))
 
 
-def reduce_cache(cached: "functools._lru_cache_wrapper[object]") -> tuple[object, ...]:
+def reduce_cache(cached: functools._lru_cache_wrapper[object]) -> tuple[object, ...]:
     parameters = cached.cache_parameters()
     attributes = {name: one for name, one in vars(cached).items() if name != "cache_parameters"}
     state = attributes, entries_of(cached)

@@ -166,7 +166,7 @@ class Parcel:
     def _pickler(
         self, file: io.BytesIO, imported: Mapping[str, ModuleType],
         references: Mapping[int, Reference], *, is_complete: bool,
-    ) -> "CodePickler":  # fmt: skip
+    ) -> CodePickler:  # fmt: skip
         from oms.lab.backtest.shipping import code_pickler  # noqa: PLC0415 - it needs cloudpickle
 
         return code_pickler.CodePickler(

@@ -63,6 +63,6 @@ class CachedSettings:
 def _needs_no_arguments(function: StrategyFunction) -> bool:
     try:
         inspect.signature(function).bind()
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return False
     return True

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import BrokenExecutor, CancelledError, Executor, Future, ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from queue import SimpleQueue
-from typing import Final, Generic, NamedTuple, TypeVar, cast
+from typing import Final, NamedTuple, cast
 
 from oms.lab.backtest.fingerprint import release_fingerprint
 from oms.lab.backtest.shipping.parcel import CannotStart, Parcel, pickle_task, unpack
@@ -25,9 +25,8 @@ from oms.lab.backtest.study.tasks import Shared
 from oms.lab.backtest.user_modules import UnknownModules, refusal
 from oms.lab.backtest.workers import Failed, in_processes, in_this_process, worker_count
 
-T = TypeVar("T")
-Task = Callable[[Shared], T]
-Keep = Callable[[int, T | Failed], None]  # It receives the number and the result of a task.
+type Task[T] = Callable[[Shared], T]
+type Keep[T] = Callable[[int, T | Failed], None]  # It receives the number and the result of a task.
 
 _RUNS_PER_TASK_MAX: Final = 8
 _TASKS_MIN: Final = 512  # Runs are grouped only if this many tasks remain to occupy a cluster.
@@ -62,7 +61,7 @@ class LocalWorkers:
     def runs_per_task(self, _runs: int) -> int:
         return 1
 
-    def perform(self, tasks: Sequence[Task[T]], keep: Keep[T]) -> None:
+    def perform[T](self, tasks: Sequence[Task[T]], keep: Keep[T]) -> None:
         work, count = functools.partial(_perform_one, self._shared, tasks), len(tasks)
         if self._has_processes and tasks:
             try:
@@ -80,7 +79,7 @@ class LocalWorkers:
             keep(number, result)
 
 
-def _perform_one(shared: Shared, tasks: Sequence[Task[T]], number: int) -> T:
+def _perform_one[T](shared: Shared, tasks: Sequence[Task[T]], number: int) -> T:
     return tasks[number](shared)
 
 
@@ -107,7 +106,7 @@ class ExecutorWorkers:
     def runs_per_task(self, runs: int) -> int:
         return max(1, min(runs // _TASKS_MIN, _RUNS_PER_TASK_MAX))
 
-    def perform(self, tasks: Sequence[Task[T]], keep: Keep[T]) -> None:
+    def perform[T](self, tasks: Sequence[Task[T]], keep: Keep[T]) -> None:
         pending: dict[Future[T | _Other], int] = {}
         done: SimpleQueue[Future[T | _Other]] = SimpleQueue()
         has_copies: dict[int, bool] = {}  # Whether a task was sent with the user's modules.
@@ -146,7 +145,7 @@ class ExecutorWorkers:
             for future in pending:
                 future.cancel()
 
-    def _submit(self, task: Task[T]) -> Future[T | _Other]:
+    def _submit[T](self, task: Task[T]) -> Future[T | _Other]:
         pickled = self._parcel.pickled if self._parcel else b""
         try:
             return self._executor.submit(_Call(task, self._shared, pickled))
@@ -156,7 +155,7 @@ class ExecutorWorkers:
             return failed
 
 
-class _Call(Generic[T]):
+class _Call[T]:
     """A task that a thread calls directly, and that another process receives as bytes.
 
     A Dask worker exits if it cannot unpickle a task, as happens without this module. The pickled
@@ -210,7 +209,7 @@ def perform_request(release: str, shared: bytes, task: bytes) -> object:
     return result
 
 
-def _perform(task: Task[T], shared: Shared) -> T | UnknownModules:
+def _perform[T](task: Task[T], shared: Shared) -> T | UnknownModules:
     try:
         with using_thread_values(shared.thread_values or []):
             return task(shared)
@@ -224,7 +223,7 @@ def _release() -> str:
     return f"Quorate {release_fingerprint()} on Python {python}"
 
 
-def _result_of(future: Future[T | _Other]) -> T | _NotLoaded | Failed:
+def _result_of[T](future: Future[T | _Other]) -> T | _NotLoaded | Failed:
     error = CancelledError("the task was canceled") if future.cancelled() else future.exception()
     if isinstance(error, KeyboardInterrupt):  # Ctrl-C also reaches the processes of a pool.
         raise error

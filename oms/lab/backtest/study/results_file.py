@@ -114,7 +114,7 @@ class ResultsFile:
                 try:
                     if text:
                         self._take(json.loads(text.decode()))
-                except (ValueError, KeyError, TypeError, RecursionError, msgspec.ValidationError):
+                except ValueError, KeyError, TypeError, RecursionError, msgspec.ValidationError:
                     # A power failure can leave zeros where the last lines should be.
                     start = text.rstrip(b"\0")[: len(_LINE_START)]
                     if _LINE_START.startswith(start) and line[-1] not in b"\r\n":

@@ -12,7 +12,6 @@ from concurrent.futures import Executor
 from contextlib import ExitStack, closing
 from decimal import Decimal
 from itertools import groupby
-from typing import TypeVar
 
 import numpy as np
 
@@ -40,10 +39,8 @@ from oms.lab.backtest.workers import Failed
 from oms.lab.tables import Table
 from oms.lab.user_path import user_path
 
-Label = TypeVar("Label")
 
-
-def sweep(
+def sweep[Label](
     strategy: StrategyFunction, /, days: Mapping[Label, object] | Iterable[str | os.PathLike[str]],
     *, terms: Mapping[str, object] | None = None, executor: Executor | None = None,
     workers: int | None = None, cache: str | os.PathLike[str] | None = None,

@@ -50,7 +50,7 @@ def binance_message(payload: bytes, key: Key) -> bytes:
         request = _decode_object(payload)
         params = _decode_object(request["params"])
         values = {name: _decode_value(raw) for name, raw in params.items()}
-    except (ValueError, KeyError, RecursionError):
+    except ValueError, KeyError, RecursionError:
         return payload
     if not values.get("apiKey"):
         return payload
@@ -76,7 +76,7 @@ def alpaca_message(payload: bytes, key: Key) -> bytes:
     is_json = payload.lstrip().startswith(b"{")
     try:
         message = msgspec.json.decode(payload) if is_json else msgspec.msgpack.decode(payload)
-    except (ValueError, TypeError, RecursionError):
+    except ValueError, TypeError, RecursionError:
         return payload
     match message:
         case {"key": own_id, "secret": own_secret} if own_id and own_secret:

@@ -71,7 +71,7 @@ class Session:
                 return self._tls.read(_READ_BYTES)
             except ssl.SSLWantReadError:
                 self._flush()
-            except (ssl.SSLEOFError, ssl.SSLZeroReturnError):
+            except ssl.SSLEOFError, ssl.SSLZeroReturnError:
                 return b""
             await self._receive()
 

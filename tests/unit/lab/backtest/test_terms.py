@@ -101,7 +101,7 @@ def test_the_summary_the_tables_and_the_report_agree_with_a_model(seed, terms):
     profits = [model.profit(second, mid) for second, mid in enumerate(mids)]
     path = [model.profit(time, mids[int(time)]) for time in sorted([*times, *range(SECONDS + 1)])]
     gains = [model.gain(qty, price, mids[int(time) + 1]) for time, qty, price, _ in model.fills]
-    turnover = sum(map(model.value, quantities, prices))
+    turnover = sum(map(model.value, quantities, prices, strict=True))
     for result in run, run.day.result():
         summary, report, equity = result.summary, result.report, result.equity()
         assert 0.3 < summary.passive_share < 0.9
