@@ -8,7 +8,7 @@ import re
 import tomllib
 from collections import Counter
 from importlib import resources
-from typing import Final, Literal, get_args, get_origin, get_type_hints
+from typing import Final, Literal, cast, get_args, get_origin, get_type_hints
 from urllib.parse import parse_qsl
 
 import msgspec
