@@ -15,6 +15,8 @@ from typing import Final
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+lazy from pyarrow.parquet import read_metadata
+
 from perf import order_flow
 from perf.figures import Figures, show
 
@@ -50,8 +52,6 @@ def measure(log: Path, folder: Path) -> Figures:
     """Export the three reports of a log into the folder."""
     files = {name: folder / f"{name}.parquet" for name in ("fills", "trades", "orders")}
     used = {name: _export(name, log, out) for name, out in files.items()}
-    from pyarrow.parquet import read_metadata  # noqa: PLC0415 - it would add to the peak memory
-
     orders = read_metadata(files["orders"]).num_rows
     figures: dict[str, object] = {"orders": orders}
     for name, (cpu_s, peak_mib) in used.items():

@@ -40,7 +40,7 @@ class Bot:
         key_id: The ID of the bot's API key.
     """
 
-    def __init__(self, launched: Launched) -> None:
+    def __init__(self, launched: "Launched") -> None:
         self.lines: list[str] = []
         self.key_id = launched.key_id
         self._process = launched.process
@@ -164,7 +164,7 @@ class BotStarter(Protocol):
 
 @pytest.fixture
 def venue_bot(
-    venue: LocalVenue,
+    venue: "LocalVenue",
     venue_logins: dict[str, str],
     tmp_path_factory: pytest.TempPathFactory,
     request: pytest.FixtureRequest,

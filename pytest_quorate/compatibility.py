@@ -6,30 +6,31 @@ hooks do not exist, and a test that requests a fixture fails with the required v
 
 import inspect
 from collections.abc import Callable
-from typing import Final, NoReturn, cast
+from typing import Final, NoReturn, TypeVar, cast
 
 import pluggy
 import pytest
 
+_T = TypeVar("_T")
 _IS_SUPPORTED: Final = (
     hasattr(pytest, "StashKey") and "wrapper" in inspect.signature(pytest.hookimpl).parameters
 )
 
 
-def hook[T](**options: bool) -> Callable[[T], T]:
+def hook(**options: bool) -> Callable[[_T], _T]:
     """Like `pytest.hookimpl`, but the function is replaced with None if pytest is too old."""
 
-    def declare(function: T) -> T:
+    def declare(function: _T) -> _T:
         if not _IS_SUPPORTED:
-            return cast("T", None)
-        return cast("T", pytest.hookimpl(**options)(function))  # type: ignore[call-overload]
+            return cast("_T", None)
+        return cast("_T", pytest.hookimpl(**options)(function))  # type: ignore[call-overload]
 
     return declare
 
 
-def stash_key[T]() -> pytest.StashKey[T]:
+def stash_key() -> "pytest.StashKey[_T]":
     """Return a new key, or a placeholder that is never used if pytest is too old."""
-    return pytest.StashKey() if _IS_SUPPORTED else cast("pytest.StashKey[T]", None)
+    return pytest.StashKey() if _IS_SUPPORTED else cast("pytest.StashKey[_T]", None)
 
 
 def fail_if_pytest_is_too_old() -> None:

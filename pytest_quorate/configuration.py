@@ -23,12 +23,12 @@ SHARED: Final = "_quorate_shared_config"
 
 
 @pytest.fixture(scope="session")
-def _quorate_shared_config(_quorate_renewal: None, venue_config: object) -> VenueConfig:
+def _quorate_shared_config(_quorate_renewal: None, venue_config: object) -> "VenueConfig":
     """The validated configuration of the shared venue."""
     return read_config(venue_config)
 
 
-def read_config(source: object) -> VenueConfig:
+def read_config(source: object) -> "VenueConfig":
     """Validate a value of the fixture `venue_config`. Raises: oms.errors.QuorateError."""
     fail_if_oms_is_not_quorate()
     from oms.config import venue_config
@@ -37,7 +37,7 @@ def read_config(source: object) -> VenueConfig:
 
 
 @hook(tryfirst=True)
-def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+def pytest_generate_tests(metafunc: "pytest.Metafunc") -> None:
     """Give session scope to a direct parameter `venue_config`, which would have function scope."""
     if SHARED not in metafunc.fixturenames:
         return

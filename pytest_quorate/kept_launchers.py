@@ -12,7 +12,7 @@ import pytest
 
 from pytest_quorate.compatibility import hook, stash_key
 
-_IS_KEEPING: Final[pytest.StashKey[bool]] = stash_key()
+_IS_KEEPING: Final["pytest.StashKey[bool]"] = stash_key()
 
 
 @hook(tryfirst=True)

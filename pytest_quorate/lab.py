@@ -24,8 +24,8 @@ ROBOTS = 1_000  # orders a second
 
 @pytest.fixture
 def market(
-    venue_config: VenueConfig | Mapping[str, object] | Path, request: pytest.FixtureRequest
-) -> Market:
+    venue_config: "VenueConfig | Mapping[str, object] | Path", request: pytest.FixtureRequest
+) -> "Market":
     """A new in-process market for each test, which starts no processes.
 
     Override the `venue_config` fixture to define its instruments, accounts and users.
@@ -41,8 +41,8 @@ def market(
 
 @pytest.fixture
 def moving_market(
-    venue_config: VenueConfig | Mapping[str, object] | Path, request: pytest.FixtureRequest
-) -> Market:
+    venue_config: "VenueConfig | Mapping[str, object] | Path", request: pytest.FixtureRequest
+) -> "Market":
     """A new in-process market in which simulated traders send 1,000 orders per second.
 
     Override the `venue_config` fixture to define its instruments, accounts and users.
@@ -56,7 +56,7 @@ def moving_market(
     return _watched(Market(venue_config, robots=ROBOTS), request)
 
 
-def _watched(made: Market, request: pytest.FixtureRequest) -> Market:
+def _watched(made: "Market", request: pytest.FixtureRequest) -> "Market":
     from pytest_quorate import unused_faults
 
     unused_faults.watch(request.node, made.waiting_faults)

@@ -15,13 +15,13 @@ from pytest_quorate.compatibility import hook, stash_key
 
 _RANGE_VARIABLE: Final = "OMS_PORTS"
 _SHARE_VARIABLE: Final = "QUORATE_PORT_SHARE"
-_OWNERS: Final[pytest.StashKey[dict[str, int]]] = stash_key()
+_OWNERS: Final["pytest.StashKey[dict[str, int]]"] = stash_key()
 
 
 class _Worker(Protocol):
     """The controller's view of a worker."""
 
-    config: pytest.Config
+    config: "pytest.Config"
     workerinput: dict[str, str | int]
 
 
@@ -44,6 +44,6 @@ def pytest_testnodedown(node: _Worker, error: object) -> None:
 
 
 @hook()
-def pytest_configure(config: pytest.Config) -> None:
+def pytest_configure(config: "pytest.Config") -> None:
     if share := getattr(config, "workerinput", {}).get(_SHARE_VARIABLE):
         os.environ[_SHARE_VARIABLE] = share

@@ -14,7 +14,7 @@ import pytest
 
 from pytest_quorate.compatibility import fail_for_changed_interface
 
-_REORDERED: Final[weakref.WeakSet[pytest.Config]] = weakref.WeakSet()
+_REORDERED: Final["weakref.WeakSet[pytest.Config]"] = weakref.WeakSet()
 
 
 @pytest.hookimpl(tryfirst=True)

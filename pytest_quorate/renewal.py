@@ -22,7 +22,7 @@ __tracebackhide__ = True  # The wrappers would clutter the report of every fixtu
 
 _ROOTS: Final = ("venue", "venue_admin", "venue_logins")
 _MARKER: Final = "_quorate_renewal"
-_STATE: Final[pytest.StashKey[_State]] = stash_key()
+_STATE: Final["pytest.StashKey[_State]"] = stash_key()
 
 
 class _State:
@@ -46,7 +46,7 @@ def _quorate_renewal(request: pytest.FixtureRequest) -> None:
 
 @hook(wrapper=True)
 def pytest_fixture_setup(
-    fixturedef: pytest.FixtureDef[object], request: pytest.FixtureRequest
+    fixturedef: "pytest.FixtureDef[object]", request: pytest.FixtureRequest
 ) -> Generator[None, object, object]:
     """Record which values of the venue's fixtures a fixture receives."""
     state = _state_of(request.config)
@@ -79,7 +79,7 @@ def pytest_fixture_setup(
 
 @hook()
 def pytest_fixture_post_finalizer(
-    fixturedef: pytest.FixtureDef[object], request: pytest.FixtureRequest
+    fixturedef: "pytest.FixtureDef[object]", request: pytest.FixtureRequest
 ) -> None:
     """Release the recorded values, which must not live longer than pytest keeps them."""
     inputs = _state_of(request.config).inputs
@@ -98,7 +98,7 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None, object, object]:
     return result
 
 
-def _state_of(config: pytest.Config) -> _State:
+def _state_of(config: "pytest.Config") -> _State:
     return config.stash.setdefault(_STATE, _State())
 
 
@@ -126,7 +126,7 @@ def _find_changed_interface(fixturedef: object, request: object) -> str:
 
 
 def _record_dynamic_requests(
-    fixturedef: pytest.FixtureDef[object],
+    fixturedef: "pytest.FixtureDef[object]",
     request: pytest.FixtureRequest,
     watched: set[str],
     inputs: dict[str, object],
@@ -148,7 +148,7 @@ def _record_dynamic_requests(
     patch.setitem(vars(request), "getfixturevalue", get_and_record)
 
 
-def _check_before_reuse(fixturedef: pytest.FixtureDef[object], state: _State) -> None:
+def _check_before_reuse(fixturedef: "pytest.FixtureDef[object]", state: _State) -> None:
     execute = fixturedef.execute
 
     def renew_and_execute(
@@ -172,7 +172,9 @@ def _check_before_reuse(fixturedef: pytest.FixtureDef[object], state: _State) ->
 
 
 def _is_outdated(
-    fixturedef: pytest.FixtureDef[object], request: pytest.FixtureRequest, inputs: dict[str, object]
+    fixturedef: "pytest.FixtureDef[object]",
+    request: pytest.FixtureRequest,
+    inputs: dict[str, object],
 ) -> bool:
     """Whether the current test has other inputs. Requesting them can tear the fixture down."""
     current = dict(inputs)
@@ -189,7 +191,7 @@ def _is_outdated(
     return True
 
 
-def _tear_down(fixturedef: pytest.FixtureDef[object], request: pytest.FixtureRequest) -> None:
+def _tear_down(fixturedef: "pytest.FixtureDef[object]", request: pytest.FixtureRequest) -> None:
     """Tear down the fixtures that depend on a fixture, and then the fixture itself."""
     fixturedef.finish(request)  # type: ignore[arg-type]  # pytest does not export SubRequest.
     if fixturedef.cached_result is not None:

@@ -14,8 +14,8 @@ from pytest_quorate.compatibility import hook, stash_key
 
 TITLE: Final = "Quorate: requested faults that never happened"
 _ATTRIBUTE: Final = "quorate_unused_faults"
-_UNUSED: Final[pytest.StashKey[list[str]]] = stash_key()
-_SOURCES: Final[pytest.StashKey[list[Callable[[], Iterable[str]]]]] = stash_key()
+_UNUSED: Final["pytest.StashKey[list[str]]"] = stash_key()
+_SOURCES: Final["pytest.StashKey[list[Callable[[], Iterable[str]]]]"] = stash_key()
 
 
 def note(item: pytest.Item, faults: Iterable[str]) -> None:
@@ -38,7 +38,7 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
 @hook(wrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item,
-) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+) -> Generator[None, "pytest.TestReport", "pytest.TestReport"]:
     report = yield
     if report.when == "teardown" and item.stash.get(_UNUSED, None):
         setattr(report, _ATTRIBUTE, item.stash[_UNUSED])
@@ -47,7 +47,7 @@ def pytest_runtest_makereport(
 
 
 @hook()
-def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+def pytest_terminal_summary(terminalreporter: "pytest.TerminalReporter") -> None:
     unused = [
         (report.nodeid, fault)
         for reports in terminalreporter.stats.values()

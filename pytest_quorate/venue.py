@@ -42,8 +42,8 @@ pytest_plugins = [
 ]
 SEED = 1
 GATEWAYS = 2  # for OUCH: a client whose gateway dies continues at the other
-_RUNNING: pytest.StashKey[LocalVenue] = stash_key()
-_DESCRIBE_FIX: pytest.StashKey[Callable[[], str]] = stash_key()
+_RUNNING: "pytest.StashKey[LocalVenue]" = stash_key()
+_DESCRIBE_FIX: "pytest.StashKey[Callable[[], str]]" = stash_key()
 _FIX_SECTION = "FIX messages"
 
 
@@ -52,7 +52,7 @@ class ClientMaker(Protocol):
 
     def __call__(
         self, user: str = ..., *, from_seq: int = ..., strict_prices: bool = ...
-    ) -> Client:
+    ) -> "Client":
         """Connect a client to the venue.
 
         Args:
@@ -76,7 +76,7 @@ class FixLoginMaker(Protocol):
     def __call__(
         self, user: str = ..., version: str | None = ..., *, reset_on_logon: bool = ...,
         market_data: bool = ...,
-    ) -> FixLogin:  # fmt: skip
+    ) -> "FixLogin":  # fmt: skip
         """Write the settings with which a FIX engine can log on.
 
         Args:
@@ -119,7 +119,7 @@ class AdminFailed(Exception):
 
 
 @pytest.fixture(scope="session")
-def venue_config(request: pytest.FixtureRequest) -> VenueConfig | Mapping[str, object] | Path:
+def venue_config(request: pytest.FixtureRequest) -> "VenueConfig | Mapping[str, object] | Path":
     """The configuration of the `venue` and `market` fixtures.
 
     Override this fixture, with session scope, to define your own instruments, accounts and users.
@@ -144,8 +144,8 @@ def venue_config(request: pytest.FixtureRequest) -> VenueConfig | Mapping[str, o
 
 @pytest.fixture(scope="session")
 def venue(
-    request: pytest.FixtureRequest, _quorate_shared_config: VenueConfig
-) -> Iterator[LocalVenue]:
+    request: pytest.FixtureRequest, _quorate_shared_config: "VenueConfig"
+) -> Iterator["LocalVenue"]:
     """A running three-node test venue, shared by consecutive tests with equal configurations.
 
     It has two OUCH gateways, a FIX gateway, an HTTP gateway and, with the extra `grpc`, a gRPC
@@ -190,7 +190,7 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
 
 
 @pytest.fixture(scope="session")
-def venue_admin(_quorate_renewal: None, venue: LocalVenue) -> Administrator:
+def venue_admin(_quorate_renewal: None, venue: "LocalVenue") -> Administrator:
     """A function that runs ``oms admin``, as in ``venue_admin("phase", "all", "HALTED")``.
 
     `venue.administrator` has the same operations as typed methods.
@@ -211,7 +211,7 @@ def venue_admin(_quorate_renewal: None, venue: LocalVenue) -> Administrator:
 
 
 @pytest.fixture(scope="session")
-def venue_logins(_quorate_shared_config: VenueConfig) -> dict[str, str]:
+def venue_logins(_quorate_shared_config: "VenueConfig") -> dict[str, str]:
     """The passwords that `venue_client` and `venue_fix` use.
 
     If a test adds a user to the venue, add the user's password to this dict.
@@ -223,7 +223,7 @@ def venue_logins(_quorate_shared_config: VenueConfig) -> dict[str, str]:
 
 
 @pytest.fixture
-def venue_counterparty(venue: LocalVenue) -> Iterator[Counterparty]:
+def venue_counterparty(venue: "LocalVenue") -> Iterator["Counterparty"]:
     """The counterparty, as in ``venue_counterparty.next_order("GUEST").fill(20)``.
 
     Its `next_order` returns only orders that are accepted after the fixture was set up. When the
@@ -239,7 +239,7 @@ def venue_counterparty(venue: LocalVenue) -> Iterator[Counterparty]:
 
 @pytest.fixture
 def venue_client(
-    venue: LocalVenue, venue_logins: dict[str, str], request: pytest.FixtureRequest
+    venue: "LocalVenue", venue_logins: dict[str, str], request: pytest.FixtureRequest
 ) -> Iterator[ClientMaker]:
     """A function that connects clients, as in ``venue_client("GUEST", from_seq=0)``.
 
@@ -290,7 +290,10 @@ def venue_client(
 
 @pytest.fixture
 def venue_fix(
-    venue: LocalVenue, venue_logins: dict[str, str], tmp_path: Path, request: pytest.FixtureRequest
+    venue: "LocalVenue",
+    venue_logins: dict[str, str],
+    tmp_path: Path,
+    request: pytest.FixtureRequest,
 ) -> FixLoginMaker:
     """A function that provides FIX logon settings, as in ``venue_fix("GUEST", "FIX.4.4")``.
 
@@ -328,7 +331,7 @@ def venue_fix(
     def write_settings(
         user: str = GUEST, version: str | None = None, *, reset_on_logon: bool = True,
         market_data: bool = False,
-    ) -> FixLogin:  # fmt: skip
+    ) -> "FixLogin":  # fmt: skip
         sender = sender_named(user)
         if version is not None:
             sender = sender._replace(version=version)
@@ -352,7 +355,7 @@ def venue_fix(
 @hook(wrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item,
-) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+) -> Generator[None, "pytest.TestReport", "pytest.TestReport"]:
     """Add the FIX messages to the report of a failed test that used `venue_fix`."""
     report = yield
     # The plugin may be loaded under both of its names.

@@ -24,6 +24,7 @@ from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import NS
 from oms.gateways.api.trade_history import DIGITS
 from oms.gateways.api.venue import Venue
+lazy from oms.gateways.api.random_past import random_walk
 
 _LENGTH_NS: Final = 5 * 365 * DAY_NS
 _RECENT_NS_MIN: Final = 60 * MINUTE_NS  # The pause ends at least this long before a scenario.
@@ -70,8 +71,6 @@ class RandomPast(Past):
     """A random walk, which reaches the initial price in the minute of the venue's creation."""
 
     def __init__(self, symbol: str, *, seed: int, began_ns: int) -> None:
-        from oms.gateways.api.random_past import random_walk  # noqa: PLC0415 - loads numpy
-
         super().__init__(began_ns=began_ns, reset_ns=0)
         self._walk = random_walk(seed, symbol, paper_mark.INITIAL_PRICE, self._end_ns)
 

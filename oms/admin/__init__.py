@@ -4,24 +4,19 @@ Start with `Administrator`, which `LocalVenue.administrator` and `Market.adminis
 other names are its results and errors. Each name is imported when it is first used.
 """
 
-from typing import TYPE_CHECKING
-
-from oms.runtime.lazy_names import lazy_names
-
-if TYPE_CHECKING:
-    from oms.admin.administrator import Administrator
-    from oms.admin.defined.instruments import InstrumentAdded
-    from oms.admin.defined.keys import ApiKeyAdded, PasswordSet
-    from oms.admin.defined.members import AccountAdded, ParticipantAdded, TraderAdded
-    from oms.admin.defined.money import Posted
-    from oms.admin.defined.queries import Credential, Credentials, OpenOrders, RiskState
-    from oms.admin.defined.sessions import SessionAdded
-    from oms.admin.defined.trading import DayStarted
-    from oms.admin.defined.users import UserAdded
-    from oms.admin.invalid import InvalidField
-    from oms.admin.operation import Result
-    from oms.admin.session import AdminRejected
-    from oms.messages.views import Directory, Totals
+lazy from oms.admin.administrator import Administrator
+lazy from oms.admin.defined.instruments import InstrumentAdded
+lazy from oms.admin.defined.keys import ApiKeyAdded, PasswordSet
+lazy from oms.admin.defined.members import AccountAdded, ParticipantAdded, TraderAdded
+lazy from oms.admin.defined.money import Posted
+lazy from oms.admin.defined.queries import Credential, Credentials, OpenOrders, RiskState
+lazy from oms.admin.defined.sessions import SessionAdded
+lazy from oms.admin.defined.trading import DayStarted
+lazy from oms.admin.defined.users import UserAdded
+lazy from oms.admin.invalid import InvalidField
+lazy from oms.admin.operation import Result
+lazy from oms.admin.session import AdminRejected
+lazy from oms.messages.views import Directory, Totals
 
 __all__ = [
     "AccountAdded", "AdminRejected", "Administrator", "ApiKeyAdded", "Credential", "Credentials",
@@ -29,21 +24,3 @@ __all__ = [
     "PasswordSet", "Posted", "Result", "RiskState", "SessionAdded", "Totals", "TraderAdded",
     "UserAdded",
 ]  # fmt: skip
-
-_NAMES_BY_MODULE = {
-    "oms.admin.administrator": ("Administrator",),
-    "oms.admin.defined.instruments": ("InstrumentAdded",),
-    "oms.admin.defined.keys": ("ApiKeyAdded", "PasswordSet"),
-    "oms.admin.defined.members": ("AccountAdded", "ParticipantAdded", "TraderAdded"),
-    "oms.admin.defined.money": ("Posted",),
-    "oms.admin.defined.queries": ("Credential", "Credentials", "OpenOrders", "RiskState"),
-    "oms.admin.defined.sessions": ("SessionAdded",),
-    "oms.admin.defined.trading": ("DayStarted",),
-    "oms.admin.defined.users": ("UserAdded",),
-    "oms.admin.invalid": ("InvalidField",),
-    "oms.admin.operation": ("Result",),
-    "oms.admin.session": ("AdminRejected",),
-    "oms.messages.views": ("Directory", "Totals"),
-}
-
-__getattr__, __dir__ = lazy_names(__name__, _NAMES_BY_MODULE)

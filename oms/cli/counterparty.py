@@ -6,14 +6,15 @@ Each command makes one call of `oms.counterparty`, and prints the orders concern
 import contextlib
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 import typer
+lazy import msgspec
 
 from oms.cli.options import Folder, JsonLines
-
-if TYPE_CHECKING:
-    from oms.counterparty import ControlledOrder, Counterparty, OrderSnapshot
+lazy from oms.counterparty import ControlledOrder, Counterparty, OrderSnapshot
+lazy from oms.local.testvenue.counterparty_controls import describe
+lazy from oms.local.venue import LocalVenue
 
 ORDER_WITHIN_S: Final = 2.0
 
@@ -191,8 +192,6 @@ def orders(data: Folder, *, user: User = "", as_json: JsonLines = False) -> None
 
 @contextlib.contextmanager
 def _counterparty(data: Path) -> Iterator[Counterparty]:
-    from oms.local.venue import LocalVenue
-
     with contextlib.closing(LocalVenue.open(data)) as venue:
         yield venue.counterparty
 
@@ -222,10 +221,6 @@ def _pairs(levels: Sequence[str]) -> list[tuple[str, str]]:
 
 
 def _print(found: Sequence[OrderSnapshot], *, as_json: bool) -> None:
-    import msgspec
-
-    from oms.local.testvenue.counterparty_controls import describe
-
     for order in found:
         if as_json:
             typer.echo(msgspec.json.encode(describe(order)).decode())

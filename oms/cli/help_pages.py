@@ -6,15 +6,14 @@ reference uses Typer's own formatter, so that it contains no path of the host th
 
 from typing import TYPE_CHECKING
 
-import typer
-
+from oms.cli.plain_values import PlainValuesContext
 from oms.manual import cited_pages
 
 if TYPE_CHECKING:  # Typer has its own copy of Click.
     from typer._click.core import Command
 
 
-class ContextWithManual(typer.Context):
+class ContextWithManual(PlainValuesContext):
     """The context of every command of `oms`."""
 
     def get_help(self) -> str:

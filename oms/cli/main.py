@@ -11,7 +11,7 @@ from typing import Annotated, Final
 import typer
 
 from oms.cli.later import add_later
-from oms.cli.root_group import RootGroup
+from oms.cli.root_group import RootCommand, RootGroup
 from oms.errors import StorageError
 
 _EPILOG: Final = """\
@@ -96,7 +96,7 @@ for _title, _commands in _SECTIONS.items():
     add_later(app, "oms.cli", _commands, section=_title)
 
 
-@app.command(rich_help_panel="Verify Quorate")
+@app.command(cls=RootCommand, rich_help_panel="Verify Quorate")
 def version() -> None:
     """Print the version."""
     from importlib.metadata import PackageNotFoundError

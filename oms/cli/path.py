@@ -5,14 +5,15 @@ Each command makes one call of `oms.price_paths`, and prints the status of the p
 """
 
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
+lazy import msgspec
 
 from oms.cli.options import Folder, JsonLines
-
-if TYPE_CHECKING:
-    from oms.price_paths import PathStatus, PricePaths
+lazy from oms.local.venue import LocalVenue
+lazy from oms.price_paths import PathStatus, PricePaths
+lazy from oms.testvenue.price_paths.bodies import describe
 
 app = typer.Typer(
     help="Make the simulated traders follow a price path.\n\nA path is a move, a gap, a dried-up"
@@ -101,16 +102,10 @@ def list_paths(data: Folder, *, as_json: JsonLines = False) -> None:
 
 
 def _paths(data: Path) -> PricePaths:
-    from oms.local.venue import LocalVenue
-
     return LocalVenue.open(data).paths
 
 
 def _print(status: PathStatus, *, as_json: bool) -> None:
-    import msgspec
-
-    from oms.testvenue.price_paths.bodies import describe
-
     if as_json:
         typer.echo(msgspec.json.encode(describe(status)).decode())
         return

@@ -7,7 +7,7 @@ from itertools import groupby
 from typing import TYPE_CHECKING, Final
 
 import typer
-from typer.core import TyperGroup
+from typer.core import TyperCommand, TyperGroup
 
 from oms.cli.help_pages import ContextWithManual
 from oms.cli.hints import HINTS
@@ -19,6 +19,12 @@ if TYPE_CHECKING:  # Typer has its own copy of Click.
     from typer._click.formatting import HelpFormatter
 
 _VENUE_OPTIONS: Final = ("--data", "--cluster")
+
+
+class RootCommand(TyperCommand):
+    """A command that `main.py` itself defines."""
+
+    context_class = ContextWithManual
 
 
 class RootGroup(TyperGroup):

@@ -3,16 +3,14 @@
 import functools
 import time
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from oms.admin.operation import ApiSecrets
 from oms.admin.session import AdminSession, AdminUnavailable
 from oms.datadir import listening
 from oms.datadir.ports import answered
 from oms.transport import keys
-
-if TYPE_CHECKING:
-    from oms.local.venue import LocalVenue
+lazy from oms.local.venue import LocalVenue
 
 NEW_NAMES_S: Final = 0.05  # Within this time, the gateways fetch a changed directory.
 

@@ -18,6 +18,7 @@ from oms.local.health import leader_of
 from oms.local.venue_layout import VenueLayout
 from oms.messages.link import GetStatus, Status
 from oms.runtime.system import is_listening
+lazy from oms.local.testvenue.first_quotes import FirstQuotes
 
 STATUS_TIMEOUT_S: Final = 0.5
 POLL_S: Final = 0.02
@@ -130,8 +131,6 @@ class VenueState(VenueLayout):
 
     def _wait_market(self, deadline: float) -> None:
         """Wait until robots quote both sides of their open instruments. Raises: VenueError."""
-        from oms.local.testvenue.first_quotes import FirstQuotes  # noqa: PLC0415 - few need it
-
         quotes = FirstQuotes(self.folder, self.settings_of(ROBOTS))
         while not quotes.are_complete(self.requests(), self.leader(0) or self.nodes[0].node_id):
             self._check_alive(

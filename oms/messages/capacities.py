@@ -5,14 +5,12 @@ CAPACITY rejection is then the `Table` that is full, and so is that of a RATE_LI
 the table DUPLICATES.
 """
 
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from oms import bounds
 from oms.messages.enums import Table
 from oms.messages.rule_versions import RULES_GROWTH
-
-if TYPE_CHECKING:
-    from oms.messages.admin_commands import SetCapacity
+lazy from oms.messages.admin_commands import SetCapacity
 
 _FACTOR: Final = 16  # Most tables can be raised to this multiple of their default capacity.
 _CLIENT_ORDER_IDS_MAX: Final = 1_000_000

@@ -5,11 +5,11 @@ inherit the environment of the process that starts them.
 """
 
 import os
-import sys
 from typing import Final
 
 import pytest
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
 from tests.support.seeds import FIXED_SEED, seed_of_this_run
 
@@ -60,6 +60,4 @@ def _ignore_constants_in_the_source():
     Those depend on the tests that ran before, and on the names of the clone's parent directories.
     `test_same_cases.py` fails if this replacement has no effect in a later version.
     """
-    providers = sys.modules.get("hypothesis.internal.conjecture.providers")
-    if providers is not None:  # The oldest supported version draws no literals.
-        providers.is_local_module_file = lambda _path: False
+    providers.is_local_module_file = lambda _path: False

@@ -8,6 +8,7 @@ import typer
 
 from oms.cli.admin.administrator import host_of
 from oms.cli.options import Data
+lazy from oms.admin.importing.running import run_import
 
 
 def import_traders(
@@ -37,8 +38,6 @@ def import_traders(
 
     Example: oms admin trader import traders.csv --passwords passwords.csv
     """
-    from oms.admin.importing.running import run_import
-
     report = functools.partial(print, flush=True)
     with host_of(data) as host:
         run_import(host, file, passwords=passwords, is_dry_run=dry_run, report=report)

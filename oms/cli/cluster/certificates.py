@@ -12,6 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Final
 
+lazy from cryptography import x509
+
 from oms.cli.cluster import grpc_health
 from oms.config import TLS_RELOAD_FAILED, SettingsError
 from oms.datadir import listening
@@ -63,8 +65,6 @@ def _served_by(gateway: GatewayAddress) -> ServedCertificate | None:
 
     Raises: TimeoutError.
     """
-    from cryptography import x509  # slow to import, and most venues have no TLS
-
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE  # an invalid certificate is what is looked for

@@ -11,14 +11,13 @@ from oms.history.described import described
 from oms.history.export.reading import read_log
 from oms.history.log_files import LogFile
 from oms.history.reports import REPORTS
+lazy from oms.history.export.columns import Columns
+lazy from oms.history.parquet import parquet_writer
 
 
 def export_parquet(name: str, log: Path, filters: Filters, out: Path) -> None:
     """Write the report `name`. Temporary files go beside `out`. Raises: SettingsError."""
     require_pyarrow()
-    from oms.history.export.columns import Columns
-    from oms.history.parquet import parquet_writer
-
     with interruptible(NOTHING_WRITTEN), output(out) as file:
         source = LogFile(log)
         report = described(REPORTS[name], source.header.description)

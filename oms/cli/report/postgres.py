@@ -6,7 +6,7 @@ The driver is optional, so the modules that need it are imported only after `req
 import contextlib
 import importlib
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
@@ -19,9 +19,10 @@ from oms.errors import InvalidArgument, InvalidConfiguration
 from oms.history.postgres.errors import cannot_export
 from oms.history.store import is_older
 from oms.runtime import hangup
-
-if TYPE_CHECKING:
-    from oms.history.postgres.connection import Connection
+lazy from oms.cli.report.postgres_follow import keep_copying
+lazy from oms.cli.report.tables import for_reading
+lazy from oms.history.postgres.connection import Connection
+lazy from oms.history.postgres.copying import copy_batch
 
 app = typer.Typer()
 
@@ -81,18 +82,12 @@ def export(
     if follow:
         hangup.ignore_unless_in_terminal()
     require_driver()
-    from oms.history.postgres.connection import Connection
-
     places = ReportPaths(data, store, None)
     path = path_of(places)
     with contextlib.closing(Connection(to)) as connection:
         if follow:
-            from oms.cli.report.postgres_follow import keep_copying
-
             keep_copying(path, connection, data, metrics, accepts_restore=after_restore)
         if data is not None or is_older(path):
-            from oms.cli.report.tables import for_reading
-
             for_reading(places).close()
         with exiting_at_signal(lambda: say("interrupted; the next run resumes the export")):
             _copy_once(path, connection, accepts_restore=after_restore)
@@ -112,8 +107,6 @@ def require_driver() -> None:
 
 def _copy_once(path: Path, connection: Connection, *, accepts_restore: bool) -> None:
     """Copy at least what the reporting database contains at the start."""
-    from oms.history.postgres.copying import copy_batch
-
     fills = busts = movements = end_index = 0
     with progress("export", "entries") as on_progress:
         while True:

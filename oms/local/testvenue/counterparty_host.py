@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
@@ -28,9 +28,7 @@ from oms.testvenue.counterparty.tracker import Tracker
 from oms.testvenue.faults.files import FaultFiles
 from oms.testvenue.faults.kinds import Target
 from oms.testvenue.faults.refusals import rejects_cancel_of
-
-if TYPE_CHECKING:
-    from oms.local.venue import LocalVenue
+lazy from oms.local.venue import LocalVenue
 
 LOCK_WITHIN_S: Final = 60.0
 _LOCK_POLL_S: Final = 0.002

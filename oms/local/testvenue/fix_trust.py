@@ -7,6 +7,10 @@ copied.
 from pathlib import Path
 from typing import Final
 
+lazy from cryptography import x509
+lazy from cryptography.hazmat.primitives import serialization
+lazy from cryptography.hazmat.primitives.serialization import pkcs12
+
 CERTIFICATE: Final = "certificate.pem"
 _TRUST_STORE: Final = "truststore.p12"
 _STORE_PASSWORD: Final = "changeit"  # noqa: S105 - Java requires one, and the store has no secret.
@@ -28,10 +32,6 @@ def write_trust(folder: Path, certificate_file: str) -> str:
     if not certificate_file:
         (folder / CERTIFICATE).unlink(missing_ok=True)
         return ""
-    from cryptography import x509  # noqa: PLC0415 - most venues have no TLS
-    from cryptography.hazmat.primitives import serialization  # noqa: PLC0415
-    from cryptography.hazmat.primitives.serialization import pkcs12  # noqa: PLC0415
-
     chain = x509.load_pem_x509_certificates(Path(certificate_file).read_bytes())
     pem = b"".join(one.public_bytes(serialization.Encoding.PEM) for one in chain)
     (folder / CERTIFICATE).write_bytes(pem)

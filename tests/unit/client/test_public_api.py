@@ -116,9 +116,4 @@ def test_the_fixtures_are_documented(function):
 def test_importing_the_packages_loads_no_other_module_of_quorate():
     code = "import sys, oms.client, oms.local; print(*(m for m in sys.modules if m[:4] == 'oms.'))"
     loaded = subprocess.check_output([sys.executable, "-c", code], text=True)
-    assert set(loaded.split()) == {
-        "oms.client",
-        "oms.local",
-        "oms.runtime",
-        "oms.runtime.lazy_names",
-    }
+    assert set(loaded.split()) == {"oms.client", "oms.local"}
