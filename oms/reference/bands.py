@@ -15,10 +15,9 @@ from typing import NamedTuple
 
 from oms.bounds import PRICE_MAX, TIMESTAMP_MAX
 from oms.messages import records
-from oms.messages.enums import CommandKind, Phase
+from oms.messages.enums import CommandKind, Phase, Side
 from oms.messages.reasons import RejectReason
 from oms.reference import ticks
-from oms.reference.codes import BUY
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.state import Answer, Venue
@@ -88,8 +87,8 @@ def reach(venue: Venue, order: Order, worst: int) -> int:
     if low and venue.has_rules_10:
         first = venue.book(order.instrument_id).first_opposite(order.side, worst)
         if first is not None and not low <= first.stands_at() <= high:
-            return 0 if order.side == BUY else 2 * PRICE_MAX
-    return min(worst, high) if order.side == BUY else max(worst, low)
+            return 0 if order.side == Side.BUY else 2 * PRICE_MAX
+    return min(worst, high) if order.side == Side.BUY else max(worst, low)
 
 
 def clamp(instrument: Instrument, price: int) -> int:

@@ -7,10 +7,9 @@ bust can change the position. This module changes nothing.
 
 from collections import Counter
 
-from oms.messages.enums import Restriction
+from oms.messages.enums import Restriction, Side
 from oms.messages.reasons import RejectReason
 from oms.messages.rule_versions import RULES_LESS_RISK
-from oms.reference.codes import BUY
 from oms.reference.order import STOP_TYPES, Order
 from oms.reference.state import Venue
 
@@ -33,7 +32,7 @@ def cause_for(venue: Venue, order: Order) -> int:
 def closable(venue: Venue, order: Order) -> int:
     """Return how much the orders on this order's side can trade before they open a position."""
     held = venue.position(order.account_id, order.instrument_id).qty
-    return max(-held if order.side == BUY else held, 0)
+    return max(-held if order.side == Side.BUY else held, 0)
 
 
 def is_protective(venue: Venue, order: Order) -> bool:

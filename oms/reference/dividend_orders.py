@@ -7,12 +7,11 @@ hold of cash grows. A displayed order that is lowered gets a new public order ID
 from typing import NamedTuple
 
 from oms.bounds import DIVIDEND_FOR_ORDERS_MIN
-from oms.messages.enums import EventFlag, OrdType, Trigger
+from oms.messages.enums import EventFlag, OrdType, Side, Trigger
 from oms.messages.event_records import ASKED
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.messages.rule_versions import RULES_DERIVED_PRICES
 from oms.reference import ledger, link_holds, matcher, stop_terms, ticks
-from oms.reference.codes import BUY
 from oms.reference.instrument import Instrument
 from oms.reference.order import LIMITED_STOPS, STOP_TYPES, Order
 from oms.reference.order_events import Events
@@ -78,7 +77,7 @@ def _new_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Prices | No
             return _reached_stop_prices(venue, dividend, order)
         if order.ord_type == OrdType.MARKET:
             return _market_prices(dividend, order)
-    if dividend.is_small or order.side != BUY or order.ord_type == OrdType.MARKET:
+    if dividend.is_small or order.side != Side.BUY or order.ord_type == OrdType.MARKET:
         return None
     if not is_stop:
         return _Prices(dividend.lowered(order.price))
@@ -116,7 +115,7 @@ def _reached_stop_prices(venue: Venue, dividend: _Dividend, order: Order) -> _Pr
         return None
     stop = dividend.lowered(order.stop_price)
     # A sell order keeps its limit price, because a sell limit also waits for the price to rise.
-    if order.side != BUY and order.ord_type in LIMITED_STOPS:
+    if order.side != Side.BUY and order.ord_type in LIMITED_STOPS:
         return _Prices(order.price, stop)
     return _Prices(stop and _new_limit(dividend, order, stop), stop)
 
@@ -152,12 +151,12 @@ def _new_limit(dividend: _Dividend, order: Order, stop: int) -> int:
         limit = dividend.lowered(present)
     # A triggered sell stop's protection price was derived from the price that triggered it, so it
     # is lowered by the dividend and not recomputed from the stop price.
-    elif order.is_elected and order.side != BUY:
+    elif order.is_elected and order.side != Side.BUY:
         limit = dividend.lowered(present) or ticks.price_ceil(dividend.instrument, 1)
     else:
         collar = stop_terms.collar_price(dividend.instrument, side=order.side, reference=stop)
         limit = min(collar, present)
-    return limit if order.side == BUY else min(limit, stop)
+    return limit if order.side == Side.BUY else min(limit, stop)
 
 
 def _present_limit(dividend: _Dividend, order: Order) -> int:
@@ -176,7 +175,9 @@ def _set_prices(venue: Venue, dividend: _Dividend, order: Order, prices: _Prices
         return
     order.stop_price = prices.stop
     order.first_stop = prices.stop if order.trail else 0
-    if order.side != BUY or (order.trail and venue.numbers.rule_version >= RULES_DERIVED_PRICES):
+    if order.side != Side.BUY or (
+        order.trail and venue.numbers.rule_version >= RULES_DERIVED_PRICES
+    ):
         order.given_stop = dividend.lowered(order.given_stop)
     if order.asked:
         order.asked = ASKED.pack(prices.stop, *ASKED.unpack(order.asked)[1:])

@@ -6,9 +6,8 @@ the exact fee rounded up once; what one account pays another one receives.
 
 from oms.bounds import FEE_RATE_MAX, FEE_SCHEDULES_MAX
 from oms.messages import records
-from oms.messages.enums import CommandKind
+from oms.messages.enums import CommandKind, Side
 from oms.messages.reasons import RejectReason
-from oms.reference.codes import BUY
 from oms.reference.order import FeeSchedule, Order
 from oms.reference.state import Answer, Venue, check_id
 
@@ -27,7 +26,7 @@ def settle_terms(venue: Venue, order: Order) -> None:
 
 def most(schedule: FeeSchedule | None, side: int, amount: int, carry: int = 0) -> int:
     """The highest possible fee of a buy for `amount`; sales pay from their proceeds."""
-    if schedule is None or side != BUY:
+    if schedule is None or side != Side.BUY:
         return 0
     rate = max(schedule.maker_rate, schedule.taker_rate)
     return max(0, _to_money_rounded_up(rate * amount - carry)) if rate > 0 else 0

@@ -4,11 +4,10 @@ The risk checks exempt these requests and orders from limits (docs/rules/risk-li
 risk). This module changes no state.
 """
 
-from oms.messages.enums import Trigger
+from oms.messages.enums import Side, Trigger
 from oms.messages.event_records import ASKED
 from oms.messages.rule_versions import RULES_LESS_RISK
 from oms.reference import close_only, collateral, replace_type
-from oms.reference.codes import BUY
 from oms.reference.order import CALL_TIMES, LIMITED_STOPS, Order
 from oms.reference.records import OrderRecord
 from oms.reference.state import Venue
@@ -35,7 +34,7 @@ def only_closes(
     venue: Venue, account_id: int, instrument_id: int, *, side: int, added: int
 ) -> bool:
     position = venue.position(account_id, instrument_id)
-    return applies(venue) and collateral.closes(position, is_buy=side == BUY, added=added)
+    return applies(venue) and collateral.closes(position, is_buy=side == Side.BUY, added=added)
 
 
 def is_stop_loss(venue: Venue, order: Order) -> bool:

@@ -12,10 +12,9 @@ cancel always passes, and uses whatever room is left.
 
 from collections.abc import Sequence
 
-from oms.messages.enums import Side
+from oms.messages.enums import ShortSale, Side
 from oms.messages.reasons import RejectReason
 from oms.reference import currencies, duplicates, less_risk
-from oms.reference.codes import SHORT_FORBIDDEN
 from oms.reference.limit_state import Limits
 from oms.reference.records import OrderRecord
 from oms.reference.refusals import Refusal
@@ -60,7 +59,7 @@ def check_value(
         if exposure > own.max_exposure:
             needed = min(exposure, I64_MAX)
             return Refusal(RejectReason.EXPOSURE_LIMIT, needed=needed, limit=own.max_exposure)
-    if own.short_sale == SHORT_FORBIDDEN and side in _SHORT:
+    if own.short_sale == ShortSale.FORBIDDEN and side in _SHORT:
         return Refusal(RejectReason.SHORT_NOT_ALLOWED)
     return None
 

@@ -7,8 +7,8 @@ is derived when rule version 10 begins, and converted after a split. Trading kee
 """
 
 from oms.bounds import PRICE_MAX
+from oms.messages.enums import Side
 from oms.reference import link_checks, link_holds, stop_terms
-from oms.reference.codes import BUY
 from oms.reference.link import Link
 from oms.reference.split_ratio import Split
 from oms.reference.state import Venue
@@ -29,7 +29,7 @@ def derive_all(venue: Venue) -> None:
                 if not leg.trail:
                     continue
                 by_trail = stop_terms.restarted(instrument, leg, expected)
-                if leg.stop_price < by_trail if leg.side == BUY else leg.stop_price > by_trail:
+                if leg.stop_price < by_trail if leg.side == Side.BUY else leg.stop_price > by_trail:
                     leg.given_stop = leg.stop_price
 
 
@@ -42,7 +42,9 @@ def convert(split: Split, link: Link) -> None:
     link.entry_price = split.price(link.entry_price)
     for leg in link.legs:
         if leg.given_stop:
-            leg.given_stop = min(split.price_of(leg.given_stop, is_down=leg.side != BUY), PRICE_MAX)
+            leg.given_stop = min(
+                split.price_of(leg.given_stop, is_down=leg.side != Side.BUY), PRICE_MAX
+            )
 
 
 def _count_opened(link: Link) -> None:

@@ -11,10 +11,9 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from oms.bounds import LINK_ORDERS_MAX
-from oms.messages.enums import Phase, Table, TimeInForce, Trigger
+from oms.messages.enums import OrdType, Phase, Side, Table, TimeInForce, Trigger
 from oms.messages.reasons import LinkFault, RejectReason
 from oms.reference import collateral, fees, less_risk, limits, link_holds, matcher, risk, stop_terms
-from oms.reference.codes import BUY, LIMIT, SELL
 from oms.reference.instrument import Instrument
 from oms.reference.link import Holds
 from oms.reference.order import CALL_TIMES, PEG_TYPES, STOP_TYPES, TRAILING_TYPES, Order
@@ -130,9 +129,9 @@ def instrument_at_release(venue: Venue, entry: Order) -> Instrument:
         price = entry.stop_price
     elif venue.has_rules_10 and is_continuous:
         top = venue.book(entry.instrument_id).top()
-        best = top.ask_price if entry.side == BUY else top.bid_price
-        price = _within_limit(entry, best) if entry.ord_type == LIMIT else best or price
-    elif entry.ord_type == LIMIT:
+        best = top.ask_price if entry.side == Side.BUY else top.bid_price
+        price = _within_limit(entry, best) if entry.ord_type == OrdType.LIMIT else best or price
+    elif entry.ord_type == OrdType.LIMIT:
         price = _within_limit(entry, price)
     phase = stop_terms.EXPECTED if venue.has_rules_10 else Phase.HALTED
     return replace(instrument, last_price=price, phase=phase)
@@ -140,7 +139,7 @@ def instrument_at_release(venue: Venue, entry: Order) -> Instrument:
 
 def _within_limit(entry: Order, price: int) -> int:
     """Return `price` if it is within the entry order's limit, and otherwise that limit."""
-    return (min if entry.side == BUY else max)(entry.price, price or entry.price)
+    return (min if entry.side == Side.BUY else max)(entry.price, price or entry.price)
 
 
 def _fault(fault: LinkFault) -> Refusal:
@@ -166,7 +165,7 @@ def _check_shape(records: list[OrderRecord], *, has_entry: bool) -> LinkRefusal 
             refusal = _fault(LinkFault.ELSEWHERE)
         if refusal:
             return LinkRefusal(place, refusal)
-    if len(legs) > 1 and all(leg.ord_type == LIMIT for leg in legs):
+    if len(legs) > 1 and all(leg.ord_type == OrdType.LIMIT for leg in legs):
         return LinkRefusal(last, _fault(LinkFault.NO_STOP))
     if has_entry and legs[0].side != legs[-1].side:
         return LinkRefusal(last, _fault(LinkFault.SIDES))
@@ -174,7 +173,7 @@ def _check_shape(records: list[OrderRecord], *, has_entry: bool) -> LinkRefusal 
 
 
 def _check_leg(record: OrderRecord, ord_type: int) -> Refusal | None:
-    if ord_type != LIMIT and ord_type not in STOP_TYPES:
+    if ord_type != OrdType.LIMIT and ord_type not in STOP_TYPES:
         return _fault(LinkFault.LEG_TYPE)
     if record.time_in_force not in _LEG_TIMES:
         return _fault(LinkFault.LEG_TIME)
@@ -197,13 +196,15 @@ def _are_swapped(legs: Sequence[Order]) -> bool:
     """
     limit = next((leg for leg in legs if not leg.is_waiting()), None)
     stop = next((leg for leg in legs if leg.is_waiting()), None)
-    if limit is None or stop is None or (limit.side == BUY) != (stop.side == BUY):
+    if limit is None or stop is None or (limit.side == Side.BUY) != (stop.side == Side.BUY):
         return False
     # An if-touched order waits on the same side of the market as the limit leg, so their prices can
     # be in either order.
     if stop.trigger == Trigger.IF_TOUCHED:
         return False
-    return limit.price >= stop.stop_price if limit.side == BUY else limit.price <= stop.stop_price
+    return (
+        limit.price >= stop.stop_price if limit.side == Side.BUY else limit.price <= stop.stop_price
+    )
 
 
 def _check_room(venue: Venue, session: Session, orders: list[Order]) -> Refusal | None:
@@ -236,17 +237,17 @@ def _check_funds(venue: Venue, orders: list[Order], *, has_entry: bool) -> LinkR
     legs.
     """
     entry, legs = orders[:has_entry], orders[has_entry:]
-    closes = has_entry and (orders[0].side == BUY) != (legs[0].side == BUY)
+    closes = has_entry and (orders[0].side == Side.BUY) != (legs[0].side == Side.BUY)
     to_come = orders[0].leaves if closes else 0
     of_entry, of_legs = link_holds.needs(entry, to_come=0), link_holds.needs(legs, to_come=to_come)
     total = Holds(*map(sum, zip(of_entry, of_legs, strict=True)))
     position = venue.position(orders[0].account_id, orders[0].instrument_id)
     free = position.qty - position.held_qty - of_entry.held_qty + to_come
-    is_one_sided = len({order.side == BUY for order in orders}) == 1
+    is_one_sided = len({order.side == Side.BUY for order in orders}) == 1
     lowers_risk = is_one_sided and _only_closes(venue, orders[0], total)
     for place, leg in enumerate(legs, has_entry):
         refusal = None
-        if leg.side == SELL and leg.leaves > free:
+        if leg.side == Side.SELL and leg.leaves > free:
             refusal = Refusal(_R.INSUFFICIENT_SHARES, needed=leg.leaves, had=max(free, 0))
         refusal = (
             refusal
@@ -267,7 +268,7 @@ def _check_collateral(
 
     Each order's `price` must be the price at which it is valued.
     """
-    key, is_buy = (orders[0].account_id, orders[0].instrument_id), orders[0].side == BUY
+    key, is_buy = (orders[0].account_id, orders[0].instrument_id), orders[0].side == Side.BUY
     added_qty = added.open_buy_qty if is_buy else added.open_sell_qty
     if may_close and collateral.closes(venue.position(*key), is_buy=is_buy, added=added_qty):
         return None
@@ -276,14 +277,14 @@ def _check_collateral(
 
 
 def _sale_price(orders: list[Order]) -> int:
-    return max((order.price for order in orders if order.side != BUY), default=0)
+    return max((order.price for order in orders if order.side != Side.BUY), default=0)
 
 
 def _check_position(venue: Venue, leg: Order, added: Holds) -> Refusal | None:
     account = venue.accounts[leg.account_id - 1]
     in_shares = venue.instruments[leg.instrument_id - 1].in_shares
     position = venue.position(leg.account_id, leg.instrument_id)
-    if leg.side == BUY:
+    if leg.side == Side.BUY:
         needed = position.qty + position.open_buy_qty + added.open_buy_qty
         limit = in_shares(account.long_limit)
         is_beyond = added.open_buy_qty > 0 and needed > limit
@@ -295,7 +296,7 @@ def _check_position(venue: Venue, leg: Order, added: Holds) -> Refusal | None:
 
 
 def _only_closes(venue: Venue, leg: Order, added: Holds) -> bool:
-    qty = added.open_buy_qty if leg.side == BUY else added.open_sell_qty
+    qty = added.open_buy_qty if leg.side == Side.BUY else added.open_sell_qty
     return less_risk.only_closes(venue, leg.account_id, leg.instrument_id, side=leg.side, added=qty)
 
 
@@ -314,6 +315,6 @@ def _check_value(venue: Venue, leg: Order, added: int, *, lowers_risk: bool) -> 
 def _check_cash(venue: Venue, leg: Order, needed: int, *, freed: int) -> Refusal | None:
     balance = venue.balance(leg.account_id, leg.instrument_id)
     cash = balance.cash - balance.hold + freed
-    if leg.side != BUY or needed <= cash:
+    if leg.side != Side.BUY or needed <= cash:
         return None
     return Refusal(_R.INSUFFICIENT_CASH, needed=min(needed, I64_MAX), had=cash)

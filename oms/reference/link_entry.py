@@ -9,13 +9,12 @@ of its legs.
 from collections.abc import Callable, Sequence
 from itertools import pairwise
 
-from oms.messages.enums import EventKind
+from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import Figures
 from oms.messages.links import HAS_ENTRY, PROTECTS, REDUCES, link_bits
 from oms.messages.reasons import RejectReason
 from oms.reference import duplicates, link_checks, matcher, numbering, stop_terms
 from oms.reference.client_order_ids import NO_NAME, NewName
-from oms.reference.codes import BUY
 from oms.reference.link import Link
 from oms.reference.link_checks import LinkRefusal
 from oms.reference.order import Order
@@ -90,7 +89,7 @@ def _add_link(venue: Venue, orders: list[Order], policy: int) -> Link:
     link = Link(
         venue.numbers.next_order_id, first.account_id, first.instrument_id,
         reduces=bool(policy & REDUCES), protects=bool(policy & PROTECTS),
-        closes=has_entry and (first.side == BUY) != (orders[1].side == BUY),
+        closes=has_entry and (first.side == Side.BUY) != (orders[1].side == Side.BUY),
         entry=first if has_entry else None, legs=orders[has_entry:],
     )  # fmt: skip
     venue.instruments[first.instrument_id - 1].dormant.links[link.link_id] = link

@@ -11,8 +11,8 @@ entry order buys is held at once.
 
 from collections.abc import Sequence
 
+from oms.messages.enums import Side
 from oms.reference import fees
-from oms.reference.codes import BUY, SELL
 from oms.reference.link import Holds, Link
 from oms.reference.order import Order
 from oms.reference.state import Venue
@@ -23,14 +23,14 @@ def needs(legs: Sequence[Order], *, to_come: int) -> Holds:
 
     `to_come` is the open quantity of the entry order whose position the legs close, or 0.
     """
-    buys = [leg for leg in legs if leg.side == BUY]
-    sells = [leg for leg in legs if leg.side != BUY]
+    buys = [leg for leg in legs if leg.side == Side.BUY]
+    sells = [leg for leg in legs if leg.side != Side.BUY]
     return Holds(
         cash=cash_for(buys, _value(buys)),
         exposure=_value(legs),
         open_buy_qty=max(largest(buys) - to_come, 0),
         open_sell_qty=max(largest(sells) - to_come, 0),
-        held_qty=max(largest([leg for leg in sells if leg.side == SELL]) - to_come, 0),
+        held_qty=max(largest([leg for leg in sells if leg.side == Side.SELL]) - to_come, 0),
     )
 
 
@@ -40,7 +40,7 @@ def needs_of(link: Link) -> Holds:
 
 def cash_for(buys: Sequence[Order], value: int) -> int:
     """Return the cash to reserve for buy legs with the total `value`, with the highest fee."""
-    fee = max((fees.most(leg.fees, BUY, value) for leg in buys), default=0)
+    fee = max((fees.most(leg.fees, Side.BUY, value) for leg in buys), default=0)
     # If there are two buy orders, each rounds its fee up, which can cost one more unit of money.
     rounds_twice = len(buys) > 1 and fee > 0
     return value + fee + rounds_twice
@@ -62,7 +62,7 @@ def correct(venue: Venue, link: Link) -> None:
     correction = needs_of(link)
     for leg in link.legs:
         own = needs([leg], to_come=0)
-        cash = leg.price * leg.leaves + leg.fee_held if leg.side == BUY else 0
+        cash = leg.price * leg.leaves + leg.fee_held if leg.side == Side.BUY else 0
         correction = correction.less(own._replace(cash=cash))
     added, link.correction = correction.less(link.correction), correction
     balance = venue.balance(link.account_id, link.instrument_id)

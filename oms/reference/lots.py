@@ -11,9 +11,9 @@ The venue itself can give an order an odd quantity, for example by reducing it t
 position. From rule version 13 on, a replace may keep the order's quantity, whatever it is.
 """
 
+from oms.messages.enums import Side
 from oms.messages.reasons import RejectReason
 from oms.messages.rule_versions import RULES_OWN_QUANTITY
-from oms.reference.codes import BUY
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.refusals import Refusal
@@ -32,7 +32,7 @@ def check_lot(
     if order_qty % lot == 0 or _keeps_quantity(venue, original, order_qty):
         return None
     position = venue.position(account_id, instrument.instrument_id)
-    if side == BUY:
+    if side == Side.BUY:
         closable = -position.qty - position.open_buy_qty
     else:
         closable = position.qty - position.open_sell_qty

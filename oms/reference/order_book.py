@@ -8,7 +8,7 @@ from bisect import bisect_left, insort
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from oms.reference.codes import BUY, SELL
+from oms.messages.enums import Side
 from oms.reference.order import CALL_TIMES, Order
 
 Level = dict[int, Order]  # order_id -> order, in order of arrival
@@ -70,13 +70,13 @@ class Book:
 
     def ladders_of(self, side: int) -> tuple[Ladder, Ladder]:
         """The displayed and the hidden levels of a side."""
-        if side == BUY:
+        if side == Side.BUY:
             return self.bids, self.hidden_bids
         return self.asks, self.hidden_asks
 
     def opposite(self, side: int) -> Ladder:
         """The displayed levels with which an order of this side trades."""
-        return self.asks if side == BUY else self.bids
+        return self.asks if side == Side.BUY else self.bids
 
     def add(self, order: Order) -> None:
         self.home(order).add(order)
@@ -102,13 +102,13 @@ class Book:
         price = levels.best_price()
         if hidden and levels is shown:
             hidden_price = hidden.best_price()
-            if hidden_price > price if side == BUY else hidden_price < price:
+            if hidden_price > price if side == Side.BUY else hidden_price < price:
                 price, levels = hidden_price, hidden
         return next(iter(levels[price].values()))
 
     def first_opposite(self, side: int, worst_price: int) -> Order | None:
         """The order with which one of this side trades next, up to `worst_price`."""
-        first = self.first(SELL if side == BUY else BUY)
+        first = self.first(Side.SELL if side == Side.BUY else Side.BUY)
         if first is None or is_worse(side, first.stands_at(), worst_price):
             return None
         return first
@@ -117,8 +117,8 @@ class Book:
         """The orders with which one of this side could trade, level by level, the best first; at
         one price the displayed ones before the hidden ones.
         """
-        shown, hidden = self.ladders_of(SELL if side == BUY else BUY)
-        prices = sorted({*shown, *hidden}, reverse=side != BUY)
+        shown, hidden = self.ladders_of(Side.SELL if side == Side.BUY else Side.BUY)
+        prices = sorted({*shown, *hidden}, reverse=side != Side.BUY)
         for price in prices:
             if is_worse(side, price, worst_price):
                 return
@@ -153,7 +153,7 @@ class Book:
 
 def is_worse(side: int, price: int, worst_price: int) -> bool:
     """Whether `price` is beyond the worst price of an order of `side`."""
-    return price > worst_price if side == BUY else price < worst_price
+    return price > worst_price if side == Side.BUY else price < worst_price
 
 
 def level_qty(level: Level) -> int:

@@ -1,6 +1,6 @@
 """Lists the live orders of an instrument, for a command that changes all of them."""
 
-from oms.reference.codes import BUY
+from oms.messages.enums import Side
 from oms.reference.order import Order
 from oms.reference.state import Venue
 
@@ -29,7 +29,7 @@ def _sort_hidden(resting: list[Order]) -> list[Order]:
     def turn(order: Order) -> int:
         if not order.is_hidden:
             return 0
-        level = order.side == BUY, order.stands_at()
+        level = order.side == Side.BUY, order.stands_at()
         highest[level] = max(highest.get(level, 0), order.order_id)
         return highest[level]
 

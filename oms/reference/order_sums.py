@@ -7,9 +7,8 @@ only reported, and affect no decision of the engine.
 
 from msgspec.structs import replace
 
-from oms.messages.enums import EventKind, OrdStatus
+from oms.messages.enums import EventKind, OrdStatus, Side
 from oms.messages.reasons import CancelReason
-from oms.reference.codes import BUY
 from oms.reference.draft import Draft
 from oms.reference.money import Trade, TradeSide
 from oms.reference.order import Order, OrderSummary, OrderSums
@@ -125,7 +124,7 @@ def _is_kept(venue: Venue, match_id: int) -> bool:
 
 
 def _place(venue: Venue, match_id: int, side: int) -> int:
-    return 2 * (match_id % venue.trades_max) + (side != BUY)
+    return 2 * (match_id % venue.trades_max) + (side != Side.BUY)
 
 
 def _describe(sums: OrderSums, order: Order, leaves: int) -> None:

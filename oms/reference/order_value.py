@@ -5,9 +5,9 @@ price therefore counts if it is higher. From version 13 on, an open sale keeps t
 valuation. This module changes nothing.
 """
 
+from oms.messages.enums import Phase, Side
 from oms.messages.rule_versions import RULES_SALE_VALUES
 from oms.reference import ticks
-from oms.reference.codes import CONTINUOUS, SELL
 from oms.reference.instrument import Instrument
 from oms.reference.state import Venue
 
@@ -30,10 +30,10 @@ def price_against_bid(
     order, and otherwise the limit. Outside continuous trading, the bid counts only if the
     instrument has no last or reference price.
     """
-    bid = venue.book(instrument.instrument_id).first_opposite(SELL, limit)
+    bid = venue.book(instrument.instrument_id).first_opposite(Side.SELL, limit)
     if bid is None:
         return limit
-    if instrument.phase != CONTINUOUS:
+    if instrument.phase != Phase.CONTINUOUS:
         return bid.stands_at() if is_unpriced(venue, instrument) else limit
     return ticks.price_up(instrument, bid.stands_at()) if is_post_only else bid.stands_at()
 

@@ -5,7 +5,6 @@ Called by risk and by everything that changes phases. Promises: reads only.
 
 from oms.messages.enums import OrdType, Phase, TimeInForce
 from oms.messages.reasons import RejectReason
-from oms.reference.codes import CLOSED, CONTINUOUS
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.records import OrderRecord
@@ -25,9 +24,9 @@ _PHASES_OF_TIME: dict[int, tuple[int, ...]] = {
 def check_phase(venue: Venue, instrument: Instrument) -> Refusal | None:
     """Why no order may enter now."""
     phase = instrument.phase
-    if not venue.numbers.is_day_open or phase == CLOSED:
+    if not venue.numbers.is_day_open or phase == Phase.CLOSED:
         return Refusal(RejectReason.MARKET_CLOSED)
-    if instrument.call.stage or (phase != CONTINUOUS and phase not in COLLECTING):
+    if instrument.call.stage or (phase != Phase.CONTINUOUS and phase not in COLLECTING):
         return Refusal(RejectReason.HALTED)
     return None
 

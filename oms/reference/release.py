@@ -12,7 +12,7 @@ book in order of acceptance when their auction begins, and the uncross waits for
 from msgspec.structs import replace
 
 from oms.bounds import PRICE_MAX
-from oms.messages.enums import EventFlag, PostOnly
+from oms.messages.enums import EventFlag, PostOnly, Side
 from oms.messages.event_records import ASKED
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason, earlier
 from oms.reference import (
@@ -29,7 +29,7 @@ from oms.reference import (
     stop_terms,
     ticks,
 )
-from oms.reference.codes import BUY, HIDES
+from oms.reference.codes import HIDES
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.order_events import Events
@@ -73,7 +73,7 @@ def _release_limit(venue: Venue, events: Events, instrument: Instrument, leg: Or
     record = as_accepted(leg)
     best = venue.book(leg.instrument_id).first_opposite(leg.side, leg.price)
     if best is not None and record.post_only:
-        next_price = ticks.price_down if leg.side == BUY else ticks.price_up
+        next_price = ticks.price_down if leg.side == Side.BUY else ticks.price_up
         price = next_price(instrument, best.stands_at())
         if record.post_only != PostOnly.SLIDE or not 0 < price <= PRICE_MAX:
             removal.cancel_rest(events, leg, CancelReason.POST_ONLY, None)
@@ -123,7 +123,7 @@ def take_for_entry(venue: Venue, events: Events, order: Order) -> bool:
     if _cancel_if_stopped(venue, events, order):
         return False
     order.price = price
-    if order.side != BUY and not order.waits_for_slice():
+    if order.side != Side.BUY and not order.waits_for_slice():
         instrument = venue.instruments[order.instrument_id - 1]
         valued = order_value.sale_price(venue, instrument, price, is_post_only=False)
         order.valuation = max(order.valuation, order_value.valuation_of(venue, valued, limit=price))

@@ -5,6 +5,7 @@ have entered while the instrument had no price, or a wrong one that an operator 
 The account's exposure is always updated with the valuation.
 """
 
+from oms.messages.enums import Side
 from oms.messages.reasons import RejectReason
 from oms.reference import (
     call_price,
@@ -20,7 +21,6 @@ from oms.reference import (
     replace_type,
     risk,
 )
-from oms.reference.codes import BUY
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.order_events import Events
@@ -33,7 +33,7 @@ def follow_replace(venue: Venue, order: Order, record: OrderRecord) -> None:
 
     A replace that only lowers the quantity keeps the old valuation.
     """
-    if order.side == BUY or less_risk.only_lowers(venue, order, record):
+    if order.side == Side.BUY or less_risk.only_lowers(venue, order, record):
         return
     asked = risk.Asked(
         account=venue.accounts[order.account_id - 1],
@@ -53,7 +53,7 @@ def value_open_sales(venue: Venue) -> None:
     A limit leg that still waits for its entry order is skipped, and is valued when it is released.
     """
     for order in venue.live.values():
-        if order.side == BUY:
+        if order.side == Side.BUY:
             continue
         if order.is_waiting():
             price = order.stop_price
@@ -81,7 +81,7 @@ def cancel_undervalued_sale(venue: Venue, events: Events, instrument: Instrument
         or call_price.find(book, instrument, venue.numbers.rule_version).price
     )
     for order in book.orders():
-        if order.side == BUY or order.counted_price() >= price:
+        if order.side == Side.BUY or order.counted_price() >= price:
             continue
         if reason := _limit_broken_at(venue, order, price):
             _cut(venue, events, order, reason)

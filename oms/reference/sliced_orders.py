@@ -10,10 +10,9 @@ Orders with terms that slices cannot keep are matched in one entry: FOK, a minim
 orders, pegs; their matches are counted, too.
 """
 
-from oms.messages.enums import TimeInForce
+from oms.messages.enums import OrdType, TimeInForce
 from oms.messages.reasons import RestatedReason
 from oms.reference import ledger, risk
-from oms.reference.codes import LIMIT
 from oms.reference.order import Order
 from oms.reference.order_events import Events
 from oms.reference.records import OrderRecord
@@ -45,7 +44,7 @@ def wait_for_slice(
     venue: Venue, events: Events, order: Order, limit: int, record: OrderRecord
 ) -> None:
     """Append what is left of the order to the queue; `limit`: its worst price."""
-    if order.ord_type != LIMIT:
+    if order.ord_type != OrdType.LIMIT:
         order.price = limit
     show_anew(venue, events, order, 0)
     order.stop_price, order.self_trade = order.price, record.self_trade

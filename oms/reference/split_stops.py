@@ -13,9 +13,8 @@ nothing. Rounding each price by itself would lose the relations between them, so
 from typing import NamedTuple
 
 from oms.bounds import PRICE_MAX
-from oms.messages.enums import Trigger
+from oms.messages.enums import Side, Trigger
 from oms.reference import fees, link_holds, stop_terms, ticks
-from oms.reference.codes import BUY
 from oms.reference.order import Order
 from oms.reference.split_ratio import Split
 from oms.reference.state import Venue
@@ -33,7 +32,7 @@ class StopPrices(NamedTuple):
 
 def converted(venue: Venue, its: Split, order: Order) -> StopPrices:
     """The prices that a stop order has after the split."""
-    instrument, is_buy = its.instrument, order.side == BUY
+    instrument, is_buy = its.instrument, order.side == Side.BUY
     limit = stop_terms.moved_along(instrument, order) if order.trail else order.price
     limit = its.price_of(limit, is_down=is_buy)
     is_rise = stop_terms.waits_for_rise(order.side, order.trigger)
@@ -67,11 +66,11 @@ def leaves_after(venue: Venue, its: Split, order: Order) -> int:
 
 def added_hold(venue: Venue, its: Split, order: Order, prices: StopPrices) -> int:
     """Return how much more cash a buy order must hold after a split, at its new `prices`."""
-    if order.side != BUY:
+    if order.side != Side.BUY:
         return 0
     if order.link.is_leg:
         link = venue.link_of(order)
-        buys = [leg for leg in link.legs if leg.side == BUY]
+        buys = [leg for leg in link.legs if leg.side == Side.BUY]
         needed = link_holds.cash_for(buys, prices.limit * its.shares(link_holds.largest(buys)))
         return max(needed - link_holds.needs_of(link).cash, 0)
     value = prices.limit * its.shares(order.leaves)
@@ -83,5 +82,5 @@ def _market_price(venue: Venue, its: Split, order: Order) -> int:
     """The price that the order's trigger would see if trading resumed now; 0: there is none."""
     if order.trigger == Trigger.BEST_PRICE:
         top = venue.book(order.instrument_id).top()
-        return top.ask_price if order.side == BUY else top.bid_price
+        return top.ask_price if order.side == Side.BUY else top.bid_price
     return stop_terms.market_price(venue, its.instrument, side=order.side, trigger=order.trigger)

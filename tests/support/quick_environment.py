@@ -5,7 +5,6 @@ would in a fresh clone, and so does every process that the test starts. The envi
 links to this interpreter's packages, so it needs no download and almost no space.
 """
 
-import os
 import sys
 import sysconfig
 import venv
@@ -24,7 +23,7 @@ def create(directory: Path) -> None:
     source = Path(sysconfig.get_path("purelib"))
     installed = {
         canonicalize_name(metadata.PathDistribution(one).name): one
-        for one in source.glob("*.*-info")
+        for one in source.glob("*.dist-info")
     }
     wanted = {"pip", "quorate-venue"} | _with_dependencies(requirements("quick"), installed)
     venv.create(directory, clear=True, symlinks=True)
@@ -62,12 +61,8 @@ def _with_dependencies(wanted: Iterable[str], installed: dict[str, Path]) -> set
 
 def _files_of(info: Path) -> list[Path]:
     """Return a distribution's files, relative to site-packages."""
-    if info.suffix == ".egg-info":  # Older versions of pip use this form for source packages.
-        lines = (info / "installed-files.txt").read_text("utf-8").splitlines()
-        names = [os.path.normpath(Path(info.name, line)) for line in lines]
-    else:
-        lines = (info / "RECORD").read_text("utf-8").splitlines()
-        names = [line.rsplit(",", 2)[0] for line in lines]
+    lines = (info / "RECORD").read_text("utf-8").splitlines()
+    names = [line.rsplit(",", 2)[0] for line in lines]
     return [Path(name) for name in names if "__pycache__" not in name]
 
 

@@ -17,6 +17,9 @@ from tests.support.lists import QUICK_LIST, ROOT, entries, file_of
 
 PROCESSES: Final = ("tests/hosts/", "tests/integration/", "tests/life/", "tests/portability/")
 UNRECORDED_S: Final = 0.7
+QUICK_PART_S: Final = (
+    10  # The estimate for a file of which the quick list names single tests.
+)
 # This file of the release list has no record, and takes so long that it must start early.
 ESTIMATED_S: Final = {"tests/readers/test_new_seeds.py": 2500}
 # On a slow host, the other workers' venues leave the last worker little CPU time. It gets less
@@ -67,6 +70,8 @@ def plan(files, worker_count):
     quick = set(map(file_of, entries(ROOT / QUICK_LIST)))
     recorded = {file: cost.duration_s for file, cost in read_costs(ROOT).files.items()}
     recorded |= ESTIMATED_S
+    if quick.issuperset(files):
+        recorded |= dict.fromkeys(quick.difference(entries(ROOT / QUICK_LIST)), QUICK_PART_S)
     left = {file: recorded.get(file, UNRECORDED_S) for file in files}
     queues, totals_s = [[] for _ in range(worker_count)], [0.0] * worker_count
     while left:

@@ -104,7 +104,7 @@ class Launched(NamedTuple):
                 self.connected.set()
             await _connect(gateways, source_address(self.key_id), relay, *bot)
 
-        # From Python 3.12 on, `async with` would wait for connections that the bot has left open.
+        # `async with` on a server would wait for connections that the bot has left open.
         with contextlib.ExitStack() as servers:
             if self.folder is not None:
                 servers.callback(shutil.rmtree, self.folder, ignore_errors=True)

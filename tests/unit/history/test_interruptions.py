@@ -190,7 +190,7 @@ def test_a_terminal_gets_a_bar(log, tmp_path):
         [*command, "--store", str(tmp_path)],
         stdout=subprocess.PIPE,
         stderr=terminal,
-        env=os.environ | {"TERM": "xterm", "COLUMNS": "120", "PYTHONUTF8": "1"},
+        env=os.environ | {"TERM": "xterm", "COLUMNS": "120"},
     ) as process:
         os.close(terminal)
         shown = b""

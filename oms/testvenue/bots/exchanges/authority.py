@@ -75,7 +75,7 @@ def create_certificates() -> Certificates:
 def _builder(
     subject: str, key: ec.EllipticCurvePublicKey, *, issuer_key: ec.EllipticCurvePublicKey
 ) -> x509.CertificateBuilder:
-    """Strict verifiers, such as Python's from 3.13 on, require both key identifiers."""
+    """Strict verifiers, such as Python's, require both key identifiers."""
     now = datetime.now(UTC)
     issuer_id = x509.AuthorityKeyIdentifier.from_issuer_public_key(issuer_key)
     return (
