@@ -40,9 +40,7 @@ app = typer.Typer()
 def check(
     histories: Annotated[
         list[Path] | None,
-        typer.Argument(
-            metavar="[HISTORIES]...", help="Client history files, or their directories."
-        ),
+        typer.Argument(metavar="HISTORIES", help="Client history files, or their directories."),
     ] = None,
     *,
     log: Annotated[

@@ -34,7 +34,7 @@ User = Annotated[str, typer.Option(help="The user who entered the order (default
 Symbol = Annotated[str, typer.Argument(metavar="SYMBOL", help="The instrument.")]
 Levels = Annotated[
     list[str],
-    typer.Argument(metavar="QTY@PRICE...", help="The quantity in shares and price of each order."),
+    typer.Argument(metavar="QTY@PRICE", help="The quantity in shares and price of each order."),
 ]
 Reason = Annotated[str, typer.Option(help="The reject reason.")]
 
@@ -46,7 +46,7 @@ def fill(
     qty: Annotated[
         str,
         typer.Argument(
-            metavar="[QTY]",
+            metavar="QTY",
             help="A number of shares, a percentage of the order such as 20%, or rest.",
         ),
     ] = "rest",
@@ -165,7 +165,7 @@ def bid(data: Folder, symbol: Symbol, levels: Levels, *, as_json: JsonLines = Fa
 def withdraw(
     data: Folder,
     symbol: Annotated[
-        str, typer.Argument(metavar="[SYMBOL]", help="The instrument (default: all instruments).")
+        str, typer.Argument(metavar="SYMBOL", help="The instrument (default: all instruments).")
     ] = "",
 ) -> None:
     """Cancel the counterparty's bids and offers.

@@ -30,7 +30,7 @@ def administration(
     name: Annotated[str, typer.Argument(metavar="NAME", help="The HTTP gateway, such as h1.")],
     setting: Annotated[
         Setting | None,
-        typer.Argument(metavar="[on|off]", help="The new setting (default: show the setting)."),
+        typer.Argument(metavar="on|off", help="The new setting (default: show the setting)."),
     ] = None,
 ) -> None:
     """Turn administration through an HTTP gateway on or off.

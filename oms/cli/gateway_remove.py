@@ -32,7 +32,7 @@ app = typer.Typer()
 def remove(
     data: Data,
     names: Annotated[
-        list[str], typer.Argument(metavar="NAME...", help="The gateways' names, such as g2 f2.")
+        list[str], typer.Argument(metavar="NAME", help="The gateways' names, such as g2 f2.")
     ],
 ) -> None:
     """Remove gateways from the venue.

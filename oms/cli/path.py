@@ -71,7 +71,7 @@ def cancel(
     data: Folder,
     path_id: Annotated[
         int | None,
-        typer.Argument(metavar="[ID]", help="The number of the path (default: all running paths)."),
+        typer.Argument(metavar="ID", help="The number of the path (default: all running paths)."),
     ] = None,
     *,
     as_json: JsonLines = False,

@@ -11,6 +11,7 @@ import os
 import signal
 import time
 import traceback
+import warnings
 from collections.abc import Iterator
 from enum import Enum, auto
 from pathlib import Path
@@ -52,7 +53,9 @@ def try_entry(
     parent = os.getpid()
     reading, writing = os.pipe()
     with mmap.mmap(-1, 1) as reached, os.fdopen(reading, errors="replace") as errors:
-        child = os.fork()
+        # Python warns if a library has started threads. The child calls no such library.
+        with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+            child = os.fork()
         if not child:
             try:
                 _detach(error_fd=writing)

@@ -70,8 +70,10 @@ _FIXTURE_TYPES: Final = (
     "FixLoginMaker",
 )
 _UNPACKED: Final = re.compile(r"^(?:\*<class '|(?:typing\.)?Unpack\[|\*)([\w.]+)(?:'>|\])?$")
-_TYPE_VARIABLE: Final = re.compile(r"~_?(\w+)")
-_MODULE_PATH: Final = re.compile(r"\b(?:oms|collections|pathlib|typing|decimal)(?:\.[a-z_]+)*\.")
+_TYPE_VARIABLE: Final = re.compile(r"[~+]_?(\w+)")
+_MODULE_PATH: Final = re.compile(
+    r"\b(?:oms|collections|pathlib|typing|decimal|numpy\._typing)(?:\.[a-z_]+)*\."
+)
 
 
 def pages() -> dict[str, Callable[[], str]]:

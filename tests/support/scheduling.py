@@ -17,9 +17,7 @@ from tests.support.lists import QUICK_LIST, ROOT, entries, file_of
 
 PROCESSES: Final = ("tests/hosts/", "tests/integration/", "tests/life/", "tests/portability/")
 UNRECORDED_S: Final = 0.7
-QUICK_PART_S: Final = (
-    10  # The estimate for a file of which the quick list names single tests.
-)
+QUICK_PART_S: Final = 10  # The estimate for a file of which the quick list names single tests.
 # This file of the release list has no record, and takes so long that it must start early.
 ESTIMATED_S: Final = {"tests/readers/test_new_seeds.py": 2500}
 # On a slow host, the other workers' venues leave the last worker little CPU time. It gets less

@@ -1,25 +1,27 @@
-"""Describes the commands and options of `oms admin`. It also runs against an older release.
+"""Describes the commands and options of `oms admin`.
 
 `python tests/unit/cli/command_tree.py` prints the description as JSON, one command on each line.
 """
 
 import json
+from pathlib import Path
 
 from typer.core import TyperGroup
 from typer.main import get_command
 
+from oms.cli.later import resolved
 from oms.cli.main import app
 
-
-def _loaded(command):
-    return command.callback() if type(command).__name__ == "_Later" else command
+# The recorded description has the names of Click's types.
+_TYPES = {bool: "BoolParamType", int: "IntParamType", str: "StringParamType", Path: "TyperPath"}
+_RANGES = {int: "IntRange", float: "FloatRange"}
 
 
 def _parameter(parameter):
-    kind = parameter.type
+    kind = parameter.type_descriptor
     return {
-        "type": type(kind).__name__,
-        "range": [getattr(kind, "min", None), getattr(kind, "max", None)],
+        "type": (_RANGES if kind.is_ranged else _TYPES).get(kind.item_type),
+        "range": [parameter.min, parameter.max],
         "required": parameter.required,
         "default": parameter.default,
         "count": "many" if parameter.multiple or parameter.nargs < 0 else "one",
@@ -29,7 +31,7 @@ def _parameter(parameter):
 
 def commands(command=None, words=()):
     """Return the arguments in order and the options by spelling, for each command's words."""
-    command = _loaded(command or get_command(app).commands["admin"])
+    command = resolved(command or get_command(app).commands["admin"])
     if isinstance(command, TyperGroup):
         found = {}
         for name, child in sorted(command.commands.items()):

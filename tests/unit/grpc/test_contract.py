@@ -24,7 +24,7 @@ STRUCTS = {
 OF_HTTP = {"Fault", "Problem"}  # gRPC has statuses with details
 
 
-def test_messages_are_what_the_oldest_tools_make(tmp_path: Path) -> None:
+def test_messages_are_what_the_locked_tools_make(tmp_path: Path) -> None:
     """After a change of quorate.proto they are made by this command, with `.` for the path. The
     places of messages in the description are left out: only protobuf without its C parts needs
     them.
