@@ -1,5 +1,6 @@
 """The kinds of gateways. A new protocol is a row here, and its program (docs/extending.md)."""
 
+import re
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
@@ -17,7 +18,7 @@ class GatewayKind(NamedTuple):
     protocol: Protocol  # of its clients' sessions in the log
     is_in_new_venues: bool  # whether `oms up` makes one
     extra: str = ""  # the extra of this package that it needs
-    needs: Mapping[str, tuple[int, int]] = {}  # the extra's packages with their lowest versions
+    needs: Mapping[str, tuple[int, ...]] = {}  # the extra's packages with their lowest versions
     ports: int = 1  # how many consecutive ports it listens on
     late_imports: tuple[str, ...] = ()  # Large modules that the program imports in its `main`.
     takes_orders: bool = True  # It must match the attribute of the same name in the program.
@@ -63,10 +64,11 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
         is_in_new_venues=True,
         extra="grpc",
         needs={
-            "grpcio": (1, 76),
-            "grpcio-health-checking": (1, 76),
-            "grpcio-reflection": (1, 76),
-            "googleapis-common-protos": (1, 69),
+            "grpcio": (1, 86, 1),
+            "grpcio-health-checking": (1, 86, 1),
+            "grpcio-reflection": (1, 86, 1),
+            "googleapis-common-protos": (1, 76, 1),
+            "protobuf": (7, 37, 1),
         },
         late_imports=("oms.gateways.grpc.server",),
     ),
@@ -108,14 +110,14 @@ def is_installed(kind: GatewayKind) -> bool:
     return all(_has_package(name, least) for name, least in kind.needs.items())
 
 
-def _has_package(name: str, least: tuple[int, int]) -> bool:
+def _has_package(name: str, least: tuple[int, ...]) -> bool:
     from importlib import metadata  # noqa: PLC0415 - few verbs ask, and it takes its time
 
     try:
-        major, minor = metadata.version(name).split(".")[:2]
+        numbers = re.findall(r"[0-9]+", metadata.version(name))
     except metadata.PackageNotFoundError:
         return False
-    return (int(major), int(minor)) >= least
+    return tuple(map(int, numbers)) >= least
 
 
 class Gateway(NamedTuple):

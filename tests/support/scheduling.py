@@ -68,6 +68,7 @@ def plan(files, worker_count):
     quick = set(map(file_of, entries(ROOT / QUICK_LIST)))
     recorded = {file: cost.duration_s for file, cost in read_costs(ROOT).files.items()}
     recorded |= ESTIMATED_S
+    files = list(files)
     if quick.issuperset(files):
         recorded |= dict.fromkeys(quick.difference(entries(ROOT / QUICK_LIST)), QUICK_PART_S)
     left = {file: recorded.get(file, UNRECORDED_S) for file in files}

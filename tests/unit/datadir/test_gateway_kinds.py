@@ -84,5 +84,5 @@ def test_what_a_gateway_needs_is_what_its_extra_installs() -> None:
     project = tomllib.loads((Path(__file__).parents[3] / "pyproject.toml").read_text())["project"]
     for kind in KINDS.values():
         if kind.extra:
-            wanted = {f"{name}>={major}.{minor}" for name, (major, minor) in kind.needs.items()}
+            wanted = {f"{name}>={'.'.join(map(str, low))}" for name, low in kind.needs.items()}
             assert wanted == set(project["optional-dependencies"][kind.extra])

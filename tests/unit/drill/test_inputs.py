@@ -10,7 +10,7 @@ import pytest
 from typer.testing import CliRunner
 
 from oms.cli import drill as command
-from oms.drill import drill, gaps, stage
+from oms.drill import gaps, stage
 from oms.drill.options import GAP_SCENARIOS
 from oms.drill.probe import read_probe
 from oms.drill.scenarios import SCENARIOS
@@ -59,7 +59,7 @@ def test_a_failure_of_the_drill_is_no_verdict_and_leaves_no_old_report(invoke, m
     def fail(*_):
         raise error
 
-    monkeypatch.setattr(drill, "run_drill", fail)
+    monkeypatch.setattr(command, "run_drill", fail)
     Path("report.json").write_text('{"result": "passed"}')
     assert invoke("--out . -- true").exit_code == 3
     assert not Path("report.json").exists()
