@@ -196,7 +196,8 @@ def timed_venue(build: Path, config: VenueConfig, data: Path) -> Iterator[tuple[
     """Run a venue without rate limits, and provide its HTTP gateway's meter and port."""
     library, turns = data.with_name("turn_timer.so"), data.with_name("turns")
     source = Path(__file__).with_name("turn_timer.c")
-    subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", library, source, "-ldl"], check=True)
+    flags = ["-std=gnu23", "-O2", "-shared", "-fPIC"]
+    subprocess.run(["cc", *flags, "-o", library, source, "-ldl"], check=True)
     LocalVenue.format(data, config, node_count=1, others=["http"]).close()
     for path in data.rglob("gateway.toml"):
         path.write_text(re.sub(r"(_per_second = ).*", r"\g<1>100000", path.read_text()))

@@ -32,7 +32,7 @@ from perf.compare_builds import Times, timed
 from perf.figures import show
 
 SOURCE: Final = Path(__file__).with_name("least_sweep.c")
-FLAGS: Final = ("-O3", "-maes", "-fno-strict-aliasing", "-shared", "-fPIC")
+FLAGS: Final = ("-std=gnu23", "-O3", "-maes", "-fno-strict-aliasing", "-shared", "-fPIC")
 PARTIES: Final = 16  # as in the program
 BATCH: Final = 256
 EVENTS_MAX: Final = 1 << 16  # of one entry

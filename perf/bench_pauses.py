@@ -31,7 +31,7 @@ def preload_turn_timer(folder: Path, *, logged_us: int = 500) -> Path:
     """Make the processes that start from now on log their long turns, and return the log."""
     library, log = folder / "turn_timer.so", folder / "turns"
     source = Path(__file__).with_name("turn_timer.c")
-    flags = ["-O2", "-shared", "-fPIC", f"-DLOGGED_US={logged_us}"]
+    flags = ["-std=gnu23", "-O2", "-shared", "-fPIC", f"-DLOGGED_US={logged_us}"]
     subprocess.run(["cc", *flags, "-o", library, source, "-ldl"], check=True)
     os.environ.update(LD_PRELOAD=str(library), TURN_LOG=str(log))
     return log

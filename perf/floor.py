@@ -75,7 +75,7 @@ def floor() -> Iterator[Measured]:
         program = f"{folder}/floor"
         source = Path(__file__).with_suffix(".c")
         paths = [str(library), f"-Wl,-rpath,{library.parent}"]
-        subprocess.run(["cc", "-O2", "-o", program, str(source), *paths], check=True)
+        subprocess.run(["cc", "-std=gnu23", "-O2", "-o", program, str(source), *paths], check=True)
         pids = []
         for words in (
             ("follower", first, f"{folder}/log1"),

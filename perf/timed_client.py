@@ -223,5 +223,6 @@ def _describe_failure(result: int, connections: ctypes.Array[_Connection], faile
 def _library() -> ctypes.CDLL:
     with TemporaryDirectory() as folder:
         library, source = f"{folder}/timed_client.so", Path(__file__).with_suffix(".c")
-        subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", library, source], check=True)
+        flags = ["-std=gnu23", "-O2", "-shared", "-fPIC"]
+        subprocess.run(["cc", *flags, "-o", library, source], check=True)
         return ctypes.CDLL(library)

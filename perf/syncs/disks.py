@@ -46,7 +46,8 @@ def slow_disks() -> Iterator[SlowDisks]:
     with TemporaryDirectory() as folder:
         library, path = Path(folder, "slow_syncs.so"), Path(folder, "disks")
         source = Path(__file__).with_name("slow_syncs.c")
-        subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", library, source, "-lm"], check=True)
+        flags = ["-std=gnu23", "-O2", "-shared", "-fPIC"]
+        subprocess.run(["cc", *flags, "-o", library, source, "-lm"], check=True)
         path.write_bytes(bytes(len(NODES) * _DISK.size))
         os.environ.update(LD_PRELOAD=str(library), SLOW_SYNCS=str(path))
         try:

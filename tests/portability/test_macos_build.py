@@ -109,5 +109,6 @@ def test_every_module_compiles_and_links_for_macos(processor, tmp_path):
 @pytest.mark.skipif(sys.platform != "linux", reason="The program uses Linux's mincore.")
 def test_an_array_grows_without_mremap(tmp_path):
     source, program = Path(__file__).with_name("without_mremap.c"), tmp_path / "without_mremap"
-    run("cc", "-Wall", "-Wextra", "-Werror", f"-I{ROOT}/oms/_core", source, "-o", program)
+    options = ["-std=gnu23", "-Wall", "-Wextra", "-Werror", f"-I{ROOT}/oms/_core"]
+    run("cc", *options, source, "-o", program)
     assert run(program) == "70 arrays grew.\n"

@@ -44,7 +44,8 @@ class ShiftedClock:
         shift.write_bytes(bytes(8))
         with shift.open("r+b") as file:
             self._shift_ns = ctypes.c_int64.from_buffer(mmap.mmap(file.fileno(), 0))
-        command = ["cc", "-shared", "-fPIC", f'-DSHIFT_FILE="{shift}"', "-o", library, "-xc", "-"]
+        options = ["-std=gnu23", "-shared", "-fPIC", f'-DSHIFT_FILE="{shift}"']
+        command = ["cc", *options, "-o", library, "-xc", "-"]
         subprocess.run(command, input=_SOURCE, text=True, check=True)
         self.environment = os.environ | {"LD_PRELOAD": str(library)}
 

@@ -33,7 +33,7 @@ def rounds(tmp_path_factory: pytest.TempPathFactory) -> ctypes.CDLL:
     folder = tmp_path_factory.mktemp("rounds")
     (folder / "rounds.c").write_text(SOURCE)
     library = folder / "rounds.so"
-    options = ["-O2", "-shared", "-fPIC", f"-I{CORE}", "-o", str(library)]
+    options = ["-std=gnu23", "-O2", "-shared", "-fPIC", f"-I{CORE}", "-o", str(library)]
     subprocess.run([compiler, *options, str(folder / "rounds.c")], check=True)
     return ctypes.CDLL(str(library))
 
