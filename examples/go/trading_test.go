@@ -40,8 +40,8 @@ func (u *user) place(request object) (placed order, attempts int) {
 		if err == nil {
 			return placed, attempts
 		}
-		var rejection *problem
-		isFinal := errors.As(err, &rejection) && rejection.Status < 500
+		rejection, isRejected := errors.AsType[*problem](err)
+		isFinal := isRejected && rejection.Status < 500
 		if isFinal || time.Now().After(deadline) {
 			u.t.Fatalf("order %v: %v", request["client_order_id"], err)
 		}
@@ -146,8 +146,8 @@ func TestADepositIsAppliedOnceUntilTheNextReset(t *testing.T) {
 func TestOnlyAnAdministratorControlsTheVenue(t *testing.T) {
 	trader := freshVenue(t).addTrader(object{})
 	err := trader.call(http.MethodPost, "/v1/test/kill", "", object{"process": "leader"}, nil)
-	var rejection *problem
-	if !errors.As(err, &rejection) {
+	rejection, isRejected := errors.AsType[*problem](err)
+	if !isRejected {
 		t.Fatalf("the request was not rejected: %v", err)
 	}
 	expect(t, "the error code", rejection.Code, "FORBIDDEN")

@@ -10,10 +10,10 @@ package trading
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/base32"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -47,10 +47,7 @@ type user struct {
 }
 
 func setting(name, otherwise string) string {
-	if value := os.Getenv(name); value != "" {
-		return value
-	}
-	return otherwise
+	return cmp.Or(os.Getenv(name), otherwise)
 }
 
 func logIn(t *testing.T, name, password string) *user {
@@ -85,12 +82,8 @@ func freshVenue(t *testing.T) *user {
 // users, so the name is random.
 func (admin *user) addTrader(shares object) *user {
 	admin.t.Helper()
-	random := make([]byte, 5)
-	if _, err := rand.Read(random); err != nil {
-		admin.t.Fatal(err)
-	}
-	code := base32.StdEncoding.EncodeToString(random)
-	request := object{"name": "T" + code[:5], "account": "T" + code[5:], "shares": shares}
+	code := rand.Text()
+	request := object{"name": "T" + code[:5], "account": "T" + code[5:8], "shares": shares}
 	var added struct{ User, Password, Account string }
 	admin.post("/v1/admin/add-trader", request, &added)
 	trader := logIn(admin.t, added.User, added.Password)
