@@ -4,8 +4,6 @@
 // Events:   NAME logon, NAME logout, NAME stopped, NAME app FIELDS, NAME error TEXT
 //
 // FIELDS are separated by "|", and begin with MsgType (35).
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
 import java.util.HashMap;
 import java.util.Map;
 import quickfix.*;
@@ -22,7 +20,7 @@ public final class Driver extends ApplicationAdapter {
         initiator = new SocketInitiator(this, new FileStoreFactory(settings), settings,
                 new FileLogFactory(settings), new DefaultMessageFactory());
         initiator.start();
-        session = initiator.getManagedSessions().get(0);
+        session = initiator.getManagedSessions().getFirst();
     }
 
     @Override
@@ -62,21 +60,19 @@ public final class Driver extends ApplicationAdapter {
                 : MessageUtils.toApplVerID(beginString);
         DataDictionaryProvider dictionaries = session.getDataDictionaryProvider();
         String text = "8=" + beginString + "|9=0|" + fields + "|10=000|";
-        Message message = new Message();
-        message.fromString(text.replace('|', '\u0001'),
+        return new Message(text.replace('|', '\u0001'),
                 dictionaries.getSessionDataDictionary(beginString),
-                dictionaries.getApplicationDataDictionary(version), false);
-        return message;
+                dictionaries.getApplicationDataDictionary(version),
+                session.getValidationSettings(), false);
     }
 
     static void report(String name, String event, String text) {
-        System.out.println(name + " " + event + " " + text.replace('\u0001', '|').replace('\n', ' '));
+        IO.println(name + " " + event + " " + text.replace('\u0001', '|').replace('\n', ' '));
     }
 
-    public static void main(String[] arguments) throws Exception {
+    static void main() {
         Map<String, Driver> drivers = new HashMap<>();
-        BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
-        for (String line = input.readLine(); line != null; line = input.readLine()) {
+        for (String line = IO.readln(); line != null; line = IO.readln()) {
             String[] words = line.split(" ", 3);
             try {
                 if (words[1].equals("start")) {

@@ -18,7 +18,7 @@ def venue_config():
 def jvm():
     jars = Path(os.environ.get("QUICKFIXJ_JARS", HERE / "target" / "dependency"))
     if not any(jars.glob("quickfixj-core*.jar")):
-        pytest.exit(f"QuickFIX/J is not in {jars}; run `mvn dependency:copy-dependencies`")
+        pytest.exit(f"QuickFIX/J is not in {jars}; run `mvn validate dependency:copy-dependencies`")
     running = Jvm(jars)
     yield running
     running.close()

@@ -1,11 +1,11 @@
-<!-- The libraries of Driver.java. `mvn dependency:copy-dependencies` downloads them. -->
+<!-- The libraries of Driver.java. `mvn validate dependency:copy-dependencies` downloads them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>example</groupId>
   <artifactId>fix-certification</artifactId>
   <version>1</version>
   <properties>
-    <quickfixj.version>2.3.1</quickfixj.version>
+    <quickfixj.version>3.0.2</quickfixj.version>
   </properties>
   <dependencies>
     <dependency>
@@ -15,23 +15,31 @@
     </dependency>
     <dependency>
       <groupId>org.quickfixj</groupId>
-      <artifactId>quickfixj-messages-fix42</artifactId>
-      <version>${quickfixj.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.quickfixj</groupId>
-      <artifactId>quickfixj-messages-fix44</artifactId>
-      <version>${quickfixj.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.quickfixj</groupId>
-      <artifactId>quickfixj-messages-fixt11</artifactId>
-      <version>${quickfixj.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.quickfixj</groupId>
-      <artifactId>quickfixj-messages-fix50sp2</artifactId>
+      <artifactId>quickfixj-messages-all</artifactId>
       <version>${quickfixj.version}</version>
     </dependency>
   </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.11.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <executions>
+          <execution>
+            <goals><goal>enforce</goal></goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion><version>25</version></requireJavaVersion>
+                <requireMavenVersion><version>3.10</version></requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

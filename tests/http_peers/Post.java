@@ -1,19 +1,14 @@
-import java.io.ByteArrayInputStream;
-import java.net.URI;
+// Posts a body to a URL with a length, in chunks and with Expect, and prints each response.
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.util.List;
 
-/** Posts a body to a URL with a length, in chunks and with Expect, and prints each response. */
-public class Post {
-    public static void main(String[] args) throws Exception {
-        var client = HttpClient.newHttpClient();
-        var plain = HttpRequest.newBuilder(URI.create(args[0])).POST(BodyPublishers.ofString(args[1]));
-        var stream = BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(args[1].getBytes()));
-        for (var request : List.of(plain, plain.copy().POST(stream), plain.copy().expectContinue(true))) {
-            System.out.println(client.send(request.build(), BodyHandlers.ofString()).body());
-        }
+void main(String[] args) throws Exception {
+    var client = HttpClient.newHttpClient();
+    var plain = HttpRequest.newBuilder(URI.create(args[0])).POST(BodyPublishers.ofString(args[1]));
+    var stream = BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(args[1].getBytes()));
+    for (var request : List.of(plain, plain.copy().POST(stream), plain.copy().expectContinue(true))) {
+        IO.println(client.send(request.build(), BodyHandlers.ofString()).body());
     }
 }

@@ -45,7 +45,7 @@ def test_the_fix_certification_suite_passes(tmp_path):
     project = tmp_path / "fix_certification"
     shutil.copytree(ROOT / "examples" / "fix_certification", project)
     artifacts = re.findall(r"<artifactId>(quickfixj-.*)<", (project / "pom.xml").read_text())
-    assert sorted(artifacts) == sorted(
+    assert sorted([*artifacts, "quickfixj-base"]) == sorted(  # The core depends on the base.
         jar.name.rpartition("-")[0] for jar in JARS.glob("quickfixj-*.jar")
     )
     (command,) = re.findall(r"^pytest .*$", (project / "README.md").read_text(), re.MULTILINE)

@@ -49,8 +49,8 @@ def fetched(command: Sequence[str], cwd: Path) -> str:
 def build_quickfixj(directory: Path) -> list[str]:
     """Fetch QuickFIX/J, compile its peer, and return the command that runs the peer."""
     project = PEERS / "quickfixj"
-    words = ["-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={directory}"]
-    fetched(["mvn", "-f", str(project / "pom.xml"), *words], directory)
+    words = ["validate", "dependency:copy-dependencies", f"-DoutputDirectory={directory}"]
+    fetched(["mvn", "-q", "-B", "-f", str(project / "pom.xml"), *words], directory)
     fetched(["javac", "-cp", f"{directory}/*", "-d", ".", str(project / "Peer.java")], directory)
     # A short run does not repay the optimizing compiler or the parallel garbage collector.
     options = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]

@@ -81,7 +81,7 @@ class ForeignDictionary:
 
 
 def _texts(name: str) -> Iterator[bytes]:
-    for jar in sorted(JARS.glob(f"quickfixj-messages-{name.lower()}-*.jar")):
+    for jar in sorted(JARS.glob("quickfixj-messages-all-*.jar")):
         with zipfile.ZipFile(jar) as archive:
             yield archive.read(f"{name}.xml")
 

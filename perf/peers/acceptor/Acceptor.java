@@ -61,7 +61,7 @@ public final class Acceptor extends ApplicationAdapter {
     public void fromApp(Message request, SessionID session)
         throws FieldNotFound, UnsupportedMessageType {
         char execType = switch (request.getHeader().getString(MsgType.FIELD)) {
-            case MsgType.ORDER_SINGLE -> ExecType.NEW;
+            case MsgType.NEW_ORDER_SINGLE -> ExecType.NEW;
             case MsgType.ORDER_CANCEL_REPLACE_REQUEST -> ExecType.REPLACED;
             case MsgType.ORDER_CANCEL_REQUEST -> ExecType.CANCELED;
             default -> throw new UnsupportedMessageType();

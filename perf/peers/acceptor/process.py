@@ -21,7 +21,7 @@ _POM: Final = OWN / "tests/fix_peers/quickfixj/pom.xml"
 
 def build(folder: Path) -> str:
     """Compile the acceptor into the directory, and return the version of QuickFIX/J."""
-    fetch = ["mvn", "-q", "-B", "-f", str(_POM), "dependency:copy-dependencies"]
+    fetch = ["mvn", "-q", "-B", "-f", str(_POM), "validate", "dependency:copy-dependencies"]
     source = str(Path(__file__).with_name("Acceptor.java"))
     for command in (
         [*fetch, f"-DoutputDirectory={folder}"],
