@@ -26,8 +26,6 @@ TOOLS: Final = {
     "initdb": ['"initdb"'],
     "ip": ['"ip"', "networks.why_not", "can_have_networks"],
     "nginx": ['"haproxy"'],  # The two proxies are downloaded together.
-    "node": ['"npm"', 'which("node")', ".mjs"],
-    "npm": ['"npm"'],
     "openssl": ['"openssl'],
     "promtool": [f"prometheus import {name}" for name in ("Prometheus", "complaints", "program")],
     "quickfix": ["import build_quickfixcpp"],  # This is a library, which only a release test uses.

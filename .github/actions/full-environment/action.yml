@@ -14,7 +14,16 @@ runs:
     - uses: actions/setup-java@v6
       with:
         distribution: temurin
-        java-version: "17"
+        java-version: "25"
+    # setup-java does not install Maven, so the runner's own Maven downloads the required release.
+    - run: |
+        mvn -q -B dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=.
+        echo "$PWD/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
+      working-directory: ${{ runner.temp }}
+      shell: bash
+    - uses: actions/setup-node@v7
+      with:
+        node-version: "26"
     - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none

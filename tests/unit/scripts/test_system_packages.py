@@ -14,8 +14,8 @@ ROOT = Path(__file__).resolve().parents[3]
 INSTALL = "apt-get -q -o DPkg::Lock::Timeout=120 install -y --no-install-recommends faketime"
 REAL_PROGRAMS = ("bash", "dirname", "env", "sed", "sleep", "tail", "true")
 PRESENT = (
-    "curl", "openssl", "ip", "chromedriver", "promtool", "systemd-nspawn", "tshark", "node", "npm",
-    "initdb", "docker-compose", "ssh", "dropbear", "nginx", "haproxy",
+    "curl", "openssl", "ip", "chromedriver", "promtool", "systemd-nspawn", "tshark", "initdb",
+    "docker-compose", "ssh", "dropbear", "nginx", "haproxy",
 )  # fmt: skip
 
 
