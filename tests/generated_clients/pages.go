@@ -31,7 +31,7 @@ func main() {
 	token := must(api.PostTokens(context.Background()).TokenRequest(*login).Execute())
 	asUser := context.WithValue(context.Background(), quorate.ContextAccessToken, token.Token)
 	query := api.GetOrders(asUser).Account("A1").Limit(2)
-	for number := 0; number < 5; number++ {
+	for number := range 5 {
 		entry := quorate.NewOrderEntryWithDefaults()
 		entry.SetClientOrderId(fmt.Sprintf("order-%d", number))
 		entry.SetAccount("A1")

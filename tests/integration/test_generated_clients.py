@@ -14,7 +14,7 @@ from oms.gateways.http.pages import openapi_json
 from tests.unit.gateways.served_api import play
 
 PROGRAMS = Path(__file__).parents[1] / "generated_clients"
-GENERATOR = "org.openapitools:openapi-generator-cli:7.16.0"
+GENERATOR = "org.openapitools:openapi-generator-cli:7.27.0"
 ONLY_CODE = "--global-property=apiTests=false,modelTests=false,apiDocs=false,modelDocs=false"
 MISSING = [name for name in ("mvn", "npm", "go") if shutil.which(name) is None]
 
@@ -45,8 +45,8 @@ def generate(tmp_path_factory):
 def typescript(generate, directory):
     generate(directory, "-g", "typescript-fetch")
     shutil.copy(PROGRAMS / "pages.ts", directory)
-    run(directory, "npm", "install", "--prefix", ".", "--no-audit", "typescript@5")
-    options = ("--strict", "--target", "es2022", "--module", "commonjs", "--outDir", "out")
+    run(directory, "npm", "install", "--prefix", ".", "--no-audit", "typescript@7")
+    options = ("--strict", "--target", "esnext", "--module", "nodenext", "--outDir", "out")
     run(directory, "node_modules/.bin/tsc", *options, "pages.ts")
     return "node", "out/pages.js"
 
