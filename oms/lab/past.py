@@ -15,8 +15,6 @@ from pathlib import Path
 from typing import Final
 
 import msgspec
-import numpy as np
-import numpy.typing as npt
 
 from oms._core.engine import Engine, Tape
 from oms.admin.trading_day import zone
@@ -41,9 +39,6 @@ MOMENTS_MAX: Final = 16
 MOMENTS_BYTES_MAX: Final = 1 << 28  # of all snapshots of a log
 MOMENT_EVERY_BYTES: Final = 1 << 27  # between two snapshots; a shorter log has none
 FOREVER_NS: Final = 1 << 62
-
-# A `Tape` must not keep a memoryview: Python 3.11 crashes if it collects both in a reference cycle.
-LogBytes = npt.NDArray[np.uint8]
 
 
 class Moments(msgspec.Struct, frozen=True, array_like=True):
@@ -96,7 +91,7 @@ class Past:
             venue.engine.restore(near)
         venue.engine.play(tape, until_ns)
         venue.moments.found += [one for one in self._moments if one.end <= tape.at]
-        venue.go_on(self.data.data[: tape.at])
+        venue.go_on(self.data[: tape.at])
         if broker := broker_for(venue.directory):
             venue.use_broker(broker)
         return venue, Tape(self.data, at=tape.at)
@@ -109,7 +104,7 @@ class Past:
         venue, events = Venue(0), bytearray()
         venue.engine.restore(self._moments[-1].state)
         venue.moments.found += self._moments
-        venue.go_on(self.data.data)
+        venue.go_on(self.data)
         for start, end in reversed(list(pairwise([Moment(0, 0, b""), *self._moments]))):
             if len(self.data) - start.end > size_max:
                 return
@@ -169,14 +164,14 @@ def is_log(path: Path) -> bool:
     return False
 
 
-def _map_file(path: Path) -> tuple[LogBytes, Description]:
+def _map_file(path: Path) -> tuple[memoryview, Description]:
     log = LogFile(path)
     with path.open("rb") as file:
         data = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)
-    return np.frombuffer(data, np.uint8, offset=log.header.size), log.header.description
+    return memoryview(data)[log.header.size :], log.header.description
 
 
-def _read_folder(path: Path) -> tuple[LogBytes, Description]:
+def _read_folder(path: Path) -> tuple[memoryview, Description]:
     """The log of one node of a venue, which may be running, or that of a backup."""
     if (path / FILE).exists():
         kept = read_backup(path)
@@ -210,10 +205,10 @@ def _read_folder(path: Path) -> tuple[LogBytes, Description]:
             numbered(one.log_index, one.batch) for one in reader.entries(1, last) if one.is_ours
         ]
     batches += (numbered(one.log_index, one.batch) for one in later)
-    return np.frombuffer(b"".join(batches), np.uint8), Description(time_zone)
+    return memoryview(b"".join(batches)), Description(time_zone)
 
 
-def _find_moments(path: Path, data: LogBytes) -> list[Moment]:
+def _find_moments(path: Path, data: memoryview) -> list[Moment]:
     """The snapshots beside the log, or new ones. Raises: ValueError without a whole entry."""
     kept, changed_ns = path.with_name(f"{path.name}.moments"), path.stat().st_mtime_ns
     with suppress(OSError, ValueError):  # msgspec's errors are ValueErrors
@@ -237,7 +232,7 @@ def _has_moments(path: Path) -> bool:
     return True
 
 
-def _make_moments(data: LogBytes) -> list[Moment]:
+def _make_moments(data: memoryview) -> list[Moment]:
     engine, tape = Engine(is_embedded=True), Tape(data)
     found: list[Moment] = []
     while tape.at < len(data):

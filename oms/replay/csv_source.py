@@ -179,7 +179,7 @@ def _parse_with_numpy(text: str, header: Header, dtypes: Mapping[int, str]) -> C
     fields = [(str(place), dtypes.get(place, "U1")) for place in range(len(header.names))]
     try:
         with warnings.catch_warnings():
-            warnings.simplefilter("error")  # Older versions of numpy only warn about 1.5e15 as i8.
+            warnings.simplefilter("error")  # NumPy only warns if all lines are empty.
             rows = np.loadtxt(
                 lines, np.dtype(fields), delimiter=header.separator, comments=None, quotechar='"',
                 ndmin=1,

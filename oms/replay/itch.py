@@ -137,9 +137,8 @@ def _messages_of_others(locates: Collection[bytes]) -> re.Pattern[bytes]:
     forms = [
         rb"\x00%b.(?!%b).{%d}" % (re.escape(bytes([size])), wanted, size - 1) for size in _LENGTHS
     ]
-    # The limit bounds the matcher's stack. A possessive `*+` gives wrong matches before Python
-    # 3.11.5, and Debian 12 has 3.11.2.
-    return re.compile(b"(?:%b){0,1000}" % b"|".join(forms), re.DOTALL)
+    # The repetition is possessive, so that the matcher's stack does not grow.
+    return re.compile(b"(?:%b)*+" % b"|".join(forms), re.DOTALL)
 
 
 def _choose(data: bytes, name: str, symbols: Sequence[str | None]) -> dict[bytes, str]:

@@ -4,7 +4,7 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field, fields
 from decimal import Decimal
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import Final, Protocol
 
 import numpy as np
 
@@ -31,9 +31,7 @@ from oms.messages.trips import trip_at
 from oms.messages.words import EXACT_REFUSALS
 from oms.replay.packets import Integers
 from oms.replay.units import Units, decimal_text
-
-if TYPE_CHECKING:
-    from oms.lab.backtest.run import Run
+lazy from oms.lab.backtest.run import Run
 
 DIFFERENT_SHARE_MAX: Final = 0.05  # of the time; beyond, the result is about another market
 
@@ -184,15 +182,10 @@ class Report(_WithRun):
         """All warnings of the summary, with those about the file first."""
         return (*poor_agreement(self.agreements), *self._own_warnings())
 
-
-def _restore(report: Report, values: Sequence[object]) -> None:
-    """Unpickle a report. One from an earlier release lacks the last fields."""
-    for place, one in enumerate(fields(report)):
-        object.__setattr__(report, one.name, values[place] if place < len(values) else one.default)
-
-
-# In early versions of Python 3.11, `dataclass` would replace a method in the class.
-Report.__setstate__ = _restore  # type: ignore[attr-defined]
+    def __setstate__(self, values: Sequence[object]) -> None:
+        """Unpickle a report. One from an earlier release lacks the last fields."""
+        for at, one in enumerate(fields(self)):
+            object.__setattr__(self, one.name, values[at] if at < len(values) else one.default)
 
 
 def attach_run(report: Report, run: Run) -> None:
