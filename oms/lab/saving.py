@@ -10,7 +10,7 @@ import os
 from collections.abc import Sequence
 from dataclasses import asdict
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import astuple
 
@@ -23,10 +23,8 @@ from oms.history.log_header import MAGIC, Description, SavedTerms, ScaledUnits
 from oms.lab.user_path import user_path
 from oms.runtime.output_files import Recognizer, replaced_file
 from oms.transport.published_keys import CLUSTER_FILE
-
-if TYPE_CHECKING:
-    from oms.lab.backtest.terms import Terms
-    from oms.replay.units import Units
+lazy from oms.lab.backtest.terms import Terms
+lazy from oms.replay.units import Units
 
 # A directory is recognized by any one of these groups of entries. A single name would not do: a
 # project may well have a `venue.toml` with its configuration.

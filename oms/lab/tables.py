@@ -7,15 +7,13 @@ Polars both take the zone from such a list. Neither library is imported unless i
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from html import escape
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 from zoneinfo import ZoneInfo
 
 import numpy as np
 import numpy.typing as npt
-
-if TYPE_CHECKING:
-    import pandas as pd
-    import polars as pl
+lazy import pandas as pd
+lazy import polars as pl
 
 Column = npt.NDArray[np.generic] | Sequence[object]  # type: ignore[explicit-any]  # any dtype
 
@@ -41,7 +39,7 @@ class Times(NamedTuple):
         """A list without any time would have no type, so an array takes its place."""
         return self.datetimes() if self.ns.any() else self.in_utc().astype("datetime64[us]")
 
-    def in_utc(self) -> npt.NDArray[np.datetime64]:
+    def in_utc(self) -> npt.NDArray[np.datetime64[int]]:
         return np.where(self.ns == 0, _NO_TIME, self.ns).view("datetime64[ns]")
 
 
@@ -62,28 +60,24 @@ class Table(dict[str, Column]):
             (name, one.column() if isinstance(one, Times) else one) for name, one in columns.items()
         )
 
-    def to_pandas(self) -> pd.DataFrame:
+    def to_pandas(self) -> "pd.DataFrame":  # noqa: UP037 - the signature must not need pandas
         """Convert the table to pandas, which must be installed.
 
         Returns:
             A `pandas.DataFrame` with times in nanoseconds.
         """
-        import pandas as pd  # noqa: PLC0415 - it is optional
-
         times = {
             name: pd.DatetimeIndex(one.in_utc(), tz="UTC").tz_convert(one.zone)
             for name, one in self._times.items()
         }
         return pd.DataFrame({name: times.get(name, one) for name, one in self.items()})
 
-    def to_polars(self) -> pl.DataFrame:
+    def to_polars(self) -> "pl.DataFrame":  # noqa: UP037 - the signature must not need Polars
         """Convert the table to Polars, which must be installed.
 
         Returns:
             A `polars.DataFrame` with times in nanoseconds.
         """
-        import polars as pl  # noqa: PLC0415 - it is optional
-
         times = {
             name: pl.Series(one.in_utc()).dt.replace_time_zone("UTC").dt.convert_time_zone(one.zone)
             for name, one in self._times.items()

@@ -8,9 +8,10 @@ files.
 import contextlib
 import io
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import numpy as np
+lazy import pyarrow as pa
 
 from oms.datafiles.unpacking import OpenedFile
 from oms.replay.columns import CellTypes, Column, Columns, Mask, Texts, encoded
@@ -22,9 +23,6 @@ from oms.replay.pandas_metadata import has_texts, stored_index, without_index
 from oms.replay.refusal import refusal
 from oms.replay.table import TIME_COLUMNS, Block, Table, column_name
 from oms.replay.zones import zone_of_time
-
-if TYPE_CHECKING:
-    import pyarrow as pa
 
 BLOCK: Final = 1 << 16  # rows of a Parquet file
 _BUFFER_BYTES: Final = 1 << 18  # for each column, so that no row group is in memory at once
@@ -40,7 +38,6 @@ _Batches = Callable[[list[str], int], Iterator["pa.RecordBatch"]]
 def parse_csv(text: str, header: Header, dtypes: Mapping[int, str], lines: int) -> Columns | None:
     """Parse the columns at these places. None: pyarrow is missing, or a line is unusual."""
     try:
-        import pyarrow as pa  # noqa: PLC0415 - optional
         from pyarrow import csv  # noqa: PLC0415 - optional
     except ImportError:
         return None
@@ -97,8 +94,6 @@ def parquet_table(file: OpenedFile, name: str, *, has_index: bool = True) -> Tab
 
 def arrow_table(data: pa.Table | pa.RecordBatch, name: str) -> Table:
     """The table of Arrow data, which is read like a Parquet file. Raises: SettingsError."""
-    import pyarrow as pa  # noqa: PLC0415 - optional
-
     table = pa.Table.from_batches([data]) if isinstance(data, pa.RecordBatch) else data
 
     def batches(fields: list[str], size: int) -> Iterator[pa.RecordBatch]:
@@ -152,9 +147,7 @@ def _table(schema: pa.Schema, rows: int, batches: _Batches, name: str, form: str
 
 
 def _is_label(kind: pa.DataType) -> bool:
-    from pyarrow import types  # noqa: PLC0415 - optional
-
-    return not (types.is_nested(kind) or types.is_temporal(kind))
+    return not (pa.types.is_nested(kind) or pa.types.is_temporal(kind))
 
 
 def _labels(batches: _Batches, fields: Mapping[str, str], places: Integers) -> dict[str, Texts]:
@@ -183,8 +176,6 @@ def _zone(schema: pa.Schema, batches: _Batches, field: str) -> str:
 
 @contextlib.contextmanager
 def _refusing_damage(name: str, form: str) -> Iterator[None]:
-    import pyarrow as pa  # noqa: PLC0415 - optional
-
     try:
         yield
     except MemoryError:  # pyarrow's own is also an ArrowException.
@@ -197,19 +188,17 @@ def _refusing_damage(name: str, form: str) -> Iterator[None]:
 
 def _column(array: pa.Array) -> Column | Texts:
     """Convert an array. A null becomes NaN, NaT or an empty text."""
-    from pyarrow import types  # noqa: PLC0415 - optional
-
     kind = array.type
-    if types.is_floating(kind):
+    if pa.types.is_floating(kind):
         return _values(array, f"f{kind.byte_width}", np.nan)
-    if types.is_timestamp(kind):
+    if pa.types.is_timestamp(kind):
         return _values(array, f"datetime64[{kind.unit}]", "NaT")
-    if types.is_integer(kind) and not array.null_count:
+    if pa.types.is_integer(kind) and not array.null_count:
         return _values(array, str(kind), 0)
-    if (types.is_duration(kind) or types.is_time(kind)) and not array.null_count:
+    if (pa.types.is_duration(kind) or pa.types.is_time(kind)) and not array.null_count:
         counts = _values(array, f"i{kind.byte_width}", 0).astype(np.float64)
         return counts / _PER_SECOND[kind.unit]  # seconds after midnight
-    if not (types.is_dictionary(kind) and types.is_string(kind.value_type)):
+    if not (pa.types.is_dictionary(kind) and pa.types.is_string(kind.value_type)):
         array = array.cast("string").dictionary_encode()
     distinct = array.dictionary.to_pylist()
     if array.dictionary.null_count:

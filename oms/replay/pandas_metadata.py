@@ -5,15 +5,13 @@ name, or only in the metadata if its values are evenly spaced integers.
 """
 
 import contextlib
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
+lazy import pyarrow as pa
 
 from oms.replay.index_levels import Level
 from oms.replay.table import TIME_COLUMNS, column_name
-
-if TYPE_CHECKING:
-    import pyarrow as pa
 
 _GENERATED: Final = "__index_level_"
 # Evenly spaced integers with any other name only number the rows.

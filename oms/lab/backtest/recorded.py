@@ -12,7 +12,7 @@ from contextlib import AbstractContextManager
 from copy import copy
 from functools import partial
 from types import FrameType
-from typing import TYPE_CHECKING, Final, NoReturn
+from typing import Final, NoReturn
 
 from oms._core.engine import Strategy, Tape
 from oms.admin.samples import GUEST, GUEST_FIRM
@@ -46,10 +46,9 @@ from oms.lab.wire import Latency, read_latency
 from oms.messages.views import AccountView, SessionView
 from oms.replay.units import USUAL_DECIMALS, Units
 from oms.runtime.memory_limit import ReportingMemory, is_lack_of_memory
-
-if TYPE_CHECKING:
-    from oms.lab.backtest.open_day import Origin
-    from oms.lab.tables import Table
+lazy from oms.lab.backtest.open_day import Origin
+lazy from oms.lab.backtest.sweep import sweep
+lazy from oms.lab.tables import Table
 
 HOUR_S: Final = 3_600
 STILL_S: Final = 20.0  # of computing between two waits
@@ -260,8 +259,6 @@ class RecordedDay(Market):
             InvalidArgument: A fee is invalid, or latency or fees are given for a day that was
                 advanced or changed.
         """
-        from oms.lab.backtest.sweep import sweep  # noqa: PLC0415 - it imports process modules
-
         with ReportingMemory():
             return sweep(self, strategy, grid, workers=workers, progress=progress)
 

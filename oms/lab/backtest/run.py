@@ -3,6 +3,8 @@
 Made by `run_of.py`. The figures are computed in `performance.py` and shown by `run_page.py`.
 """
 
+# ruff: noqa: UP037 - `RecordedDay` is quoted, so that `inspect.signature` need not resolve it.
+
 import operator
 import re
 from collections.abc import Callable, Mapping
@@ -23,11 +25,11 @@ from oms.lab.performance import Nanoseconds, Performance, Summary
 from oms.lab.tables import Table
 from oms.messages.decimals import in_own_context
 from oms.runtime.memory_limit import ReportingMemory
+lazy from oms.lab.backtest.day_report import Report
+lazy from oms.lab.why.explain import Why
 
 if TYPE_CHECKING:
-    from oms.lab.backtest.day_report import Report
     from oms.lab.backtest.recorded import RecordedDay
-    from oms.lab.why.explain import Why
 
 ROWS_MAX: Final = 10_000_000  # of a table with a row for each interval
 _UNITS_NS: Final = {
@@ -55,7 +57,7 @@ class Run:
     """
 
     def __init__(
-        self, performance: Callable[[], Performance], day: Callable[[], RecordedDay | None],
+        self, performance: Callable[[], Performance], day: Callable[[], "RecordedDay | None"],
         report: Report | Callable[[], Report] | None, *, warnings: tuple[str, ...], name: str,
         parameters: Mapping[str, object], user: str, start: str = "",
     ) -> None:  # fmt: skip
@@ -99,7 +101,7 @@ class Run:
         return self._report or self.day.report()
 
     @property
-    def day(self) -> RecordedDay:
+    def day(self) -> "RecordedDay":
         """The market in which the strategy traded, for example to `save` its log.
 
         Raises:

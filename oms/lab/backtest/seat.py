@@ -18,6 +18,7 @@ from oms.lab.wire import Latency
 from oms.messages.enums import OUCH_POLICY
 from oms.messages.refusals import refusal_at
 from oms.messages.views import SessionView
+lazy from oms.lab.compiled import STRATEGY  # numba is optional.
 
 PRINT: Final = np.dtype([(name, "<i8") for name in ("time_ns", "id", "side", "price", "qty")])
 ORDER: Final = np.dtype(  # `SentOrder` of oms/_core/backtest/seat.pxi
@@ -155,6 +156,4 @@ class SeatHost(Member):
 
     @staticmethod
     def numba_type() -> object:
-        from oms.lab.compiled import STRATEGY  # noqa: PLC0415 - numba is optional
-
         return STRATEGY

@@ -3,6 +3,8 @@
 import ast
 import inspect
 import re
+import subprocess
+import sys
 import textwrap
 
 import pytest
@@ -75,6 +77,21 @@ def test_a_function_documents_its_arguments_and_result(name):
     function = getattr(oms.lab, name)
     assert entries(inspect.getdoc(function), "Args") == parameters(function)
     assert "\nReturns:\n" in inspect.getdoc(function)
+
+
+def test_signatures_and_help_need_no_optional_library():
+    code = """
+import inspect, pydoc, sys
+sys.modules.update(dict.fromkeys(["cloudpickle", "numba", "pandas", "polars", "pyarrow"]))
+import oms.lab
+assert [name for name in sys.modules if name.startswith("oms.")] == ["oms.lab"]
+assert "class Market" in pydoc.render_doc(oms.lab, renderer=pydoc.plaintext)
+for value in (getattr(oms.lab, name) for name in oms.lab.__all__):
+    for name, one in [("self", value), *inspect.getmembers(value)]:
+        if inspect.isfunction(one) and (name[0] != "_" or name == "__init__"):
+            inspect.signature(one)
+"""
+    subprocess.run([sys.executable, "-c", code], check=True)
 
 
 def test_every_method_of_the_compiled_strategy_documents_its_arguments():

@@ -12,7 +12,7 @@ import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from types import FunctionType, ModuleType
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from oms.lab.backtest.runner import StrategyFunction
 from oms.lab.backtest.shared_objects import ObjectIndex, Place
@@ -29,9 +29,7 @@ from oms.lab.backtest.strategy_fingerprint import (
 from oms.lab.backtest.strategy_variables import UNSET, UserCode, Variable, is_constant
 from oms.lab.backtest.user_modules import MAIN_MODULES, adopt_packages, imported_user_modules
 from oms.lab.private_interfaces import InterfaceChanged
-
-if TYPE_CHECKING:
-    from oms.lab.backtest.shipping.code_pickler import CodePickler
+lazy from oms.lab.backtest.shipping.code_pickler import CodePickler  # It needs cloudpickle.
 
 # The module and the name of a global, or the place of an object within one.
 Reference = tuple[str, str] | Place
@@ -167,11 +165,7 @@ class Parcel:
         self, file: io.BytesIO, imported: Mapping[str, ModuleType],
         references: Mapping[int, Reference], *, is_complete: bool,
     ) -> CodePickler:  # fmt: skip
-        from oms.lab.backtest.shipping import code_pickler  # noqa: PLC0415 - it needs cloudpickle
-
-        return code_pickler.CodePickler(
-            file, self._survey, imported, references, is_complete=is_complete
-        )
+        return CodePickler(file, self._survey, imported, references, is_complete=is_complete)
 
     def _culprit(self) -> str:
         """The global that cannot be pickled. Those that lead to it were found earlier."""

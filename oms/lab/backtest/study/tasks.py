@@ -8,7 +8,7 @@ import threading
 import traceback
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple, cast
+from typing import Final, NamedTuple, cast
 
 import msgspec
 
@@ -25,9 +25,7 @@ from oms.lab.backtest.sweep_grid import Grid
 from oms.lab.backtest.sweep_rows import Outcome, play_run
 from oms.lab.backtest.user_modules import refusal
 from oms.lab.past import is_log
-
-if TYPE_CHECKING:
-    from oms.lab.backtest.convert_day import Source
+lazy from oms.lab.backtest.convert_day import Source
 
 
 class _Kept(threading.local):
