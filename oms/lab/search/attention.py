@@ -118,7 +118,7 @@ class Attention:
         """The result of the program's `believes()`. Raises: Failure when it is unusable."""
         assert self.believes is not None, "who has none is not asked"
         said: object = self.believes()
-        match said.get(SYMBOL, 0) if isinstance(said, dict) else None:
+        match said.get(SYMBOL, 0) if isinstance(said, dict | frozendict) else None:
             case int(shares):
                 return shares, None
             case (int(shares), int(open_qty)):

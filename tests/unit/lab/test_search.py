@@ -124,6 +124,7 @@ def test_a_days_file_is_read_back(tmp_path):
         ("import os\ndef trade(c, d):\n    os.system('true')", "refused", "a process"),
         ("def believes(): return 5\ndef trade(c, d): c.sleep(99)", "no belief", "returned 5"),
         (f"def believes(): return {{}}\n{BUYS_ONCE}", "shares", "reports a position of +0"),
+        (f"def believes(): return frozendict()\n{BUYS_ONCE}", "shares", "a position of +0"),
     ],
 )  # fmt: skip
 def test_what_else_fails_is_said_in_words(tmp_path, text, kind, words):
