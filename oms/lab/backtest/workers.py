@@ -15,6 +15,7 @@ import subprocess
 import sys
 import threading
 import traceback
+import warnings
 from collections.abc import Callable, Generator
 from contextlib import suppress
 from multiprocessing.connection import Connection, Pipe, wait
@@ -103,8 +104,7 @@ def _next_task(left: list[range], worker: int) -> int | None:
 def worker_count(workers: int | None) -> int:
     """The number of processes that the argument `workers` of a sweep allows."""
     if workers is None:
-        affinity = getattr(os, "sched_getaffinity", None)
-        return len(affinity(0)) if affinity else os.cpu_count() or 1
+        return os.process_cpu_count() or 1
     if operator.index(workers) < 1:
         raise ValueError(f"workers must be at least 1, not {workers!r}")
     return workers
@@ -139,7 +139,10 @@ class _Worker[T]:
         # An interrupt must not arrive before the parent has the ID and the child ignores it.
         blocked = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
         try:
-            self._pid = os.fork()
+            # Python also warns about the idle threads of pyarrow and of NumPy's BLAS, which handle
+            # a fork. As an error, the warning would be raised after the child has been created.
+            with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+                self._pid = os.fork()
             if not self._pid:
                 for worker in started:
                     worker.pipe.close()

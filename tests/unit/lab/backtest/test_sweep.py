@@ -182,6 +182,23 @@ assert table["profit"].tolist() == [day.backtest(buys, qty=qty).summary.profit f
     assert len(set(out.split()) - {"once"}) == 3
 
 
+def test_the_threads_of_pyarrow_cause_no_warning_about_a_fork(tmp_path):
+    text = """
+import io, psutil, pyarrow.csv, warnings
+warnings.simplefilter("error")
+
+def reads(s, number):
+    assert len(pyarrow.csv.read_csv(io.BytesIO(b"a\\n1\\n"))) == 1
+
+reads(None, 0)
+assert psutil.Process().num_threads() > 1
+assert len(day.sweep(reads, number=[1, 2], workers=2)["profit"]) == 2
+"""
+    with start(tmp_path, "fork", text) as program:
+        _, err = program.communicate()
+    assert (program.returncode, err) == (0, "")
+
+
 @pytest.mark.parametrize("how", ["fork", "spawn"])
 @pytest.mark.parametrize("ending", ["ctrl-c", "kill"])
 def test_no_process_is_left_behind(tmp_path, how, ending):
