@@ -5,14 +5,17 @@
 
 import dis
 import functools
-from collections.abc import Sequence
+import re
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from types import CodeType
 from typing import Final, NamedTuple
 
-_LOADS: Final = ("LOAD_GLOBAL", "LOAD_NAME", "LOAD_DEREF", "LOAD_CLASSDEREF")
+_GLOBAL_LOADS: Final = ("LOAD_GLOBAL", "LOAD_NAME", "LOAD_FROM_DICT_OR_GLOBALS")
+_LOADS: Final = (*_GLOBAL_LOADS, "LOAD_DEREF", "LOAD_FROM_DICT_OR_DEREF")
 _STORES: Final = ("STORE_GLOBAL", "DELETE_GLOBAL", "STORE_DEREF", "DELETE_DEREF")
-_ATTRIBUTE_LOADS: Final = ("LOAD_ATTR", "LOAD_METHOD")
+_KEY_OPERATIONS: Final = ("LOAD_", "BUILD_", "FORMAT_", "CONVERT_", "BINARY_")
+_KEY_SIZES: Final = {"STORE_SUBSCR": 1, "STORE_SLICE": 2}  # The values that make up the key.
 _ADDING_METHODS: Final = ("append", "extend", "add", "update")
 ENVIRONMENT_READERS: Final = frozenset({"environ", "getenv"})
 IMPORTING_FUNCTIONS: Final = ("import_module", "__import__")
@@ -64,21 +67,35 @@ def names_in(code: CodeType) -> Names:
             names.texts.update(one for one in items if isinstance(one, str))
         if not ENVIRONMENT_READERS.isdisjoint(inner.co_names):
             names.environment.update(one for one in inner.co_consts if isinstance(one, str))
-        steps = [
-            _Step(one.opname, one.argval, dis.stack_effect(one.opcode, one.arg))
-            for one in dis.get_instructions(inner)
-            if one.opname != "EXTENDED_ARG"
-        ]
+        steps = list(_steps_of(inner))
         for at in range(len(steps) - 1):
             _note_variable(names, steps, at)
             _note_import(names, steps, at)
     return names
 
 
+def instructions_without_line(class_body: CodeType) -> list[tuple[str, object]]:
+    """The body of a class stores the number of its first line, which any comment can change."""
+    steps = [(one.operation, one.argument) for one in _steps_of(class_body)]
+    del steps[steps.index(("STORE_NAME", "__firstlineno__")) - 1]
+    return steps
+
+
+def _steps_of(code: CodeType) -> Iterator[_Step]:
+    """An instruction with two local variables, such as STORE_FAST_LOAD_FAST, gives two steps."""
+    for one in dis.get_instructions(code):
+        if one.opname.count("_FAST") == 2:
+            operations = re.findall("LOAD_FAST|STORE_FAST", one.opname)
+            for operation, name in zip(operations, one.argval, strict=True):
+                yield _Step(operation, name, 1 if operation == "LOAD_FAST" else -1)
+        elif one.opname != "EXTENDED_ARG":
+            yield _Step(one.opname, one.argval, dis.stack_effect(one.opcode, one.arg))
+
+
 def _note_variable(names: Names, steps: Sequence[_Step], at: int) -> None:
     operation, argument, _ = steps[at]
     name, following = str(argument), steps[at + 1]
-    if operation.endswith("_GLOBAL") or operation == "LOAD_NAME":
+    if operation.endswith("_GLOBAL") or operation in _GLOBAL_LOADS:
         names.globals.add(name)
     if operation == "STORE_ATTR":
         names.sets_attributes = True
@@ -86,13 +103,10 @@ def _note_variable(names: Names, steps: Sequence[_Step], at: int) -> None:
         names.assigned.add(name)
     elif operation in _LOADS and not _only_adds(steps[at + 1 :]):
         names.read.add(name)
-    if operation in (*_LOADS, *_ATTRIBUTE_LOADS) or "LOAD_FAST" in operation:
-        # Since Python 3.13, one instruction can have two local variables.
-        *others, last = argument if isinstance(argument, tuple) else [name]
-        names.passed.update(others)
-        is_owner = following.operation in (*_ATTRIBUTE_LOADS, "STORE_ATTR")
+    if _loads_name(operation):
+        is_owner = following.operation in {"LOAD_ATTR", "STORE_ATTR"}
         if not is_owner or following.argument == "__dict__":
-            names.passed.add(last)
+            names.passed.add(name)
 
 
 def _note_import(names: Names, steps: Sequence[_Step], at: int) -> None:
@@ -100,15 +114,14 @@ def _note_import(names: Names, steps: Sequence[_Step], at: int) -> None:
     if operation == "IMPORT_NAME":
         level, members = steps[at - 2].argument, steps[at - 1].argument
         members = members if isinstance(members, tuple) else ()
-        stored = [one.argument for one in steps[at:] if one.operation.startswith("STORE_")]
-        aliases = [str(one[0] if isinstance(one, tuple) else one) for one in stored]
+        aliases = [str(one.argument) for one in steps[at:] if one.operation.startswith("STORE_")]
         module = "." * (level if isinstance(level, int) else 0) + str(argument)
         names.imports.append(Import(module, members, tuple(aliases[: len(members) or 1])))
-    elif operation not in (*_LOADS, *_ATTRIBUTE_LOADS) and "LOAD_FAST" not in operation:
+    elif not _loads_name(operation):
         return
     elif argument in IMPORTING_FUNCTIONS:
         first, *rest = [one for one in steps[at + 1 : at + 4] if one.operation != "PUSH_NULL"]
-        if first.operation == "LOAD_CONST" and rest and rest[0].operation in {"PRECALL", "CALL"}:
+        if first.operation == "LOAD_CONST" and rest and rest[0].operation == "CALL":
             names.imports.append(Import(str(first.argument), (), None))
         else:
             names.computes_imports = True
@@ -118,15 +131,19 @@ def _note_import(names: Names, steps: Sequence[_Step], at: int) -> None:
         names.reads_sys_modules |= uses_module
 
 
+def _loads_name(operation: str) -> bool:
+    return operation in _LOADS or operation.startswith(("LOAD_ATTR", "LOAD_FAST"))
+
+
 def _only_adds(following: Sequence[_Step]) -> bool:
     """Whether the object just loaded is the `x` of `x.append(...)` or of `x[key] = ...`."""
-    if following[0].operation in _ATTRIBUTE_LOADS:
+    if following[0].operation == "LOAD_ATTR":
         return following[0].argument in _ADDING_METHODS
     above = 0  # The number of values that are above the object on the stack.
     for one in following:
-        if one.operation == "STORE_SUBSCR":
-            return above == 1
+        if one.operation in _KEY_SIZES:
+            return above == _KEY_SIZES[one.operation]
         above += one.stack_effect
-        if above < 1 or not one.operation.startswith(("LOAD_", "BUILD_", "FORMAT_", "BINARY_")):
+        if above < 1 or not one.operation.startswith(_KEY_OPERATIONS):
             break
     return False
