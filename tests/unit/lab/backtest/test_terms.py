@@ -12,8 +12,9 @@ import numpy as np
 import pytest
 
 from oms.errors import InvalidArgument
-from oms.lab import BacktestWarning, Market, Terms
+from oms.lab import BacktestWarning, Market, Terms, sweep
 from oms.lab.gym import ExecutionEnv
+from tests.support.sweep_days import load, rows_of, take, two_days
 from tests.unit.lab.level_days import BOOK, END, START_S, buy, level_day, table
 
 pytestmark = pytest.mark.filterwarnings("ignore::oms.lab.ReplayWarning")
@@ -214,3 +215,14 @@ def test_the_pickled_results_of_a_release_still_load():
     assert "profit -2.535 after fees of 0.585" in str(report)
     new = level_day([*BOOK, END], inverse=True).backtest(buy).report
     assert str(pickle.loads(pickle.dumps(new))) == str(new)
+
+
+def test_results_that_were_pickled_under_an_older_python_load(tmp_path):
+    path = Path(__file__).parents[3] / "golden" / "lab_0.39.0" / "results.pickle"
+    *old, rows = pickle.loads(path.read_bytes())
+    days = two_days(tmp_path)
+    run = load(days["mon"], taker_bps=1).backtest(take, qty=100)
+    new = [run.report, run.summary, run.fills, run.orders, run.terms]
+    assert list(map(repr, old)) == list(map(repr, new))
+    assert old[0] == run.report
+    assert rows_of(rows) == rows_of(sweep(take, days, workers=1, qty=[10, 20]))
