@@ -287,6 +287,120 @@ import colorsys
 colorsys.SIZE = 50
 size = lambda k: k * colorsys.SIZE
 """,
+    "lazy import of a module with state": """
+write("settings.py", "calls = [49]")
+lazy import settings
+def size(k):
+    settings.calls[0] += 1
+    return k * settings.calls[0]
+""",
+    "lazy import in a changed module": """
+write("limits.py", "SIZE = 1\\ndef read(): return SIZE")
+write("settings.py", "lazy import limits\\nlazy from limits import read")
+import limits, settings
+limits.SIZE = 5
+size = lambda k: k * 2 * settings.read() * settings.limits.SIZE
+""",
+    "lazy import of submodules": """
+write("bank/__init__.py", "")
+write("bank/desk/__init__.py", "")
+write("bank/desk/state.py", "calls = [49]")
+write("bank/other.py", "")
+lazy import bank.desk.state
+lazy import bank.other
+def size(k):
+    bank.desk.state.calls[0] += 1
+    return k * bank.desk.state.calls[0]
+""",
+    "lazy import of a submodule with a computed name": """
+write("fund/__init__.py", "")
+write("fund/state.py", "calls = [49]")
+lazy import fund.state
+def size(k):
+    calls = getattr(fund, "STATE".lower()).calls
+    calls[0] += 1
+    return k * calls[0]
+""",
+    "submodules of libraries": """
+import wsgiref.util
+lazy import xml.dom.pulldom
+lazy from fractions import Fraction
+size = lambda k: int(Fraction(k * 50)) * bool(xml.dom.pulldom.parse and wsgiref.util.guess_scheme)
+""",
+    "lazy imports that fail": """
+write("mistaken.py", "def size(k) return")
+lazy import absent.part
+lazy from absent.part import member
+lazy from mistaken import size as other
+def size(k):
+    if k > 2:
+        return other(k)
+    try:
+        return absent.part.SIZE
+    except ModuleNotFoundError:
+        try:
+            return member
+        except ModuleNotFoundError:
+            return k * 50
+""",
+    "annotations that only a type checker can resolve": """
+import contextlib, dataclasses, functools
+lazy from absent import Price
+@dataclasses.dataclass
+class Plan:
+    size: int = 50
+    limit: Limit | None = None
+    @functools.cache
+    def one(k: int, limit: Limit = None) -> Price: return 1
+@contextlib.contextmanager
+def planned(price: Price = 0) -> Iterator[Plan]: yield Plan()
+@functools.cache
+def settings() -> Settings: return {}
+def buy(s: Strategy, k: Price):
+    s.step(ms=500)
+    with planned() as plan:
+        s.buy(None, k * plan.size * Plan.one(k) + len(settings()))
+""",
+    "annotations that the strategy reads": """
+class Signals:
+    fast: int
+    slow: float
+size = lambda k: k * 25 * len(Signals.__annotations__)
+""",
+    "type parameters and aliases": """
+import typing
+type Sizes = typing.Literal[50]
+type Tree[T] = T | list[Tree[T]]
+Other = typing.TypeAliasType("Other", int)
+class Box[T: Unknown, U = int]:
+    def __init__(self, value: T): self.value = value
+class Call[*Ts, **P]: ...
+def first[T](values: Tree[T]) -> T: return values[0]
+def size(k):
+    assert Call and Tree[int].__value__ and first.__type_params__ and Other.__value__ is int
+    return k * Box[int](first(typing.get_args(Sizes.__value__))).value
+""",
+    "frozendict, sentinel and template": """
+write("settings.py", "LIMITS = frozendict(calls=[1])\\nNONE = sentinel('NONE')")
+from settings import LIMITS, NONE
+import settings
+LIMITS["calls"][0] = 9
+FACTORS, MISSING = frozendict(a=5), sentinel("MISSING")
+TEXT = t"{FACTORS['a']} lots"
+def size(k, given=MISSING):
+    settings.LIMITS["calls"][0] += 1
+    assert given is MISSING and NONE is settings.NONE and TEXT.values == (FACTORS["a"],)
+    return k * LIMITS["calls"][0] * FACTORS["a"]
+""",
+    "closure variable that only the body of a class reads": """
+def make(calls):
+    def size(k):
+        calls.append(1)
+        class Counted: count = len(calls)
+        return k * 50 * Counted.count
+    return size
+size = make([])
+""",
 }
 POSITIONS = [50, 100, 50]
 GRID = {"k": [1, 2, 1]}

@@ -7,6 +7,7 @@ not the run keeps a log. The day that was forked never changes.
 # ruff: noqa: SLF001 - These functions are parts of `RecordedDay`.
 
 import inspect
+from annotationlib import Format
 from collections.abc import Callable, Iterable, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass
@@ -74,7 +75,14 @@ def refuse_terms_of_the_day(strategy: StrategyFunction, names: Iterable[str]) ->
 
 def has_parameter(strategy: StrategyFunction, name: str) -> bool:
     """Whether the strategy declares the name. `**parameters` could ignore it unnoticed."""
-    return name in inspect.signature(strategy).parameters
+    return name in signature_of(strategy).parameters
+
+
+def signature_of(function: StrategyFunction, *, follow_wrapped: bool = True) -> inspect.Signature:
+    """The annotations are not evaluated, because they may name what only a type checker imports."""
+    return inspect.signature(
+        function, follow_wrapped=follow_wrapped, annotation_format=Format.STRING
+    )
 
 
 def play_backtest(

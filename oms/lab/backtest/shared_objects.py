@@ -39,6 +39,8 @@ class ObjectIndex:
             return True
         if isinstance(value, tuple):
             return any(map(self.is_mutable, value))
+        if isinstance(value, frozendict):
+            return any(map(self.is_mutable, value.items()))
         if isinstance(value, MethodType | BuiltinMethodType):
             return self.is_mutable(value.__self__)
         if is_constant(value) or isinstance(value, Enum) or is_definition(value):

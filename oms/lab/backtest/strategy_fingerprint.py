@@ -10,6 +10,7 @@ import copyreg
 import ctypes
 import functools
 import hashlib
+import inspect
 import io
 import marshal
 import os
@@ -22,12 +23,12 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from operator import methodcaller
 from pathlib import Path
-from types import CodeType, FunctionType, MappingProxyType, ModuleType
+from types import CodeType, FunctionType, LazyImportType, MappingProxyType, ModuleType
 from typing import Final, NamedTuple
 
 import numpy as np
 
-from oms.lab.backtest.code_names import names_in
+from oms.lab.backtest.code_names import instructions_without_line, names_in
 from oms.lab.backtest.fingerprint import BLOCK_BYTES, checksum
 from oms.lab.backtest.shared_objects import ObjectIndex, Place, has_ordered_parts
 from oms.lab.backtest.strategy_variables import (
@@ -281,6 +282,8 @@ def _parts_of(
         return value.items()
     if isinstance(value, CodeType):
         names = value.co_names, value.co_varnames
+        if "__firstlineno__" in value.co_names and not value.co_flags & inspect.CO_OPTIMIZED:
+            return instructions_without_line(value), value.co_exceptiontable, *names
         return value.co_code, value.co_consts, value.co_exceptiontable, *names
     if isinstance(value, np.ndarray):
         if value.dtype.hasobject:
@@ -360,7 +363,9 @@ def _process_inputs(code: CodeType) -> Iterator[tuple[str, object]]:
 
 
 def _identity_of_resource(value: object) -> Iterable[object]:
-    """The name of an input file, a C library or a database. All other resources count as equal."""
+    """The name of an input file, C library, database, sentinel or import. Others count as equal."""
+    if isinstance(value, sentinel | LazyImportType):
+        return [repr(value)]
     if isinstance(value, ctypes.CDLL):
         return [Path(value._name or "").name]  # noqa: SLF001 - ctypes documents it as public
     if isinstance(value, io.IOBase) and "r" in str(getattr(value, "mode", "")):

@@ -3,7 +3,8 @@
 These are the globals and closure variables that the code names, default arguments, and the
 attributes of functions, classes and modules. `isolation.py` copies them, `strategy_fingerprint.py`
 hashes them, and `shipping` passes them to workers. The code of libraries is not searched. A module
-of the user's that a function would import is imported here, so that it can be searched too.
+of the user's that a function would import is imported here, so that it can be searched too. So is
+whatever a variable has from a `lazy import`.
 """
 
 import ctypes
@@ -16,13 +17,14 @@ import threading
 from collections.abc import Iterator
 from contextlib import suppress
 from enum import Enum
-from types import FunctionType, MethodType, ModuleType
-from typing import Final, NamedTuple
+from types import FunctionType, LazyImportType, MethodType, ModuleType
+from typing import Final, NamedTuple, ParamSpec, TypeAliasType, TypeVar, TypeVarTuple
 
 import msgspec
 import numpy as np
 
 from oms.lab.backtest.code_names import IMPORTING_FUNCTIONS, Import, Names, names_in
+from oms.lab.backtest.lazy_imports import import_lazy_submodules, resolved
 from oms.lab.backtest.user_modules import (
     MAIN_MODULES,
     import_if_users,
@@ -37,8 +39,9 @@ COPIED_MODULES: Final = "__copied_modules__"
 
 _MARKET_MODULE: Final = "oms.lab.market"  # It imports this module indirectly.
 _MODULE_DESCRIPTION: Final = frozenset({
-    "__annotations__", "__builtins__", "__cached__", "__doc__", "__file__", "__loader__",
-    "__name__", "__package__", "__path__", "__spec__", "__warningregistry__",
+    "__annotate__", "__annotations__", "__builtins__", "__conditional_annotations__", "__doc__",
+    "__file__", "__loader__", "__name__", "__package__", "__path__", "__spec__",
+    "__warningregistry__",
 })  # fmt: skip
 _PYDANTIC_FIELDS: Final = ("__pydantic_fields__", "__private_attributes__")
 _RESOURCE_PACKAGES: Final = frozenset({
@@ -58,7 +61,7 @@ class Variable(NamedTuple):
 
     def get(self) -> object:
         if isinstance(self.owner, dict):
-            return self.owner.get(self.name, UNSET)
+            return resolved(self.owner, self.name) if self.name in self.owner else UNSET
         if isinstance(self.owner, type):
             return vars(self.owner).get(self.name, UNSET)
         try:
@@ -104,6 +107,7 @@ class UserCode:
         if not isinstance(definition, FunctionType | type | ModuleType) or definition not in self:
             return
         if isinstance(definition, ModuleType):
+            import_lazy_submodules(definition, self.package, None)
             yield from _all_globals(vars(definition))
             return
         for name in attribute_names(definition):
@@ -119,7 +123,12 @@ class UserCode:
         code = function.__code__
         names = names_in(code)
         cells = zip(code.co_freevars, function.__closure__ or (), strict=True)
-        named = [(name, Variable(cell, "cell_contents")) for name, cell in cells]
+        # The annotations of a method refer to all attributes of its class, even the line number.
+        named = [
+            (name, Variable(cell, "cell_contents"))
+            for name, cell in cells
+            if name != "__classdict__"
+        ]
         named += [
             (name, Variable(function.__globals__, name))
             for name in sorted(names.globals)
@@ -165,8 +174,9 @@ class UserCode:
         """The globals that code can reach as `module.name`, including those that do not exist."""
         if isinstance(module, ModuleType) and module in self and module not in parents:
             attributes = names.attributes | _spelled_out(names, vars(module))
+            import_lazy_submodules(module, self.package, attributes)
             for name in sorted(attributes - _MODULE_DESCRIPTION | {"__getattr__"}):
-                value = vars(module).get(name)
+                value = Variable(vars(module), name).get()
                 is_path = isinstance(value, ModuleType) and name not in names.passed
                 yield Variable(vars(module), name, is_assigned=True, is_path=is_path)
                 yield from self._in_module(value, names, (*parents, module))
@@ -212,9 +222,7 @@ def attribute_names(definition: FunctionType | type | ModuleType) -> list[str]:
         return []
     is_enum = isinstance(definition, type) and issubclass(definition, Enum)
     attributes = dict(vars(definition))
-    attributes.pop(
-        "__annotate_func__", None
-    )  # In Python 3.14, it leads to the class's line number.
+    attributes.pop("__annotate_func__", None)  # Annotations are not state.
     if "__attrs_attrs__" in attributes:  # attrs writes a number of this process into the method.
         attributes.pop("__hash__", None)
     return sorted(
@@ -288,7 +296,8 @@ def computes_imports(definition: object) -> bool:
     if not isinstance(definition, FunctionType):
         return False
     names = names_in(definition.__code__)
-    others = [definition.__globals__.get(one) for one in names.globals - {*IMPORTING_FUNCTIONS}]
+    named = sorted(names.globals - {*IMPORTING_FUNCTIONS})
+    others = [Variable(definition.__globals__, one).get() for one in named]
     return names.computes_imports or any(
         isinstance(one, FunctionType | MethodType) and one.__name__ == "import_module"
         for one in others
@@ -296,9 +305,12 @@ def computes_imports(definition: object) -> bool:
 
 
 def definitions_behind(value: object) -> list[object]:
-    """The base classes of a class, or the functions that a property or a decorator calls."""
+    """The base classes of a class, or the functions that a property, alias or decorator calls."""
     if isinstance(value, type):
         return list(value.__bases__)
+    if isinstance(value, TypeAliasType):
+        evaluate: object = value.evaluate_value
+        return [evaluate if isinstance(evaluate, FunctionType) else value.__value__]
     if isinstance(value, property):
         return [value.fget, value.fset]
     if isinstance(value, functools.cached_property | functools.partialmethod | functools.partial):
@@ -318,8 +330,8 @@ def is_single_dispatch(value: object) -> bool:
 
 
 def is_definition(value: object) -> bool:
-    """Whether this is a module, class, function, property or compiled function."""
-    if isinstance(value, type | ModuleType):
+    """Whether this is a module, class, type alias or parameter, property or any function."""
+    if isinstance(value, type | ModuleType | TypeAliasType | TypeVar | TypeVarTuple | ParamSpec):
         return True
     return (
         hasattr(type(value), "__get__")
@@ -331,7 +343,7 @@ def is_definition(value: object) -> bool:
 def is_resource(value: object) -> bool:
     """Whether an object has a meaning only as itself, like a file, a lock or a sentinel."""
     return (
-        type(value) is object
+        type(value) in {object, sentinel, LazyImportType}
         or isinstance(value, io.IOBase | ctypes.CDLL)
         or any(one.__module__ == _MARKET_MODULE for one in type(value).__mro__)
         or package_of(type(value)) in _RESOURCE_PACKAGES
@@ -352,4 +364,6 @@ def package_of(definition: object) -> str:
 def is_constant(value: object) -> bool:
     if type(value) is tuple:
         return all(map(is_constant, value))
+    if type(value) is frozendict:
+        return all(map(is_constant, value.items()))
     return value is None or type(value) in {bool, int, float, str, bytes}

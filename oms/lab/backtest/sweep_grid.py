@@ -1,8 +1,8 @@
 """The combinations of a sweep's values, and whether each value is for the day or the strategy."""
 
-import inspect
 from collections.abc import Iterable, Mapping
 from math import prod
+from string.templatelib import Template
 
 import numpy as np
 
@@ -11,6 +11,7 @@ from oms.lab.backtest.runner import (
     StrategyFunction,
     has_parameter,
     refuse_terms_of_the_day,
+    signature_of,
 )
 
 
@@ -35,7 +36,7 @@ class Grid:
 
 
 def _values_of(name: str, given: object) -> list[object]:
-    if not isinstance(given, Iterable) or isinstance(given, str | bytes | Mapping):
+    if not isinstance(given, Iterable) or isinstance(given, str | bytes | Template | Mapping):
         return [given]
     values = given.tolist() if isinstance(given, np.ndarray) and given.ndim == 1 else list(given)
     if not values:
@@ -52,5 +53,5 @@ def terms_among(strategy: StrategyFunction, keywords: Mapping[str, object]) -> l
 
 
 def takes_any_keyword(strategy: StrategyFunction) -> bool:
-    parameters = inspect.signature(strategy).parameters.values()
+    parameters = signature_of(strategy).parameters.values()
     return any(one.kind is one.VAR_KEYWORD for one in parameters)

@@ -14,6 +14,7 @@ from oms.lab.backtest.runner import StrategyFunction
 from oms.lab.backtest.strategy_variables import is_resource
 
 CACHE_TYPE: Final = type(functools.cache(int))
+_NOT_COPIED: Final = ("cache_parameters", "__annotate__")  # `__wrapped__` has the annotations.
 
 
 class Entry(NamedTuple):
@@ -63,7 +64,7 @@ def _call_of(
 
 def reduce_cache(cached: functools._lru_cache_wrapper[object]) -> tuple[object, ...]:
     parameters = cached.cache_parameters()
-    attributes = {name: one for name, one in vars(cached).items() if name != "cache_parameters"}
+    attributes = {name: one for name, one in vars(cached).items() if name not in _NOT_COPIED}
     state = attributes, entries_of(cached)
     return _new_cache, (parameters["maxsize"], parameters["typed"]), state, None, None, _fill_cache
 

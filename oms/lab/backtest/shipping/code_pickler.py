@@ -13,14 +13,18 @@ import marshal
 import pickle
 import sys
 import threading
+from annotationlib import ForwardRef
 from collections.abc import Mapping
 from contextlib import suppress
 from enum import Enum
-from types import CellType, CodeType, FunctionType, ModuleType
-from typing import Final, TypeVar
+from types import CellType, CodeType, FunctionType, LazyImportType, ModuleType
+from typing import Final, ParamSpec, TypeAliasType, TypeVar, TypeVarTuple
 
 import cloudpickle
 
+from oms.lab.backtest.code_names import names_in
+from oms.lab.backtest.lazy_imports import named_submodules, new_placeholder, statement_of
+from oms.lab.backtest.shipping import deferred_types
 from oms.lab.backtest.shipping.cached_results import CACHE_TYPE, reduce_cache
 from oms.lab.backtest.shipping.copied_modules import CopiedModules
 from oms.lab.backtest.shipping.numba_functions import is_numba_function, reduce_numba
@@ -30,9 +34,6 @@ from oms.lab.backtest.user_modules import is_compiled
 from oms.lab.private_interfaces import relying_on
 
 _MODULE_ATTRIBUTES: Final = ("__name__", "__package__", "__file__", "__doc__")
-_FUNCTION_ATTRIBUTES: Final = (
-    "__name__", "__qualname__", "__module__", "__doc__", "__defaults__", "__kwdefaults__",
-)  # fmt: skip
 _LOCKS: Final[dict[type, object]] = {
     type(threading.Lock()): threading.Lock,
     type(threading.RLock()): threading.RLock,
@@ -68,7 +69,7 @@ class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
         self._copies = _Call(functools.partial(CopiedModules, is_complete=is_complete))
         self._namespaces: dict[int, _Call] = {}
         self._cells: dict[int, _Call] = {}
-        self._last_steps: dict[int, tuple[object, ...]] = {}
+        self._last_steps: dict[int | str, tuple[object, ...]] = {}
 
     def dump_work(self, work: object) -> None:
         """Write two pickles. The second completes the first, and its value is not needed."""
@@ -86,8 +87,14 @@ class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
             return marshal.loads, (marshal.dumps(value),)
         if self._is_complete and type(value) in _LOCKS:
             return _LOCKS[type(value)], ()
-        if isinstance(value, TypeVar) and self._is_copied(sys.modules.get(value.__module__)):
-            return TypeVar, (value.__name__, *value.__constraints__)
+        if isinstance(value, LazyImportType):  # Its import fails here, but may not in a worker.
+            return new_placeholder, (statement_of(value), _Call(getattr, self._copies, "builtins"))
+        if isinstance(value, ForwardRef):
+            return deferred_types.reduce_reference(value)
+        if isinstance(value, TypeVar | TypeVarTuple | ParamSpec) and not self._is_importable(value):
+            return deferred_types.reduce_parameter(value)
+        if isinstance(value, sentinel) and not self._is_importable(value):
+            return functools.partial(sentinel, repr=repr(value)), (value.__name__,)
         if isinstance(value, ModuleType) and self._is_copied(value):
             return _same, (self._namespace(vars(value)),)
         if is_definition(value) and not isinstance(value, ModuleType):
@@ -104,7 +111,10 @@ class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
             if value in self._code:
                 return self._reduce_function(value)
             _check_function_reducer()
-            return self._dynamic_function_reduce(value)  # It is a library's decorator.
+            wrapper = deferred_types.with_evaluated_annotations(value)  # It is a library's.
+            return self._dynamic_function_reduce(wrapper)
+        if isinstance(value, TypeAliasType):
+            return deferred_types.reduce_alias(value)
         if isinstance(value, type):
             if value in self._code and not is_compiled(sys.modules.get(value.__module__)):
                 return _reduce_class(value)
@@ -118,11 +128,12 @@ class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
         return super().reducer_override(value)
 
     def _reduce_function(self, function: FunctionType) -> tuple[object, ...]:
-        attributes = {name: getattr(function, name) for name in _FUNCTION_ATTRIBUTES}
-        with suppress(NameError):  # Python 3.14 evaluates them now, without `TYPE_CHECKING` names.
-            attributes["__annotations__"] = function.__annotations__
+        attributes = {name: getattr(function, name) for name in deferred_types.FUNCTION_ATTRIBUTES}
+        attributes["__annotations__"] = deferred_types.annotations_of(function)
         state = [(function, name, one) for name, one in (attributes | vars(function)).items()]
-        variables = self._globals(list(self._code.variables_of(function)))
+        used = list(self._code.variables_of(function))
+        variables = self._globals(used)
+        self._import_submodules(function, used)
         # The cells are filled afterwards, because they can lead back to the function.
         cells = [self._cell(one) for one in function.__closure__ or ()]
         contents = [
@@ -132,6 +143,14 @@ class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
         ]
         arguments = function.__code__, self._namespace(function.__globals__), tuple(cells)
         return _new_function, arguments, [*state, *contents, *variables], None, None, _assign
+
+    def _import_submodules(self, function: FunctionType, used: list[Variable]) -> None:
+        """After `import a.b`, the variable has only the package, whose import may not load `b`."""
+        attributes = names_in(function.__code__).attributes
+        for value in (one.get() for one in used):
+            if isinstance(value, ModuleType) and value not in self._code:
+                for name in named_submodules(value.__name__, attributes):
+                    self._last_steps[name] = _import_if_possible, name
 
     def _cell(self, cell: CellType) -> _Call:
         return self._cells.setdefault(id(cell), _Call(_new_cell))
@@ -160,6 +179,11 @@ class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
             )
         return self._namespaces[id(variables)]
 
+    def _is_importable(self, value: TypeVar | TypeVarTuple | ParamSpec | sentinel) -> bool:
+        """Whether a worker finds the object under its name, in a module that it imports."""
+        module = sys.modules.get(value.__module__)
+        return getattr(module, value.__name__, None) is value and not self._is_copied(module)
+
     def _is_copied(self, module: ModuleType | None) -> bool:
         return (
             module is not None
@@ -178,6 +202,8 @@ def _reduce_class(kind: type) -> tuple[object, ...]:
     members = kind.__members__.values() if issubclass(kind, Enum) else ()
     attributes = [(one, name, value) for one in members for name, value in vars(one).items()]
     attributes.append((kind, "__qualname__", kind.__qualname__))  # type: ignore[arg-type]
+    if annotations := deferred_types.annotations_of(kind):  # cloudpickle omits them.
+        attributes.append((kind, "__annotations__", annotations))  # type: ignore[arg-type]
     return make, arguments, (fill, state, attributes), None, None, _fill_class
 
 
@@ -245,6 +271,11 @@ def _assign(_target: object, assignments: list[_Assignment]) -> None:
 
 def _import(name: str) -> ModuleType:
     return importlib.import_module(name)
+
+
+def _import_if_possible(name: str) -> None:
+    with suppress(ImportError):  # The run that uses the module reports that it is missing.
+        importlib.import_module(name)
 
 
 def _same(value: object) -> object:

@@ -21,7 +21,7 @@ class CopiedModules:
     def __init__(self, *, is_complete: bool) -> None:
         self._is_complete = is_complete
         self._modules: dict[str, ModuleType] = {}
-        self._builtins = vars(builtins) | {
+        self.builtins = vars(builtins) | {
             "__import__": self.import_statement,
             COPIED_MODULES: self._modules,
         }
@@ -32,7 +32,7 @@ class CopiedModules:
 
     def add(self, attributes: dict[str, object], *, is_importable: bool) -> ModuleType:
         module = ModuleType(str(attributes.get("__name__")))
-        vars(module).update(attributes, __builtins__=self._builtins)
+        vars(module).update(attributes, __builtins__=self.builtins)
         if is_importable:
             self._modules[module.__name__] = module
         return module

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Mapping
 
 from oms.lab.backtest.isolation import isolated
-from oms.lab.backtest.runner import StrategyFunction
+from oms.lab.backtest.runner import StrategyFunction, signature_of
 from oms.lab.backtest.shipping.cached_results import CACHE_TYPE, entries_of
 from oms.lab.backtest.shipping.survey import Survey
 from oms.lab.backtest.strategy_fingerprint import value_fingerprint
@@ -62,7 +62,7 @@ class CachedSettings:
 
 def _needs_no_arguments(function: StrategyFunction) -> bool:
     try:
-        inspect.signature(function).bind()
+        signature_of(function).bind()
     except TypeError, ValueError:
         return False
     return True

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from oms.lab.backtest.day_arguments import check_names, is_by_symbol
 from oms.lab.backtest.open_day import OPENING_TERMS, checked_terms
-from oms.lab.backtest.runner import StrategyFunction
+from oms.lab.backtest.runner import StrategyFunction, signature_of
 from oms.lab.backtest.shipping.survey import Survey
 from oms.lab.backtest.strategy_fingerprint import Parts, parts_of_strategy, value_fingerprint
 from oms.lab.backtest.strategy_variables import UserCode
@@ -134,7 +134,7 @@ def _check_arguments(arguments: Mapping[str, object]) -> None:
 def _check_parameters(strategy: StrategyFunction, parameters: Grid) -> None:
     try:
         # A decorator may supply arguments of the function that it wraps.
-        inspect.signature(strategy, follow_wrapped=False).bind(None, **parameters.values)
+        signature_of(strategy, follow_wrapped=False).bind(None, **parameters.values)
     except ValueError:  # A compiled function may have no signature.
         return
     except TypeError as error:

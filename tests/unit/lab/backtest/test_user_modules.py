@@ -290,10 +290,71 @@ def size(k):
     assert RESULTS.read_bytes() == before
 
 
-def test_a_resume_notices_that_two_variables_no_longer_share_an_object(days):
-    with notebook("A = B = ([1],)\nsize = lambda k: A[0].append(1) or len(B[0])") as cells:
+@pytest.mark.parametrize(
+    "story",
+    [
+        "write('late.py', 'SIZE = {}')\nlazy import late\nsize = lambda k: late.SIZE",
+        "write('late.py', 'def size(k): return {}')\nlazy from late import size",
+        (
+            "write('later/__init__.py', '')\nwrite('later/part.py', 'SIZE = {}')\n"
+            "lazy import later.part\nsize = lambda k: later.part.SIZE"
+        ),
+        "SIZES = frozendict(a={})\nsize = lambda k: SIZES['a']",
+        "TEXT = t'{{ {} }}'\nsize = lambda k: TEXT.values[0]",
+        "type Size = {}\nsize = lambda k: Size.__value__",
+        "def size(k):\n class Limits: SIZE = {}\n return Limits.SIZE",
+        ("SIZE = {}\ndef size(k):\n class Limits: type Size = SIZE\n return Limits.Size.__value__"),
+        (
+            "import functools\nclass Traced:\n"
+            " def __init__(self, function): functools.update_wrapper(self, function)\n"
+            "class Limits:\n @Traced\n def size(k: int): return {}\n"
+            "size = lambda k: Limits.size.__wrapped__(k)"
+        ),
+    ],
+)
+def test_a_restarted_program_resumes_only_with_the_same_strategy(days, story):
+    with notebook(story.format(1)) as cells:
+        assert positions(cells.buy, days, results=RESULTS, workers=1, k=1) == [1]
+        assert positions(cells.buy, days, results=RESULTS, workers=1, k=[1, 2]) == [1, 1]
+    with notebook("# Comments move the code.\n" * 300 + story.format(1)) as cells:
+        assert positions(cells.buy, days, results=RESULTS, workers=1, k=[1, 2]) == [1, 1]
+    with notebook(story.format(2)) as cells, pytest.raises(InvalidArgument, match="another strat"):
+        sweep(cells.buy, days, results=RESULTS, workers=1, k=1)
+    assert RESULTS.read_text().count("\n") == 2
+
+
+def test_a_lazy_import_can_name_a_library_that_only_the_worker_has(days, pool):
+    story = """
+write("site-packages/remote.py", "SIZE = 50")
+lazy from remote import SIZE
+size = lambda k: k * SIZE
+"""
+    with notebook(story) as cells:
+        pool.submit(site.addsitedir, str(Path("site-packages").absolute())).result()
+        pool.submit(importlib.invalidate_caches).result()
+        assert positions(cells.buy, days, executor=pool) == POSITIONS
+
+
+def test_a_frozendict_a_template_and_a_sentinel_are_single_parameters(days, pool):
+    story = """
+LARGE, SMALL = sentinel("LARGE"), sentinel("SMALL")
+def buy(s, k, limits, label):
+    s.step(ms=500)
+    s.buy(None, limits["size"] * label.values[0] * (2 if k is LARGE else 1))
+"""
+    options = {"limits": frozendict(size=10), "label": t"{5} lots", "results": RESULTS}
+    with notebook(story) as cells:
+        assert positions(cells.buy, days, executor=pool, k=cells.LARGE, **options) == [100]
+        both = [cells.SMALL, cells.LARGE]
+        assert positions(cells.buy, days, workers=1, k=both, **options) == [50, 100]
+    assert RESULTS.read_text().count("\n") == 2
+
+
+@pytest.mark.parametrize("container", ["([1],)", "frozendict({0: [1]})"])
+def test_a_resume_notices_that_two_variables_no_longer_share_an_object(days, container):
+    with notebook(f"A = B = {container}\nsize = lambda k: A[0].append(1) or len(B[0])") as cells:
         assert positions(cells.buy, days, results=RESULTS, workers=1, k=1) == [2]
-        cells.B = ([1],)
+        cells.B = eval(container)
         with pytest.raises(InvalidArgument) as raised:
             sweep(cells.buy, days, results=RESULTS, workers=1, **GRID)
     assert raised.value.why.endswith("sharing of an object by the variable A and the variable B")
