@@ -488,7 +488,8 @@ size = lambda k: k * setting({name}, 50)
 
 
 def test_deeply_nested_lists_do_not_prevent_a_sweep_with_threads(days):
-    story = "deep = []\nfor _ in range(20_000): deep = [deep]\nsize = lambda k: len(deep)"
+    # The size of the stack limits pickle to about 30,000 levels.
+    story = "deep = []\nfor _ in range(200_000): deep = [deep]\nsize = lambda k: len(deep)"
     with (
         notebook(story) as cells,
         ThreadPoolExecutor(1) as threads,
