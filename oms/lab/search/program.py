@@ -10,6 +10,7 @@ import threading
 import time
 import traceback
 from collections.abc import Callable, Iterator
+from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
 from types import FrameType, ModuleType
 from typing import Final, NoReturn
@@ -66,6 +67,8 @@ class Program:
                 del sys.modules[name]
         module = ModuleType(NAME)
         module.__file__ = str(self.path)
+        # Without a loader, each traceback through the program would cause a DeprecationWarning.
+        module.__spec__ = ModuleSpec(NAME, SourceFileLoader(NAME, str(self.path)))
         sys.modules[NAME] = module
         exec(self._code, vars(module))  # noqa: S102 - what the command is for
         if not callable(getattr(module, "trade", None)):

@@ -33,6 +33,7 @@ class CopiedModules:
     def add(self, attributes: dict[str, object], *, is_importable: bool) -> ModuleType:
         module = ModuleType(str(attributes.get("__name__")))
         vars(module).update(attributes, __builtins__=self.builtins)
+        del module.__spec__  # With None, each traceback would warn that the module has no loader.
         if is_importable:
             self._modules[module.__name__] = module
         return module

@@ -115,6 +115,24 @@ def size(k):
         load(days["mon"]).sweep(cells.buy, k=[1, 3], workers=2)
 
 
+def test_a_traceback_through_a_copied_module_causes_no_warning(days, pool):
+    story = '''
+write("traced.py", """
+import traceback, warnings
+SIZE = 1
+def size(k):
+    with warnings.catch_warnings(action="error"):
+        traceback.extract_stack(limit=1)
+    return k * SIZE
+""")
+import traced
+from traced import size
+traced.SIZE = 50
+'''
+    with notebook(story) as cells:
+        assert positions(cells.buy, days, executor=pool) == POSITIONS
+
+
 def test_parameters_can_be_modules_and_objects_of_changed_classes(days, pool):
     story = """
 write("settings.py", "A = 1\\nclass Plan: B = 1")
