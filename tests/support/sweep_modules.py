@@ -356,10 +356,9 @@ class Plan:
 def planned(price: Price = 0) -> Iterator[Plan]: yield Plan()
 @functools.cache
 def settings() -> Settings: return {}
-def buy(s: Strategy, k: Price):
-    s.step(ms=500)
+def size(k: Price) -> Quantity:
     with planned() as plan:
-        s.buy(None, k * plan.size * Plan.one(k) + len(settings()))
+        return k * plan.size * Plan.one(k) + len(settings())
 """,
     "annotations that the strategy reads": """
 class Signals:

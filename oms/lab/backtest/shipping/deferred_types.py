@@ -46,7 +46,8 @@ def reduce_parameter(parameter: TypeVar | TypeVarTuple | ParamSpec) -> tuple[obj
         options["default"] = call_evaluate_function(parameter.evaluate_default, Format.FORWARDREF)
     is_assigned = parameter.__module__ != "typing"  # It was not declared in brackets.
     constraints = getattr(parameter, "__constraints__", ()) if is_assigned else ()
-    return functools.partial(type(parameter), **options), (parameter.__name__, *constraints)
+    kind: type = type(parameter)
+    return functools.partial(kind, **options), (parameter.__name__, *constraints)
 
 
 def reduce_alias(alias: TypeAliasType) -> tuple[object, ...]:

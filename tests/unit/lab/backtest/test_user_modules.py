@@ -356,7 +356,7 @@ size = lambda k: k * SIZE
 def test_a_frozendict_a_template_and_a_sentinel_are_single_parameters(days, pool):
     story = """
 LARGE, SMALL = sentinel("LARGE"), sentinel("SMALL")
-def buy(s, k, limits, label):
+def buy(s: OnlyForTypeCheckers, k, limits, label):
     s.step(ms=500)
     s.buy(None, limits["size"] * label.values[0] * (2 if k is LARGE else 1))
 """
@@ -365,6 +365,9 @@ def buy(s, k, limits, label):
         assert positions(cells.buy, days, executor=pool, k=cells.LARGE, **options) == [100]
         both = [cells.SMALL, cells.LARGE]
         assert positions(cells.buy, days, workers=1, k=both, **options) == [50, 100]
+        del options["results"]
+        table = load(days["mon"]).sweep(cells.buy, workers=1, k=both, latency_ms=1, **options)
+        assert table["position"].tolist() == [50, 100]
     assert RESULTS.read_text().count("\n") == 2
 
 
