@@ -64,7 +64,8 @@ def _converted(value: object, kind: object, declared: ParameterInfo) -> object:
     if value is None or (kind in (str, bool) and type(value) is kind):
         return value
     if get_origin(kind) is list and isinstance(value, list | tuple):
-        return [_converted(item, *get_args(kind), declared) for item in value]
+        [item_kind] = get_args(kind)
+        return [_converted(item, item_kind, declared) for item in value]
     if kind is Path and isinstance(value, str | Path):
         return _path(value, declared)
     if kind is int or kind is float:
