@@ -7,7 +7,7 @@ and the venue's creation to the first day. A message of a process belongs to its
 from bisect import bisect_left, bisect_right
 from datetime import date, timedelta
 from itertools import pairwise
-from typing import Final
+from typing import Final, cast
 
 from oms.history.admin_words import AdminWords
 from oms.history.positions import OF_ACCOUNTS, Found, Search
@@ -36,9 +36,10 @@ def commands(search: Search) -> Found:
     words = AdminWords(search.db)
     query = _ALL if search.values["accounts"] is None else _OF_ACCOUNTS
     after = search.number(0) * PLACES + search.number(1)
+    first, last = (cast("int", search.values[name]) for name in ("from_date", "to_date"))
     starts = [*search.db.execute(_STARTS), (0, _END)]
     for nth, ((trading_date, start), (_, end)) in enumerate(pairwise(starts)):
-        if search.values["from_date"] <= trading_date <= search.values["to_date"] and after < end:
+        if first <= trading_date <= last and after < end:
             keys = search.keys(query, max(after, start - 1) if nth else after, end=end)
             for batch in search.batches(keys):
                 for time_ns, author, command, fields, *rest in search.run(search.query, keys=batch):
