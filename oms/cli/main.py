@@ -8,8 +8,7 @@ import os
 import sys
 from typing import Annotated, Final
 
-import typer
-
+from oms.cli.deferred_typer import typer  # It must be the first to import Typer.
 from oms.cli.later import add_later
 from oms.cli.root_group import RootCommand, RootGroup
 from oms.errors import StorageError

@@ -4,10 +4,10 @@ from collections.abc import Sequence
 from itertools import zip_longest
 from typing import Final
 
-from rich import box
-from rich.cells import cell_len
-from rich.console import Console
-from rich.table import Table
+lazy from rich import box
+lazy from rich.cells import cell_len
+lazy from rich.console import Console
+lazy from rich.table import Table
 
 WIDTH_MAX: Final = 1_000
 RICH_ROWS_MAX: Final = 100  # Rich takes milliseconds to lay out each row.

@@ -5,11 +5,11 @@ prices. Promises: no price is rounded, and no number becomes a market order. A p
 taken as units; the first one is logged as a warning, because it may be meant as dollars.
 """
 
-import logging
 import operator
 from collections.abc import Callable
 from decimal import Decimal
 from typing import TYPE_CHECKING, Final, cast
+lazy import logging
 
 import msgspec
 
@@ -75,15 +75,15 @@ class PriceUnits(CountsUnits, int):
     def _quantity_scale(self) -> int:
         return getattr(self, "quantity_scale", 0)
 
-    def __add__(self, other: int) -> "PriceUnits":
+    def __add__(self, other: int) -> PriceUnits:
         return _in_units(operator.add, self, other)
 
     __radd__ = __add__
 
-    def __sub__(self, other: int) -> "PriceUnits":
+    def __sub__(self, other: int) -> PriceUnits:
         return _in_units(operator.sub, self, other)
 
-    def __floordiv__(self, other: int) -> "PriceUnits":
+    def __floordiv__(self, other: int) -> PriceUnits:
         return _in_units(operator.floordiv, self, other)
 
     if not TYPE_CHECKING:  # The types of the results are those of an int.
@@ -120,7 +120,7 @@ def whole_number(value: float, what: str) -> int:
     """A whole number for the wire, also from 100.0, as pandas writes it. Raises: ValueError."""
     try:
         number = int(value)
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         number = -1
     if number != value or not 0 <= number <= NUMBER_MAX:
         raise ValueError(f"{what} must be an integer from 0 to {NUMBER_MAX:,}, not {value!r}")

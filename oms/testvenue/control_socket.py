@@ -6,12 +6,12 @@ releases meet during a rolling restart. An error while connecting means that not
 `NoReply` means that the outcome is unknown.
 """
 
-import asyncio
 import contextlib
 import socket
 from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import Path
 from typing import Final
+lazy import asyncio
 
 import msgspec
 
@@ -20,8 +20,8 @@ from oms.runtime.system import short_socket_path
 GREETING: Final = b"ready\n"
 _REPLY_BYTES_MAX: Final = 16 << 20
 
-Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
-Serve = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None] | None]
+type Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+type Serve = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None] | None]
 
 
 class NoReply(OSError):

@@ -89,3 +89,8 @@ def test_an_ordinary_command_does_not_load_pydantic(tmp_path, line):
     assert done.returncode in (0, 1), done.stderr[-500:]
     assert "typer.core" in done.stderr
     assert "pydantic" not in done.stderr
+
+
+def test_typer_loads_no_module_that_it_does_not_use_and_later_imports_are_eager():
+    code = "import sys, oms.cli.main, wave; print({'subprocess', 'wave'} & sys.modules.keys())"
+    assert subprocess.check_output([sys.executable, "-c", code], text=True) == "{'wave'}\n"
