@@ -9,12 +9,12 @@ import re
 import shlex
 import shutil
 import subprocess
-import sys
 import time
 
 from oms.cli.cluster import script
 from oms.datadir.cluster_file import PORTS_OF_NODE
 from oms.datadir.ports import free_ports
+from tests.support import released
 from tests.support.oms_command import oms_here
 
 NODE_HOSTS = ("127.0.0.01", "127.0.0.001", "127.0.0.0001", "127.0.00.1", "127.0.000.1")
@@ -48,7 +48,13 @@ class Site:
         ports = free_ports(len(self.hosts), in_a_row=PORTS_OF_NODE)
         self.ports = dict(zip(self.hosts, ports, strict=True))
         self.environment = environment or {}
+        self.python = released.python_of(released.ROOT)
         self.processes = {}
+
+    def install(self, tree):
+        """Run this release's tree in the processes that start from now on."""
+        self.python = released.python_of(tree)
+        self.environment = {"PYTHONPATH": str(tree)}
 
     @property
     def nodes(self):
@@ -103,7 +109,7 @@ class Site:
     def start(self, *names):
         for name in names:
             data = self.directory(name) if name in self.hosts else self.operator
-            command = [sys.executable, "-P", "-m", "oms.service.main", "--data", data, name]
+            command = [self.python, "-P", "-m", "oms.service.main", "--data", data, name]
             with (self.root / f"{name}.log").open("ab") as log:
                 self.processes[name] = subprocess.Popen(
                     [*_EXITS_WITH_TEST, *command], stderr=log, env=os.environ | self.environment

@@ -254,13 +254,14 @@ def test_the_schedule_is_followed_when_a_replacement_leads(tmp_path):
 
 def test_a_layout_of_release_0_34_3_gets_reports_by_the_documented_steps(tmp_path):
     tree = released.tree_of("0.34.3")
-    with contextlib.closing(Site(tmp_path, ["h1"], {"PYTHONPATH": str(tree)})) as site:
+    with contextlib.closing(Site(tmp_path, ["h1"])) as site:
+        site.install(tree)
         config = write_config(tmp_path / "venue.toml")
         site.create(config, run=lambda *words: released.oms(tree, tmp_path, *map(str, words)))
         site.start(*site.hosts)
         site.wait_until_healthy()
         trade(site)
-        site.environment = {}
+        site.install(released.ROOT)
         site.on_host("h1", "gateway", "format", "h1")
         site.run_printed(site.operate("cluster", "restart", "--steps"))
         assert reported_fills(rest(site)) == [("ANNA", "BUY", 7)]

@@ -34,7 +34,7 @@ class MixedSite(Site):
     def launch(self, name, *, is_old):
         if name in self.nodes:
             self.configure(name, election_timeout_ms=2_000)
-        self.environment = {"PYTHONPATH": str(self._old)} if is_old else {}
+        self.install(self._old if is_old else released.ROOT)
         self.start(name)
 
     def trade(self):

@@ -25,7 +25,6 @@ _ADDRESS = re.compile(r"127\.0\.0\.1:\d+")
 def unpack(commit: str, data: Path) -> None:
     """As if it had been made here: its settings have paths, and ports that others may have now."""
     with tarfile.open(Path(__file__).with_name(PACKED.format(commit))) as packed:
-        packed.extraction_filter = getattr(tarfile, "data_filter", None)  # Since Python 3.11.4.
         packed.extractall(data)
     texts = {path: path.read_text() for path in data.rglob("*.toml")}
     known = sorted(set(_ADDRESS.findall("".join(texts.values()))))

@@ -1,7 +1,6 @@
 """This client with a venue of release 0.34.3, and that release's client with this venue."""
 
 import subprocess
-import sys
 
 import pytest
 
@@ -36,7 +35,7 @@ with Client.connect(*sys.argv[1:4]) as client:
 
 def test_the_released_client_trades_on_this_venue(venue, new_user):
     tree, (host, port) = released.tree_of("0.34.3"), venue.gateway_addresses[0]
-    command = [sys.executable, "-c", PROGRAM, f"{host}:{port}", *new_user()]
+    command = [released.python_of(tree), "-c", PROGRAM, f"{host}:{port}", *new_user()]
     subprocess.run(command, cwd=tree, env={"PYTHONPATH": str(tree)}, check=True)
 
 

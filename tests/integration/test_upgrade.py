@@ -7,7 +7,6 @@ only two days of events to a gateway, so the new gateways must recover these ord
 import json
 import re
 import subprocess
-import sys
 import time
 from contextlib import closing
 from datetime import datetime, timedelta
@@ -62,8 +61,8 @@ class Upgrade:
     def __init__(self, old, folder):
         self.old, self._folder = old, folder
         package = "local" if (old / "oms/local/samples.py").exists() else "admin"
-        make, environment = [sys.executable, "-c", MAKE.format(package)], {"PYTHONPATH": str(old)}
-        printed = subprocess.check_output(make, cwd=folder, env=environment, text=True)
+        make = [released.python_of(old), "-c", MAKE.format(package)]
+        printed = subprocess.check_output(make, cwd=folder, env={"PYTHONPATH": str(old)}, text=True)
         self.password, self.guest_password = printed.split()
         self.venue = LocalVenue.open(folder / "venue")
 
@@ -223,7 +222,8 @@ def test_subscribers_and_nodes_with_and_without_the_account_feed_work_together(t
         assert (code, reason.partition(":")[0]) == (b"0", "invalid request")
         with FeedReader(venue.nodes[1:], key, "exec.9|", from_seq=5) as feed:
             assert [feed.next(60).topic_seq for _ in range(2)] == [5, 6]
-        read, environment = [sys.executable, "-c", READ_N1], {"PYTHONPATH": str(upgrade.old)}
+        read = [released.python_of(upgrade.old), "-c", READ_N1]
+        environment = {"PYTHONPATH": str(upgrade.old)}
         assert subprocess.check_output(read, cwd=tmp_path, env=environment) == b"5 6\n"
     finally:
         upgrade.oms(NEW, "down")

@@ -19,14 +19,14 @@ def test_the_directories_and_a_backup_of_release_0_34_3_have_every_day(tmp_path)
         return released.oms(tree, tmp_path, *map(str, words))
 
     with contextlib.closing(site):
-        site.environment = {"PYTHONPATH": str(tree)}
+        site.install(tree)
         life.begin(old_oms)
         for step in (life.trade, life.end_day, life.split, life.trade, life.end_day, life.trade):
             step()
         life.back_up(old_oms)
         site.stop(*site.hosts)
 
-        site.environment = {}
+        site.install(released.ROOT)
         site.on_host("h1", "gateway", "format", "h1")
         site.start(*site.hosts)
         site.wait_until_healthy()
