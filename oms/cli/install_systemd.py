@@ -4,7 +4,6 @@ import contextlib
 import os
 import shlex
 import shutil
-import stat
 import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -12,10 +11,10 @@ from typing import Annotated, Final
 
 import typer
 
-import oms
-from oms.cli import pin, systemd_steps, up_metrics
+from oms.cli import pin, service_python, systemd_steps, up_metrics
 from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
+from oms.cli.texts import say
 from oms.cli.up_service import check_unit_path, is_service, wanted_units, write_unit
 from oms.config import plain_path
 from oms.datadir import listening
@@ -163,6 +162,8 @@ def _write_files(root: Path, made: dict[str, str]) -> None:
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             write_unit(root / name, text)
         print(f"wrote {root / name}")
+    for unit, python in service_python.units_of_other_environments(root).items():
+        say(f"{unit} still runs {python}; renew that unit before you delete its environment")
 
 
 def _venue_steps(data: Path, root: Path, *, is_operators: bool, is_in_the_way: bool) -> list[str]:
@@ -274,11 +275,8 @@ def check_places(data: Path, *, is_operators: bool = False) -> None:
             "create the venue elsewhere, for example in /var/lib/quorate",
             hidden,
         )
-    for program in (Path(sys.executable), Path(sys.executable).resolve(), Path(oms.__file__)):
-        do = "install Quorate for all users, for example in /opt/quorate"
-        _check_visible(program, "the program", do, hidden)
-        if not is_operators:
-            _check_enterable(program)
+    user = _owner_of(data) if is_operators else USER
+    service_python.check_usable(user, (*hidden, _SHARED_MEMORY))
 
 
 def _check_characters(data: Path) -> None:
@@ -320,14 +318,3 @@ def _check_visible(path: Path, what: str, do: str, hidden: Sequence[str]) -> Non
     raise InvalidConfiguration(
         what=f"a systemd service cannot use {what} in {path}", why=why, do=do, read=_READ
     )
-
-
-def _check_enterable(path: Path) -> None:
-    for folder in path.parents:
-        if not folder.stat().st_mode & stat.S_IXOTH:
-            raise InvalidConfiguration(
-                what=f"a systemd service cannot use the program in {path}",
-                why=f"the user {USER} has no permission to enter {folder}",
-                do="install Quorate for all users, for example in /opt/quorate",
-                read=_READ,
-            )

@@ -133,6 +133,12 @@ def data_of(unit: str) -> str | None:
     return None if found is None else (found[1] or found[2]).replace("%%", "%")
 
 
+def python_of(unit: str) -> str | None:
+    """Return the interpreter that a unit of any release runs, or None for any other unit."""
+    found = re.search(r'^ExecStart=(?:"([^"]+)"|(\S+)) (?:-P )?-m oms\.', unit, re.MULTILINE)
+    return None if found is None else (found[1] or found[2]).replace("%%", "%")
+
+
 def quoted(path: str) -> str:
     escaped = path.replace("%", "%%")
     return f'"{escaped}"' if " " in path or "'" in path else escaped
