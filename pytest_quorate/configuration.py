@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Final
 
 import pytest
 
-from pytest_quorate.compatibility import hook
 from pytest_quorate.name_clash import fail_if_oms_is_not_quorate
 
 if TYPE_CHECKING:
@@ -36,8 +35,8 @@ def read_config(source: object) -> "VenueConfig":
     return venue_config(source)  # type: ignore[arg-type]  # It rejects other types.
 
 
-@hook(tryfirst=True)
-def pytest_generate_tests(metafunc: "pytest.Metafunc") -> None:
+@pytest.hookimpl(tryfirst=True)
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Give session scope to a direct parameter `venue_config`, which would have function scope."""
     if SHARED not in metafunc.fixturenames:
         return
@@ -51,7 +50,7 @@ def pytest_generate_tests(metafunc: "pytest.Metafunc") -> None:
             mark.kwargs.setdefault("scope", "session")
 
 
-@hook(wrapper=True)
+@pytest.hookimpl(wrapper=True)
 def pytest_runtest_setup() -> Generator[None]:
     """Replace pytest's ScopeMismatch for `venue_config` with a message that has the remedy."""
     try:

@@ -10,12 +10,10 @@ from typing import Final
 
 import pytest
 
-from pytest_quorate.compatibility import hook, stash_key
-
-_IS_KEEPING: Final["pytest.StashKey[bool]"] = stash_key()
+_IS_KEEPING: Final[pytest.StashKey[bool]] = pytest.StashKey()
 
 
-@hook(tryfirst=True)
+@pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
     launchers = sys.modules.get("oms.datadir.launchers")
     if launchers is not None and _IS_KEEPING not in item.config.stash:

@@ -11,21 +11,19 @@ from typing import Final, Protocol
 
 import pytest
 
-from pytest_quorate.compatibility import hook, stash_key
-
 _RANGE_VARIABLE: Final = "OMS_PORTS"
 _SHARE_VARIABLE: Final = "QUORATE_PORT_SHARE"
-_OWNERS: Final["pytest.StashKey[dict[str, int]]"] = stash_key()
+_OWNERS: Final[pytest.StashKey[dict[str, int]]] = pytest.StashKey()
 
 
 class _Worker(Protocol):
     """The controller's view of a worker."""
 
-    config: "pytest.Config"
+    config: pytest.Config
     workerinput: dict[str, str | int]
 
 
-@hook(optionalhook=True)
+@pytest.hookimpl(optionalhook=True)
 def pytest_configure_node(node: _Worker) -> None:
     """Assign the first unused share. The replacement of a crashed worker gets the old one."""
     owners = node.config.stash.setdefault(_OWNERS, {})
@@ -37,13 +35,12 @@ def pytest_configure_node(node: _Worker) -> None:
     node.workerinput[_SHARE_VARIABLE] = f"{divided} {number}/{node.workerinput['workercount']}"
 
 
-@hook(optionalhook=True)
+@pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: _Worker, error: object) -> None:
     if error is not None:
         node.config.stash.get(_OWNERS, {}).pop(str(node.workerinput["workerid"]), None)
 
 
-@hook()
-def pytest_configure(config: "pytest.Config") -> None:
+def pytest_configure(config: pytest.Config) -> None:
     if share := getattr(config, "workerinput", {}).get(_SHARE_VARIABLE):
         os.environ[_SHARE_VARIABLE] = share

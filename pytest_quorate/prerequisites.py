@@ -5,7 +5,6 @@ Nothing is checked when pytest loads the plugins, because that would fail unrela
 
 import pytest
 
-from pytest_quorate.compatibility import fail_if_pytest_is_too_old
 from pytest_quorate.name_clash import fail_if_oms_is_not_quorate
 
 
@@ -14,6 +13,5 @@ def check_prerequisites(request: pytest.FixtureRequest) -> None:
     # pytest warns about a plugin that was imported before its registration.
     from pytest_quorate.precedence import fail_if_another_fixture_is_hidden
 
-    fail_if_pytest_is_too_old()
     fail_if_another_fixture_is_hidden(request)
     fail_if_oms_is_not_quorate()

@@ -14,7 +14,7 @@ from typing import Final
 
 import pytest
 
-from pytest_quorate.compatibility import fail_for_changed_interface, hook, stash_key
+from pytest_quorate.compatibility import fail_for_changed_interface
 from pytest_quorate.configuration import SHARED, SOURCE, read_config
 from pytest_quorate.prerequisites import check_prerequisites
 
@@ -22,7 +22,7 @@ __tracebackhide__ = True  # The wrappers would clutter the report of every fixtu
 
 _ROOTS: Final = ("venue", "venue_admin", "venue_logins")
 _MARKER: Final = "_quorate_renewal"
-_STATE: Final["pytest.StashKey[_State]"] = stash_key()
+_STATE: Final[pytest.StashKey[_State]] = pytest.StashKey()
 
 
 class _State:
@@ -44,7 +44,7 @@ def _quorate_renewal(request: pytest.FixtureRequest) -> None:
         fail_for_changed_interface(name)
 
 
-@hook(wrapper=True)
+@pytest.hookimpl(wrapper=True)
 def pytest_fixture_setup(
     fixturedef: "pytest.FixtureDef[object]", request: pytest.FixtureRequest
 ) -> Generator[None, object, object]:
@@ -77,7 +77,6 @@ def pytest_fixture_setup(
                 state.made_with_venue.discard(fixturedef)
 
 
-@hook()
 def pytest_fixture_post_finalizer(
     fixturedef: "pytest.FixtureDef[object]", request: pytest.FixtureRequest
 ) -> None:
@@ -87,7 +86,7 @@ def pytest_fixture_post_finalizer(
         inputs[fixturedef] = {}
 
 
-@hook(wrapper=True)
+@pytest.hookimpl(wrapper=True)
 def pytest_runtest_setup(item: pytest.Item) -> Generator[None, object, object]:
     """Fail a test for which pytest has reused the venue without calling the wrapper."""
     state = _state_of(item.config)
@@ -98,7 +97,7 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None, object, object]:
     return result
 
 
-def _state_of(config: "pytest.Config") -> _State:
+def _state_of(config: pytest.Config) -> _State:
     return config.stash.setdefault(_STATE, _State())
 
 

@@ -10,12 +10,10 @@ from typing import Final
 
 import pytest
 
-from pytest_quorate.compatibility import hook, stash_key
-
 TITLE: Final = "Quorate: requested faults that never happened"
 _ATTRIBUTE: Final = "quorate_unused_faults"
-_UNUSED: Final["pytest.StashKey[list[str]]"] = stash_key()
-_SOURCES: Final["pytest.StashKey[list[Callable[[], Iterable[str]]]]"] = stash_key()
+_UNUSED: Final[pytest.StashKey[list[str]]] = pytest.StashKey()
+_SOURCES: Final[pytest.StashKey[list[Callable[[], Iterable[str]]]]] = pytest.StashKey()
 
 
 def note(item: pytest.Item, faults: Iterable[str]) -> None:
@@ -28,14 +26,14 @@ def watch(item: pytest.Item, waiting: Callable[[], Iterable[str]]) -> None:
     item.stash.setdefault(_SOURCES, []).append(waiting)
 
 
-@hook(tryfirst=True)  # The cleanup of a fixture could still make a fault happen.
+@pytest.hookimpl(tryfirst=True)  # The cleanup of a fixture could still make a fault happen.
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     sources = item.stash.get(_SOURCES, [])
     while sources:
         note(item, sources.pop(0)())
 
 
-@hook(wrapper=True)
+@pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item,
 ) -> Generator[None, "pytest.TestReport", "pytest.TestReport"]:
@@ -46,8 +44,7 @@ def pytest_runtest_makereport(
     return report
 
 
-@hook()
-def pytest_terminal_summary(terminalreporter: "pytest.TerminalReporter") -> None:
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     unused = [
         (report.nodeid, fault)
         for reports in terminalreporter.stats.values()

@@ -21,7 +21,7 @@ from urllib.parse import quote
 
 import pytest
 
-from pytest_quorate.compatibility import fail_for_changed_interface, hook, stash_key
+from pytest_quorate.compatibility import fail_for_changed_interface
 from pytest_quorate.prerequisites import check_prerequisites
 
 if TYPE_CHECKING:
@@ -42,8 +42,8 @@ pytest_plugins = [
 ]
 SEED = 1
 GATEWAYS = 2  # for OUCH: a client whose gateway dies continues at the other
-_RUNNING: "pytest.StashKey[LocalVenue]" = stash_key()
-_DESCRIBE_FIX: "pytest.StashKey[Callable[[], str]]" = stash_key()
+_RUNNING: pytest.StashKey[LocalVenue] = pytest.StashKey()
+_DESCRIBE_FIX: pytest.StashKey[Callable[[], str]] = pytest.StashKey()
 _FIX_SECTION = "FIX messages"
 
 
@@ -170,7 +170,7 @@ def venue(
         del request.config.stash[_RUNNING]
 
 
-@hook(tryfirst=True)  # before the test's clients are asked to cancel their orders
+@pytest.hookimpl(tryfirst=True)  # before the test's clients are asked to cancel their orders
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     """Restart what a test has killed: with two of three nodes dead every later test would fail."""
     running = item.config.stash.get(_RUNNING, None)
@@ -352,7 +352,7 @@ def venue_fix(
     return write_settings
 
 
-@hook(wrapper=True)
+@pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item,
 ) -> Generator[None, "pytest.TestReport", "pytest.TestReport"]:

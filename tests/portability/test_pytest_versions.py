@@ -1,27 +1,17 @@
-"""A suite that requests none of Quorate's fixtures runs as without Quorate, in every pytest.
+"""A suite that requests none of Quorate's fixtures runs as without Quorate.
 
-The old versions come from the package registry. Future versions are imitated by a conftest.py that
-changes a private interface of the installed pytest.
+Future versions of pytest are imitated by a conftest.py that changes a private interface.
 """
 
-import os
 import re
 import sys
 
 import pytest
 
 from tests.portability.installing import ROOT, attempt
-from tests.support.fix_engine import fetched
 from tests.unit.lab.test_venue_config_fixture import CONFTEST, RECORDING, lives, run
 
-# These are versions of pytest and pluggy. Debian 12 has the second pair.
-TOO_OLD = ["6.2.5 0.13.1", "7.2.1 1.0.0"]
-SUPPORTED = ["7.0.1 1.2.0", "installed"]
 QUORATE = ["-p", "pytest_quorate.venue", "-p", "pytest_quorate.lab"]
-FIXTURES = (
-    "market", "moving_market", "venue", "venue_admin", "venue_bot", "venue_client", "venue_config",
-    "venue_counterparty", "venue_fix", "venue_logins",
-)  # fmt: skip
 OWN_VENUE = """
 import pytest
 
@@ -123,46 +113,24 @@ def pytest_configure(config):
 }
 
 
-@pytest.fixture(scope="module")
-def run_with(tmp_path_factory):
-    def run_pytest(versions, folder, files, *options):
-        libraries = tmp_path_factory.getbasetemp() / f"pytest {versions}"
-        if versions != "installed" and not libraries.exists():
-            pins = "pytest=={} pluggy=={}".format(*versions.split()).split()
-            install = [sys.executable, "-m", "pip", "install", "--no-compile"]
-            fetched([*install, "--target", str(libraries), *pins], folder)
-        for name, text in files.items():
-            (folder / f"{name}.py").write_text(text)
-        # The old versions rewrite assertions with deprecated nodes.
-        options = (*options, "--assert=plain", "-Wignore:ast.:DeprecationWarning")
-        done = attempt(
-            folder, sys.executable, "-m", "pytest", "-q", "-Werror", "--cache-clear", *options,
-            PYTHONPATH=f"{libraries}{os.pathsep}{ROOT}", PYTEST_DISABLE_PLUGIN_AUTOLOAD="1",
-        )  # fmt: skip
-        return re.sub(r" in \d+\.\d+s.*", "", done.stdout + done.stderr)
-
-    return run_pytest
+def run_pytest(folder, files, *options):
+    for name, text in files.items():
+        (folder / f"{name}.py").write_text(text)
+    done = attempt(
+        folder, sys.executable, "-m", "pytest", "-q", "-Werror", "--cache-clear", *options,
+        PYTHONPATH=str(ROOT), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1",
+    )  # fmt: skip
+    return re.sub(r" in \d+\.\d+s.*", "", done.stdout + done.stderr)
 
 
-@pytest.mark.parametrize("versions", TOO_OLD + SUPPORTED)
-def test_an_unrelated_suite_has_the_same_output(run_with, tmp_path, versions):
-    without = run_with(versions, tmp_path, UNRELATED, "-p", "earlier_plugin")
+def test_an_unrelated_suite_has_the_same_output(tmp_path):
+    without = run_pytest(tmp_path, UNRELATED, "-p", "earlier_plugin")
     assert "4 passed, 1 error\n" in without
-    assert run_with(versions, tmp_path, UNRELATED, "-p", "earlier_plugin", *QUORATE) == without
+    assert run_pytest(tmp_path, UNRELATED, "-p", "earlier_plugin", *QUORATE) == without
 
 
-@pytest.mark.parametrize("versions", TOO_OLD)
-def test_each_fixture_names_the_required_versions(run_with, tmp_path, versions):
-    tests = "\n".join(f"def test_{name}({name}): pass" for name in (*FIXTURES, "tmp_path"))
-    output = run_with(versions, tmp_path, {"test_a": tests}, "-rN", *QUORATE)
-    message = "require pytest 7.0 or later and pluggy 1.2 or later, but this is pytest {} with"
-    assert f"1 passed, {len(FIXTURES)} errors" in output, output
-    assert output.count(message.format(versions.split()[0])) == len(FIXTURES), output
-
-
-@pytest.mark.parametrize("versions", SUPPORTED)
-def test_only_fixtures_that_meet_quorates_venue_are_renewed(run_with, tmp_path, versions):
-    output = run_with(versions, tmp_path, RELATED, *QUORATE)
+def test_only_fixtures_that_meet_quorates_venue_are_renewed(tmp_path):
+    output = run_pytest(tmp_path, RELATED, *QUORATE)
     assert output.endswith("\n5 passed\n"), output
     assert (tmp_path / "record").read_text().splitlines() == lives("A", "B")
 
