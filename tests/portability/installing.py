@@ -41,9 +41,9 @@ def run(folder, *command, **environment):
     return done.stdout
 
 
-def build_wheel(folder, python):
+def build_wheel(folder):
     compiler = through_cache(unoptimized_compiler(folder))
-    run(folder, ROOT / "scripts/release", "--into", folder / "the dist", python, CC=compiler)
+    run(folder, ROOT / "scripts/release", "--into", folder / "the dist", CC=compiler)
     assert len(list(folder.glob("the dist/quorate_venue-*.tar.gz"))) == 1
     [wheel] = folder.glob("the dist/quorate_venue-*.whl")
     assert "manylinux" in wheel.name
@@ -51,7 +51,7 @@ def build_wheel(folder, python):
 
 
 def conda_python(prefix, version):
-    """Install conda-forge's build of a version such as "3.14"."""
+    """Install conda-forge's build of a version such as "3.15"."""
     if shutil.which("micromamba") is None:
         pytest.skip("micromamba is not installed")
     create = ("micromamba", "create", "--yes", "--quiet", "--prefix", prefix)

@@ -4,9 +4,11 @@ An editable installation would hide every clash between the project's names and 
 """
 
 import json
+import re
 import shutil
 import sys
 import tomllib
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -22,7 +24,7 @@ LOCKED = ("--constraint", ROOT / "requirements.lock")
 
 @pytest.fixture(scope="module")
 def wheel(tmp_path_factory):
-    return build_wheel(tmp_path_factory.mktemp("wheel"), sys.executable)
+    return build_wheel(tmp_path_factory.mktemp("wheel"))
 
 
 @pytest.fixture(scope="module")
@@ -50,6 +52,19 @@ def test_an_installed_venue_trades(prefix, project):
     assert report["trades"] == 4
     assert len(report["nodes"]) == 3
     assert len({node["digest"] for node in report["nodes"]}) == 1
+
+
+def test_the_wheel_requires_the_documented_glibc_and_no_directory_of_this_host(wheel, tmp_path):
+    manual = (ROOT / "docs/installation.md").read_text()
+    documented = int(re.search(r"requires glibc 2\.(\d+) or later", manual)[1])
+    tags = re.fullmatch(r"quorate_venue-[\d.]+-cp315-cp315-(.+)\.whl", wheel.name)[1]
+    assert min(map(int, re.findall(r"manylinux_2_(\d+)_", tags))) <= documented
+    with zipfile.ZipFile(wheel) as archive:
+        names = [name for name in archive.namelist() if name.endswith(".so")]
+        modules = [archive.extract(name, tmp_path) for name in names]
+    assert len(modules) == len(list(ROOT.glob("oms/*/*.pyx")))
+    patchelf = Path(sys.executable).with_name("patchelf")
+    assert run(tmp_path, patchelf, "--print-rpath", *modules).split() == []
 
 
 def test_it_prints_the_version_of_the_project(prefix, tmp_path):

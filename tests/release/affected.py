@@ -17,7 +17,7 @@ NEED_A_WHOLE_RUN: Final = (
     "oms/_core/", "oms/reference/", "oms/messages/", "oms/bounds.py",
     "oms/replication/", "oms/plane/", "oms/node/", "oms/transport/", "oms/runtime/paced_writer.py",
     "setup.py", "pyproject.toml", "requirements.lock", "MANIFEST.in", "scripts/setup",
-    "scripts/build_cache/", "scripts/release", "scripts/requirements.py", "scripts/arm64.py",
+    "scripts/build_cache/", "scripts/release", "scripts/requirements.py",
     "scripts/system_packages.sh", "scripts/test",
 )  # fmt: skip
 _COMPILED: Final = (".pyx", ".pxd", ".pxi", ".h")

@@ -26,7 +26,6 @@ LAST_WORKER_WEIGHT: Final = 2.5
 # A release run starts these files first, in this order, because they take the longest.
 LONG_IN_RELEASE: Final = (
     "tests/mutants/test_mutants.py",
-    "tests/portability/test_arm64.py",
     "tests/integration/test_drill.py",
     "tests/properties/test_million.py",
     "tests/properties/test_random_logs.py",
@@ -35,6 +34,7 @@ LONG_IN_RELEASE: Final = (
     "tests/properties/test_export.py",
     "tests/integration/test_http_page_random.py",
     "tests/integration/test_upgrade.py",
+    "tests/hosts/test_new_python_services.py",
     "tests/hosts/test_mixed_releases.py",
     "tests/integration/test_container.py",
     "tests/integration/test_measuring.py",
