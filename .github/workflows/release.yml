@@ -9,19 +9,12 @@ permissions:
 
 jobs:
   wheel:
-    name: Wheel for Python ${{ matrix.python }}
+    name: Build and test the wheel
     runs-on: ubuntu-24.04
-    # A wheel can require the glibc of the system that builds it, so the build runs on Debian 12.
-    # The image provides Python, because that of actions/setup-python requires the runner's glibc.
-    container:
-      image: python:${{ matrix.python }}-bookworm
-      options: --init # It reaps the processes of the venues that the tests start.
     timeout-minutes: 45
-    strategy:
-      matrix:
-        python: ["3.11", "3.12", "3.13", "3.14"]
     steps:
       - uses: actions/checkout@v7
+      - uses: ./.github/actions/build-tools
       - name: Check that the tag names the version
         run: |
           version=$(python -c 'import tomllib; print(tomllib.load(open("pyproject.toml", "rb"))["project"]["version"])')
@@ -30,7 +23,7 @@ jobs:
             exit 1
           fi
       - run: scripts/setup --test --install-system-packages
-      - run: scripts/release "$(command -v python)"
+      - run: scripts/release
       - name: Check that the wheel installs with glibc 2.34
         run: find dist -name '*.whl' | grep -E 'manylinux_2_([12]?[0-9]|3[0-4])_x86_64'
       - name: Test the wheel outside the clone
@@ -44,11 +37,10 @@ jobs:
           venv/bin/pytest bot
       - uses: actions/upload-artifact@v7
         with:
-          name: wheel-${{ matrix.python }}
+          name: wheel
           path: dist/*.whl
           if-no-files-found: error
       - uses: actions/upload-artifact@v7
-        if: matrix.python == '3.11'
         with:
           name: source
           path: dist/*.tar.gz

@@ -6,7 +6,7 @@ runs:
   steps:
     - uses: actions/setup-python@v7
       with:
-        python-version: "3.11"
+        python-version: "3.15"
     - uses: actions/setup-go@v7
       with:
         go-version-file: tests/fix_peers/quickfixgo/go.mod
@@ -27,6 +27,10 @@ runs:
     - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
+    - run: |
+        micromamba create --yes --prefix /opt/gcc16 --channel conda-forge gcc=16 sysroot_linux-64=2.34
+        echo /opt/gcc16/bin >> "$GITHUB_PATH"
+      shell: bash
     # The tests run as root in a checkout that belongs to the runner's user.
     - run: sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
       shell: bash

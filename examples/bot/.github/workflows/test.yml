@@ -13,7 +13,7 @@ jobs:
       - uses: actions/setup-python@v7
         id: python
         with:
-          python-version: "3.12"
+          python-version: "3.15"
       - name: Find the commit of Quorate
         id: quorate
         run: |
@@ -26,6 +26,15 @@ jobs:
         with:
           path: ~/wheels
           key: quorate-${{ steps.quorate.outputs.commit }}-ubuntu-24.04-${{ steps.python.outputs.python-version }}
+      - uses: mamba-org/setup-micromamba@v3
+        if: steps.wheel.outputs.cache-hit != 'true'
+        with:
+          init-shell: none
+      - name: Install a C23 compiler
+        if: steps.wheel.outputs.cache-hit != 'true'
+        run: |
+          micromamba create --yes --prefix "$RUNNER_TEMP/gcc" --channel conda-forge gcc=16
+          echo "$RUNNER_TEMP/gcc/bin" >> "$GITHUB_PATH"
       - name: Compile Quorate
         if: steps.wheel.outputs.cache-hit != 'true'
         run: pip wheel --no-deps --wheel-dir ~/wheels "git+$QUORATE_URL@${{ steps.quorate.outputs.commit }}"
