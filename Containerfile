@@ -1,16 +1,17 @@
 # A venue for the tests of other projects: docs/container.md, Run the container.
-# BASE must be a Debian or Ubuntu image that has Python 3.11 or later, with its headers.
-ARG BASE=docker.io/library/python:3.11-slim-bookworm
+# BASE must be a Debian or Ubuntu image that has Python 3.15 with its headers, and whose package gcc
+# supports C23. The gcc of Debian 12 does not.
+ARG BASE=docker.io/library/python:3.15-slim-trixie
 
 # The first stage compiles the wheel, so that neither the host nor the image needs a compiler.
 FROM $BASE AS wheel
 RUN apt-get update && apt-get install --yes --no-install-recommends gcc libc6-dev
 WORKDIR /source
 COPY . .
-# The lock also applies to the build's own requirements. pip 26.2 and later read the second variable.
+# The lock also applies to the build's own requirements.
 RUN python3 -m venv /opt/build \
-  && PIP_CONSTRAINT=/source/requirements.lock PIP_BUILD_CONSTRAINT=/source/requirements.lock \
-    /opt/build/bin/pip wheel --no-cache-dir --no-deps --wheel-dir /dist . \
+  && /opt/build/bin/pip wheel --no-cache-dir --no-deps --build-constraint requirements.lock \
+    --wheel-dir /dist . \
   && cp requirements.lock /dist
 
 FROM $BASE
@@ -21,7 +22,7 @@ COPY --from=wheel /dist /tmp/dist
 RUN python3 -m venv /opt/quorate \
   && wheel=$(ls /tmp/dist/*.whl) \
   && /opt/quorate/bin/pip install --no-cache-dir -c /tmp/dist/requirements.lock "$wheel[grpc]" \
-  && /opt/quorate/bin/pip uninstall --yes pip setuptools \
+  && /opt/quorate/bin/pip uninstall --yes pip \
   && useradd --uid $USER_ID --create-home --home-dir /venue quorate
 COPY scripts/container.py /opt/quorate/container.py
 COPY config/dev.toml /venue.toml

@@ -1,7 +1,8 @@
 """The container of docs/container.md: what it runs, and the page's own commands.
 
-Debian's buildah stands for podman, on a root made of Debian's packages: no registry of images is
-asked. A venue at fixed ports has a network of its own, and ends with its test.
+Debian's buildah stands for podman, on a root made of Debian's packages and conda-forge's Python: no
+registry of images is asked. A venue at fixed ports has a network of its own, and ends with its
+test.
 """
 
 import os
@@ -42,12 +43,15 @@ esac
 # Like the official image of Python, this root has Python's headers and no compiler.
 MAKE_ROOT = """
 mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io \\
-  --include=python3-venv,libpython3-dev,ca-certificates bookworm root.tar
+  --include=ca-certificates trixie root.tar
+micromamba create --yes --quiet --no-pyc --prefix "$PWD/python" --relocate-prefix /usr/local \\
+  --override-channels --channel conda-forge python=3.15
 made=$(buildah from scratch)
 buildah add -q $made root.tar /
+buildah add -q $made python /usr/local
 buildah commit -q $made localhost/root
 buildah rm $made
-rm root.tar
+rm -r root.tar python
 """
 FIRST_ORDER = """
 token=$(curl -sS --cacert quorate.pem https://localhost:9002/v1/tokens \\
@@ -159,8 +163,8 @@ def test_the_suite_in_go_passes_with_a_mounted_certificate(tmp_path):
 @pytest.mark.slow
 @pytest.mark.timeout(2_400)
 @pytest.mark.skipif(
-    not all(map(shutil.which, ("buildah", "mmdebstrap"))),
-    reason="needs Debian's packages buildah and mmdebstrap",
+    not all(map(shutil.which, ("buildah", "mmdebstrap", "micromamba"))),
+    reason="needs Debian's packages buildah and mmdebstrap, and micromamba",
 )
 def test_the_container_of_the_page_takes_an_order(shell):
     """Small enough to be fetched for each run of a CI."""
