@@ -23,8 +23,6 @@ class Container(Machine):
         self._service, self._network, self.process = service, network, None
         self.log = root.with_suffix(".log")
         shutil.copy(SOURCE / "config/dev.toml", root / "venue.toml")
-        for name in ("opt/python", "opt/source", "opt/quorate/lib"):
-            (root / name).mkdir()
         with (root / "etc/passwd").open("a") as users:
             users.write(f"quorate:x:{USER_ID}:{USER_ID}::/venue:/bin/sh\n")
 

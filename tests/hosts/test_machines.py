@@ -163,6 +163,15 @@ def _fields(item: msgspec.Struct) -> list[str]:
 @pytest.fixture
 def machines(tmp_path: Path) -> Iterator[tuple[Machines, NameServer]]:
     """All five, up and bare. Skips where there can be none."""
+    with booted_machines(tmp_path) as booted:
+        yield booted
+
+
+@contextlib.contextmanager
+def booted_machines(
+    tmp_path: Path, prepare: Callable[[HostMachine], None] = lambda _: None
+) -> Iterator[tuple[Machines, NameServer]]:
+    """`prepare` is called with each machine before its boot."""
     if os.getuid() != 0:
         pytest.skip("only root can boot containers: three machines are not tried")
     if shutil.which("systemd-nspawn") is None:
@@ -180,6 +189,7 @@ def machines(tmp_path: Path) -> Iterator[tuple[Machines, NameServer]]:
         names = NameServer(made)
         ends.callback(names.close)
         for machine in made:
+            prepare(machine)
             ends.callback(machine.close)
         with ThreadPoolExecutor(len(made)) as threads:
             list(threads.map(HostMachine.boot, made))

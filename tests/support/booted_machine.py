@@ -6,11 +6,11 @@ Its own files are in a temporary folder.
 """
 
 import contextlib
+import functools
 import os
 import shutil
 import subprocess
 import sys
-import sysconfig
 import time
 import uuid
 from collections.abc import Callable, Iterator
@@ -24,19 +24,13 @@ SOURCE = Path(__file__).resolve().parents[2]
 PATIENCE_S = 180.0
 PYTHON = "/opt/quorate/bin/python"
 PATH = "/opt/quorate/bin:/usr/sbin:/usr/bin"
-_OWN_FOLDERS = (
-    "etc",
-    "usr",
-    "var/log",
-    "tmp",
-    "run",
-    "proc",
-    "sys",
-    "dev",
-    "srv",
-    "opt/quorate/bin",
+_OWN_FOLDERS = ("etc", "usr", "var/log", "tmp", "run", "proc", "sys", "dev", "srv", "opt/libpython")
+# This has only libpython. An interpreter's OpenSSL must not replace that of the system's programs.
+_ENVIRONMENT = {"LD_LIBRARY_PATH": "/opt/libpython"}
+_DESCRIBE = (
+    "import sys, sysconfig as s; print(sys.base_prefix, s.get_path('purelib'),"
+    " s.get_python_version(), sep='\\n')"
 )
-_ENVIRONMENT = {"PYTHONPATH": "/opt/source", "LD_LIBRARY_PATH": "/opt/python/lib"}
 
 
 class Machine:
@@ -45,7 +39,31 @@ class Machine:
     def __init__(self, root: Path) -> None:
         self._root = root
         self._group_name = f"quorate-{uuid.uuid4().hex}"
+        self._bound = {"/usr": "/usr"}
         _furnish(root)
+        self.install("/opt/quorate", sys.executable, SOURCE)
+
+    def install(self, prefix: str, python: str, source: Path) -> None:
+        """Add an environment with an interpreter's packages and a source tree, before the boot."""
+        base, packages, version = _describe(python)
+        for name, path in (("python", base), ("packages", packages), ("source", str(source))):
+            self._bound[f"{prefix}/{name}"] = path
+            (self._root / prefix.lstrip("/") / name).mkdir(parents=True)
+        for library in Path(base).glob(f"lib/libpython{version}.so.*"):
+            link = self._root / "opt/libpython" / library.name
+            link.symlink_to(f"{prefix}/python/lib/{library.name}")
+        files = {
+            "pyvenv.cfg": f"home = {prefix}/python/bin\n",
+            f"lib/python{version}/site-packages/bound.pth": f"{prefix}/source\n{prefix}/packages\n",
+            "bin/oms": f"#!/bin/sh\nexport LD_LIBRARY_PATH={_ENVIRONMENT['LD_LIBRARY_PATH']}\n"
+            f'exec {prefix}/bin/python -m oms.cli.main "$@"\n',
+        }
+        directory = self._root / prefix.lstrip("/")
+        for name, text in files.items():
+            (directory / name).parent.mkdir(parents=True, exist_ok=True)
+            (directory / name).write_text(text)
+        (directory / "bin/oms").chmod(0o755)
+        (directory / "bin/python").symlink_to(f"{prefix}/python/bin/python{version}")
 
     def boot(self) -> None:
         """Switch it on. Skips where no machine can be made."""
@@ -67,17 +85,10 @@ class Machine:
         self.call("while umount /proc/sys/kernel/random/boot_id; do :; done")
 
     def _nspawn(self, *arguments: str) -> list[str]:
-        lib = Path(sysconfig.get_path("purelib")).parents[1]
-        seen = {
-            "/usr": "/usr",
-            "/opt/python": sys.base_prefix,  # For the system's Python, this is also /usr.
-            "/opt/quorate/lib": str(lib),
-            "/opt/source": str(SOURCE),
-        }
         return [
             "systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--private-network",
             f"--directory={self._root}", f"--machine=quorate-{os.getpid()}",
-            *(f"--bind-ro={here}:{there}" for there, here in seen.items()),
+            *(f"--bind-ro={here}:{there}" for there, here in self._bound.items()),
             *(f"--setenv={name}={value}" for name, value in _ENVIRONMENT.items()),
             *arguments,
         ]  # fmt: skip
@@ -133,6 +144,12 @@ class Machine:
             control_groups.remove(self._group_name)
 
 
+@functools.cache
+def _describe(python: str) -> list[str]:
+    """Return an interpreter's base prefix, its directory of packages, and its version."""
+    return subprocess.check_output([python, "-c", _DESCRIBE], text=True).splitlines()
+
+
 def _furnish(root: Path) -> None:
     for name in _OWN_FOLDERS:
         (root / name).mkdir(parents=True)
@@ -148,22 +165,19 @@ def _furnish(root: Path) -> None:
     (system / "default.target").symlink_to("/usr/lib/systemd/system/basic.target")
     words = " ".join(f"{name}={value}" for name, value in _ENVIRONMENT.items())
     (root / "etc/systemd/system.conf").write_text(f"[Manager]\nDefaultEnvironment={words}\n")
-    python = root / PYTHON.lstrip("/")
-    python.symlink_to(f"/opt/python/bin/python{sys.version_info[0]}.{sys.version_info[1]}")
-    program = python.with_name("oms")
-    program.write_text(f'#!/bin/sh\nexport {words}\nexec {PYTHON} -m oms.cli.main "$@"\n')
-    program.chmod(0o755)
-    (root / "opt/quorate/pyvenv.cfg").write_text("home = /opt/python/bin\n")
 
 
 @contextlib.contextmanager
-def booted_machine(folder: Path) -> Iterator[Machine]:
+def booted_machine(
+    folder: Path, prepare: Callable[[Machine], None] = lambda _: None
+) -> Iterator[Machine]:
     """A machine that is up; off and gone afterwards. Skips where none can be made."""
     if os.getuid() != 0:
         pytest.skip("only root can boot a container: systemd's units are not tried")
     if shutil.which("systemd-nspawn") is None:
         pytest.skip("no systemd-nspawn here (apt-get install systemd-container)")
     machine = Machine(folder / "machine")
+    prepare(machine)
     machine.boot()
     try:
         yield machine
