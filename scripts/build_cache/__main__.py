@@ -14,7 +14,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from scripts.build_cache import compiler, extensions
 from scripts.build_cache.store import configured_store
-lazy from scripts.build_cache.type_check import run_mypy
 
 
 def main() -> int:
@@ -34,6 +33,8 @@ def main() -> int:
             return compiler.run_compiler(configured_store(), [program, *arguments])
         case ["mypy", state, *arguments]:
             # Its imports would slow down every call of the compiler.
+            from scripts.build_cache.type_check import run_mypy  # noqa: PLC0415
+
             return run_mypy(configured_store(), Path(state), arguments)
     print(__doc__, file=sys.stderr)
     return 2
