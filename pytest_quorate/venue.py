@@ -17,7 +17,6 @@ import time
 from collections.abc import Callable, Generator, Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol, cast
-from urllib.parse import quote
 
 import pytest
 
@@ -304,6 +303,8 @@ def venue_fix(
         path of a settings file for QuickFIX, QuickFIX/J and quickfixgo.
     """
     check_prerequisites(request)
+    from urllib.parse import quote
+
     from oms.admin.samples import GUEST
     from oms.local.testvenue.earlier_reports import forget_reports
     from oms.local.testvenue.fix_failure import describe

@@ -31,7 +31,7 @@ def own_market():
 import os, sys
 
 @pytest.fixture(scope="session")
-def database(venue):
+def database(venue) -> list[str]:  # For any such annotation, pytest loads a further part of `ast`.
     return []
 
 @pytest.fixture(scope="session")
