@@ -124,7 +124,7 @@ def _steps_to(path: Path) -> Iterator[Path]:
 
 
 def _permissions(user: str, path: Path) -> int:
-    """Return the three permission bits of a file that apply to a user, who may not exist yet."""
+    """Return the three permission bits of a file that apply to a user. The user need not exist."""
     status = path.stat()
     try:
         entry = pwd.getpwnam(user)
