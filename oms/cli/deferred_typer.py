@@ -4,6 +4,11 @@ Most commands need few of those modules, which take a third of the time of `oms 
 process keeps its own settings for lazy imports.
 """
 
+# Typer needs the first four at once. The filter below would make their own lazy imports eager.
+import contextlib  # noqa: F401
+import dataclasses  # noqa: F401
+import inspect  # noqa: F401
+import re  # noqa: F401
 import sys
 
 __all__ = ["typer"]

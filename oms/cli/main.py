@@ -3,7 +3,9 @@
 The epilog of `oms --help` lists the exit codes.
 """
 
+import atexit
 import errno
+import gc
 import os
 import sys
 from typing import Annotated, Final
@@ -129,6 +131,7 @@ def before_a_verb(
 
 def main() -> None:
     """Run the command line; a known failure is four lines and an exit code."""
+    atexit.register(gc.freeze)  # A last collection of all modules would take a tenth of the time.
     try:
         try:
             app()

@@ -14,6 +14,7 @@ import subprocess
 import sys
 import sysconfig
 import time
+from itertools import pairwise
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -21,7 +22,7 @@ from scripts.build_cache.store import Entry, Store, key_of
 
 # These options depend on the processor, or use files that the preprocessor's output does not show.
 _UNCACHEABLE: Final = re.compile(
-    r"@|-B|-M|-P$|-Wp,-M|-m\w+=native|--?(coverage|specs|config|save-temps)|-gsplit-dwarf"
+    r"@|-B.|-M|-P$|-Wp,-M|-m\w+=native|--?(coverage|specs|config|save-temps)|-gsplit-dwarf"
     r"|-f(auto-profile|profile|test-coverage|plugin|dump|stack-usage|sanitize-\w+list)"
 )
 _ENVIRONMENT: Final = (
@@ -83,6 +84,8 @@ def _inputs(command: list[str]) -> _Inputs | None:
     program = shutil.which(command[0])
     if program is None or "-c" not in command[:-3] or any(map(_UNCACHEABLE.match, command)):
         return None
+    if any(word == "-B" and not _has_only_a_linker(Path(path)) for word, path in pairwise(command)):
+        return None
     at = command.index("-c")
     source, option, _, *last_options = command[at + 1 :]
     if option != "-o" or Path(source).is_absolute():  # Only temporary probes have absolute paths.
@@ -101,6 +104,11 @@ def _inputs(command: list[str]) -> _Inputs | None:
     )
     headers = map(os.fsdecode, _ENTERED_FILE.findall(preprocessed))
     return _Inputs(key, {program, source, *headers})
+
+
+def _has_only_a_linker(directory: Path) -> bool:
+    """conda-forge's Python passes such a directory with -B. It cannot affect an object file."""
+    return {one.name for one in directory.glob("*")} <= {"ld", "README"}
 
 
 def _output(command: list[str]) -> bytes:
