@@ -30,7 +30,7 @@ class End(Enum):
 
     GONE = "the client has disconnected, or the gateway is stopping"
     CUT_OFF = "the gateway has no leader; resume at another gateway"
-    TOO_SLOW = "the client is reading too slowly"
+    TOO_SLOW = "the client is reading too slowly; resume after the last seq that it has received"
     FAULT = "an internal error occurred in the gateway"
     REVOKED = "the stream's password or key has been revoked"
 
@@ -162,6 +162,12 @@ class Outbox(abc.ABC):
             self._public.clear()
         self._urgent.append(text)
 
+    def withdraw(self, mark: bytes) -> None:
+        """Drop the unsent messages about an account that contain `mark`."""
+        dropped_bytes = sum(len(text) for text in self._urgent if mark in text)
+        self._urgent = deque(text for text in self._urgent if mark not in text)
+        self._count_sent(dropped_bytes)
+
     def end(self, why: End) -> None:
         """End the stream. Only the first reason counts."""
         if not self.over.is_set():
@@ -185,15 +191,13 @@ class Outbox(abc.ABC):
                 self._sleep = loop.create_future()
                 await self._sleep
             self.collect()
-            texts, self._has_turn = [*self._urgent, *self._public], False
-            self._urgent.clear()
+            self._has_turn = False
+            self._urgent += self._public
             self._public.clear()
             if self._is_heartbeat_due:
-                texts.append(self._take_heartbeat())
-            for first in range(0, len(texts), BATCH_MAX):
-                if self.over.is_set():
-                    return
-                batch = texts[first : first + BATCH_MAX]
+                self._urgent.append(self._take_heartbeat())
+            if self._urgent and not self.over.is_set():
+                batch = [self._urgent.popleft() for _ in range(min(len(self._urgent), BATCH_MAX))]
                 yield batch
                 self._count_sent(sum(map(len, batch)))
 

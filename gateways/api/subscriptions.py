@@ -13,26 +13,42 @@ from weakref import WeakValueDictionary
 
 from oms.gateways.api.channels import Channel
 from oms.gateways.api.outbox import Broadcast, End, Outbox
+from oms.gateways.api.problems import Refusal
 
 
 class Subscription:
     """A subscription to the orders of an account."""
 
+    _has_left = False
+
     def __init__(self, outbox: Outbox, channel: Channel) -> None:
         self.channel = channel
-        self.wait_for_room = outbox.wait_for_room
         self.fail = partial(outbox.end, End.FAULT)
         self._outbox = outbox
 
     async def start(self, after: int, begin: Callable[[], object]) -> None:
-        """See `Channel.listen`. Raises: Refusal."""
+        """See `Channel.listen`. Raises: Refusal, also if `leave` interrupts a replay."""
         await self.channel.listen(self, after, begin)
+        if self._has_left:
+            self.channel.leave(self)
+            raise no_longer_readable(self.channel.name)
+
+    async def wait_for_room(self) -> None:
+        await self._outbox.wait_for_room()
+        if self._has_left:
+            raise no_longer_readable(self.channel.name)
 
     def say(self, text: bytes) -> None:
-        self._outbox.say_own(text)
+        if not self._has_left:
+            self._outbox.say_own(text)
 
     def leave(self) -> None:
+        self._has_left = True
         self.channel.leave(self)
+
+
+def no_longer_readable(channel: str) -> Refusal:
+    return Refusal("NOT_ENTITLED", f"the user may no longer read {channel}")
 
 
 class _Relay(Broadcast):

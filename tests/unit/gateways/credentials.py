@@ -41,7 +41,11 @@ def remove(venue: LinkVenue, user_id: int, place: int) -> None:
 
 
 def take_account(venue: LinkVenue, user_id: int, account_id: int) -> None:
-    venue.apply([Grant(*_signature(venue), user_id, account_id, 0)])
+    grant(venue, user_id, account_id, 0)
+
+
+def grant(venue: LinkVenue, user_id: int, account_id: int, rights: int) -> None:
+    venue.apply([Grant(*_signature(venue), user_id, account_id, int(rights))])
     venue.run()
 
 
