@@ -129,10 +129,6 @@ class StreamOutlet:
         del end_call
         return contextlib.nullcontext()
 
-    @property
-    def has_faults(self) -> bool:
-        return False
-
     def with_fault(
         self, command: OrderCommand, withdraw: Callable[[], None]
     ) -> tuple[OrderCommand, bool]:

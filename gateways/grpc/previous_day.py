@@ -48,7 +48,10 @@ async def remaining_messages(
             ]
             if who.credential.is_revoked(shared.venue.names):
                 raise Refusal("UNKNOWN_CREDENTIALS", REVOKED)
-            yield repeated(pb.TradeMessage.EVENTS_FIELD_NUMBER, events)
+            asker = shared.venue.names.asker_by_id(who.asker.user.user_id)
+            yield repeated(
+                pb.TradeMessage.EVENTS_FIELD_NUMBER, [one.seen_by(asker) for one in events]
+            )
         after += len(found)
         if after == piece.last_out_seq:
             return

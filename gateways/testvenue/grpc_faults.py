@@ -83,10 +83,6 @@ class DisturbedOutlet(StreamOutlet, FaultConnection):
     def connected_id(self) -> int:
         return 0 if self._end_call is None or self._cut.is_set() else self._session_id
 
-    @property
-    def has_faults(self) -> bool:
-        return bool(self._injector.waiting_for(self._session_id))
-
     def with_fault(
         self, command: OrderCommand, withdraw: Callable[[], None]
     ) -> tuple[OrderCommand, bool]:
