@@ -3,6 +3,7 @@
 Called by the gateways of the API when the directory changes, and with each request. Pure.
 """
 
+from bisect import bisect
 from collections.abc import Callable, Iterable
 from copy import copy
 from difflib import get_close_matches
@@ -19,6 +20,8 @@ from oms.messages.words import MONEY_DIGITS
 
 _BLANKS: Final = " \0"
 HINTS_MAX: Final = 10  # accounts or instruments that a refusal suggests
+_CANDIDATES: Final = 24  # An unknown symbol is compared with this many alphabetical neighbors.
+_COMPARED_MAX: Final = 32  # characters of an unknown symbol
 _ANY_RIGHT: Final = ~0
 _READS_ALL: Final = Entitlement.ADMIN | Entitlement.READ  # the roles of administrator and auditor
 _OVERSEES: Final = int(_READS_ALL | Entitlement.RISK)
@@ -76,6 +79,7 @@ class Names:
         self.instruments: dict[int, InstrumentView] = {}
         self._labels: dict[int, Label] = {}
         self.symbols: dict[str, InstrumentView] = {}
+        self._sorted_symbols: list[str] = []  # It is filled when a suggestion needs it.
         self.accounts: dict[int, str] = {}  # the longer name, where there is one
         self._firms: dict[str, int] = {}
         self._account_ids: dict[str, int] = {}
@@ -150,7 +154,7 @@ class Names:
             for view in changed
         }
         if not labels.items() <= self._labels.items():
-            self._labels = self._labels | labels
+            self._labels, self._sorted_symbols = self._labels | labels, []
         self.symbols = self.symbols.copy()
         for view in changed:  # Two symbols can differ only in their padding.
             symbol = view.symbol.strip(_BLANKS)
@@ -258,8 +262,14 @@ class Names:
 
     def no_instrument(self, symbol: str) -> str:
         """The error text for an unknown symbol, with a suggestion."""
-        by_capitals = {one.upper(): one for one in self.symbols}
-        near = get_close_matches(symbol.strip().upper(), by_capitals, n=1)
+        if not self._sorted_symbols:
+            self._sorted_symbols = sorted(self.symbols, key=str.upper)
+        wanted = symbol.strip().upper()[:_COMPARED_MAX]
+        place = bisect(self._sorted_symbols, wanted, key=str.upper)
+        first = max(0, min(place - _CANDIDATES // 2, len(self._sorted_symbols) - _CANDIDATES))
+        candidates = self._sorted_symbols[first : first + _CANDIDATES]
+        by_capitals = {one.upper(): one for one in candidates}
+        near = get_close_matches(wanted, by_capitals, n=1)
         others = ", ".join(islice(self.symbols, HINTS_MAX))
         hint = f"did you mean {by_capitals[near[0]]}?" if near else f"symbols include {others}"
         return f"symbol {symbol!r} is not listed; {hint}{self.symbol_advice()}"

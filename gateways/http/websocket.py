@@ -12,8 +12,9 @@ from typing import Final
 
 from starlette.types import Message
 from uvicorn.protocols.utils import ClientDisconnected
-from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
 from websockets.protocol import State
+
+from oms.gateways.http.websocket_input import BudgetedWebSocket
 
 BATCH: Final = "websocket.send_batch"  # The message has the keys `payloads` and `is_binary`.
 WRITE_NOW: Final = "quorate.write_now"  # The scope's `state` has `write_now` under this key.
@@ -21,7 +22,7 @@ PING_EVERY_S: Final = 20.0
 PONG_WITHIN_S: Final = 20.0
 
 
-class BatchingWebSocket(WebSocketsSansIOProtocol):
+class BatchingWebSocket(BudgetedWebSocket):
     """A WebSocket that also accepts messages of the type BATCH."""
 
     async def run_asgi(self) -> None:
