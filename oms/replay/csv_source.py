@@ -25,6 +25,7 @@ from oms.runtime.memory_limit import is_near_limit
 
 BLOCK_CHARACTERS: Final = 1 << 21
 ARROW_CHARACTERS_MIN: Final = 3 << 20  # For less text, importing pyarrow costs more than it saves.
+LINE_CHARACTERS_MAX: Final = 2 * BLOCK_CHARACTERS  # A shorter line could hide inside a block.
 _HEAD_LINES: Final = 200
 _CELL_CHARACTERS_MAX: Final = 160
 # pyarrow reserves over 1 GB of addresses, and aborts the process if it cannot start a thread.
@@ -45,10 +46,20 @@ class CsvSource:
     """
 
     def __init__(self, file: TextIO, name: str, size: int = 0) -> None:
-        self.head = [line for _ in range(_HEAD_LINES) if (line := file.readline())]
         self._file = file
         self._name = name
         self._size = size
+        self.head = [line for _ in range(_HEAD_LINES) if (line := self._rest_of_line())]
+
+    def _rest_of_line(self, start: str = "") -> str:
+        """Read to the end of the line that begins with `start`. Raises: SettingsError."""
+        rest = self._file.readline(LINE_CHARACTERS_MAX + 1)
+        if len(start) + len(rest.rstrip("\n")) > LINE_CHARACTERS_MAX:
+            why = f"a line is longer than the limit of {LINE_CHARACTERS_MAX:,} characters"
+            raise refusal(
+                self._name, why, "check that the file is a table with one row on each line"
+            )
+        return rest
 
     def table(self, header: Header) -> Table:
         return Table(self._name, header.names, functools.partial(self._blocks, header))
@@ -73,7 +84,8 @@ class CsvSource:
                 end, _, start = start.partition("\n")
                 text += end + "\n"
             else:
-                text = "".join((text, self._file.read(BLOCK_CHARACTERS), self._file.readline()))
+                text += self._file.read(BLOCK_CHARACTERS)
+                text += self._rest_of_line(text.rpartition("\n")[2])
             if not text:
                 return
             yield text if text.endswith("\n") else text + "\n"

@@ -1,7 +1,6 @@
 """Reads a timetable's TOML file into a `Timetable`, or refuses it in four lines."""
 
 import re
-import tomllib
 from collections.abc import Mapping
 from datetime import date
 from itertools import pairwise
@@ -12,6 +11,7 @@ import msgspec
 
 from oms.admin.trading_day import zone
 from oms.config import METRICS_ANYWHERE, MetricsAddress, read_utf8
+from oms.config.toml_files import parse_toml
 from oms.errors import InvalidConfiguration
 from oms.messages.enums import Phase
 from oms.timetable.timetable import Plan, Timetable
@@ -79,7 +79,7 @@ def read_timetable(path: Path, venue_zone: str) -> Timetable:
 
 def parse_timetable(text: str, venue_zone: str) -> Timetable:
     """Raises: ValueError."""
-    file = msgspec.convert(tomllib.loads(text), TimetableFile)
+    file = msgspec.convert(parse_toml(text), TimetableFile)
     made = Timetable(
         time_zone=venue_zone if file.time_zone is None else file.time_zone,
         weekdays=frozenset(_weekday_number(name) for name in file.weekdays),
