@@ -16,6 +16,7 @@ from websockets.protocol import State
 SLICE_BYTES: Final = 2_048
 MESSAGE_FRAMES_MAX: Final = 256
 PINGS_PER_S_MAX: Final = 100  # Pongs count too.
+DISCARDED_MAX: Final = 1_000
 
 
 class BudgetedWebSocket(WebSocketsSansIOProtocol):
@@ -23,6 +24,7 @@ class BudgetedWebSocket(WebSocketsSansIOProtocol):
 
     _second = 0
     _spare_frames = 0  # They have arrived in `_second`, and carry no message for the stream.
+    _discarded = 0
 
     @cached_property
     def _unparsed(self) -> bytearray:
@@ -57,8 +59,12 @@ class BudgetedWebSocket(WebSocketsSansIOProtocol):
             super().handle_pong(event)
 
     def send_receive_event_to_app(self) -> None:
-        if not self.close_sent or self._admit_spare_frame():
-            super().send_receive_event_to_app()
+        """uvicorn discards messages without limit while it waits for the reply to its close."""
+        super().send_receive_event_to_app()
+        self._discarded += self.close_sent
+        if self._discarded > DISCARDED_MAX and not self.read_paused:
+            self.read_paused = True
+            self.transport.pause_reading()  # uvicorn's timer closes the connection.
 
     def _admit_spare_frame(self) -> bool:
         if (second := int(self.loop.time())) != self._second:
