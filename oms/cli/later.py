@@ -5,10 +5,11 @@ import a verb takes longer than to print a help text, and the help of a group on
 summaries. A module with verbs has them in a Typer `app`, or builds one in `app_of(name)`.
 """
 
+import gc
 from collections.abc import Callable, Iterable
 from functools import cache
 from importlib import import_module
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import typer
 from typer.core import TyperCommand
@@ -18,6 +19,8 @@ from oms.cli.help_pages import cite_manual
 
 if TYPE_CHECKING:  # Typer has its own copy of Click; these are the types of the overridden method
     from typer._click.core import Command, Context
+
+OWN_PROCESS: Final = object()  # As a context's `obj`: the command does not run in a user's program.
 
 
 class _Later(TyperCommand):
@@ -30,7 +33,10 @@ class _Later(TyperCommand):
         parent: "Context | None" = None,
         **extra: object,
     ) -> "Context":
-        return resolved(self).make_context(info_name, args, parent, **extra)
+        command = resolved(self)
+        if parent is not None and parent.obj is OWN_PROCESS:
+            gc.freeze()  # The command's modules stay. It has not yet opened or run anything.
+        return command.make_context(info_name, args, parent, **extra)
 
 
 def resolved(command: "Command") -> "Command":

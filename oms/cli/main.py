@@ -3,7 +3,6 @@
 The epilog of `oms --help` lists the exit codes.
 """
 
-import atexit
 import errno
 import gc
 import os
@@ -11,7 +10,7 @@ import sys
 from typing import Annotated, Final
 
 from oms.cli.deferred_typer import typer  # It must be the first to import Typer.
-from oms.cli.later import add_later
+from oms.cli.later import OWN_PROCESS, add_later
 from oms.cli.root_group import RootCommand, RootGroup
 from oms.errors import StorageError
 
@@ -131,10 +130,10 @@ def before_a_verb(
 
 def main() -> None:
     """Run the command line; a known failure is four lines and an exit code."""
-    atexit.register(gc.freeze)  # A last collection of all modules would take a tenth of the time.
+    gc.freeze()  # The collection at the exit would otherwise visit all modules.
     try:
         try:
-            app()
+            app(obj=OWN_PROCESS)
         finally:
             sys.stdout.flush()  # an error of writing shows here, before the exit code is set
     except Exception as error:
