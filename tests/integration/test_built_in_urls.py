@@ -90,7 +90,8 @@ def test_a_program_without_variables_trusts_the_authority_through_the_system(ven
     program = (
         ISOLATED + "print(urllib.request.urlopen('https://api.binance.com/api/v3/ping').status)"
     )
-    bot = venue_bot("env", "-i", sys.executable, "-I", "-c", program)
+    # A Python from conda-forge has its own list of authorities, and ignores the system's.
+    bot = venue_bot("env", "-i", "/usr/bin/python3", "-I", "-c", program)
     assert (bot.wait(), bot.lines) == (0, ["200"])
 
 
