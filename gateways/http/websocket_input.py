@@ -59,7 +59,7 @@ class BudgetedWebSocket(WebSocketsSansIOProtocol):
             super().handle_pong(event)
 
     def send_receive_event_to_app(self) -> None:
-        """uvicorn discards messages without limit while it waits for the reply to its close."""
+        """Limit the messages that uvicorn discards while it waits for the reply to its close."""
         super().send_receive_event_to_app()
         self._discarded += self.close_sent
         if self._discarded > DISCARDED_MAX and not self.read_paused:
