@@ -5,7 +5,7 @@
 
 The log is the synthetic flow of `oms replay`, with about 1.25 events for each command. Writing it
 is not measured. Each time is the CPU time of one process, including its start. `--beside` names
-another checkout with compiled modules. It writes the log, so that an older release can read it,
+another checkout with its own `.venv`. It writes the log, so that an older release can read it,
 and the two checkouts build the database in turn.
 """
 
@@ -286,7 +286,8 @@ def python(*words: str, checkout: Path) -> Run:
 
     A child's peak memory includes that of its parent, so this process must stay small.
     """
-    command, environment = [sys.executable, *words], {**os.environ, "PYTHONPATH": str(checkout)}
+    interpreter = sys.executable if checkout == OWN else str(checkout / ".venv/bin/python")
+    command, environment = [interpreter, *words], {**os.environ, "PYTHONPATH": str(checkout)}
     with tempfile.TemporaryFile("w+") as output:
         child = subprocess.Popen(command, cwd=checkout, env=environment, stdout=output)
         _, status, used = os.wait4(child.pid, 0)
