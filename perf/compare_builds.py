@@ -17,7 +17,7 @@ import gc
 import sys
 import time
 from importlib.machinery import ExtensionFileLoader
-from importlib.util import module_from_spec, spec_from_loader
+from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
 
 import numpy as np
@@ -44,7 +44,8 @@ def load(build: Path) -> type[Engine]:
     """The engine class of a build."""
     name = "oms._core.engine"
     path = str(build.resolve())
-    spec = spec_from_loader(name, ExtensionFileLoader(name, path))
+    loader = ExtensionFileLoader(name, path)  # The stubs still require a method that was removed.
+    spec = spec_from_file_location(name, path, loader=loader)  # type: ignore[arg-type]
     if spec is None or spec.loader is None:
         raise FileNotFoundError(path)
     module = module_from_spec(spec)
