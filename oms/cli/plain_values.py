@@ -8,6 +8,8 @@ to Typer, which converts it or reports the error. A test compares the two for ev
 import inspect
 import os
 import re
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from types import NoneType
@@ -45,11 +47,30 @@ def _process(parameter: Parameter, hint: object, context: Context, value: object
     general_path = partial(type(parameter).process_value, parameter, context, value)
     if parameter.required and value in (None, (), []):
         return general_path()
+    kind, declared = _declaration(hint)
     try:
-        converted = _converted(value, *_declaration(hint))
+        converted = _converted(value, kind, declared)
     except _NotPlain:
-        return general_path()
+        with _naming_the_value(value, kind, declared):
+            return general_path()
     return parameter.callback(context, parameter, converted) if parameter.callback else converted
+
+
+@contextmanager
+def _naming_the_value(value: object, kind: object, declared: ParameterInfo) -> Iterator[None]:
+    """Reword pydantic's errors, which name neither the value nor the whole range."""
+    try:
+        yield
+    except typer.BadParameter as error:
+        error.message = error.message.removeprefix("Value error, ")
+        if kind in _NUMBERS and error.__cause__ is not None:  # A callback's error has no cause.
+            limits = (("at least", declared.min), ("at most", declared.max))
+            bounds = " and ".join(
+                f"{words} {limit}" for words, limit in limits if limit is not None
+            )
+            noun = "an integer" if kind is int else "a number"
+            error.message = f"{value!r} is not {noun}{bounds and f' of {bounds}'}."
+        raise
 
 
 def _declaration(hint: object) -> tuple[object, ParameterInfo]:

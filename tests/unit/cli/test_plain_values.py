@@ -7,6 +7,7 @@ from functools import partial
 import pytest
 import typer
 from typer.main import get_command
+from typer.testing import CliRunner
 
 from oms.cli.later import resolved
 from oms.cli.main import app
@@ -40,7 +41,7 @@ def outcome(process, context, value):
     try:
         return repr(process(context, value))
     except typer.BadParameter as error:
-        return error.format_message()
+        return type(error)
 
 
 def values_for(parameter):
@@ -61,6 +62,20 @@ def test_every_parameter_gets_the_value_or_the_error_that_typer_gives(all_parame
             expected = outcome(typers, context, value)
             found = outcome(parameter.process_value, context, value)
             assert found == expected, (context.command.name, parameter.name, value)
+
+
+@pytest.mark.parametrize(
+    ("line", "message"),
+    [
+        ("up --nodes 9", "'9' is not an integer of at least 1 and at most 7."),
+        ("admin bust 1O", "'1O' is not an integer of at least 1."),
+        ("up --sample stock", "'--sample': 'stock' is not one of 'stocks', 'coins'."),
+    ],
+)
+def test_an_error_names_the_value_and_what_is_allowed(line, message):
+    done = CliRunner().invoke(app, [*line.split(), "--data", "none"])
+    assert done.exit_code == 2
+    assert message in done.output
 
 
 def test_no_parameter_has_a_setting_that_the_fast_path_would_ignore(all_parameters):
