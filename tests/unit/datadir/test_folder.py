@@ -152,6 +152,12 @@ def test_half_made_folder_is_refused(folder: DataFolder) -> None:
     assert "is incomplete" in refusal(folder.path)
 
 
+def test_a_directory_with_a_configuration_file_is_not_taken_for_another_release(tmp_path):
+    (tmp_path / "venue.toml").write_text('[[instruments]]\nsymbol = "ALDER"\n')
+    with pytest.raises(SettingsError, match="is not a venue's data directory"):
+        open_folder(tmp_path)
+
+
 def test_other_format_version_is_refused(folder: DataFolder) -> None:
     """A newer program's folder must not be read with this one's eyes."""
     path = folder.path / VENUE_FILE
