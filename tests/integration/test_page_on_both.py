@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from oms.admin.samples import GUEST
-from oms.client import Client, feed
+from oms.client import Client
 from tests.support.lab_program import told
 from tests.support.shared_venue import lab_of
 from tests.unit.lab.test_client_page import BLOCKS
@@ -44,7 +44,7 @@ def test_the_examples_lead_to_the_same_events(
     monkeypatch.setitem(Client.connect.__func__.__kwdefaults__, "outside", market)
     monkeypatch.setattr(asyncio, "run", market.run_async)
     monkeypatch.setattr(
-        feed, "FeedReader", lambda _nodes, _keys, *what, **how: market.feed(*what, **how)
+        "oms.client.FeedReader", lambda _nodes, _keys, *what, **how: market.feed(*what, **how)
     )
     names = {"addresses": "lab:1", "password": "ANY", "nodes": [], "keys": ""}
     assert events_after(market.client("MAKE1"), market.client, names) == real
