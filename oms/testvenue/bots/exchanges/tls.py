@@ -124,7 +124,7 @@ class _Writer(asyncio.StreamWriter):
         super().__init__(transport, transport.get_protocol(), reader, asyncio.get_running_loop())
         self._session = session
 
-    def __del__(self) -> None:
+    def __del__(self, _warnings: object = None, /) -> None:
         """The plain writer owns the transport, which the base class would close with a warning."""
 
     def write(self, data: bytes | bytearray | memoryview) -> None:
