@@ -120,7 +120,7 @@ def test_why_without_a_log_asks_for_one(monkeypatch: pytest.MonkeyPatch) -> None
 def test_unexpected_failure_is_not_dressed_up(monkeypatch: pytest.MonkeyPatch) -> None:
     """A fault of ours must show its trace."""
 
-    def fail() -> None:
+    def fail(**_options: object) -> None:
         raise ZeroDivisionError
 
     monkeypatch.setattr(command_line, "app", fail)
@@ -141,7 +141,7 @@ def test_failure_decides_the_exit_code(
     if code is not None:
         Failure.exit_code = code  # type: ignore[attr-defined]
 
-    def fail() -> None:
+    def fail(**_options: object) -> None:
         raise Failure(what="a", why="b", do="c", read="d")
 
     monkeypatch.setattr(command_line, "app", fail)
