@@ -11,14 +11,14 @@ from unittest import mock
 import pytest
 
 from oms.bounds import SNAPSHOT_COPY_BYTES_MAX
-from oms.node.state_copy import ForkingEngine, copy_state
+from oms.node.state_copy import copy_state
 from oms.transport import names
 from tests.simulation.seams import Seams
 from tests.simulation.world import World
 
 
 def copy_a_large_state() -> None:
-    engine = mock.Mock(spec=[*dir(ForkingEngine), "open_orders"], open_orders=0)
+    engine = mock.Mock(open_orders=0, snapshot_beside=mock.Mock(), join_pages=mock.Mock())
     copy_state(engine, SNAPSHOT_COPY_BYTES_MAX + 1)
 
 
