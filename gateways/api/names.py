@@ -79,7 +79,7 @@ class Names:
         self.instruments: dict[int, InstrumentView] = {}
         self._labels: dict[int, Label] = {}
         self.symbols: dict[str, InstrumentView] = {}
-        self._sorted_symbols: list[str] = []  # It is filled when a suggestion needs it.
+        self._sorted_symbols: list[str] = []  # The first suggestion fills this list.
         self.accounts: dict[int, str] = {}  # the longer name, where there is one
         self._firms: dict[str, int] = {}
         self._account_ids: dict[str, int] = {}

@@ -16,7 +16,7 @@ class Grace:
 
     def __init__(self) -> None:
         self._limits: set[asyncio.Timeout] = set()
-        self._end_s: float | None = None  # It is a time of the event loop.
+        self._end_s: float | None = None  # The grace period ends at this time of the event loop.
 
     @asynccontextmanager
     async def limit(self, *, is_query: bool) -> AsyncIterator[None]:

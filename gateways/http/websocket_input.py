@@ -23,7 +23,7 @@ class BudgetedWebSocket(WebSocketsSansIOProtocol):
     """A WebSocket that is closed with the code 1008 when its client exceeds a limit."""
 
     _second = 0
-    _spare_frames = 0  # They have arrived in `_second`, and carry no message for the stream.
+    _spare_frames = 0  # The number of pings and pongs that have arrived in `_second`.
     _discarded = 0
 
     @cached_property

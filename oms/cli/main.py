@@ -9,7 +9,7 @@ import os
 import sys
 from typing import Annotated, Final
 
-from oms.cli.deferred_typer import typer  # It must be the first to import Typer.
+from oms.cli.deferred_typer import typer  # No other import of Typer may come first.
 from oms.cli.later import OWN_PROCESS, add_later
 from oms.cli.root_group import RootCommand, RootGroup
 from oms.errors import StorageError

@@ -87,7 +87,7 @@ class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
             return marshal.loads, (marshal.dumps(value),)
         if self._is_complete and type(value) in _LOCKS:
             return _LOCKS[type(value)], ()
-        if isinstance(value, LazyImportType):  # Its import fails here, but may not in a worker.
+        if isinstance(value, LazyImportType):  # This import may succeed in a worker.
             return new_placeholder, (statement_of(value), _Call(getattr, self._copies, "builtins"))
         if isinstance(value, ForwardRef):
             return deferred_types.reduce_reference(value)
@@ -111,7 +111,7 @@ class CodePickler(cloudpickle.Pickler):  # type: ignore[misc]
             if value in self._code:
                 return self._reduce_function(value)
             _check_function_reducer()
-            wrapper = deferred_types.with_evaluated_annotations(value)  # It is a library's.
+            wrapper = deferred_types.with_evaluated_annotations(value)  # A library's wrapper.
             return self._dynamic_function_reduce(wrapper)
         if isinstance(value, TypeAliasType):
             return deferred_types.reduce_alias(value)
