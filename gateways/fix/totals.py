@@ -43,9 +43,15 @@ def needs_total(data: bytes, offset: int) -> bool:
     kind = data[offset]
     if kind != _ORDER_STATUS:
         return kind == _MASS_CANCEL_ACCEPTED
+    return is_of_list(data, offset) and _ORDER_ID.unpack_from(data, offset)[0] > 0
+
+
+def is_of_list(data: bytes, offset: int) -> bool:
+    """Whether the event is a row, the end or the rejection of a list of open orders."""
+    if data[offset] != _ORDER_STATUS:
+        return False
     first_id = offset - lead_of(data, offset) * EVENT_BYTES + _ID_AT
-    is_one_of_many = data[first_id : first_id + 1] == QUESTION_MARK
-    return is_one_of_many and _ORDER_ID.unpack_from(data, offset)[0] > 0
+    return data[first_id : first_id + 1] == QUESTION_MARK
 
 
 def command_of(data: bytes, offset: int) -> Command:

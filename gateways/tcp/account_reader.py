@@ -46,8 +46,10 @@ class AccountReader:
     def cancel(self) -> None:
         self._link.cancel(self._question)
 
-    def _use_account(self, account: AccountView, _event_seq: int) -> bool:
-        if not has_names(account, self._directory()):
+    def _use_account(self, account: AccountView, event_seq: int) -> bool:
+        # The session checks the permission again, so a change of the directory must arrive first.
+        is_current = self._link.events.has_directory_at(event_seq)
+        if not is_current or not has_names(account, self._directory()):
             return False
         if self._unsent is None or not account.event_seq:
             self._done(account, None)

@@ -13,7 +13,7 @@ U1, U2 = 2, 3  # user IDs
 _NONCES = itertools.count(9_000)
 
 
-def _signature(venue: LinkVenue) -> tuple[int, int, int, int]:
+def signature(venue: LinkVenue) -> tuple[int, int, int, int]:
     venue.apply([Login(1, next(_NONCES), 1)])
     return 1, venue.engine.directory().sessions[0].conn_epoch, 1, 1 << 62
 
@@ -22,7 +22,7 @@ def set_credential(
     venue: LinkVenue, user_id: int, place: int, kind: CredentialKind, *,
     salt: bytes = b"", verifier: bytes = b"",
 ) -> None:  # fmt: skip
-    venue.apply([SetCredential(*_signature(venue), user_id, place, kind, salt, verifier)])
+    venue.apply([SetCredential(*signature(venue), user_id, place, kind, salt, verifier)])
     venue.run()
     kinds = {one.place: one.kind for one in venue.engine.directory().users[user_id - 1].credentials}
     assert kinds.get(place, CredentialKind.NONE) == kind
@@ -45,7 +45,7 @@ def take_account(venue: LinkVenue, user_id: int, account_id: int) -> None:
 
 
 def grant(venue: LinkVenue, user_id: int, account_id: int, rights: int) -> None:
-    venue.apply([Grant(*_signature(venue), user_id, account_id, int(rights))])
+    venue.apply([Grant(*signature(venue), user_id, account_id, int(rights))])
     venue.run()
 
 
@@ -58,13 +58,13 @@ def remove_password(venue: LinkVenue) -> None:
 
 
 def disable(venue: LinkVenue, user_id: int = U1) -> None:
-    venue.apply([SetUserStatus(*_signature(venue), user_id, 1)])
+    venue.apply([SetUserStatus(*signature(venue), user_id, 1)])
     venue.run()
 
 
 def disable_briefly(venue: LinkVenue) -> None:
     """The gateway never reads a directory in which the user is disabled."""
-    session_id, epoch, _, never = _signature(venue)
+    session_id, epoch, _, never = signature(venue)
     venue.apply([SetUserStatus(session_id, epoch, seq, never, U1, seq % 2) for seq in (1, 2)])
     venue.run()
 
