@@ -19,7 +19,8 @@ _WRONG_PASSWORD: Final = "unknown user or wrong password"  # noqa: S105 - it is 
 class Senders:
     """The rules for SenderCompID (49), Username (553) and the password."""
 
-    def __init__(self, settings: FixSettings) -> None:
+    def __init__(self, settings: FixSettings, *, for_market_data: bool = False) -> None:
+        self._for_market_data = for_market_data
         self._rejects_unknown = settings.reject_unknown_senders
         self._without_password = frozenset(settings.without_password)
 
@@ -38,17 +39,19 @@ class Senders:
 
     def credentials(self, logon: Logon, directory: DirectoryIndex) -> Credentials:
         """Return the session that the Logon selects and its password's hash, or NOBODY."""
-        sender = _text(logon, b"49")
-        if not self.needs_password(logon, directory):
-            return directory.credentials("", Protocol.FIX, sender)
-        if self._why_unknown(logon, directory):
+        needs_password = self.needs_password(logon, directory)
+        if needs_password and self._why_unknown(logon, directory):
             return NOBODY
-        return directory.credentials(_text(logon, b"553"), Protocol.FIX, sender)
+        user, sender = _text(logon, b"553") if needs_password else "", _text(logon, b"49")
+        return directory.credentials(
+            user, Protocol.FIX, sender, for_market_data=self._for_market_data
+        )
 
     def why_refused(self, logon: Logon, directory: DirectoryIndex) -> str:
         """Return the reason for a Logon that has no session, or has a wrong password."""
         if not self.needs_password(logon, directory):
-            return "the session's user is disabled, has no password, or has no permission to trade"
+            needed = "permission" if self._for_market_data else "permission to trade"
+            return f"the session's user is disabled, has no password, or has no {needed}"
         return self._why_unknown(logon, directory) or _WRONG_PASSWORD
 
     def _why_unknown(self, logon: Logon, directory: DirectoryIndex) -> str:

@@ -51,7 +51,7 @@ class Shared:
         self.log_ahead_ns: Callable[[], int] = lambda: 0  # The log's time minus the leader's clock.
         self.has_update_time = settings.last_update_time
         self.listing = Listing(settings)
-        self.senders = Senders(settings)
+        self.senders = Senders(settings, for_market_data=True)
         self.dictionaries = {
             begin_string: load(version.name.lower(), settings.fields, market_data=True)
             for begin_string, version in VERSIONS.items()

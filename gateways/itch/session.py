@@ -12,7 +12,8 @@ from oms.gateways.binary import session
 from oms.gateways.binary.session import State
 from oms.gateways.itch.days import Day
 from oms.gateways.tcp.actions import Action, Replay
-from oms.link.directory import DirectoryIndex
+from oms.link.directory import Credentials, DirectoryIndex
+from oms.messages.enums import Protocol
 from oms.wire import soupbin
 
 TAKEN_WITHIN_NS: Final = 15_000_000_000  # to read a piece of the stream; beyond: closed
@@ -26,6 +27,9 @@ class Session(session.Session):
         self._days = days
         self._next = 0  # number of the next packet
         self._waiting = 0, now_ns  # the number of the next packet, and since when it waits
+
+    def _find_credentials(self) -> Credentials:
+        return self._directory.credentials(self.user, Protocol.OUCH, for_market_data=True)
 
     def _open(self, actions: list[Action]) -> None:
         """Begin the stream at the session and number of the login request, or refuse these."""

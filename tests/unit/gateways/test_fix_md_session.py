@@ -9,6 +9,8 @@ from oms.gateways.fix.session import LOGON_BEFORE_NS
 from oms.gateways.fix_md.conversation import ASK_AGAIN_NS, WRONG_FIRST_NUMBER
 from oms.gateways.fix_md.session import INBOX_BYTES_MAX, TURN_BYTES
 from oms.gateways.tcp.actions import PauseReading, ResumeReading
+from oms.link.directory import NOBODY
+from oms.messages.enums import Protocol
 from oms.wire.fix_values import NS
 from tests.support.fix_books import book_request
 from tests.support.seeds import seed_of_this_run
@@ -178,3 +180,29 @@ def test_any_sequence_of_fields_receives_valid_messages(rig):
                 fields[at : at + dice.randint(0, 1)] = [dice.choice(others)]
             served += sum(dict(one)["35"] in "Wyf" for one in client.ask(kind, "|".join(fields)))
     assert served > 20
+
+
+@pytest.mark.parametrize(
+    ("account", "rights"),
+    [("N", "read"), ("N", "drop_copy"), ("venue", "read"), ("venue", "risk"), ("N", "none")],
+)
+def test_any_permission_or_role_suffices_for_a_logon(account, rights):
+    rig = Rig()
+    rig.admin.grant("ANNA", "N", "none")
+    rig.admin.grant("ANNA", account, rights)
+    client = rig.connect()
+    responses = client.log_on()
+    if rights == "none":
+        assert client.closed
+        assert not responses
+    else:
+        assert client.one("V", SNAPSHOT)["35"] == "W"
+    assert rig.directory.credentials("ANNA", Protocol.FIX, "FEED") == NOBODY  # for order entry
+
+
+def test_an_auditor_without_an_account_logs_on():
+    rig = Rig()
+    rig.admin.add_user("AUDIT", role="read", password="A")
+    client = rig.connect(sender="AUDIT")
+    client.log_on()
+    assert client.one("V", SNAPSHOT)["35"] == "W"

@@ -3,8 +3,11 @@
 import random
 from types import SimpleNamespace
 
+import pytest
+
 from oms.gateways.itch.session import TAKEN_WITHIN_NS, Session
 from oms.gateways.tcp.actions import CheckPassword, Close, Replay
+from oms.messages.enums import Entitlement
 from oms.wire import soupbin
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.ouch_session import directory, login
@@ -43,6 +46,14 @@ def test_who_reads_too_slowly_is_closed_and_goes_on_where_it_was():
     session.replayed(5 * PACKET)
     for times in range(1, 5):  # it has everything
         assert tick(session, times * TAKEN_WITHIN_NS) == []
+
+
+@pytest.mark.parametrize("bits", [Entitlement.READ, Entitlement.DROP_COPY, 0])
+def test_any_permission_suffices_for_a_login(bits):
+    session = Session({DATE: SimpleNamespace(next_place=1)}, directory(bits=bits), 0)
+    session.receive(login(), 0, 0)
+    response, *_ = session.password_checked(is_right=True, now_ns=0)
+    assert response[2:3] == (b"A" if bits else b"J")
 
 
 def test_a_silent_reader_is_disconnected_after_fifteen_seconds():
