@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.config import TLS_RELOAD_FAILED, GatewaySettings, SettingsError
+from oms.datafiles.limits import BeyondLimit, read_document
 from oms.errors import InvalidConfiguration
 from oms.runtime.process_log import Log
 
@@ -98,7 +99,7 @@ class Certificate:
                 f"run `openssl pkey -in {key} -out NEW_KEY`, and set tls_key to the new file",
             )
 
-        pair = Path(key).read_bytes(), Path(certificate).read_bytes()
+        pair = _read_pem(key), _read_pem(certificate)
         # A context holds one certificate per key type, so a used one may keep the old one.
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.num_tickets = 0  # QuickFIX/J 2.3.1 reads nothing after one
@@ -118,6 +119,14 @@ class Certificate:
                 "use a certificate with one of these key types",
             )
         self.context, self.pair, self.valid_until_s = context, pair, _valid_until_s(pair[1])
+
+
+def _read_pem(name: str) -> bytes:
+    """Raises: OSError, _UnusableKeyError."""
+    try:
+        return read_document(Path(name))
+    except BeyondLimit as error:
+        raise _UnusableKeyError(f"{name}: {error}", "name a PEM certificate and its key") from error
 
 
 def _logging_failed_handshakes(log: Log) -> type[ssl.SSLObject]:

@@ -10,7 +10,6 @@ ignored. Raft's own entries are not included, and an entry that an operator has 
 import hashlib
 import os
 import struct
-import tomllib
 from collections import deque
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -20,6 +19,7 @@ import msgspec
 
 from oms.backup.kept import FOLLOWED, READ_FOLLOW, Backup, damaged
 from oms.config import read_utf8
+from oms.config.toml_files import parse_toml
 from oms.datadir.folder import STAGED_SUFFIX, to_toml
 from oms.errors import StorageError
 from oms.messages.link import Entry
@@ -61,7 +61,7 @@ def read_end(backup: Path, kept: Backup) -> End:
     path = kept.content(backup) / FOLLOWED / END
     name = path.relative_to(backup)
     try:
-        end = msgspec.convert(tomllib.loads(read_utf8(path)), End)
+        end = msgspec.convert(parse_toml(read_utf8(path)), End)
     except FileNotFoundError as error:
         raise damaged(backup, f"{name} is missing") from error
     except (OSError, ValueError) as error:

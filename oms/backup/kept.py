@@ -14,13 +14,13 @@ A new generation is written beside the current one. Replacing `backup.toml` make
 """
 
 import hashlib
-import tomllib
 from pathlib import Path
 from typing import Final
 
 import msgspec
 
 from oms.config import SettingsError, read_utf8
+from oms.config.toml_files import parse_toml
 from oms.datadir.folder import STAGED_SUFFIX, GatewayAddress
 from oms.errors import InvalidArgument, StorageError
 from oms.node.snapshot_shelf import NodeFolder
@@ -108,7 +108,7 @@ def read_backup(path: Path) -> Backup:
             read=READ,
         )
     try:
-        fields = tomllib.loads(read_utf8(path / FILE))
+        fields = parse_toml(read_utf8(path / FILE))
         _refuse_newer_format(path, fields.get("format_version"))
         kept = msgspec.convert(fields, Backup)
         int(kept.cluster_id, 16)

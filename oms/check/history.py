@@ -291,7 +291,9 @@ class History:
 
 
 def read_history(path: Path) -> History:
-    return History(path, path.read_bytes())
+    with path.open("rb") as file:
+        start = file.read(len(MAGIC))  # Another kind of file is rejected before it is loaded.
+        return History(path, start + file.read() if start == MAGIC else start)
 
 
 def find_histories(paths: list[Path]) -> list[Path]:

@@ -14,13 +14,13 @@ from typing import Final
 import msgspec
 import msgspec.inspect
 
+from oms.datafiles.limits import parse_nested, read_document
+
 MISPLACED_KEY = "this key belongs at the top level"
-FILE_BYTES_MAX: Final = 64 << 20
-NESTING_MAX: Final = 16  # of tables and arrays
 
 _BYTE_ORDER_MARK: Final = b"\xef\xbb\xbf"  # Windows Notepad writes it; it means UTF-8
 _UTF_16_MARKS: Final = (b"\xff\xfe", b"\xfe\xff")
-_TOO_DEEP: Final = f"tables and arrays are nested more than {NESTING_MAX} levels deep"
+_QUOTED_CHARACTERS_MAX: Final = 200
 # By list: the word for an item, and the key with its name.
 _ITEMS: Final = {
     "instruments": ("instrument", "symbol"),
@@ -37,10 +37,7 @@ _ITEMS: Final = {
 
 def read_utf8(path: Path) -> str:
     """Read a text file as UTF-8 in any locale. Raises: OSError; ValueError with the place."""
-    with path.open("rb") as file:
-        data = file.read(FILE_BYTES_MAX + 1)
-    if len(data) > FILE_BYTES_MAX:
-        raise ValueError(f"the file is larger than the limit of {FILE_BYTES_MAX >> 20} MiB")
+    data = read_document(path)
     if data.startswith(_UTF_16_MARKS):
         raise ValueError("the file is in UTF-16, which some editors call Unicode: save it as UTF-8")
     data = data.removeprefix(_BYTE_ORDER_MARK)
@@ -59,28 +56,17 @@ def read_utf8(path: Path) -> str:
 def parse_toml(text: str) -> dict[str, object]:
     """Parse TOML. Raises: ValueError with the line's text."""
     try:
-        document = tomllib.loads(text)
-    except RecursionError:
-        raise ValueError(_TOO_DEEP) from None
+        return parse_nested(tomllib.loads, text)
     except tomllib.TOMLDecodeError as error:
         found = re.search(r"at line (\d+)", str(error))
         if found is None:
             raise
         line = text.split("\n")[int(found[1]) - 1].strip()
+        if len(line) > _QUOTED_CHARACTERS_MAX:
+            line = f"{line[:_QUOTED_CHARACTERS_MAX]}..."
         is_repeated = str(error).startswith(("Cannot overwrite", "Cannot declare"))
         cause = "The key appears twice." if is_repeated else "Is a quote or a bracket missing?"
         raise ValueError(f"{error}: `{line}`. {cause}") from None
-    if _is_deeper(document, NESTING_MAX):
-        raise ValueError(_TOO_DEEP)
-    return document
-
-
-def _is_deeper(value: object, levels: int) -> bool:
-    if isinstance(value, dict):
-        value = list(value.values())
-    return isinstance(value, list) and (
-        levels < 0 or any(_is_deeper(one, levels - 1) for one in value)
-    )
 
 
 def convert[T](data: object, kind: type[T]) -> T:

@@ -20,6 +20,7 @@ from typing import Final, TextIO, cast
 import msgspec
 
 from oms.datafiles.joined_streams import JoinedStreams
+from oms.datafiles.limits import LOADED_BYTES_MAX, BeyondLimit, read_limited
 
 HEAD_BYTES: Final = 512
 PARQUET_SIGN: Final = b"PAR1"
@@ -98,7 +99,7 @@ def unpacked(raw: io.BufferedReader, name: str, member: str) -> Iterator[OpenedF
             inner: io.BufferedIOBase | io.RawIOBase
             head = stream.peek(HEAD_BYTES)
             if head.startswith(_ZIP):
-                whole = stream if stream.seekable() else io.BytesIO(stream.read())
+                whole = stream if stream.seekable() else load(stream, "zip archive")
                 archive = stack.enter_context(zipfile.ZipFile(whole))
                 name, inner = _member(archive, member)
             elif head.startswith(_ZSTD):
@@ -117,6 +118,15 @@ def unpacked(raw: io.BufferedReader, name: str, member: str) -> Iterator[OpenedF
 
         position = raw.tell if size else lambda: 0
         yield OpenedFile(name, stream, size, position, text, stream is raw and size > 0)
+
+
+def load(stream: io.BufferedReader, kind: str) -> io.BytesIO:
+    """Load a file whose format has its index at the end. Raises: UnreadableFile."""
+    try:
+        return io.BytesIO(read_limited(stream, LOADED_BYTES_MAX))
+    except BeyondLimit as error:
+        why = f"{error} for a {kind} in a pipe or in a compressed file"
+        raise UnreadableFile(why, f"save the {kind} as a file of its own, and use it") from None
 
 
 @contextlib.contextmanager

@@ -15,6 +15,7 @@ from zlib import crc32
 
 import msgspec
 
+from oms.datafiles.limits import decode_json
 from oms.errors import InvalidArgument
 
 MAGIC: Final = b"\x89QUOLOG\n"
@@ -107,7 +108,7 @@ def read_header(path: Path) -> Header:
             raise unreadable(path, why, "use the release of Quorate that saved the log")
         _verify_entries(path, file, saved_size=size + entries_size, checksum=checksum)
     try:
-        return Header(size, msgspec.json.decode(header[_START.size :], type=Description), checksum)
+        return Header(size, decode_json(header[_START.size :], Description), checksum)
     except ValueError as error:
         raise unreadable(path, f"the header is invalid: {error}") from error
 

@@ -11,13 +11,13 @@ import json
 import signal
 import sys
 import time
-import tomllib
 import traceback
 from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from oms.config import SettingsError
+from oms.config import SettingsError, read_utf8
+from oms.config.toml_files import parse_toml
 from oms.metrics import counted_log
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
@@ -36,7 +36,7 @@ def place_of(data: Path, name: str) -> str:
     with contextlib.suppress(FileNotFoundError):
         return address_file(data, name).read_text("utf-8").strip()
     try:
-        said = tomllib.loads((data / f"{name}.toml").read_text("utf-8-sig"))
+        said = parse_toml(read_utf8(data / f"{name}.toml"))
     except FileNotFoundError:
         said = {}
     place = str(said.get("metrics", _ANYWHERE))

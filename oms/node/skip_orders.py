@@ -15,6 +15,7 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError
+from oms.datafiles.limits import BeyondLimit, decode_json, read_document
 from oms.errors import StorageError
 from oms.replication.snapshot_file import sync_folder
 
@@ -56,15 +57,17 @@ def load(folder: Path) -> dict[int, SkipOrder]:
     """The orders in a node's folder, by log index. Raises: SettingsError."""
     path = folder / FILE_NAME
     try:
-        lines = path.read_bytes().splitlines()
+        lines = read_document(path).splitlines()
     except FileNotFoundError:
         return {}
     except OSError as error:
         raise _unusable(path, error.strerror or str(error)) from error
+    except BeyondLimit as error:
+        raise _unusable(path, str(error)) from error
     orders: dict[int, SkipOrder] = {}
     for line in lines:
         try:
-            order = msgspec.json.decode(line, type=SkipOrder)
+            order = decode_json(line, SkipOrder)
         except ValueError as error:
             raise _unusable(path, str(error)) from error
         if order.log_index in orders:

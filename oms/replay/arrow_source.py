@@ -6,14 +6,13 @@ files.
 """
 
 import contextlib
-import io
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final
 
 import numpy as np
 lazy import pyarrow as pa
 
-from oms.datafiles.unpacking import OpenedFile
+from oms.datafiles.unpacking import OpenedFile, load
 from oms.replay.columns import CellTypes, Column, Columns, Mask, Texts, encoded
 from oms.replay.header import Header
 from oms.replay.index_levels import IndexLevels, refuse_column_levels
@@ -76,7 +75,7 @@ def parquet_table(file: OpenedFile, name: str, *, has_index: bool = True) -> Tab
     except ImportError as error:
         why = "the file is a Parquet file, and pyarrow is not installed"
         raise refusal(name, why, "run `pip install pyarrow`, or save the data as CSV") from error
-    stream = file.stream if file.is_seekable else io.BytesIO(file.stream.read())
+    stream = file.stream if file.is_seekable else load(file.stream, "Parquet file")
     with _refusing_damage(name, "Parquet file"):
         source = parquet.ParquetFile(
             stream, buffer_size=_BUFFER_BYTES, pre_buffer=False, page_checksum_verification=True

@@ -15,6 +15,7 @@ from typing import Final, TextIO
 
 import numpy as np
 
+from oms.datafiles.limits import LINE_CHARACTERS_MAX, BeyondLimit, read_line
 from oms.datafiles.text import cells_of
 from oms.replay import arrow_source
 from oms.replay.columns import CellType, CellTypes, Columns, Texts, encoded, texts_of
@@ -23,9 +24,8 @@ from oms.replay.refusal import MEND, refusal
 from oms.replay.table import Block, Table, column_name
 from oms.runtime.memory_limit import is_near_limit
 
-BLOCK_CHARACTERS: Final = 1 << 21
+BLOCK_CHARACTERS: Final = LINE_CHARACTERS_MAX // 2  # No line that is too long fits into a block.
 ARROW_CHARACTERS_MIN: Final = 3 << 20  # For less text, importing pyarrow costs more than it saves.
-LINE_CHARACTERS_MAX: Final = 2 * BLOCK_CHARACTERS  # A shorter line could hide inside a block.
 _HEAD_LINES: Final = 200
 _CELL_CHARACTERS_MAX: Final = 160
 # pyarrow reserves over 1 GB of addresses, and aborts the process if it cannot start a thread.
@@ -49,17 +49,21 @@ class CsvSource:
         self._file = file
         self._name = name
         self._size = size
-        self.head = [line for _ in range(_HEAD_LINES) if (line := self._rest_of_line())]
+        self.head: list[str] = []
+        characters = 0
+        while len(self.head) < _HEAD_LINES and characters <= LINE_CHARACTERS_MAX:
+            if not (line := self._rest_of_line(len(self.head) + 1)):
+                break
+            self.head.append(line)
+            characters += len(line)
 
-    def _rest_of_line(self, start: str = "") -> str:
-        """Read to the end of the line that begins with `start`. Raises: SettingsError."""
-        rest = self._file.readline(LINE_CHARACTERS_MAX + 1)
-        if len(start) + len(rest.rstrip("\n")) > LINE_CHARACTERS_MAX:
-            why = f"a line is longer than the limit of {LINE_CHARACTERS_MAX:,} characters"
-            raise refusal(
-                self._name, why, "check that the file is a table with one row on each line"
-            )
-        return rest
+    def _rest_of_line(self, number: int, characters_read: int = 0) -> str:
+        """Raises: SettingsError."""
+        try:
+            return read_line(self._file, number, characters_read=characters_read)
+        except BeyondLimit as error:
+            do = "check that the file is a table with one row on each line"
+            raise refusal(self._name, str(error), do) from None
 
     def table(self, header: Header) -> Table:
         return Table(self._name, header.names, functools.partial(self._blocks, header))
@@ -77,15 +81,17 @@ class CsvSource:
 
     def _texts(self, header: Header) -> Iterator[str]:
         """The text below the header, in parts that end with a line feed."""
-        start = "".join(self.head[header.lines :])
+        start, number = "".join(self.head[header.lines :]), len(self.head) + 1
         while True:
             text, start = start[:BLOCK_CHARACTERS], start[BLOCK_CHARACTERS:]
             if start:
                 end, _, start = start.partition("\n")
                 text += end + "\n"
             else:
-                text += self._file.read(BLOCK_CHARACTERS)
-                text += self._rest_of_line(text.rpartition("\n")[2])
+                block = self._file.read(BLOCK_CHARACTERS)
+                number += block.count("\n")
+                rest = self._rest_of_line(number, len(block) - block.rfind("\n") - 1)
+                text, number = f"{text}{block}{rest}", number + 1
             if not text:
                 return
             yield text if text.endswith("\n") else text + "\n"

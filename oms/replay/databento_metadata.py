@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 import numpy as np
 import numpy.typing as npt
 
+from oms.datafiles.limits import LOADED_BYTES_MAX, BeyondLimit, check_size
 from oms.replay.columns import Texts, encoded
 from oms.replay.databento import AGAIN, AS_CSV, SIGN
 from oms.replay.lobster import DAY_S, NS
@@ -133,6 +134,10 @@ def read_metadata(stream: io.BufferedReader, name: str, wanted: Sequence[str | N
     """Read up to the first record. Raises: SettingsError."""
     head = stream.read(8)
     length = int.from_bytes(head[4:], "little")
+    try:
+        check_size(length, LOADED_BYTES_MAX, "the metadata of the DBN file")
+    except BeyondLimit as error:
+        raise refusal(name, str(error), AGAIN) from None
     described = stream.read(length)
     if len(described) < max(length, _LISTS_AT):
         why = "the DBN file is incomplete, because it ends within its metadata"

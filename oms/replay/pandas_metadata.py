@@ -48,7 +48,7 @@ class _Metadata(msgspec.Struct):
 def stored_index(schema: pa.Schema, rows: int) -> StoredIndex:
     """Metadata that does not fit the data is ignored, because other programs copy it unchanged."""
     metadata = _Metadata()
-    with contextlib.suppress(msgspec.DecodeError, UnicodeError):
+    with contextlib.suppress(msgspec.DecodeError, UnicodeError, RecursionError):
         metadata = msgspec.json.decode((schema.metadata or {}).get(b"pandas", b""), type=_Metadata)
     names = {str(one.field_name): one.name for one in metadata.columns}
     fields = [one for one in metadata.index_columns if isinstance(one, str)]

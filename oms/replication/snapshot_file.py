@@ -83,9 +83,9 @@ def write(folder: Path, snapshot: Snapshot, rest: Rest = no_rest) -> Path:
 
 def read(path: Path) -> Snapshot:
     """Read and verify. Raises: SnapshotDamaged, OSError."""
-    data = path.read_bytes()
-    snapshot, crc = _head(path, data[:HEADER_BYTES], len(data))
-    state = data[HEADER_BYTES:]
+    with path.open("rb") as file:  # Another kind of file is rejected before it is loaded.
+        snapshot, crc = _head(path, file.read(HEADER_BYTES), os.fstat(file.fileno()).st_size)
+        state = file.read()
     _check_state(path, zlib.crc32(state), crc)
     return replace(snapshot, state=state)
 

@@ -15,6 +15,7 @@ from typing import Final
 import msgspec
 
 from oms.datadir.folder import DataFolder, write_whole
+from oms.datafiles.limits import decode_json, read_document
 from oms.errors import StorageError
 from oms.local.venue_layout import VenueLayout
 from oms.resize.plan import READ, Resize, rejected
@@ -48,10 +49,10 @@ def read_resizes(folder: DataFolder) -> list[Resize]:
 def read_json[T](path: Path, kind: type[T]) -> T | None:
     """Return None if the file does not exist. Raises: StorageError."""
     try:
-        return msgspec.json.decode(path.read_bytes(), type=kind)
+        return decode_json(read_document(path), kind)
     except FileNotFoundError:
         return None
-    except msgspec.DecodeError as error:
+    except ValueError as error:
         raise StorageError(
             what=f"cannot use {path}",
             why=str(error),

@@ -11,6 +11,7 @@ from typing import Final
 import msgspec
 
 from oms.config import NodeAddress
+from oms.datafiles.limits import decode_json, read_document
 
 FEED_FILE: Final = "feed.json"
 
@@ -35,7 +36,7 @@ def read_nodes(folder: Path) -> list[NodeAddress]:
     """Return the nodes that `feed.json` lists. Raises: ValueError if it is unreadable or empty."""
     path = folder / FEED_FILE
     try:
-        nodes = msgspec.json.decode(path.read_bytes(), type=_Contents).nodes
+        nodes = decode_json(read_document(path), _Contents).nodes
     except (OSError, ValueError) as error:
         raise ValueError(f"cannot read the addresses in {path}: {error}; pass `nodes`") from error
     if not nodes:

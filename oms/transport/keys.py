@@ -38,7 +38,6 @@ from base64 import urlsafe_b64encode
 from collections.abc import Callable, Mapping, Sequence
 from enum import StrEnum, unique
 from functools import lru_cache
-from io import FileIO
 from pathlib import Path
 from typing import Final
 
@@ -46,6 +45,7 @@ import zmq
 from zmq.utils import z85
 
 from oms.config import SettingsError
+from oms.datafiles.limits import BeyondLimit, read_document
 from oms.errors import InvalidConfiguration
 from oms.transport import sockets
 from oms.transport.connections import Connections
@@ -341,8 +341,9 @@ def _read_z85_key(path: Path) -> bytes:
 
 def _read_exactly(path: Path, size: int) -> bytes:
     try:
-        with FileIO(_key_or_credential(path)) as file:
-            key = file.readall()
+        key = read_document(_key_or_credential(path))
+    except BeyondLimit as error:
+        why = str(error)
     except OSError as error:
         why = error.strerror or str(error)
     else:

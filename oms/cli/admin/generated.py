@@ -19,6 +19,7 @@ from oms.cli.admin import trader_import, user
 from oms.cli.admin.administrator import perform
 from oms.cli.admin.verbs import GROUPS
 from oms.cli.options import Data, declare_parameters
+from oms.datafiles.limits import BeyondLimit, read_line
 
 if TYPE_CHECKING:  # as in later.py
     from typer._click.core import Context
@@ -125,7 +126,10 @@ def _parameters(kind: type[Definition]) -> Iterator[inspect.Parameter]:
 def _value(field: fields.Field, typed: object) -> object:
     """Convert what was typed to the field's value. None means that the field was omitted."""
     if field.is_secret:
-        return typer.get_text_stream("stdin").readline().strip() if typed else None
+        try:
+            return read_line(typer.get_text_stream("stdin"), 1).strip() if typed else None
+        except BeyondLimit as error:
+            raise wrong("cannot read standard input", str(error), field.name) from None
     if field.kind == dict[str, str] and isinstance(typed, list):
         pairs = {symbol: quantity for symbol, _, quantity in (t.rpartition("=") for t in typed)}
         if "" in pairs or len(pairs) < len(typed):

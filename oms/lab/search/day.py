@@ -14,6 +14,7 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError
+from oms.datafiles.limits import decode_json, read_document
 from oms.errors import InvalidArgument, StorageError
 from oms.runtime.output_files import check_replaceable, replaced_file
 
@@ -169,7 +170,7 @@ def write_day(path: Path, day: Day) -> None:
 def _is_day_file(path: Path) -> bool:
     """Whether the file contains a day of any version."""
     try:
-        content = msgspec.json.decode(path.read_bytes(), type=dict[str, msgspec.Raw])
+        content = decode_json(read_document(path), dict[str, msgspec.Raw])
     except ValueError:
         return False
     return content.keys() == set(Day.__struct_fields__)
@@ -186,8 +187,8 @@ def _unwritable(path: Path, error: OSError) -> SettingsError:
 
 def read_day(path: Path) -> Day:
     try:
-        day = msgspec.json.decode(path.read_bytes(), type=Day)
-    except (OSError, msgspec.DecodeError) as error:
+        day = decode_json(read_document(path), Day)
+    except (OSError, ValueError) as error:
         raise _unplayable(path, str(error)) from error
     if day.version != VERSION:
         why = (

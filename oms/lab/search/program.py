@@ -16,6 +16,7 @@ from types import FrameType, ModuleType
 from typing import Final, NoReturn
 
 from oms.config import SettingsError
+from oms.datafiles.limits import read_document
 from oms.errors import InvalidArgument
 from oms.lab.awake import awake
 from oms.lab.venue import Venue
@@ -53,8 +54,9 @@ class Program:
         self.path = path.resolve()
         self._others = frozenset(sys.modules)  # modules that were imported before it
         try:
-            self._code = compile(self.path.read_bytes(), str(self.path), "exec")
-        except (OSError, SyntaxError, ValueError) as error:
+            self._code = compile(read_document(self.path), str(self.path), "exec")
+        # The compiler reports deep nesting as a MemoryError or a RecursionError.
+        except (OSError, SyntaxError, ValueError, MemoryError, RecursionError) as error:
             raise self._unsearchable(str(error)) from error
 
     def load(self) -> ModuleType:

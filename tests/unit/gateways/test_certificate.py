@@ -111,6 +111,16 @@ def test_a_key_of_another_certificate_is_named_as_the_cause(file, tmp_path, is_r
         certificate_in(file)
 
 
+def test_a_file_beyond_the_size_limit_is_not_loaded(file: Path) -> None:
+    async def scenario(gateway: Gateway) -> None:
+        os.truncate(file, 1 << 40)
+        gateway.certificate.reload_if_changed()
+        assert f"{file}: the file is larger than the limit of 64 MiB" in gateway.log.getvalue()
+        assert await gateway.serial() == 1
+
+    play(scenario, file)
+
+
 def test_an_unreadable_directory_is_reported_once_and_survived(
     file: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -134,7 +144,7 @@ def test_a_file_is_loaded_as_soon_as_it_is_readable(
     async def scenario(gateway: Gateway) -> None:
         make_certificate(file, 2)
         with monkeypatch.context() as patch:
-            patch.setattr(Path, "read_bytes", deny)
+            patch.setattr(Path, "open", deny)
             gateway.certificate.reload_if_changed()
         assert "Permission denied" in gateway.certificate.reload_error
         assert await gateway.serial() == 2

@@ -22,6 +22,7 @@ from typing import Final
 import msgspec
 import numpy as np
 
+from oms.datafiles.limits import DOCUMENT_BYTES_MAX, BeyondLimit, check_size, parse_nested
 from oms.errors import InvalidArgument, StorageError
 from oms.lab.backtest.fingerprint import release_fingerprint
 from oms.lab.backtest.strategy_fingerprint import Parts, differ_only_in_values, differences
@@ -34,6 +35,7 @@ from oms.lab.performance import Summary
 _LINE_START: Final = b'{"_sweep":'
 _LABEL_CHARACTERS_MAX: Final = 200
 _START_AGAIN: Final = "name another file in results=, or delete this file to start again"
+_REMOVE: Final = "name another file in results=, or remove the line"
 _RESTORE: Final = (
     "a call of backtest may have changed these values, for example by filling a cache; to resume, "
     "restore them or restart the kernel or program; if you intended the change, name another file "
@@ -108,21 +110,23 @@ class ResultsFile:
     def _read(self) -> None:
         with open(self._file.fileno(), "rb", closefd=False) as file:
             file.seek(0)
-            lines = (line for part in file for line in part.splitlines(keepends=True))
+            parts = iter(lambda: file.readline(DOCUMENT_BYTES_MAX + 1), b"")
+            lines = (line for part in parts for line in part.splitlines(keepends=True))
             for number, line in enumerate(lines, 1):
                 text = line.removeprefix(codecs.BOM_UTF8).strip()
                 try:
+                    check_size(len(line), DOCUMENT_BYTES_MAX, "the line")
                     if text:
-                        self._take(json.loads(text.decode()))
-                except ValueError, KeyError, TypeError, RecursionError, msgspec.ValidationError:
+                        self._take(parse_nested(json.loads, text.decode()))
+                except BeyondLimit as error:
+                    raise refusal(f"line {number:,} of {self._path}: {error}", _REMOVE) from None
+                except ValueError, KeyError, TypeError, msgspec.ValidationError:
                     # A power failure can leave zeros where the last lines should be.
                     start = text.rstrip(b"\0")[: len(_LINE_START)]
                     if _LINE_START.startswith(start) and line[-1] not in b"\r\n":
                         return
                     why = f"line {number:,} of {self._path} is not a row of a sweep in UTF-8 JSON"
-                    raise refusal(
-                        why, "name another file in results=, or remove the line"
-                    ) from None
+                    raise refusal(why, _REMOVE) from None
                 self._intact_bytes += len(line)
                 self._separator = b"" if line.endswith(b"\n") else b"\n"
 

@@ -239,6 +239,20 @@ def test_the_file_of_other_work_is_refused_and_not_changed(days, noted, monkeypa
     refuses("results of Quorate .*, and this is 99.0")
 
 
+def test_a_line_of_the_results_has_limits(days):
+    def refuses(content, text):
+        RESULTS.write_bytes(content)
+        with pytest.raises(InvalidArgument, match=f"line 2 of {RESULTS}{text}"):
+            sweep(take, days, results=RESULTS, workers=1, qty=1)
+        assert RESULTS.stat().st_size == len(content)
+
+    refuses(b"\n" + b"x" * (64 << 20), " is not a row")
+    refuses(b"\n" + bytes((64 << 20) + 1), ": the line is larger than the limit of 64 MiB")
+    refuses(b"\n" + b"[" * 17 + b"]" * 17, " is not a row")  # It has 16 levels below the top.
+    for depth in 18, 200_000:
+        refuses(b"\n" + b"[" * depth + b"]" * depth, ": .* nested more than 16 levels")
+
+
 def test_data_that_changes_during_the_sweep_gives_no_result(days):
     with pytest.warns(BacktestWarning, match="1 of 2 runs failed.*'tue' has changed"):
         sweep(lambda _s: write_day(Path(), "tue", ask=100.07), days, results=RESULTS, workers=1)
