@@ -12,7 +12,7 @@ from typing import Final
 
 import numpy as np
 
-REFERENCE_JOB_MS: Final = 13.0
+REFERENCE_JOB_MS: Final = 11.4
 _JOB_LINES: Final = [f"{number},{number * 7_919 % 1_009},{number % 97}" for number in range(20_000)]
 LONG_SAMPLE: Final = 100  # The speed of a shared core changes from one second to the next.
 SHORT_SAMPLE: Final = 10

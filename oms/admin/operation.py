@@ -29,6 +29,7 @@ from oms.admin.wanted import rows_named_by
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand
 from oms.messages.directory_parts import RowSelection
+from oms.messages.views import Directory
 
 
 class Role(enum.IntEnum):
@@ -177,7 +178,7 @@ class Facts:
         api_secrets: Only `add-api-key` uses it, and is rejected without it.
     """
 
-    directory: views.Directory
+    directory: Directory
     answers: Sequence[msgspec.Struct] = ()
     prepared: Prepared = Prepared()
     now_ns: int = 0
