@@ -4,7 +4,8 @@ connection. Also answers queries about all orders of an account.
 Called by the engine at the start of each entry and after each command that queues such work, and by
 the sessions when one is logged out. Promises: however many orders there are, an entry examines at
 most SCAN_SLOTS_MAX slots and cancels at most WORK_STEPS_MAX orders; the rest is done in the next
-entries, in order of arrival.
+entries, in order of arrival. From RULES_CANCELS_FIRST on, cancels overtake the lists, which then
+examine as many slots again, and have places of their own.
 
 A disconnect cancels the orders of every session that has the option and is not logged in *when the
 order is examined*. So a login ends the pending cancellation of its own session and of no other. A
@@ -13,7 +14,7 @@ epoch. Until a selected order is reached it can trade, be reduced or canceled; a
 refused, because the new order_id would escape.
 """
 
-from oms.bounds import MASS_CANCELS_MAX
+from oms.bounds import LISTS_MAX, MASS_CANCELS_MAX, SESSION_LISTS_MAX
 from oms.messages import records
 from oms.messages.enums import (
     CommandKind,
@@ -27,7 +28,7 @@ from oms.messages.enums import (
     StatusFlag,
 )
 from oms.messages.reasons import CancelReason, RejectReason
-from oms.messages.rule_versions import RULES_COPY_LISTS
+from oms.messages.rule_versions import RULES_CANCELS_FIRST, RULES_COPY_LISTS
 from oms.reference import (
     breach,
     close_only,
@@ -76,14 +77,16 @@ def mass_cancel(venue: Venue, events: Events, session: Session, record: OrderRec
 def ask(venue: Venue, session: Session, record: OrderRecord, client_order_id: bytes) -> int:
     """Queue an ORDER_STATUS_QUERY of an account. Returns why it is refused, or NONE."""
     account_id = record.account_id
-    if account_id:
+    if account_id and session.options & SessionOption.ASKS_FOR_OTHERS:
+        may_ask = venue.account(account_id) is not None
+    elif account_id:
         may_ask = bool(venue.entitlements(session.user_id, account_id))
     else:  # A drop copy session asks for all accounts whose reports it receives.
         has_rules = venue.numbers.rule_version >= RULES_COPY_LISTS
         may_ask = has_rules and bool(session.options & SessionOption.READS_COPIES)
     if not may_ask:
         return RejectReason.NOT_ENTITLED
-    reason = _why_no_such_orders(venue, record)
+    reason = _why_no_such_orders(venue, record, has_room=_has_room_for_list(venue, session))
     if not reason:
         task = _add_for_record(venue, record)
         task.is_question, task.client_order_id = True, client_order_id
@@ -187,53 +190,83 @@ def _why_refused(venue: Venue, session: Session, record: OrderRecord) -> int:
             return RejectReason.NOT_ENTITLED
     elif record.account_id and not is_known:
         return RejectReason.NOT_ENTITLED
-    return _why_no_such_orders(venue, record)
+    return _why_no_such_orders(venue, record, has_room=not is_full(venue))
 
 
-def _why_no_such_orders(venue: Venue, record: OrderRecord) -> int:
+def _why_no_such_orders(venue: Venue, record: OrderRecord, *, has_room: bool) -> int:
     if record.instrument_id and venue.instrument(record.instrument_id) is None:
         return RejectReason.UNKNOWN_INSTRUMENT
     if record.side not in _SIDES:
         return RejectReason.BAD_SIDE
-    return RejectReason.CAPACITY if is_full(venue) else RejectReason.NONE
+    return RejectReason.NONE if has_room else RejectReason.CAPACITY
 
 
 def is_full(venue: Venue) -> bool:
-    return sum(not task.is_disconnect for task in venue.tasks) >= MASS_CANCELS_MAX
+    count = sum(not (task.is_disconnect or _comes_last(venue, task)) for task in venue.tasks)
+    return count >= MASS_CANCELS_MAX
+
+
+def _has_room_for_list(venue: Venue, session: Session) -> bool:
+    if venue.numbers.rule_version < RULES_CANCELS_FIRST:
+        return not is_full(venue)
+    askers = [task.asked_by for task in venue.tasks if task.is_question]
+    return len(askers) < LISTS_MAX and askers.count(session.session_id) < SESSION_LISTS_MAX
+
+
+def _comes_last(venue: Venue, task: CancelTask) -> bool:
+    """Whether the task is a list that neither delays a cancel nor takes its place."""
+    return task.is_question and venue.numbers.rule_version >= RULES_CANCELS_FIRST
 
 
 # ---- the work
 
 
 def run(venue: Venue, events: Events, budget: Budget) -> None:
-    """Continue queued tasks as far as this entry's steps go."""
-    while venue.tasks and budget.cancels:
-        task = venue.tasks[0]
-        while task.next_slot <= task.last_slot and budget.cancels:
-            if budget.slots == 0:
-                return
-            budget.slots -= 1
-            order = venue.slots.get(task.next_slot)
-            task.next_slot += 1
-            if order is not None and task.breach == breach.OF_RESTRICTION and task.covers(order):
-                order.must_close |= bool(close_only.cause_for(venue, order))
-            if order is not None and _is_selected(venue, task, order):
-                budget.cancels -= 1
-                task.canceled += 1
-                if task.is_question:
-                    ids = task.client_order_id, order.client_order_id
-                    summary, asked = order_sums.listed(order), order.present_terms()
-                    events.ask(ids, summary, echo=order.echo, asked=asked, order=order)
-                    _report_state(events, task, summary)
-                else:
-                    _cancel_order(venue, events, task, order)
-        if task.next_slot <= task.last_slot:
-            return
-        if task.breach == breach.OF_LIMIT and less_risk.applies(venue):
-            task.breach, task.next_slot = breach.OF_LIMIT_AGAIN, 1
-        else:
-            venue.tasks.pop(0)
-            _end_task(events, task)
+    """Continue queued tasks as far as this entry's steps go.
+
+    A list still waits for the cancels that arrived before it, so it shows their result. Later
+    cancels cannot starve it by searching, because it has its own allowance of slots.
+    """
+    place = 0
+    while place < len(venue.tasks) and budget.cancels:
+        if _comes_last(venue, venue.tasks[place]):
+            place += 1
+        elif not _continue_task(venue, events, budget, place):
+            break
+    while venue.tasks and _comes_last(venue, venue.tasks[0]) and budget.cancels:
+        account = venue.account(venue.tasks[0].of_account_id)
+        if account is not None and not account.live_orders:
+            _end_task(events, venue.tasks.pop(0))
+        elif not _continue_task(venue, events, budget, 0):
+            break
+
+
+def _continue_task(venue: Venue, events: Events, budget: Budget, place: int) -> bool:
+    """Continue a task's pass over the slots. Returns whether that pass is complete."""
+    task = venue.tasks[place]
+    comes_last = _comes_last(venue, task)
+    while task.next_slot <= task.last_slot:
+        if not (budget.cancels and budget.take_slot(is_for_list=comes_last)):
+            return False
+        order = venue.slots.get(task.next_slot)
+        task.next_slot += 1
+        if order is not None and task.breach == breach.OF_RESTRICTION and task.covers(order):
+            order.must_close |= bool(close_only.cause_for(venue, order))
+        if order is not None and _is_selected(venue, task, order):
+            budget.cancels -= 1
+            task.canceled += 1
+            if task.is_question:
+                ids = task.client_order_id, order.client_order_id
+                summary, asked = order_sums.listed(order), order.present_terms()
+                events.ask(ids, summary, echo=order.echo, asked=asked, order=order)
+                _report_state(events, task, summary)
+            else:
+                _cancel_order(venue, events, task, order)
+    if task.breach == breach.OF_LIMIT and less_risk.applies(venue):
+        task.breach, task.next_slot = breach.OF_LIMIT_AGAIN, 1
+    else:
+        _end_task(events, venue.tasks.pop(place))
+    return True
 
 
 def _is_selected(venue: Venue, task: CancelTask, order: Order) -> bool:

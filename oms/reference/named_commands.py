@@ -38,7 +38,7 @@ from oms.messages.enums import (
 )
 from oms.messages.event_records import Figures
 from oms.messages.reasons import NameReject, RejectReason
-from oms.messages.rule_versions import RULES_ALWAYS_CANCEL, RULES_PENDING_IDS
+from oms.messages.rule_versions import RULES_ALWAYS_CANCEL, RULES_GATEWAY_LISTS, RULES_PENDING_IDS
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
 from oms.reference import (
     cancel_keys,
@@ -121,8 +121,10 @@ def perform(
     """Handle an admitted named command, with ANSWERED for a session that asks for others."""
     first_event = venue.numbers.event_seq + 1
     session.hear(names.own.msg_seq)
-    asker = asker_for(venue, session, names.own.asker_session_id)
-    request = Request(venue, events, session, asker or session, names, record, data)
+    asker_id = names.own.asker_session_id
+    is_own_list = _is_gateways_list(venue, session, record, asker_id)
+    asker = session if is_own_list else asker_for(venue, session, asker_id)
+    request = Request(venue, events, session, asker, names, record, data)
     outcome = request.decide() if asker else request.refuse(RejectReason.NOT_ENTITLED)
     answer_gateway(events, session, asker, outcome, first_event)
 
@@ -130,8 +132,8 @@ def perform(
 def answer_gateway(
     events: Events, session: Session, asker: Session | None, outcome: Outcome, first_event: int
 ) -> None:
-    """Write ANSWERED, if the session has sent the request for another one."""
-    if asker is None or asker is session:
+    """Write ANSWERED, if a gateway's session has sent a request that it may send."""
+    if asker is None or not session.options & ASKS_FOR_OTHERS:
         return
     events.answer(
         EventKind.ANSWERED, session, reason=outcome.reason, order_id=outcome.order_id,
@@ -149,16 +151,28 @@ def asker_for(venue: Venue, session: Session, asker_session_id: int) -> Session 
     return None if asker.options & ASKS_FOR_OTHERS else asker
 
 
+def _is_gateways_list(venue: Venue, session: Session, record: OrderRecord, asker_id: int) -> bool:
+    """Whether a gateway's session asks for a list in its own name, which needs no permission."""
+    return bool(
+        asker_id == session.session_id
+        and session.options & ASKS_FOR_OTHERS
+        and record.kind == CommandKind.ORDER_STATUS_QUERY
+        and record.policy & Policy.WHOLE_ACCOUNT
+        and venue.numbers.rule_version >= RULES_GATEWAY_LISTS
+    )
+
+
 class Request:
     """A named command while it is handled."""
 
     def __init__(
-        self, venue: Venue, events: Events, session: Session, asker: Session, names: Names,
+        self, venue: Venue, events: Events, session: Session, asker: Session | None, names: Names,
         record: OrderRecord, data: bytes,
     ) -> None:  # fmt: skip
-        """`session` has sent it for `asker`; `data`: its record."""
+        """`session` has sent it for `asker`, which is None if it may not; `data`: its record."""
+        self._is_for_another = asker is not None and bool(session.options & ASKS_FOR_OTHERS)
+        self._asker = asker = asker or session
         self._venue, self._events, self._ids = venue, events, venue.client_order_ids
-        self._asker, self._is_for_another = asker, asker is not session
         self._owner = venue.users[asker.user_id - 1].names_of or asker.user_id
         self._own, self._echo, self._kind = names.own, names.echo, record.kind
         is_replace = record.kind == CommandKind.NAMED_REPLACE_ORDER

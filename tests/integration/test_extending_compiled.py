@@ -51,7 +51,7 @@ def built(tmp_path_factory):
 def test_the_compiled_engine_has_the_check_for_new_orders_and_replaces(built):
     [scenario], [shown] = blocks(WALK, "text"), blocks(WALK, "console")
     assert run(built, "-c", PLAY_COMPILED, scenario) == shown.partition("\n")[2]
-    earlier = run(built, "-c", PLAY_COMPILED, f"venue rule_version=14\n{scenario}")
+    earlier = run(built, "-c", PLAY_COMPILED, f"venue rule_version=15\n{scenario}")
     assert "VALUE_BELOW_MIN" not in earlier
 
 

@@ -12,7 +12,7 @@ COPIES: Final = [
     ),
     Change(
         "drop copy cannot list", "a drop copy's request for all accounts is rejected",
-        "mass_cancel.pxd", "state.numbers.rule_version < RULES_COPY_LISTS", "1",
+        "order_lists.pxd", "state.numbers.rule_version < RULES_COPY_LISTS", "1",
         "if state.numbers.rule_version < RULES_COPY_LISTS or not (",
     ),
     Change(

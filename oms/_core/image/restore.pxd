@@ -433,11 +433,12 @@ cdef inline void read_positions(State* state, Reader* reader) noexcept nogil:
 
 
 cdef inline void read_tasks(State* state, Reader* reader) noexcept nogil:
-    """Read unfinished mass cancels; disconnects and trips have at most two each."""
+    """Read unfinished mass cancels and lists; disconnects and trips have at most two each."""
     cdef const CancelTask* task
     cdef uint32_t byte
     cdef uint32_t disconnects = 0
     cdef uint32_t trips = 0
+    cdef uint32_t lists = 0  # The lists with places of their own, which other tasks overtake.
     cdef bint is_trip
     cdef uint32_t i
     state.work.count = <uint32_t>get_up_to(reader, TASKS_MAX)
@@ -459,10 +460,12 @@ cdef inline void read_tasks(State* state, Reader* reader) noexcept nogil:
             expect(reader, is_trip or task.breach <= BREACH_OF_LIMIT * task.is_admin)
         expect(reader, task.is_question <= 1)
         expect(reader, not task.is_question or task.asked_by <= state.numbers.session_count)
-        expect(reader, i == 0 or not task.is_disconnect or task.next_slot == 1)
+        expect(reader, not task.is_question or task.of_account_id <= state.numbers.account_count)
+        expect(reader, i == lists or not task.is_disconnect or task.next_slot == 1)
         for byte in range(sizeof(task.reserved)):
             expect(reader, task.reserved[byte] == 0)
+        lists += task.is_question != 0 and state.numbers.rule_version >= RULES_CANCELS_FIRST
         trips += is_trip
         disconnects += task.is_disconnect != 0 and not is_trip
-    expect(reader, disconnects <= 2 and trips <= 2)
-    expect(reader, state.work.count - disconnects - trips <= MASS_CANCELS_MAX)
+    expect(reader, disconnects <= 2 and trips <= 2 and lists <= LISTS_MAX)
+    expect(reader, state.work.count - disconnects - trips - lists <= MASS_CANCELS_MAX)

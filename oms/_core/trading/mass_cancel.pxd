@@ -4,10 +4,11 @@ connection. Also answers queries about all orders of an account.
 Called by the dispatcher at the start of each entry and after each command that queues such work,
 and when a session is logged out. Promises: however many orders there are, an entry examines at most
 SCAN_SLOTS_MAX slots and cancels at most WORK_STEPS_MAX orders; the rest is done in the next
-entries, in order of arrival.
+entries, in order of arrival. From RULES_CANCELS_FIRST on, cancels overtake the lists, which then
+examine as many slots again (`order_lists.pxd` queues the lists).
 """
 
-from libc.string cimport memcpy, memmove, memset
+from libc.string cimport memmove, memset
 
 from oms._core.books.order_pool cimport ORDER_NAMED, Order
 from oms._core.checks.breach cimport (
@@ -48,10 +49,13 @@ cdef inline bint is_scope(uint8_t side) noexcept nogil:
 
 
 cdef inline bint is_work_full(const State* state) noexcept nogil:
+    cdef bint counts_lists = state.numbers.rule_version < RULES_CANCELS_FIRST
+    cdef const CancelTask* task
     cdef uint32_t i
     cdef uint32_t count = 0
     for i in range(state.work.count):
-        count += not state.work.tasks[i].is_disconnect
+        task = &state.work.tasks[i]
+        count += not task.is_disconnect and (counts_lists or not task.is_question)
     return count >= MASS_CANCELS_MAX
 
 
@@ -95,16 +99,18 @@ cdef inline uint8_t check_mass_cancel(
             return REJECT_NOT_ENTITLED
     elif record.account_id and not is_known:
         return REJECT_NOT_ENTITLED
-    return check_scope(state, record)
+    return check_scope(state, record, is_work_full(state))
 
 
-cdef inline uint8_t check_scope(const State* state, const OrderRecord* record) noexcept nogil:
+cdef inline uint8_t check_scope(
+    const State* state, const OrderRecord* record, bint is_full
+) noexcept nogil:
     """Why a task for these orders is refused, or NONE."""
     if record.instrument_id and not has_instrument(state, record.instrument_id):
         return REJECT_UNKNOWN_INSTRUMENT
     if not is_scope(record.side):
         return REJECT_BAD_SIDE
-    return REJECT_CAPACITY if is_work_full(state) else REJECT_NONE
+    return REJECT_CAPACITY if is_full else REJECT_NONE
 
 
 cdef inline void mass_cancel(
@@ -139,36 +145,6 @@ cdef inline void mass_cancel(
     task.conn_epoch = record.conn_epoch
     task.client_seq = record.client_seq
     task.user_ref_num = record.user_ref_num
-
-
-cdef inline uint8_t ask_for_orders(
-    State* state, const Session* session, const OrderRecord* record, const uint64_t* own_id
-) noexcept nogil:
-    """Queue a query for all live orders of an account. Returns why not, or NONE."""
-    cdef CancelTask* task
-    cdef uint8_t reason = check_scope(state, record)
-    if record.account_id == 0:  # A drop copy asks for all accounts whose reports it receives.
-        if state.numbers.rule_version < RULES_COPY_LISTS or not (
-            session.options & OPTION_READS_COPIES
-        ):
-            return REJECT_NOT_ENTITLED
-    elif not has_account(state, record.account_id) or (
-        grant_of(state, session.user_id, record.account_id)[0] == 0
-    ):
-        return REJECT_NOT_ENTITLED
-    if reason:
-        return reason
-    task = add_task(state)
-    task.of_account_id = record.account_id
-    task.of_instrument_id = record.instrument_id
-    task.side = record.side
-    task.last_order_id = state.numbers.order_id
-    task.asked_by = record.session_id
-    task.conn_epoch = record.conn_epoch
-    task.client_seq = record.client_seq
-    task.is_question = 1
-    memcpy(task.client_order_id, own_id, sizeof(task.client_order_id))
-    return REJECT_NONE
 
 
 cdef inline uint8_t apply_admin_mass_cancel(
@@ -378,14 +354,14 @@ cdef inline void question_done(State* state, const CancelTask* task) noexcept no
     )
 
 
-cdef inline void task_done(State* state) noexcept nogil:
-    """Remove the oldest task from the queue, and report to its requester that it is done."""
-    cdef CancelTask task = state.work.tasks[0]
+cdef inline void task_done(State* state, uint32_t place) noexcept nogil:
+    """Remove a task from the queue, and report to its requester that it is done."""
+    cdef CancelTask task = state.work.tasks[place]
     cdef EventRecord* event
     state.work.count -= 1
     memmove(
-        &state.work.tasks[0], &state.work.tasks[1],
-        state.work.count * sizeof(CancelTask),
+        &state.work.tasks[place], &state.work.tasks[place + 1],
+        (state.work.count - place) * sizeof(CancelTask),
     )
     if task.is_disconnect:
         return
@@ -403,37 +379,57 @@ cdef inline void task_done(State* state) noexcept nogil:
 cdef inline void work_start(State* state) noexcept nogil:
     """Allow a new entry its full number of steps, and continue queued tasks."""
     state.work.slots_left = SCAN_SLOTS_MAX
+    state.work.list_slots_left = SCAN_SLOTS_MAX
     state.work.cancels_left = WORK_STEPS_MAX
     if UNLIKELY(state.work.count != 0):
         work_on(state)
 
 
 cdef inline void work_on(State* state) noexcept nogil:
-    """Continue queued tasks as far as this entry's steps go."""
-    cdef CancelTask* task = &state.work.tasks[0]
+    """Continue queued tasks as far as this entry's steps go.
+
+    A list still waits for the cancels that arrived before it, so it shows their result. Later
+    cancels cannot starve it by searching, because it has its own allowance of slots.
+    """
+    cdef bint are_lists_last = state.numbers.rule_version >= RULES_CANCELS_FIRST
+    cdef CancelTask* first = &state.work.tasks[0]
+    cdef uint32_t place = 0
+    while place < state.work.count and state.work.cancels_left:
+        if are_lists_last and state.work.tasks[place].is_question:
+            place += 1
+        elif not continue_task(state, place, &state.work.slots_left):
+            break
+    while are_lists_last and state.work.count and first.is_question and state.work.cancels_left:
+        if first.of_account_id and state.accounts[first.of_account_id].live_orders == 0:
+            task_done(state, 0)
+        elif not continue_task(state, 0, &state.work.list_slots_left):
+            break
+
+
+cdef inline bint continue_task(State* state, uint32_t place, uint32_t* slots_left) noexcept nogil:
+    """Continue a task's pass over the slots. Returns whether that pass is complete."""
+    cdef CancelTask* task = &state.work.tasks[place]
     cdef const Order* order
     cdef uint32_t slot
-    while state.work.count and state.work.cancels_left:
-        while task.next_slot <= task.last_slot and state.work.cancels_left:
-            if state.work.slots_left == 0:
-                return
-            state.work.slots_left -= 1
-            slot = task.next_slot
-            task.next_slot += 1
-            order = &state.pool.orders[slot]
-            if task.breach == BREACH_OF_RESTRICTION and order.leaves and covers(task, order):
-                mark_if_close_only(state, &state.pool.orders[slot])
-            if order.leaves and must_go(state, task, order):
-                state.work.cancels_left -= 1
-                task.canceled += 1
-                if task.is_question:
-                    answer_for(state, task, slot)
-                else:
-                    cancel_for(state, task, slot)
-        if task.next_slot <= task.last_slot:
-            return
-        if task.breach == BREACH_OF_LIMIT and state.numbers.rule_version >= RULES_LESS_RISK:
-            task.breach = BREACH_OF_LIMIT_AGAIN
-            task.next_slot = 1
-        else:
-            task_done(state)
+    while task.next_slot <= task.last_slot:
+        if slots_left[0] == 0 or state.work.cancels_left == 0:
+            return False
+        slots_left[0] -= 1
+        slot = task.next_slot
+        task.next_slot += 1
+        order = &state.pool.orders[slot]
+        if task.breach == BREACH_OF_RESTRICTION and order.leaves and covers(task, order):
+            mark_if_close_only(state, &state.pool.orders[slot])
+        if order.leaves and must_go(state, task, order):
+            state.work.cancels_left -= 1
+            task.canceled += 1
+            if task.is_question:
+                answer_for(state, task, slot)
+            else:
+                cancel_for(state, task, slot)
+    if task.breach == BREACH_OF_LIMIT and state.numbers.rule_version >= RULES_LESS_RISK:
+        task.breach = BREACH_OF_LIMIT_AGAIN
+        task.next_slot = 1
+    else:
+        task_done(state, place)
+    return True
