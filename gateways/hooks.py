@@ -119,8 +119,6 @@ NO_HOOKS: Final = Hooks()
 class StreamOutlet:
     """Writes the messages of one streaming gRPC call."""
 
-    is_holding = False  # A message waits for the end of a delay.
-
     def __init__(self, context: ServicerContext) -> None:
         self._context = context
 

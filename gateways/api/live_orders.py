@@ -45,7 +45,7 @@ class LiveOrders:
     async def find_old_orders(self, states: OrderStates) -> None:
         """Read the open orders without recent events from the nodes. Raises: Refusal.
 
-        This replaces the query through the log for a user who has no grant on the account.
+        Before RULES_GATEWAY_LISTS, this replaces the log's list for a user without a grant.
         """
         for session_id in await self._active_sessions(states.account_id):
             await self._adopt_orders(states, session_id)

@@ -1,38 +1,31 @@
 """The unsent messages of one stream, and the decision when they are written.
 
-`stream.py` fills the outbox, and the connection's task empties it. Public messages wait for a turn
-(`turns.py`), and all others leave at once. The messages of one channel always keep their order, and
-a response or heartbeat follows every message that was queued before it.
+`client_stream.py` extends the outbox, and the connection's task empties it. Public messages wait
+for a turn (`turns.py`), and all others leave at once. The messages of one channel always keep their
+order, and a response or heartbeat follows every message that was queued before it. A message leaves
+only with its right, and an ending that promises all messages only after the last one.
 """
 
-import abc
 import asyncio
 from collections import deque
 from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass
-from enum import Enum
 from itertools import count
 from operator import attrgetter
 from typing import Final
 
 from oms.bounds import SEND_BUFFER_BYTES_MAX
+from oms.gateways.api.read_right import Queued, permitted
+from oms.gateways.api.stream_end import End
 from oms.gateways.api.turns import Pacing
 
 HEARTBEAT_S: Final = 1.0
 PAST_AHEAD_BYTES: Final = 1 << 20  # With more unsent bytes, no further past messages are read.
 BATCH_MAX: Final = 256  # The maximum number of messages in one write.
+FINISH_S: Final = 2.0  # A stream that is ending waits this long for each further write.
+PATIENCE_S: Final = 60.0  # A replay, and a call whose client has sent all requests, wait this long.
 _NUMBERS: Final = count()
 _NUMBER_OF: Final = attrgetter("number")
-
-
-class End(Enum):
-    """Why a stream is over."""
-
-    GONE = "the client has disconnected, or the gateway is stopping"
-    CUT_OFF = "the gateway has no leader; resume at another gateway"
-    TOO_SLOW = "the client is reading too slowly; resume after the last seq that it has received"
-    FAULT = "an internal error occurred in the gateway"
-    REVOKED = "the stream's password or key has been revoked"
 
 
 @dataclass(slots=True)
@@ -80,17 +73,21 @@ class Broadcast:
 _Start = tuple[Broadcast | None, _Entry]  # The first entry that an outbox has not collected.
 
 
-class Outbox(abc.ABC):
+class Outbox:
     """A connection reads either `batches` or `messages`. Each item counts as sent at the next."""
+
+    buffer_count = 1  # The unsent messages may fill this many send buffers.
 
     def __init__(self, pacing: Pacing) -> None:
         self.pacing = pacing
         self.over = asyncio.Event()
-        self.why = End.GONE  # It is valid once the stream is over.
+        self.is_open = True  # It is False once the stream is finishing or over.
+        self.why, self.detail = End.GONE, ""  # They are valid once the stream is over.
+        self._finishing: asyncio.TimerHandle | None = None
         # It may write a batch without the connection's task, and returns whether it has.
         self.write_now: Callable[[list[bytes]], bool] | None = None
         self._turns = pacing.batch_writes
-        self._urgent: deque[bytes] = deque()
+        self._urgent: deque[Queued] = deque()
         self._public: deque[bytes] = deque()  # They follow the urgent messages.
         self._starts: list[_Start] = []  # Their messages follow those in `_public`.
         self._unsent_bytes = 0
@@ -99,15 +96,15 @@ class Outbox(abc.ABC):
         self._is_heartbeat_due = False
         self._sleep: asyncio.Future[None] | None = None
 
-    @abc.abstractmethod
     def _heartbeat(self) -> bytes:
-        """Return a heartbeat that counts all messages so far."""
+        """Return a heartbeat that counts all messages so far, if the protocol has one."""
+        return b""
 
-    def say(self, text: bytes) -> None:
+    def say(self, text: Queued) -> None:
         """Send a message at once, after all that are waiting."""
         self._add_urgent(text, overtakes=False)
 
-    def say_own(self, text: bytes) -> None:
+    def say_own(self, text: Queued) -> None:
         """Send a message about the client's account at once.
 
         If each message needs its own write, a crowd's backlog of market data would delay this one.
@@ -146,14 +143,14 @@ class Outbox(abc.ABC):
 
     def _admit(self, byte_count: int) -> bool:
         self._unsent_bytes += byte_count
-        if self._unsent_bytes <= SEND_BUFFER_BYTES_MAX:
+        if self._unsent_bytes <= self.buffer_count * SEND_BUFFER_BYTES_MAX:
             return True
         self.end(End.TOO_SLOW)
         return False
 
-    def _add_urgent(self, text: bytes, *, overtakes: bool) -> None:
+    def _add_urgent(self, text: Queued, *, overtakes: bool) -> None:
         self.collect()
-        if not self._admit(len(text)):
+        if not (self.is_open and self._admit(len(text))):
             return
         if not self._urgent:
             self.pacing.own_writes.add(self._wake)
@@ -162,34 +159,64 @@ class Outbox(abc.ABC):
             self._public.clear()
         self._urgent.append(text)
 
-    def withdraw(self, mark: bytes) -> None:
-        """Drop the unsent messages about an account that contain `mark`."""
-        dropped_bytes = sum(len(text) for text in self._urgent if mark in text)
-        self._urgent = deque(text for text in self._urgent if mark not in text)
-        self._count_sent(dropped_bytes)
-
-    def end(self, why: End) -> None:
-        """End the stream. Only the first reason counts."""
+    def end(self, why: End, detail: str = "") -> None:
+        """End the stream now, without its unsent messages. Only the first reason counts."""
         if not self.over.is_set():
-            self.why = why
+            self.why, self.detail, self.is_open = why, detail or why.value, False
             self.over.set()
+            self._urgent.clear()
+            self._public.clear()
+        if self._finishing is not None:
+            self._finishing.cancel()
+        self._has_room.set()
         self._wake()
 
+    def finish(self, why: End, detail: str = "") -> None:
+        """End a stream of `batches` after its unsent messages, and accept no further ones.
+
+        If the client does not read them, it gets a reason that tells it to resume.
+        """
+        if self.is_open:
+            self.why, self.detail, self.is_open = why, detail or why.value, False
+            self._wait_for_last_writes()
+            self._wake()
+
+    def _wait_for_last_writes(self) -> None:
+        if self._finishing is not None:
+            self._finishing.cancel()
+        wait_s = PATIENCE_S if self.why is End.DONE else FINISH_S
+        ending = (End.UNREAD, "") if self.why.is_complete else (self.why, self.detail)
+        self._finishing = asyncio.get_running_loop().call_later(wait_s, self.end, *ending)
+
     async def wait_for_room(self) -> None:
+        """Return when a replay may continue, or when the stream is over."""
         self.collect()
         while self._unsent_bytes > PAST_AHEAD_BYTES and not self.over.is_set():
             self._has_room.clear()
-            await self._has_room.wait()
+            try:
+                async with asyncio.timeout(PATIENCE_S):
+                    await self._has_room.wait()
+            except TimeoutError:
+                self.end(End.TOO_SLOW)
 
     async def batches(self, *, has_heartbeats: bool = True) -> AsyncIterator[list[bytes]]:
         """Yield the messages for each write, with a heartbeat every second."""
+        async for batch in self.unchecked_batches(has_heartbeats=has_heartbeats):
+            if texts := list(filter(None, map(permitted, batch))):
+                yield texts
+
+    async def unchecked_batches(self, *, has_heartbeats: bool) -> AsyncIterator[list[Queued]]:
+        """Like `batches`, for a caller that passes each message through `permitted` itself."""
         loop = asyncio.get_running_loop()
         if has_heartbeats:
             self.pacing.repeater.add(HEARTBEAT_S, self._request_heartbeat)
         while not self.over.is_set():
-            if not (self._urgent or self._has_turn):
-                self._sleep = loop.create_future()
-                await self._sleep
+            if not self._urgent:
+                if not self.is_open:
+                    self.end(self.why, self.detail)
+                elif not self._has_turn:
+                    self._sleep = loop.create_future()
+                    await self._sleep
             self.collect()
             self._has_turn = False
             self._urgent += self._public
@@ -200,6 +227,8 @@ class Outbox(abc.ABC):
                 batch = [self._urgent.popleft() for _ in range(min(len(self._urgent), BATCH_MAX))]
                 yield batch
                 self._count_sent(sum(map(len, batch)))
+                if not (self.is_open or self.over.is_set()):
+                    self._wait_for_last_writes()
 
     async def messages(self) -> AsyncIterator[bytes]:
         """Yield single messages, for a connection that cannot join them into one write."""
@@ -220,15 +249,15 @@ class Outbox(abc.ABC):
                 self._has_turn, self._sleep = False, loop.create_future()
                 await self._sleep
                 continue
-            number = self.pacing.single_writes.begin_write()
-            yield text
-            self.pacing.single_writes.finish_write(number)
+            if shown := permitted(text):
+                number = self.pacing.single_writes.begin_write()
+                yield shown
+                self.pacing.single_writes.finish_write(number)
             self._count_sent(len(text))
 
     def _count_sent(self, byte_count: int) -> None:
         self._unsent_bytes -= byte_count
-        if self._unsent_bytes <= PAST_AHEAD_BYTES:
-            self._has_room.set()
+        self._has_room.set()  # Every write restarts the patience of `wait_for_room`.
 
     def _request_heartbeat(self) -> bool:
         if self.over.is_set():

@@ -147,8 +147,8 @@ class Recovery:
         former_ids = await self._read_former_ids(states, rows)
         if former_ids is None:
             return
-        if followed := self._reader.accounts.get(states.account_id):
-            followed.flush()  # A row must not include an event that is applied afterwards.
+        if (followed := self._reader.accounts.get(states.account_id)) and followed.is_live:
+            await followed.use()  # A row must not include an event that is applied afterwards.
         # The database follows a node of its own choice, so it can also be ahead of the gateway.
         usable = [row.order for row in rows if row.order.event_seq <= self._reader.event_seq]
         complete_seq = stored_seq if stored_seq >= known_seq else 0

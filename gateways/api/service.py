@@ -57,8 +57,8 @@ class ApiService:
         return self._link.why_not_ready()
 
     def tick(self) -> None:
-        if self._link.cutoff.reason:
-            self.streams.cut_off()
+        if reason := self._link.cutoff.reason:
+            self.streams.cut_off(reason)
         self.venue.requests.tick()
         self._passwords.tick(self._link.events.known_ns)
         self.shared.logins.password_guard.tick()

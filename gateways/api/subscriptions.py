@@ -5,6 +5,7 @@ channel, so an event's cost does not grow with their number. A subscriber that r
 listener of its own until it has exactly the messages that the others have.
 """
 
+import abc
 import asyncio
 from collections.abc import Callable
 from functools import partial
@@ -12,12 +13,14 @@ from typing import Final
 from weakref import WeakValueDictionary
 
 from oms.gateways.api.channels import Channel
-from oms.gateways.api.outbox import Broadcast, End, Outbox
+from oms.gateways.api.outbox import Broadcast, Outbox
 from oms.gateways.api.problems import Refusal
+from oms.gateways.api.read_right import Private, ReadRight
+from oms.gateways.api.stream_end import End
 
 
-class Subscription:
-    """A subscription to the orders of an account."""
+class Subscription(abc.ABC):
+    """A subscription to a numbered channel."""
 
     _has_left = False
 
@@ -38,13 +41,25 @@ class Subscription:
         if self._has_left:
             raise no_longer_readable(self.channel.name)
 
+    @abc.abstractmethod
     def say(self, text: bytes) -> None:
-        if not self._has_left:
-            self._outbox.say_own(text)
+        """Queue the channel's next message."""
 
     def leave(self) -> None:
         self._has_left = True
         self.channel.leave(self)
+
+
+class OrdersSubscription(Subscription):
+    """A subscription to the orders of an account."""
+
+    def __init__(self, outbox: Outbox, channel: Channel, right: ReadRight) -> None:
+        super().__init__(outbox, channel)
+        self._right = right
+
+    def say(self, text: bytes) -> None:
+        if not self._has_left:
+            self._outbox.say_own(Private(text, self._right))
 
 
 def no_longer_readable(channel: str) -> Refusal:

@@ -17,9 +17,11 @@ from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
+from oms.gateways.api.stream_end import End
 from oms.gateways.api.stream_messages import Subscribe
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.endpoint import DialectEndpoint, Sender
+from oms.gateways.dialects.key_secrets import KeySecrets
 from oms.gateways.dialects.table import DialectRequest
 
 STREAMS_MAX: Final = 1_024  # Bots open a second connection only above Binance's limit.
@@ -33,6 +35,7 @@ class DialectConnection(abc.ABC):
     """The base class of a dialect's WebSockets."""
 
     is_packed = False  # Its messages are sent as binary frames, and not as text.
+    has_heartbeats = False  # `translate` gets a heartbeat every second.
 
     def __init__(
         self, endpoint: DialectEndpoint, stream: Stream, http_request: HttpRequest
@@ -40,7 +43,7 @@ class DialectConnection(abc.ABC):
         self.endpoint, self.stream, self.http_request = endpoint, stream, http_request
         stream.most = STREAMS_MAX
         self.owner: DialectRequest | None = None  # It is set when the client has logged in.
-        self._secrets: dict[str, tuple[Login, str]] = {}  # The keys that were proved, by their IDs.
+        self._secrets = KeySecrets(endpoint, stream)
 
     @abc.abstractmethod
     async def begin(self) -> None:
@@ -51,12 +54,21 @@ class DialectConnection(abc.ABC):
         """Carry out a client's request; the answer is the result or a refusal."""
 
     @abc.abstractmethod
-    def batches(self) -> AsyncIterator[list[bytes]]:
-        """The messages for each write to the client, if any, until the stream ends."""
+    def translate_now(self, texts: list[bytes]) -> list[bytes] | None:
+        """The client's messages for a batch of the stream, or None if any needs `translate`."""
 
     @abc.abstractmethod
-    def translate_now(self, texts: list[bytes]) -> list[bytes] | None:
-        """The client's messages for a batch of the stream, or None if they need `batches`."""
+    async def translate(self, text: bytes) -> list[bytes]:
+        """The client's messages for one message of the stream."""
+
+    def batches(self) -> AsyncIterator[list[bytes]]:
+        """The messages for each write to the client, if any, until the stream ends."""
+        return self.stream.translated(self, has_heartbeats=self.has_heartbeats)
+
+    def last_messages(self, why: End) -> list[bytes]:
+        """The messages with which the dialect announces this end of the stream, if any."""
+        del why
+        return []
 
     def close(self) -> None:  # noqa: B027 - A connection without tasks has nothing to do.
         """Stop the connection's tasks. The gateway calls this once the connection has ended."""
@@ -77,23 +89,14 @@ class DialectConnection(abc.ABC):
     async def log_in(self, http_request: HttpRequest, parameters: Mapping[str, str]) -> Sender:
         """Log the connection in with a request's key. Raises: Refusal."""
         who, signed = self.endpoint.log_in(http_request, parameters, is_public=False)
-        self._secrets.setdefault(who.api_key_id, (who, self.endpoint.secret_of(who)))
+        self._secrets.add(who)
         self.stream.who = who
         self.stream.depend_on(who)
         self.owner = self.endpoint.request(who, {}, http_request.peer)
         return Sender(who, http_request.peer, signed)
 
-    def recheck_secrets(self) -> None:
-        """End the stream if the secret of a key that was used on it has changed."""
-        for who, secret in self._secrets.values():
-            self.endpoint.recheck_secret(self.stream, who, secret)
-
-    async def follow(self, channel: str, **of: str) -> None:
-        """Subscribe to a channel of the API; once it returns, no message of it is missed."""
-        await self.stream.obey(encode({"op": "subscribe", "channel": channel} | of))
-
     async def subscribe(self, channel: str, **of: str) -> None:
-        """Like `follow`, but an error is raised and not sent on the stream. Raises: Refusal."""
+        """Subscribe to a channel of the API, with all messages from now on. Raises: Refusal."""
         request = msgspec.convert({"op": "subscribe", "channel": channel} | of, Subscribe)
         await self.stream.change_subscriptions(request)
 

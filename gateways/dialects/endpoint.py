@@ -14,7 +14,6 @@ from oms.gateways.api.calls import Call, HttpRequest, NoParameters, Route, Share
 from oms.gateways.api.logins import Login
 from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.stream import End, Stream
 from oms.gateways.dialects.pending_buys import PendingBuys
 from oms.gateways.dialects.rate_headers import RateHeaders, Usage
 from oms.gateways.dialects.service_limits import ServiceLimits
@@ -211,17 +210,6 @@ class DialectEndpoint:
         """The current secret of the login's API key; empty if there is none. Raises: Refusal."""
         asker, number = self.shared.venue.names.api_keys.get(who.api_key_id, (None, b""))
         return "" if asker is None else self._secret_of(number, asker.user.user_id, who.api_key_id)
-
-    def recheck_secret(self, stream: Stream, who: Login, proved_secret: str) -> None:
-        """End the stream if the file behind the secret of the login's key was replaced or removed.
-
-        That revokes API keys without a change in the log, so it has to be polled.
-        """
-        try:
-            if self.secret_of(who) != proved_secret:
-                stream.end(End.REVOKED)
-        except Refusal:  # The key may still be valid at another gateway.
-            stream.end(End.GONE)
 
 
 def check_parameters(operation: Operation, takes: str, parameters: Mapping[str, str]) -> None:

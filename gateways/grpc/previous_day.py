@@ -13,49 +13,62 @@ from oms.gateways.api.calls import Shared
 from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import in_steps
-from oms.gateways.grpc.trade_messages import event_of
-from oms.gateways.revocation import REVOKED
+from oms.gateways.api.stream_end import End
+from oms.gateways.api.turns import Pacing
+from oms.gateways.grpc.session_call import SessionCall
 from oms.grpc import quorate_pb2 as pb
 from oms.link.commands import VenueLink
 from oms.messages.link import Records, ReplaySession
 from oms.wire.event_runs import numbered
-from oms.wire.protobuf_writer import repeated
 
-NEW_DAY: Final = 'a new trading day has begun; log in again with `after` set to "0"'
-BATCH_MAX: Final = 256  # A message contains at most this many events.
 PIECE_WITHIN_S: Final = 15.0
 
 
-async def remaining_messages(
-    shared: Shared, link: VenueLink, who: Login, *, trading_date: int, after: int
-) -> AsyncIterator[bytes]:
-    """Yield `logged_in`, and then that day's events after `after`. Raises: Refusal."""
-    session_id = who.asker.session_id
-    piece = await _fetch(link, ReplaySession(session_id, after + 1, trading_date))
-    if after > piece.last_out_seq:
-        text = f"after {after} is beyond the session's last seq {piece.last_out_seq}"
-        raise Refusal("NOT_FOUND", text)
-    if after == piece.last_out_seq:
-        raise Refusal("NOT_FOUND", NEW_DAY)
-    logged_in = pb.LoggedIn(trading_date=str(trading_date), seq=str(after))
-    yield pb.TradeMessage(logged_in=logged_in).SerializeToString()
-    while True:
-        found = numbered(piece.data, 0, len(piece.data), session_id)
-        for first in range(0, len(found), BATCH_MAX):
-            events = [
-                event_of(piece.data, at, shared.venue.names)
-                async for at, _ in in_steps(found[first : first + BATCH_MAX])
-            ]
-            if who.credential.is_revoked(shared.venue.names):
-                raise Refusal("UNKNOWN_CREDENTIALS", REVOKED)
-            asker = shared.venue.names.asker_by_id(who.asker.user.user_id)
-            yield repeated(
-                pb.TradeMessage.EVENTS_FIELD_NUMBER, [one.seen_by(asker) for one in events]
-            )
-        after += len(found)
-        if after == piece.last_out_seq:
-            return
-        piece = await _fetch(link, ReplaySession(session_id, after + 1, trading_date))
+class PreviousDay(SessionCall):
+    """One call, which wants the events of `trading_date` after the number `after`."""
+
+    def __init__(
+        self,
+        shared: Shared,
+        pacing: Pacing,
+        who: Login,
+        link: VenueLink,
+        *,
+        trading_date: int,
+        after: int,
+    ) -> None:
+        super().__init__(shared, pacing, who)
+        self._link = link
+        self._trading_date, self._after = trading_date, after
+        self._piece: Records | None = None
+
+    async def log_in(self) -> pb.LoggedIn:
+        """Raises: Refusal, unless the day has later events."""
+        piece = self._piece = await self._fetch_next()
+        if self._after > piece.last_out_seq:
+            text = f"after {self._after} is beyond the session's last seq {piece.last_out_seq}"
+            raise Refusal("NOT_FOUND", text)
+        if self._after == piece.last_out_seq:
+            raise Refusal("NOT_FOUND", End.NEW_DAY.value)
+        return pb.LoggedIn(trading_date=str(self._trading_date), seq=str(self._after))
+
+    async def run(self, _requests: AsyncIterator[bytes]) -> None:
+        """Queue the day's remaining events. Raises: Refusal."""
+        piece, self._piece = self._piece, None
+        while piece is not None and self.is_open:
+            found = numbered(piece.data, 0, len(piece.data), self.who.asker.session_id)
+            async for offset, _ in in_steps(found):
+                self.say_event(piece.data, offset)
+            self._after += len(found)
+            if self._after == piece.last_out_seq:
+                self.finish(End.NEW_DAY)
+            else:
+                await self.wait_for_room()
+                piece = await self._fetch_next()
+
+    async def _fetch_next(self) -> Records:
+        request = ReplaySession(self.who.asker.session_id, self._after + 1, self._trading_date)
+        return await _fetch(self._link, request)
 
 
 async def _fetch(link: VenueLink, request: ReplaySession) -> Records:

@@ -1,6 +1,5 @@
 """Carries the HTTP requests of a dialect: ordinary responses, and those with a streamed body."""
 
-import asyncio
 import contextlib
 import logging
 from collections.abc import AsyncIterator, Iterable
@@ -10,12 +9,13 @@ from starlette.types import Receive, Scope, Send
 
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.limits import Header
-from oms.gateways.api.logins import Login
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import End, Stream, Streams
+from oms.gateways.api.stream import Stream, Streams
+from oms.gateways.api.stream_end import End
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.endpoint import DialectEndpoint, OpenedResponse
+from oms.gateways.dialects.key_secrets import KeySecrets
 from oms.gateways.dialects.table import Response
 from oms.gateways.http.endpoint import (
     JSON,
@@ -26,7 +26,6 @@ from oms.gateways.http.endpoint import (
     reply_problem,
     respond,
 )
-from oms.gateways.http.stream import SECRETS_PERIOD_S
 
 _encode = msgspec.json.Encoder().encode
 
@@ -78,27 +77,16 @@ class DialectRoute:
         send: Send,
     ) -> None:
         """Send a streamed body until its stream ends. Raises: Refusal, before anything is sent."""
-        secret = self._endpoint.secret_of(opened.who)
         with self._streams.open(opened.who) as stream:
+            KeySecrets(self._endpoint, stream).add(opened.who)
+            stream.recheck_rights()  # The operation may have waited since the login.
             stream.peer = tuple(scope.get("client") or ())
             pieces = await opened.response.start(stream)
             head = [(b"content-type", opened.response.content_type), NOT_KEPT, *headers]
             await send({"type": "http.response.start", "status": 200, "headers": head})
-            watchers = [
-                asyncio.ensure_future(_end_at_disconnect(stream, receive)),
-                asyncio.ensure_future(self._end_at_revocation(stream, opened.who, secret)),
-            ]
-            try:
-                async with stream.until_cut_off():
-                    await _send_pieces(stream, pieces, send)
-            finally:
-                for watcher in watchers:
-                    watcher.cancel()
-
-    async def _end_at_revocation(self, stream: Stream, who: Login, secret: str) -> None:
-        while not stream.over.is_set():
-            await asyncio.sleep(SECRETS_PERIOD_S)
-            self._endpoint.recheck_secret(stream, who, secret)
+            await stream.serve(
+                _end_at_disconnect(stream, receive), _send_pieces(stream, pieces, send)
+            )
 
 
 def is_worth_logging(record: logging.LogRecord) -> bool:

@@ -119,10 +119,8 @@ class DisturbedOutlet(StreamOutlet, FaultConnection):
     async def _wait(self) -> None:
         loop = asyncio.get_running_loop()
         while not self._cut.is_set() and loop.time() < self._until_s:
-            self.is_holding = True
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._cut.wait(), self._until_s - loop.time())
-        self.is_holding = False
 
     async def abort_if_cut(self) -> None:
         """Raises: grpc.aio's AbortError."""

@@ -4,7 +4,6 @@ This module authenticates the client, reads its requests, and encodes messages a
 MessagePack. `trade_updates.py` and `market_feed.py` make the data messages.
 """
 
-import asyncio
 import json
 from collections.abc import AsyncIterator
 from functools import lru_cache
@@ -14,7 +13,8 @@ import msgspec
 
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import End, Stream
+from oms.gateways.api.stream import Stream
+from oms.gateways.api.stream_end import End
 from oms.gateways.api.text import NS, read_time
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects import queries
@@ -25,7 +25,6 @@ from oms.gateways.dialects.connection import DialectConnection, JsonMessage, enc
 from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import DialectRequest
 
-AUTHENTICATE_WITHIN_S: Final = 10.0  # on the market data stream
 _ACCOUNT_PATH: Final = "stream"
 _MARKET_PATHS: Final = tuple(f"v2/{feed}" for feed in FEEDS)
 _AUTH_ACTIONS: Final = ("auth", "authenticate")
@@ -45,6 +44,7 @@ _ERRORS: Final = {
     410: "invalid subscribe action for this feed",
     500: "internal error",
 }
+_END_CODES: Final = {End.NO_LOGIN: 404, End.TOO_SLOW: 407}
 _ERROR_CODES: Final = {
     "MALFORMED": 400,
     "UNKNOWN_INSTRUMENT": 400,
@@ -83,10 +83,11 @@ class AlpacaConnection(DialectConnection):
         self._trade_updates = TradeUpdates()
         self._account: str | None = None  # whose trade updates the client listens to
         self._feed: MarketFeed | None = None  # once the client has logged in for market data
-        self._connected_at = asyncio.get_running_loop().time()
+        self.has_heartbeats = self._path != _ACCOUNT_PATH
 
     async def begin(self) -> None:
         """Greet the client. Raises: Refusal, for an unknown path."""
+        self.stream.require_login()
         if self._path in _MARKET_PATHS:
             self._reply([{"T": "success", "msg": "connected"}])
         elif self._path != _ACCOUNT_PATH:
@@ -142,6 +143,7 @@ class AlpacaConnection(DialectConnection):
         if self.owner is None:
             raise Refusal("UNKNOWN_CREDENTIALS", "not authenticated")
         is_wanted = request.data.streams is None or _TRADE_UPDATES in request.data.streams
+        self.owner = self.act_as(self.owner)
         before, account = self._account, queries.own_account(self.owner) if is_wanted else None
         if account is not None and not self.stream.follows(f"orders:{account}"):
             await self.subscribe("orders", account=account)
@@ -186,22 +188,15 @@ class AlpacaConnection(DialectConnection):
                 ready.append(packed if self.is_packed else as_json)
         return ready
 
-    async def batches(self) -> AsyncIterator[list[bytes]]:
-        async for texts in self.stream.batches(has_heartbeats=self._path != _ACCOUNT_PATH):
-            ready: list[bytes] = []
-            for text in texts:
-                if (ticks := self.translate_now([text])) is not None:
-                    ready += ticks
-                    continue
-                yield ready  # The translation can wait for a node.
-                ready = []
-                if self.stream.over.is_set():
-                    break
-                async for message in self._translate(json.loads(text)):
-                    yield [self._encode(message)]
-            yield ready
-        if self._feed is not None and self.stream.why is End.TOO_SLOW:
-            yield [self._encode([_error(407)])]
+    async def translate(self, text: bytes) -> list[bytes]:
+        return [self._encode(message) async for message in self._translate(json.loads(text))]
+
+    def last_messages(self, why: End) -> list[bytes]:
+        if self._path != _ACCOUNT_PATH:
+            return [self._encode([_error(_END_CODES[why])])] if why in _END_CODES else []
+        if why is not End.NO_LOGIN:
+            return []
+        return [self._encode(_authorization("unauthorized", "authenticate", message=why.value))]
 
     async def _translate(self, message: JsonMessage | list[JsonMessage]) -> AsyncIterator[object]:
         if isinstance(message, list):
@@ -216,12 +211,8 @@ class AlpacaConnection(DialectConnection):
             if "order" in message and self.owner is not None:
                 for update in await self._trade_updates.translate(self.owner, message):
                     yield {"stream": _TRADE_UPDATES, "data": update}
-        elif self._feed is not None:
-            if rows := await _market_rows(self._feed, message):
-                yield rows
-        elif asyncio.get_running_loop().time() > self._connected_at + AUTHENTICATE_WITHIN_S:
-            yield [_error(404)]
-            self.stream.end(End.GONE)
+        elif self._feed is not None and (rows := await _market_rows(self._feed, message)):
+            yield rows
 
     def _encode(self, message: object) -> bytes:
         return _pack(message) if self.is_packed else encode(message)

@@ -11,8 +11,8 @@ from typing import Final, NamedTuple
 
 from oms.gateways.api.channels import Channel
 from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.steps import Steps
-from oms.gateways.api.stream import End, Stream
+from oms.gateways.api.stream import Stream
+from oms.gateways.api.stream_end import End
 from oms.gateways.api.text import NS, read_time, write_time
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import parameters
@@ -122,39 +122,47 @@ class _EventSource:
     def __init__(self, request: DialectRequest, channel: Channel, span: _Span) -> None:
         self._request, self._channel, self._span = request, channel, span
         self._account = queries.own_account(request)
-        self._account_uuid = account_uuid(request.call.venue.names.account_id(self._account))
+        self._account_id = request.call.venue.names.account_id(self._account)
+        self._account_uuid = account_uuid(self._account_id)
         self._updates = TradeUpdates()
         self._seq = span.after_seq  # The last event that has been translated.
+        self._is_past_until = self._has_lost_channel = False
 
     async def start(self, stream: Stream) -> AsyncIterator[bytes]:
         return self._pieces(stream)
 
     async def _pieces(self, stream: Stream) -> AsyncIterator[bytes]:
         command = {"op": "subscribe", "channel": "orders", "account": self._account}
+        right = stream.right_to(self._account_id)
         # A subscription with many past events waits until this loop has taken some of them.
         subscribing = asyncio.ensure_future(
-            stream.obey(encode(command | {"after": str(self._seq)}))
+            stream.read(_only(encode(command | {"after": str(self._seq)})), stream.obey)
         )
-        steps = Steps()
         try:
-            async for text in stream.messages():
-                message = json.loads(text)
-                if message["type"] == "error":
+            async for pieces in stream.translated(self, has_heartbeats=True):
+                for piece in pieces:
+                    yield piece
+                if self._has_lost_channel:
                     stream.end(End.GONE)
-                elif message["type"] == "heartbeat":
-                    yield _HEARTBEAT
-                elif "order" in message:
-                    time_ns = read_time(message["time"]) or 0
-                    if self._span.until_ns is not None and time_ns > self._span.until_ns:
-                        return
-                    for event in await self._events(message, time_ns):
-                        yield b"data: " + encode(event) + b"\n\n"
-                if self._is_complete():
+                elif self._is_complete() and right.holds():
                     return
-                if steps.is_over():
-                    await steps.pause()
         finally:
             subscribing.cancel()
+
+    def translate_now(self, _texts: list[bytes]) -> None:
+        return None
+
+    async def translate(self, text: bytes) -> list[bytes]:
+        message = json.loads(text)
+        if message["type"] == "heartbeat":
+            return [_HEARTBEAT]
+        self._has_lost_channel = message["type"] == "error"
+        if "order" not in message:
+            return []
+        time_ns, until_ns = read_time(message["time"]) or 0, self._span.until_ns
+        self._is_past_until = until_ns is not None and time_ns > until_ns
+        events = [] if self._is_past_until else await self._events(message, time_ns)
+        return [b"data: " + encode(event) + b"\n\n" for event in events]
 
     async def _events(self, message: JsonMessage, time_ns: int) -> list[JsonMessage]:
         span, self._seq = self._span, int(message["seq"])
@@ -170,11 +178,17 @@ class _EventSource:
 
     def _is_complete(self) -> bool:
         span = self._span
+        if self._is_past_until:
+            return True
         if span.last_place is not None:
             return self._seq >= span.last_place // 2
         if span.until_ns is None or self._seq < self._channel.seq:
             return False
         return self._request.call.venue.requests.log_ns() > span.until_ns + _LATE_NS
+
+
+async def _only(message: bytes) -> AsyncIterator[bytes]:
+    yield message
 
 
 async def _stream_trade_events(request: DialectRequest) -> StreamedResponse:

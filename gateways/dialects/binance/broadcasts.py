@@ -16,7 +16,8 @@ from oms.gateways.api.calls import Shared, fault
 from oms.gateways.api.channels import Channel
 from oms.gateways.api.outbox import Broadcast
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import End, Stream
+from oms.gateways.api.stream import Stream
+from oms.gateways.api.stream_end import End
 from oms.gateways.api.turns import Turns
 from oms.gateways.dialects.binance.feeds import LiveFeed, PolledFeed
 from oms.gateways.dialects.connection import JsonMessage, encode

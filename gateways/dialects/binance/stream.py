@@ -4,7 +4,6 @@ Binance serves its market streams (`market_streams.py`) and its WebSocket API (`
 different hosts. Here every connection offers both, and a request's method selects one of them.
 """
 
-from collections.abc import AsyncIterator
 from typing import Final
 from urllib.parse import unquote
 
@@ -117,19 +116,12 @@ class BinanceConnection(DialectConnection):
     def translate_now(self, texts: list[bytes]) -> list[bytes] | None:
         return None if _FROM_CHANNEL in b"".join(texts) else texts
 
-    async def batches(self) -> AsyncIterator[list[bytes]]:
-        async for texts in self.stream.batches(has_heartbeats=False):
-            ready: list[bytes] = []
-            for text in texts:
-                if not text.startswith(_FROM_CHANNEL):
-                    ready.append(text)
-                    continue
-                message = _decode_message(text)
-                if message["type"] == "error":
-                    ready += self._session.end_lost_subscriptions()
-                elif message["type"] in {"event", "account"}:
-                    yield ready  # The translation can wait for a node.
-                    if self.stream.over.is_set():
-                        return
-                    ready = await self._session.translate(message)
-            yield ready
+    async def translate(self, text: bytes) -> list[bytes]:
+        if not text.startswith(_FROM_CHANNEL):
+            return [text]
+        message = _decode_message(text)
+        if message["type"] == "error":
+            return self._session.end_lost_subscriptions()
+        if message["type"] in {"event", "account"}:
+            return await self._session.translate(message)
+        return []

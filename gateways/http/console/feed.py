@@ -19,7 +19,8 @@ from oms.gateways.api.calls import Answer, Call, Document, Route, Shared, fault
 from oms.gateways.api.field_errors import read_json
 from oms.gateways.api.names import Asker
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import End, Stream
+from oms.gateways.api.stream import Stream
+from oms.gateways.api.stream_end import End
 from oms.gateways.http.console import messages as m
 from oms.gateways.http.console.catalog import Catalog
 from oms.gateways.http.console.changes import DayChanges
@@ -87,9 +88,6 @@ class ConsoleFeed:
             self._change_shown(stream, read_json(text, _DECODER))
         except Refusal as refusal:
             stream.refuse(refusal)
-        except Exception as error:  # noqa: BLE001 - The stream would stay open, but never be read.
-            fault(self._shared, "console", error)
-            stream.end(End.FAULT)
 
     def _change_shown(self, stream: Stream, request: m.Request) -> None:
         """Raises: Refusal for an unknown symbol, before anything has changed."""

@@ -8,7 +8,7 @@ import msgspec
 import pytest
 import websockets.asyncio.client as ws
 
-from oms.gateways.api import outbox
+from oms.gateways.api import client_stream, outbox
 from oms.gateways.dialects import connection
 from oms.gateways.dialects.alpaca import market_feed, stream
 from oms.messages.enums import Phase, Side
@@ -26,7 +26,7 @@ both_encodings = pytest.mark.parametrize("encoding", ["json", "msgpack"])
 @pytest.fixture(autouse=True)
 def _quick_heartbeats(monkeypatch) -> None:
     monkeypatch.setattr(outbox, "HEARTBEAT_S", 0.02)
-    monkeypatch.setattr(stream, "AUTHENTICATE_WITHIN_S", 100)
+    monkeypatch.setattr(client_stream, "FIRST_MESSAGE_WITHIN_S", 100)
 
 
 def connect(served: ServedApi, encoding: str, path: str = "v2/iex") -> ws.connect:
@@ -115,7 +115,7 @@ def test_a_client_that_does_not_authenticate_is_disconnected(monkeypatch) -> Non
                 "auth timeout",
             ]
 
-    monkeypatch.setattr(stream, "AUTHENTICATE_WITHIN_S", 0)
+    monkeypatch.setattr(client_stream, "FIRST_MESSAGE_WITHIN_S", 0)
     play(scenario)
 
 

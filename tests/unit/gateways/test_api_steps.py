@@ -190,13 +190,13 @@ def test_a_search_finds_orders_that_move_during_its_pauses(monkeypatch, in_pause
             market.replace(3, 5, "97")
             market.reduce(4, 0)
             api.venue.run()
-            followed.flush()
+            followed.apply_held(1_000)
 
         market = await loaded_market(api)
         market.enter("OAK", *[BID] * 6)
         api.venue.run()
         followed = market.request.call.venue.reader.accounts[1]
-        followed.flush()
+        followed.apply_held(1_000)
         table = followed._take.__self__.content.states.table
         before = list(table)
         in_pauses.append(change)

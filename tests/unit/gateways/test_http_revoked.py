@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from websockets.exceptions import ConnectionClosed
 
 from oms.gateways.api.problems import Refusal
-from oms.gateways.http import stream as http_stream
+from oms.gateways.dialects import key_secrets
 from oms.messages.enums import CredentialKind
 from tests.unit.gateways import credentials as c
 from tests.unit.gateways import served_api
@@ -162,7 +162,7 @@ def test_a_removed_api_key_ends_its_streams(connect: Callable) -> None:
 def test_a_stream_ends_when_the_file_behind_its_secret_changes(
     monkeypatch: pytest.MonkeyPatch, *, is_removed: bool, code: int
 ) -> None:
-    monkeypatch.setattr(http_stream, "SECRETS_PERIOD_S", 0.01)
+    monkeypatch.setattr(key_secrets, "PERIOD_S", 0.01)
 
     def changed_secret_of(user_id: int, key_id: str) -> str:
         if key_id == "NEW":

@@ -147,19 +147,19 @@ def test_an_unknown_symbol_is_compared_with_few_of_8000_symbols():
 
 
 def test_a_first_order_succeeds_although_the_list_of_its_account_finds_no_place(monkeypatch):
-    submit, rejected = requests.Requests.submit, []
+    submit, rejected = requests.Requests._query, []
 
-    async def reject_three_lists(self, asker, request, **options):
-        if isinstance(request, requests.c.OrderStatusQuery) and len(rejected) < 3:
+    async def reject_three_lists(self, session_id, request, deadline_ns):
+        if len(rejected) < 3:
             rejected.append(request)
             await asyncio.sleep(0)
             return requests.Outcome(RejectReason.CAPACITY.name, 0, 0, is_repeat=False)
-        return await submit(self, asker, request, **options)
+        return await submit(self, session_id, request, deadline_ns)
 
     async def scenario(served):
         await served.log_in()
         assert (await served.call("POST", "/v1/orders", order("first"))).status == 201
         assert len(rejected) == 3
 
-    monkeypatch.setattr(requests.Requests, "submit", reject_three_lists)
+    monkeypatch.setattr(requests.Requests, "_query", reject_three_lists)
     play(scenario)

@@ -83,8 +83,8 @@ def test_the_gateways_own_options_end_a_silent_session(monkeypatch):
                 relay.hold(Way.UP)
                 relay.hold(Way.DOWN)
                 (session,) = served.server._trades._calls
-                has_left, leave = asyncio.Event(), session.leave
-                session.leave = lambda: (leave(), has_left.set())
+                has_left, close = asyncio.Event(), session.close
+                session.close = lambda: (close(), has_left.set())
                 await asyncio.wait_for(has_left.wait(), 40)
 
     play(scenario)

@@ -6,7 +6,8 @@ import contextlib
 import grpc
 import pytest
 
-from oms.gateways.grpc import calls, server, trade
+from oms.gateways.api import client_stream, message_budget, outbox
+from oms.gateways.grpc import server
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
 from tests.unit.grpc.served_grpc import Refused, order, play
@@ -54,14 +55,14 @@ def is_decided(served):
 
 
 def test_a_slow_reader_receives_every_outcome_before_ok(monkeypatch):
-    monkeypatch.setattr(calls, "FLUSH_S", 0.01)
+    monkeypatch.setattr(outbox, "FINISH_S", 0.01)
 
     async def scenario(served):
         await served.log_in()
         async with unread_call(served, orders()) as call:
             await call.done_writing()
             await until(lambda: is_decided(served))
-            await asyncio.sleep(20 * calls.FLUSH_S)
+            await asyncio.sleep(20 * outbox.FINISH_S)
             events = [event for message in await read_all(call) for event in message.events]
             assert await call.code() == grpc.StatusCode.OK
         assert sum(one.event == "ACCEPTED" for one in events) == ORDERS
@@ -70,7 +71,7 @@ def test_a_slow_reader_receives_every_outcome_before_ok(monkeypatch):
 
 
 def test_a_new_day_is_not_reported_to_a_client_that_lacks_events(monkeypatch):
-    monkeypatch.setattr(calls, "FLUSH_S", 0.01)
+    monkeypatch.setattr(outbox, "FINISH_S", 0.01)
 
     async def scenario(served):
         await served.log_in()
@@ -88,7 +89,8 @@ def test_a_new_day_is_not_reported_to_a_client_that_lacks_events(monkeypatch):
 
 def test_unread_refusals_are_short_and_end_the_call(monkeypatch):
     """The client sends everything before it reads, and must still reach the status."""
-    monkeypatch.setattr(trade, "WAITING_MAX", 50)
+    monkeypatch.setattr(outbox, "SEND_BUFFER_BYTES_MAX", 5_000)
+    monkeypatch.setattr(message_budget, "BURST", 100_000)
     invalid = pb.TradeRequest(enter=order("x" * 5_000))
 
     async def scenario(served):
@@ -103,7 +105,7 @@ def test_unread_refusals_are_short_and_end_the_call(monkeypatch):
 
 
 def test_a_unary_call_that_sends_no_message_is_ended(monkeypatch):
-    monkeypatch.setattr(calls, "REQUEST_WITHIN_S", 0.05)
+    monkeypatch.setattr(client_stream, "FIRST_MESSAGE_WITHIN_S", 0.05)
 
     async def scenario(served):
         call = served.channel.stream_unary("/quorate.v1.Quorate/EnterOrder")()

@@ -7,7 +7,8 @@ import pytest
 
 from oms.gateways.grpc import previous_day
 from oms.grpc import quorate_pb2 as pb
-from oms.messages.enums import Entitlement
+from oms.messages.commands import OrderStatusQuery
+from oms.messages.enums import Entitlement, Policy
 from oms.messages.link import Records, ReplaySession
 from tests.unit.gateways import credentials as c
 from tests.unit.grpc.served_grpc import Refused, order, play
@@ -29,6 +30,13 @@ async def share_the_account(served, rights):
     c.grant(served.venue, c.U2, A1, rights)
     await served.log_in("U2", "P2")
     return accepted.order.order_id
+
+
+async def list_in_the_users_session(server):
+    """A gateway loads an account in this way before rule version 15."""
+    venue = server._service.venue
+    query = OrderStatusQuery(0, 0, 0, 0, int(Policy.WHOLE_ACCOUNT), A1)
+    await venue.requests.submit(venue.names.asker("U2"), query, within_ms=5_000)
 
 
 async def replayed(served, **login):
@@ -74,6 +82,7 @@ def test_another_users_orders_appear_only_for_a_reader(monkeypatch, rights, may_
         live = served.trade()
         await live.send()
         date = (await live.stream.read()).logged_in.trading_date
+        await list_in_the_users_session(served.server)
         await served.call("EnterOrder", order("own"))
         if when == "live":
             live.seq = 0
@@ -87,6 +96,15 @@ def test_another_users_orders_appear_only_for_a_reader(monkeypatch, rights, may_
             messages = await replayed(served, trading_date=date)
         assert "own" in [one.order.client_order_id for one in events_of(messages)]
         assert shows_the_secret(messages) == may_read
+
+    play(scenario)
+
+
+def test_loading_an_account_writes_nothing_into_the_users_session():
+    async def scenario(served):
+        await share_the_account(served, Entitlement.ENTER | Entitlement.READ)
+        await served.call("EnterOrder", order("own"))
+        assert [one.event for one in events_of(await replayed(served))] == ["ACCEPTED"]
 
     play(scenario)
 
@@ -108,7 +126,7 @@ def test_a_user_who_may_only_cancel_does_not_see_the_canceled_order():
 def test_a_replay_follows_the_rights_of_its_own_time():
     async def scenario(served):
         await share_the_account(served, Entitlement.ENTER | Entitlement.READ)
-        await served.call("EnterOrder", order("own"))
+        await list_in_the_users_session(served.server)
         assert shows_the_secret(await replayed(served))
         c.grant(served.venue, c.U2, A1, Entitlement.ENTER)
         assert not shows_the_secret(await replayed(served))
