@@ -105,6 +105,22 @@ class ClientOrderIds(msgspec.Struct):
             return 0
         return slot
 
+    def end_hold(self, owner: int, key: Key, now: Now, *, fingerprint: int) -> None:
+        """Let a known ID expire if only its request's deadline holds it, and this is no repeat."""
+        slot = self.find(owner, key, now)
+        if not slot or self._names_live_order(slot):
+            return
+        name = self.names[slot]
+        is_repeat = name.trading_date == self.previous_date and name.fingerprint == fingerprint
+        if name.trading_date != now.trading_date and not is_repeat:
+            name.enter_before_ns = 0
+
+    def _names_live_order(self, slot: int) -> bool:
+        """Whether this is the first or the present ID of a live order."""
+        root = self.names[slot].root
+        order = self.orders.get(root)
+        return order is not None and slot in (root, order.name_slot)
+
     def _is_yesterdays(self, slot: int, now: Now) -> bool:
         """Return whether an expired ID is kept. A rejection with a deadline never is."""
         name = self.names[slot]
@@ -149,8 +165,7 @@ class ClientOrderIds(msgspec.Struct):
         refusal only so long.
         """
         name = self.names[slot]
-        order = self.orders.get(name.root)
-        if order is not None and slot in (name.root, order.name_slot):
+        if self._names_live_order(slot):
             return True
         if now.is_anew and name.trading_date != now.trading_date:
             return False

@@ -38,7 +38,12 @@ from oms.messages.enums import (
 )
 from oms.messages.event_records import Figures
 from oms.messages.reasons import NameReject, RejectReason
-from oms.messages.rule_versions import RULES_ALWAYS_CANCEL, RULES_GATEWAY_LISTS, RULES_PENDING_IDS
+from oms.messages.rule_versions import (
+    RULES_ALWAYS_CANCEL,
+    RULES_FREE_IDS,
+    RULES_GATEWAY_LISTS,
+    RULES_PENDING_IDS,
+)
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
 from oms.reference import (
     cancel_keys,
@@ -331,6 +336,9 @@ class Request:
         is_new = self._kind == CommandKind.NAMED_NEW_ORDER
         if not is_visible(own.client_order_id) or (is_new and not own.client_order_id):
             return self.refuse(NameReject.BAD_CLIENT_ORDER_ID)
+        if own.client_order_id and self._venue.numbers.rule_version >= RULES_FREE_IDS:
+            key, now = key_of(own.client_order_id), self._venue.now()
+            self._ids.end_hold(self._owner, key, now, fingerprint=self._fingerprint)
         slot = self._slot_of(own.client_order_id) or self._repeated_from_yesterday()
         if slot:
             return self._repeated(slot)

@@ -15,6 +15,7 @@ from oms.messages.enums import CommandKind, NameOption, NameRole, OrdStatus, Pro
 from oms.messages.event_records import Figures
 from oms.messages.links import HAS_ENTRY, PROTECTS, REDUCES
 from oms.messages.reasons import NameReject, RejectReason
+from oms.messages.rule_versions import RULES_FREE_IDS
 from oms.reference import expire_dates, first_orders, link_entry, named_commands, numbering
 from oms.reference.client_order_ids import NewName
 from oms.reference.draft import asked_by, with_link_bits
@@ -130,6 +131,9 @@ class _Request:
             if text in self._texts[:place]:
                 return self.refuse(place, NameReject.CLIENT_ORDER_ID_USED)
         now, count = self._venue.now(), len(self._texts)
+        if self._venue.numbers.rule_version >= RULES_FREE_IDS:
+            for text in self._texts:
+                self._ids.end_hold(self._owner, key_of(text), now, fingerprint=self._fingerprint)
         slots = self._repeated_from_yesterday() or self._find_slots()
         if any(slots):
             return self._repeated(slots)

@@ -5,7 +5,9 @@ nothing. It writes no event. oms/reference/client_order_ids.py has the rule.
 """
 
 from oms._core.layout.types cimport *
-from oms._core.state.order_names cimport OrderNames, name_link, names_count_anew
+from oms._core.state.order_names cimport (
+    OrderName, OrderNames, name_link, names_count_anew, names_live_order,
+)
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, date_of_names
 
@@ -28,6 +30,23 @@ cdef inline uint32_t find_yesterdays(
     The caller must just have looked up `key` with `find_key`, which removes any older expired ID.
     """
     return name_link(&state.order_names, owner, key)[0] if asker.protocol == PROTOCOL_FIX else 0
+
+
+cdef inline bint end_hold(State* state, uint32_t place, uint64_t fingerprint) noexcept nogil:
+    """Let a known ID expire if only its request's deadline holds it, and this is no repeat.
+
+    Returns whether it did. The caller must then look the ID up again.
+    """
+    cdef OrderNames* names = &state.order_names
+    cdef OrderName* name = &names.names[place]
+    if state.numbers.rule_version < RULES_FREE_IDS or name.trading_date == date_of_names(state):
+        return False
+    if name.trading_date == names.previous_date and name.fingerprint == fingerprint:
+        return False
+    if names_live_order(names, place):
+        return False
+    name.enter_before_ns = 0
+    return True
 
 
 cdef inline void free_for_reuse(

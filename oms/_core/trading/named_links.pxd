@@ -17,7 +17,7 @@ from oms._core.events.known_names cimport (
 from oms._core.events.name_events cimport asked_echo, lead_answer, name_next
 from oms._core.events.order_events cimport command_ignored
 from oms._core.events.standing_events cimport ask_with, write_standing
-from oms._core.events.yesterdays_ids cimport find_yesterdays, free_for_reuse
+from oms._core.events.yesterdays_ids cimport end_hold, find_yesterdays, free_for_reuse
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
 from oms._core.state.order_names cimport NAME_SAYS_TERMS, OrderName, Standing
@@ -271,6 +271,8 @@ cdef inline void decide_link(State* state, LinkRequest* asked) noexcept nogil:
             return
     for place in range(count):
         asked.places[place] = find_name(state, owner, asked.names[place].client_order_id)
+        if asked.places[place] and end_hold(state, asked.places[place], asked.request.fingerprint):
+            asked.places[place] = find_name(state, owner, asked.names[place].client_order_id)
         known |= asked.places[place]
     if repeats_yesterdays_link(state, asked, owner) or known:
         answer_link_again(state, asked)

@@ -10,7 +10,7 @@ import websockets.asyncio.client as ws
 
 from oms.gateways.api import client_stream, outbox
 from oms.gateways.dialects import connection
-from oms.gateways.dialects.alpaca import market_feed, stream
+from oms.gateways.dialects.alpaca import market_feed
 from oms.messages.enums import Phase, Side
 from tests.support.documented import check
 from tests.unit.gateways.alpaca_market_table import CHANNELS, MESSAGES, REJECTED_CHANNELS

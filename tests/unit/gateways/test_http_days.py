@@ -12,6 +12,7 @@ from oms.messages.admin_commands import SetPhase
 from oms.messages.commands import Login
 from oms.messages.enums import EventKind, Phase
 from oms.messages.event_records import echo_of
+from tests.unit.gateways.readers import as_owner
 from tests.unit.gateways.served_api import ServedApi, order, play
 
 BY_NAME = "/v1/orders/by-client-order-id?client_order_id="
@@ -197,5 +198,45 @@ def test_a_gateway_that_begins_now_tells_what_all_others_tell() -> None:
             assert (await api.call("GET", path)).body == {kind: rows[:1], "next": None}
         await api.restart()
         assert [(await api.call("GET", path)).body for path in paths] == [one.body for one in told]
+
+    play(scenario)
+
+
+def reopen(api: ServedApi) -> None:
+    """Begin the next day without letting time pass, as a test suite does."""
+    api.new_day()
+    as_owner(api.venue, (SetPhase, 0, Phase.CONTINUOUS))
+
+
+@pytest.mark.parametrize("bracket", [{}, {"take_profit": {"limit_price": "120.00"}}])
+def test_an_id_is_free_as_soon_as_the_next_day_begins(bracket) -> None:
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        first = await api.call("POST", "/v1/orders", order("a", **bracket))
+        reopen(api)
+        again = await api.call("POST", "/v1/orders", order("a", **bracket))
+        assert (again.status, again.body["order_id"]) == (200, first.body["order_id"])
+        order_ids = {first.body["order_id"]}
+        for days in (0, 2, 2):
+            for _ in range(days):
+                reopen(api)
+            other = await api.call("POST", "/v1/orders", order("a", price="98.00", **bracket))
+            assert (other.status, other.body["ord_status"]) == (201, "NEW"), other
+            order_ids.add(other.body["order_id"])
+        assert len(order_ids) == 4
+
+    play(scenario)
+
+
+def test_a_repeat_of_a_dropped_order_places_no_order_and_names_the_first(monkeypatch) -> None:
+    monkeypatch.setattr("oms.gateways.api.order_states.CLOSED_MAX", 2)
+
+    async def scenario(api: ServedApi) -> None:
+        await api.log_in()
+        requests = [order(name, time_in_force="IOC") for name in "abcd"]
+        first, *_ = [await api.call("POST", "/v1/orders", one) for one in requests]
+        again = await api.call("POST", "/v1/orders", requests[0])
+        assert (again.status, again.body["code"]) == (409, "CLIENT_ORDER_ID_USED")
+        assert f"order {first.body['order_id']}," in again.body["detail"]
 
     play(scenario)
