@@ -12,6 +12,7 @@ from oms.messages import rule_versions
 from oms.messages.enums import OrdStatus
 from oms.messages.first_orders import DESCRIPTION
 from oms.reference.order import OrderSummary
+from oms.reference.order_readers import may_follow_id
 from oms.reference.state import Venue
 
 
@@ -32,8 +33,8 @@ def are_reported(venue: Venue) -> bool:
 def first_order(venue: Venue, *, user_id: int, slot: int) -> FirstOrderRecord | None:
     """Return the order whose client order ID is at `slot`, for the rejection of a duplicate ID.
 
-    The result is None if the ID belongs to no order, the user has no permission for the order's
-    account, or the rule version has no such record.
+    The result is None if the ID belongs to no order, the user may not learn about that
+    order, or the rule version has no such record.
     """
     if not slot or not are_reported(venue):
         return None
@@ -41,7 +42,7 @@ def first_order(venue: Venue, *, user_id: int, slot: int) -> FirstOrderRecord | 
     summary, order = ids.summary(slot), ids.order_of(slot)
     if summary.status == OrdStatus.REJECTED or not summary.account_id:
         return None
-    if not venue.entitlements(user_id, summary.account_id):
+    if not may_follow_id(venue, user_id=user_id, slot=slot):
         return None
     terms = order.present_terms() if order else ids.names[ids.names[slot].root].asked
     is_dormant = order is not None and order.is_dormant

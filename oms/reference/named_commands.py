@@ -61,6 +61,7 @@ from oms.reference.draft import asked_by
 from oms.reference.first_orders import FirstOrderRecord, first_order
 from oms.reference.order import Order, OrderSummary
 from oms.reference.order_events import Events
+from oms.reference.order_readers import may_follow_id
 from oms.reference.records import NOTHING_MEANT, OrderName, OrderRecord, read_name
 from oms.reference.refusals import full_table_of_ids
 from oms.reference.state import Session, Venue
@@ -227,6 +228,8 @@ class Request:
             known = order.summary() if order else _NEVER_WAS
         if known.account_id and not self._may(known.account_id, _ANY):
             return
+        if slot and not may_follow_id(self._venue, user_id=self._asker.user_id, slot=slot):
+            return
         is_refused = known.status == OrdStatus.REJECTED
         if is_refused and self._kind != CommandKind.ORDER_STATUS_QUERY:
             return  # the id of a refused request names no order
@@ -376,7 +379,7 @@ class Request:
     def _repeated(self, slot: int) -> Outcome:
         """Handle a known id: a repeated request gets its order's state, any other is refused."""
         summary, name = self._ids.summary(slot), self._ids.names[slot]
-        may_know = not summary.account_id or self._may(summary.account_id, _ANY)
+        may_know = may_follow_id(self._venue, user_id=self._asker.user_id, slot=slot)
         is_same = name.fingerprint == self._fingerprint and may_know
         if not is_same or not self._own.options & NameOption.ANSWERS_REPEAT:
             first = None

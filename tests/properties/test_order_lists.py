@@ -77,8 +77,9 @@ class Engines:
         engines = [venue.engine for venue in self._venues]
         for venue in self._venues:
             venue.apply(list(commands))
-        assert engines[0].events() == engines[1].events()
-        events = unpack_events(engines[0].events())
+        self.last_bytes = engines[0].events()
+        assert self.last_bytes == engines[1].events()
+        events = unpack_events(self.last_bytes)
         self.events += events
         if engines[0].is_work_pending:
             for engine in engines:

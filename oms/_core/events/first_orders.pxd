@@ -10,11 +10,12 @@ from libc.string cimport memcpy, memset
 
 from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_HAS_TERMS, Order
 from oms._core.events.known_names cimport standing_of
+from oms._core.events.order_readers cimport may_follow_id
 from oms._core.events.order_terms cimport make_room, terms_now
 from oms._core.layout.types cimport *
 from oms._core.state.order_names cimport NAME_SAYS_TERMS, Standing
 from oms._core.state.scale_marks cimport scale_mark_of
-from oms._core.state.state cimport State, grant_of
+from oms._core.state.state cimport State
 
 # Describes the existing order when a duplicate client order ID is rejected. An ORDER_NAME record
 # with the role FIRST_ORDER has these 64 bytes in its field `client_order_id`.
@@ -45,7 +46,7 @@ cdef inline void lead_by_first_order(State* state, uint32_t user_id, uint32_t pl
     slot = standing_of(state, place, &standing)
     if standing.status == ORD_STATUS_REJECTED or standing.account_id == 0:
         return
-    if not grant_of(state, user_id, standing.account_id)[0] & ENTITLED_ALL:
+    if not may_follow_id(state, user_id, place, standing.account_id):
         return
     describe_first_order(&first, state, &standing, slot)
     name = <OrderNameEvent*>make_room(state, at - has_terms, 1)
