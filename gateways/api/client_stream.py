@@ -67,7 +67,7 @@ class ClientStream(Outbox):
 
     def _end_without_login(self) -> None:
         if not self._credentials:
-            self.end(End.NO_LOGIN)
+            self.finish(End.NO_LOGIN)
 
     def right_to(self, account_id: int) -> ReadRight:
         """Return the right of the present user to read an account."""

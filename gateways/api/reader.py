@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
-from oms.gateways.api.followed_topic import FollowedTopic
+from oms.gateways.api.followed_topic import FollowedTopic, Held
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick, place_of, unpack_event
 from oms.messages.order import OrderState
@@ -21,6 +21,7 @@ _BUST: Final = int(EventKind.TRADE_BUST)
 _PHASE: Final = int(EventKind.PHASE_CHANGED)
 _STATUS: Final = int(EventKind.ORDER_STATUS)
 _PHASE_AT: Final = place_of("reason")
+_BURST_BYTES: Final = 64 * EVENT_BYTES  # Compiled code defers the events of a longer frame.
 LEADS: Final = frozenset((int(EventKind.ORDER_NAME), int(EventKind.ORDER_TERMS)))
 
 Handle = Callable[[bytes, int], object]
@@ -59,8 +60,11 @@ class EventReader:
             data = self._lead + data
         accounts, instruments, handlers = self.accounts, self.instruments, self.handlers
         tops, prices = self.tops, self.last_prices
+        queues: dict[int, Held] = {}
         while True:
-            offset = next_followed(data, offset, accounts, instruments, handlers, tops, prices)
+            offset = next_followed(
+                data, offset, accounts, instruments, handlers, tops, prices, queues
+            )
             if offset < 0:
                 break
             head = _HEAD.unpack_from(data, offset)
@@ -80,6 +84,11 @@ class EventReader:
                         followed.take_new(data, offset, topic_seq)
                     except Exception as error:  # noqa: BLE001 - the edge of one topic
                         followed.fail(error)
+                    left_bytes = len(data) - offset
+                    if left_bytes > _BURST_BYTES and (
+                        held := followed.queue_for(left_bytes // EVENT_BYTES)
+                    ):
+                        queues[account_id] = held
             else:
                 if kind == _STATUS:  # A frame can have a thousand of them.
                     offset = skip_known_statuses(data, offset, self.surveyed.get(account_id))
@@ -87,6 +96,8 @@ class EventReader:
                 self.event_seq, self.time_ns = event_seq, time_ns
                 handlers[kind](data, offset)
             offset += EVENT_BYTES
+        for account_id in queues:
+            accounts[account_id].recount()
         self.event_seq, self.time_ns = _SEQ_AND_TIME.unpack_from(data, len(data) - EVENT_BYTES)
         self._lead = _lead_at_end(data)
 

@@ -5,7 +5,7 @@ from cpython.bytes cimport PyBytes_AS_STRING
 from oms._core.layout.event_records cimport BookTopRecord, EventRecord
 from oms._core.layout.types cimport (
     EVENT_AUCTION_TRADE, EVENT_BOOK_TOP, EVENT_BYTES, EVENT_PHASE_CHANGED, EVENT_TRADE,
-    EVENT_TRADE_BUST,
+    EVENT_TRADE_BUST, FLAG_HAS_NAME, FLAG_HAS_TERMS,
 )
 
 from oms.messages.enums import EventKind, StatusFlag
@@ -18,17 +18,24 @@ cdef int LAST = StatusFlag.LAST
 
 def next_followed(
     bytes data not None, Py_ssize_t offset, dict accounts, dict instruments, dict handlers,
-    dict tops, dict last_prices, /,
+    dict tops, dict last_prices, dict queues, /,
 ):
     cdef const EventRecord* event
     cdef const BookTopRecord* top
     cdef bint is_followed
+    cdef Py_ssize_t lead
     while 0 <= offset <= len(data) - EVENT_BYTES:
         event = <const EventRecord*> (PyBytes_AS_STRING(data) + offset)
         if not event.topic_seq:
             is_followed = event.kind in handlers
         elif event.kind < EVENT_TRADE:
             is_followed = event.account_id in accounts
+            if queues and (queue := queues.get(event.account_id)) is not None:
+                lead = event.flags & FLAG_HAS_TERMS != 0
+                if event.flags & FLAG_HAS_NAME:
+                    lead = event.lead_count
+                queue.append(data[offset - lead * EVENT_BYTES:offset + EVENT_BYTES])
+                is_followed = False
         else:
             if event.kind == EVENT_BOOK_TOP:
                 top = <const BookTopRecord*> event

@@ -23,12 +23,13 @@ cdef struct Pair:
 cdef class PagedMap:
     cdef list _pages
     cdef list _starts  # The lowest possible key of each page except the first.
+    cdef Py_ssize_t _size
 
     def __cinit__(self):
         self._pages, self._starts = [{}], []
 
     def __len__(self):
-        return sum(map(len, self._pages))
+        return self._size
 
     def __iter__(self):
         return chain.from_iterable(map(sorted, self._pages))
@@ -39,7 +40,9 @@ cdef class PagedMap:
     def put(self, key, value):
         cdef Py_ssize_t number = bisect_right(self._starts, key)
         cdef dict page = self._pages[number]
+        self._size -= len(page)
         page[key] = value
+        self._size += len(page)
         if len(page) > PAGE_KEYS_MAX:
             keys, middle = sorted(page), len(page) // 2
             halves = [{one: page[one] for one in half} for half in (keys[:middle], keys[middle:])]
@@ -49,7 +52,9 @@ cdef class PagedMap:
     def pop(self, key):
         cdef Py_ssize_t number = bisect_right(self._starts, key)
         cdef dict page = self._pages[number]
+        self._size -= len(page)
         value = page.pop(key, None)
+        self._size += len(page)
         if number + 1 < len(self._pages) and len(page) < PAGE_KEYS_MAX // 4:
             following = self._pages[number + 1]
             # Merge the page into the next one to free its memory, because a dictionary does not

@@ -132,6 +132,25 @@ def test_deferred_events_precede_an_accounts_state_and_a_new_day():
     play(scenario)
 
 
+@pytest.mark.usefixtures("stopped_backlog")
+def test_a_change_of_day_applies_none_of_the_expiries_at_once(monkeypatch):
+    monkeypatch.setattr(followed_topic, "BACKLOG_MAX", 20)
+
+    async def scenario(api):
+        market = await loaded_market(api)
+        market.enter("OAK", *[BID] * 300)
+        assert len((await api.call("GET", f"{LIST}&open=true")).body["orders"]) == 300
+        market.new_day()
+        sell = order("a", account="A2", side="SELL", price="101")
+        assert (await api.call("POST", "/v1/orders", sell)).status == 201
+        assert applied_count(market) == 300
+        assert (await api.call("GET", f"{LIST}&open=true")).body["orders"] == []
+        assert applied_count(market) == 600
+        assert market.request.call.venue._channels._backlog.event_count == 0
+
+    play(scenario)
+
+
 @pytest.mark.parametrize("has_room", [True, False])
 @pytest.mark.parametrize("subject", ["orders", "book", "bars"])
 def test_a_first_load_includes_the_events_of_its_pauses(monkeypatch, in_pauses, subject, has_room):

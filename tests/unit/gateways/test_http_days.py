@@ -208,14 +208,14 @@ def reopen(api: ServedApi) -> None:
     as_owner(api.venue, (SetPhase, 0, Phase.CONTINUOUS))
 
 
-@pytest.mark.parametrize("bracket", [{}, {"take_profit": {"limit_price": "120.00"}}])
+@pytest.mark.parametrize("bracket", [{}, {"take_profit": "120", "stop_loss": "90"}])
 def test_an_id_is_free_as_soon_as_the_next_day_begins(bracket) -> None:
     async def scenario(api: ServedApi) -> None:
         await api.log_in()
         first = await api.call("POST", "/v1/orders", order("a", **bracket))
         reopen(api)
         again = await api.call("POST", "/v1/orders", order("a", **bracket))
-        assert (again.status, again.body["order_id"]) == (200, first.body["order_id"])
+        assert (again.status, again.body["order_id"]) == (200, first.body["order_id"]), again
         order_ids = {first.body["order_id"]}
         for days in (0, 2, 2):
             for _ in range(days):

@@ -338,3 +338,25 @@ def test_a_day_starts_in_an_entry_after_the_end_of_the_previous_day(sweep_entrie
     assert sequencer.on_applied(log.entries[-1]) == [7]
     if not is_act:  # This session may not send acts.
         assert EventKind.DAY_STARTED in kinds[-1]
+
+
+def test_a_day_that_waits_for_expiries_holds_up_only_its_own_session():
+    engine = started_engine()
+    engine._venue.numbers.highest_slot = 5 * bounds.WORK_STEPS_MAX
+    tomorrow, kinds = engine.directory().trading_date + 1, []
+
+    def apply(_log_index, _term, entry):
+        engine.apply(engine.applied_index + 1, entry)
+        kinds.extend(event.kind for event in unpack_events(engine.events()))
+
+    log, sequencer = MemoryLog(apply, lambda _index: None), Sequencer(engine, [])
+    sequencer.offer([login(SESSION), login(ADMIN_SESSION), EndDay(ADMIN_SESSION, 1, 1, FAR_NS)])
+    sequencer.run(log, NOW_NS)
+    log.tick()
+    sequencer.offer_submit(StartDay(ADMIN_SESSION, 1, 2, FAR_NS, tomorrow, NOW_NS), token=7)
+    sequencer.offer_submit(EndDay(ADMIN_SESSION, 1, 3, FAR_NS), token=8)
+    sequencer.offer([order(1)])
+    while sequencer.run(log, NOW_NS):
+        log.tick()
+    wanted = EventKind.ORDER_REJECTED, EventKind.DAY_ENDED, EventKind.DAY_STARTED
+    assert [kind for kind in kinds if kind in wanted] == [*wanted, EventKind.DAY_ENDED]
