@@ -34,7 +34,7 @@ from oms.datadir.guardian import guarded_folder
 from oms.local.venue import LocalVenue
 from perf.builds_in_turn import OWN, build_folder
 from perf.figures import Figures, progress, show
-from perf.started_venue import run_oms
+from perf.started_venue import rules_of, run_oms
 
 STAGES: Final = 8
 IN_FLIGHT: Final = 16  # There are this many users, each with one connection and its own accounts.
@@ -198,7 +198,8 @@ def timed_venue(build: Path, config: VenueConfig, data: Path) -> Iterator[tuple[
     source = Path(__file__).with_name("turn_timer.c")
     flags = ["-std=gnu23", "-O2", "-shared", "-fPIC"]
     subprocess.run(["cc", *flags, "-o", library, source, "-ldl"], check=True)
-    LocalVenue.format(data, config, node_count=1, others=["http"]).close()
+    with rules_of(build):
+        LocalVenue.format(data, config, node_count=1, others=["http"]).close()
     for path in data.rglob("gateway.toml"):
         path.write_text(re.sub(r"(_per_second = ).*", r"\g<1>100000", path.read_text()))
     os.environ.update(LD_PRELOAD=str(library), TURN_LOG=str(turns))

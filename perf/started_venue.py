@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 from typing import Final
+from unittest import mock
 
 import msgspec
 from msgspec.structs import replace
@@ -18,6 +19,7 @@ from oms.config import VenueConfig
 from oms.datadir.folder import to_toml
 from oms.datadir.guardian import guarded_folder
 from oms.local.venue import LocalVenue
+from oms.messages.records import RULES_KNOWN
 from perf.bench_fix import SYMBOL
 
 SESSIONS_PER_GATEWAY: Final = 500
@@ -54,6 +56,13 @@ def run_oms(build: Path, data: Path, *words: str) -> None:
     command = [str(build / ".venv/bin/oms"), *words, "--data", str(data)]
     environment = {**os.environ, "PYTHONPATH": str(build)}
     subprocess.run(command, cwd=build, env=environment, check=True, stdout=subprocess.DEVNULL)
+
+
+def rules_of(build: Path) -> contextlib.AbstractContextManager[object]:
+    """Within this context, a new venue gets the newest rule version that a checkout can run."""
+    program = "from oms.messages.records import RULES_KNOWN; print(RULES_KNOWN)"
+    newest = subprocess.check_output([build / ".venv/bin/python", "-c", program], cwd=build)
+    return mock.patch("oms.admin.genesis.RULE_VERSION", min(int(newest), RULES_KNOWN))
 
 
 def _as_toml(config: VenueConfig) -> str:

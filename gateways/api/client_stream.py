@@ -15,7 +15,6 @@ from oms.gateways.api.followed_topic import UsedTopics
 from oms.gateways.api.logins import Credential, Login
 from oms.gateways.api.message_budget import MessageBudget
 from oms.gateways.api.outbox import Outbox
-from oms.gateways.api.problems import Refusal
 from oms.gateways.api.read_right import ReadRight, permitted
 from oms.gateways.api.steps import Steps
 from oms.gateways.api.stream_end import End
@@ -96,7 +95,9 @@ class ClientStream(Outbox):
         try:
             await self.over.wait()
             self.close()
-            for _ in range(DRAIN_ROUNDS_MAX if drains else 1):
+            if not drains:
+                reader.cancel()
+            for _ in range(DRAIN_ROUNDS_MAX):
                 discarded_count = self._discarded_count
                 if not writer.done():
                     await asyncio.wait([writer], timeout=LAST_WRITE_S)
@@ -114,6 +115,7 @@ class ClientStream(Outbox):
         async for message in messages:
             if not self.is_open:
                 self._discarded_count += 1
+                await asyncio.sleep(0)
                 continue
             is_in_log = None
             try:
@@ -160,8 +162,7 @@ class ClientStream(Outbox):
 
     def fail(self, error: Exception) -> None:
         """End the stream, because a message could not be handled. Its client resumes."""
-        if not isinstance(error, Refusal):
-            fault(self._shared, "stream", error)
+        fault(self._shared, "stream", error)
         self.end(End.FAULT)
 
     def close(self) -> None:

@@ -8,6 +8,7 @@ import msgspec
 from starlette.types import Receive, Scope, Send
 
 from oms.gateways.api.calls import HttpRequest
+from oms.gateways.api.followed_topic import UsedTopics
 from oms.gateways.api.limits import Header
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream, Streams
@@ -59,9 +60,11 @@ class DialectRoute:
         self._streams = streams
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        used = UsedTopics()
         try:
             response = await self._endpoint.answer(await read_request(scope, receive))
             if isinstance(response.body, OpenedResponse):
+                used.release()
                 await self._stream(response.body, response.headers, scope, receive, send)
                 return
         except Refusal as refusal:

@@ -5,7 +5,7 @@ Called by the engine at the start of each entry and after each command that queu
 the sessions when one is logged out. Promises: however many orders there are, an entry examines at
 most SCAN_SLOTS_MAX slots and cancels at most WORK_STEPS_MAX orders; the rest is done in the next
 entries, in order of arrival. From RULES_CANCELS_FIRST on, cancels overtake the lists, which then
-examine as many slots again, and have places of their own.
+have as many steps again, and places of their own.
 
 A disconnect cancels the orders of every session that has the option and is not logged in *when the
 order is examined*. So a login ends the pending cancellation of its own session and of no other. A
@@ -39,7 +39,7 @@ from oms.reference import (
     order_sums,
     removal,
 )
-from oms.reference.budget import Budget
+from oms.reference.budget import Allowance, Budget
 from oms.reference.draft import Draft
 from oms.reference.order import Order, OrderSummary
 from oms.reference.order_events import Events
@@ -225,35 +225,35 @@ def run(venue: Venue, events: Events, budget: Budget) -> None:
     """Continue queued tasks as far as this entry's steps go.
 
     A list still waits for the cancels that arrived before it, so it shows their result. Later
-    cancels cannot starve it by searching, because it has its own allowance of slots.
+    cancels cannot starve it, because lists have their own allowance.
     """
     place = 0
-    while place < len(venue.tasks) and budget.cancels:
+    while place < len(venue.tasks) and budget.for_cancels.orders:
         if _comes_last(venue, venue.tasks[place]):
             place += 1
-        elif not _continue_task(venue, events, budget, place):
+        elif not _continue_task(venue, events, budget.for_cancels, place):
             break
-    while venue.tasks and _comes_last(venue, venue.tasks[0]) and budget.cancels:
+    while venue.tasks and _comes_last(venue, venue.tasks[0]):
         account = venue.account(venue.tasks[0].of_account_id)
         if account is not None and not account.live_orders:
             _end_task(events, venue.tasks.pop(0))
-        elif not _continue_task(venue, events, budget, 0):
+        elif not _continue_task(venue, events, budget.for_lists, 0):
             break
 
 
-def _continue_task(venue: Venue, events: Events, budget: Budget, place: int) -> bool:
+def _continue_task(venue: Venue, events: Events, left: Allowance, place: int) -> bool:
     """Continue a task's pass over the slots. Returns whether that pass is complete."""
     task = venue.tasks[place]
-    comes_last = _comes_last(venue, task)
     while task.next_slot <= task.last_slot:
-        if not (budget.cancels and budget.take_slot(is_for_list=comes_last)):
+        if not (left.slots and left.orders):
             return False
+        left.slots -= 1
         order = venue.slots.get(task.next_slot)
         task.next_slot += 1
         if order is not None and task.breach == breach.OF_RESTRICTION and task.covers(order):
             order.must_close |= bool(close_only.cause_for(venue, order))
         if order is not None and _is_selected(venue, task, order):
-            budget.cancels -= 1
+            left.orders -= 1
             task.canceled += 1
             if task.is_question:
                 ids = task.client_order_id, order.client_order_id

@@ -23,7 +23,7 @@ from oms.messages.admin_commands import SetCredential
 from oms.messages.enums import CredentialKind
 from oms.messages.passwords import KEY_BYTES, hash_password
 from oms.transport import keys
-from perf.started_venue import run_oms
+from perf.started_venue import rules_of, run_oms
 
 ROOT: Final = Path(__file__).resolve().parents[2]
 PASSWORD: Final = "CROWD"
@@ -59,7 +59,7 @@ def crowd_venue(count: int, *, build: Path = ROOT, node_count: int = 1) -> Itera
     names = [_name(number) for number in range(count)]
     with guarded_folder() as folder:
         data = folder / "venue"
-        with mock.patch("oms.admin.genesis.hash_password", _hash_if_used):
+        with mock.patch("oms.admin.genesis.hash_password", _hash_if_used), rules_of(build):
             local = LocalVenue.format(
                 data, _config(names), node_count=node_count, others=["http", "grpc"],
                 election_timeout_ms=1_000,

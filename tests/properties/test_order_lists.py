@@ -106,7 +106,7 @@ def refusals(events):
     return [one.reason for one in events if one.kind == EventKind.ORDER_STATUS and one.reason]
 
 
-def test_with_every_place_for_lists_taken_mass_cancels_succeed_in_the_next_entry():
+def test_with_every_place_for_lists_taken_mass_cancels_succeed_at_once():
     engines = Engines()
     for _ in range(2):  # One entry has no room for all of these requests.
         requests = range(SESSION_LISTS_MAX // 2)
@@ -117,7 +117,6 @@ def test_with_every_place_for_lists_taken_mass_cancels_succeed_in_the_next_entry
         *(engines.mass_cancel(BOB) for _ in range(MASS_CANCELS_MAX // 4)),
         ac.AdminMassCancel(*engines.sign(ADMIN), of_account_id=BOBS_ACCOUNT),
     )
-    engines.apply()
     assert [one.qty for one in engines.of_kind(EventKind.MASS_CANCEL_DONE)] == [1, 0, 0, 0, 0]
 
 
@@ -152,10 +151,11 @@ def test_cancel_on_disconnect_overtakes_a_list():
     engines = Engines()
     option = int(SessionOption.CANCEL_ON_DISCONNECT)
     engines.apply(ac.SetSession(*engines.sign(ADMIN), ALICE, ALICES_ACCOUNT, option))
-    engines.apply(engines.listing(READERS[0]), c.Logout(ALICE, 1))
+    first = engines.apply(engines.listing(READERS[0]), c.Logout(ALICE, 1))
+    assert sum(one.kind == EventKind.ORDER_CANCELED for one in first) == WORK_STEPS_MAX
     engines.finish()
     assert len(engines.of_kind(EventKind.ORDER_CANCELED)) == MANY
-    assert engines.list_sizes() == [WORK_STEPS_MAX]
+    assert len(engines.list_sizes()) == 1
 
 
 def test_endless_searches_do_not_starve_a_list():

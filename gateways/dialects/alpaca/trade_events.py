@@ -182,7 +182,8 @@ class _EventSource:
             return True
         if span.last_place is not None:
             return self._seq >= span.last_place // 2
-        if span.until_ns is None or self._seq < self._channel.seq:
+        has_all = self._channel.followed.is_current and self._seq >= self._channel.seq
+        if span.until_ns is None or not has_all:
             return False
         return self._request.call.venue.requests.log_ns() > span.until_ns + _LATE_NS
 

@@ -5,7 +5,7 @@ Called by the dispatcher at the start of each entry and after each command that 
 and when a session is logged out. Promises: however many orders there are, an entry examines at most
 SCAN_SLOTS_MAX slots and cancels at most WORK_STEPS_MAX orders; the rest is done in the next
 entries, in order of arrival. From RULES_CANCELS_FIRST on, cancels overtake the lists, which then
-examine as many slots again (`order_lists.pxd` queues the lists).
+have as many steps again (`order_lists.pxd` queues the lists).
 """
 
 from libc.string cimport memmove, memset
@@ -32,7 +32,7 @@ from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport (
     State, add_event, bad, grant_of, has_account, has_instrument, session_of,
 )
-from oms._core.state.state_parts cimport CancelTask, TASKS_MAX
+from oms._core.state.state_parts cimport Allowance, CancelTask, TASKS_MAX
 from oms._core.trading.limit_cuts cimport cut_for_limit
 from oms._core.trading.links cimport settle_links
 from oms._core.trading.removal cimport remove_order
@@ -378,9 +378,8 @@ cdef inline void task_done(State* state, uint32_t place) noexcept nogil:
 
 cdef inline void work_start(State* state) noexcept nogil:
     """Allow a new entry its full number of steps, and continue queued tasks."""
-    state.work.slots_left = SCAN_SLOTS_MAX
-    state.work.list_slots_left = SCAN_SLOTS_MAX
-    state.work.cancels_left = WORK_STEPS_MAX
+    state.work.for_cancels = Allowance(SCAN_SLOTS_MAX, WORK_STEPS_MAX)
+    state.work.for_lists = state.work.for_cancels
     if UNLIKELY(state.work.count != 0):
         work_on(state)
 
@@ -389,39 +388,39 @@ cdef inline void work_on(State* state) noexcept nogil:
     """Continue queued tasks as far as this entry's steps go.
 
     A list still waits for the cancels that arrived before it, so it shows their result. Later
-    cancels cannot starve it by searching, because it has its own allowance of slots.
+    cancels cannot starve it, because lists have their own allowance.
     """
     cdef bint are_lists_last = state.numbers.rule_version >= RULES_CANCELS_FIRST
     cdef CancelTask* first = &state.work.tasks[0]
     cdef uint32_t place = 0
-    while place < state.work.count and state.work.cancels_left:
+    while place < state.work.count and state.work.for_cancels.orders:
         if are_lists_last and state.work.tasks[place].is_question:
             place += 1
-        elif not continue_task(state, place, &state.work.slots_left):
+        elif not continue_task(state, place, &state.work.for_cancels):
             break
-    while are_lists_last and state.work.count and first.is_question and state.work.cancels_left:
+    while are_lists_last and state.work.count and first.is_question:
         if first.of_account_id and state.accounts[first.of_account_id].live_orders == 0:
             task_done(state, 0)
-        elif not continue_task(state, 0, &state.work.list_slots_left):
+        elif not continue_task(state, 0, &state.work.for_lists):
             break
 
 
-cdef inline bint continue_task(State* state, uint32_t place, uint32_t* slots_left) noexcept nogil:
+cdef inline bint continue_task(State* state, uint32_t place, Allowance* left) noexcept nogil:
     """Continue a task's pass over the slots. Returns whether that pass is complete."""
     cdef CancelTask* task = &state.work.tasks[place]
     cdef const Order* order
     cdef uint32_t slot
     while task.next_slot <= task.last_slot:
-        if slots_left[0] == 0 or state.work.cancels_left == 0:
+        if left.slots == 0 or left.orders == 0:
             return False
-        slots_left[0] -= 1
+        left.slots -= 1
         slot = task.next_slot
         task.next_slot += 1
         order = &state.pool.orders[slot]
         if task.breach == BREACH_OF_RESTRICTION and order.leaves and covers(task, order):
             mark_if_close_only(state, &state.pool.orders[slot])
         if order.leaves and must_go(state, task, order):
-            state.work.cancels_left -= 1
+            left.orders -= 1
             task.canceled += 1
             if task.is_question:
                 answer_for(state, task, slot)

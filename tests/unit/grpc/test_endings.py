@@ -104,14 +104,33 @@ def test_unread_refusals_are_short_and_end_the_call(monkeypatch):
     play(scenario)
 
 
-def test_a_unary_call_that_sends_no_message_is_ended(monkeypatch):
+@pytest.mark.parametrize(
+    "method",
+    [
+        "quorate.v1.Quorate/EnterOrder",
+        "quorate.v1.Quorate/Trade",
+        "grpc.health.v1.Health/Check",
+        "grpc.health.v1.Health/Watch",
+    ],
+)
+def test_a_call_that_sends_no_message_is_ended(monkeypatch, method):
     monkeypatch.setattr(client_stream, "FIRST_MESSAGE_WITHIN_S", 0.05)
 
     async def scenario(served):
-        call = served.channel.stream_unary("/quorate.v1.Quorate/EnterOrder")()
+        call = served.channel.stream_unary(f"/{method}")()
         with pytest.raises(grpc.aio.AioRpcError) as found:
             await call
         assert Refused(found.value).reason == "MALFORMED"
+
+    play(scenario)
+
+
+def test_an_idle_call_of_the_reflection_service_is_ended(monkeypatch):
+    monkeypatch.setattr(client_stream, "FIRST_MESSAGE_WITHIN_S", 0.05)
+
+    async def scenario(served):
+        method = "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo"
+        assert await served.channel.stream_stream(method)().code() == grpc.StatusCode.OK
 
     play(scenario)
 

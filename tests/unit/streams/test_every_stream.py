@@ -207,6 +207,8 @@ async def withdrawal_during_a_replay(stage):
 
 async def change_of_day(stage):
     await start_with_a_backlog(stage)
+    for topic in stage.served.server._service.venue.reader.accounts.values():
+        assert not topic._is_in_use(), "the expiries would be applied without a pause"
     stage.market.new_day()
     await stage.read_all()
     assert not stage.kind.number or stage.received_count() == BACKLOG
