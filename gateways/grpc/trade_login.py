@@ -1,4 +1,4 @@
-"""Reads the first request of a `Trade` call, which says where the client resumes.
+"""Reads the first request of a `Trade` call, with the event after which the client resumes.
 
 `trade_calls.py` uses the result to choose between the current and the previous trading day.
 """
