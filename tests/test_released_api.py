@@ -1,4 +1,4 @@
-"""Programs and files of earlier releases still find the names and paths that they use.
+"""The manual's Python names keep their arguments, and stored module paths stay valid.
 
 The tests of price units and of the counterparty's rules check the names of the two loggers.
 """
@@ -8,24 +8,18 @@ import importlib
 import importlib.metadata
 import importlib.util
 import inspect
-import subprocess
-import sys
+import pkgutil
 from pathlib import Path
 
 import pytest
 
 from oms.lab import Market
-from scripts.reference import public_names, python_api
+from scripts.reference import public_names
 
 ROOT = Path(__file__).parents[1]
 RELEASED = [
     line.partition(" ")[::2] for line in (ROOT / "tests/released_api.txt").read_text().splitlines()
 ]
-# `oms.client.orders` listed these in `__all__` in 0.13.0.
-EARLIER_ORDER_NAMES = [
-    "NO_TERMS", "PEG_OF_CODE", "PRICE_TYPE_CODE", "SIDE_CODE", "SIDE_OF_CODE", "AnyEvent", "Terms",
-    "reject_text", "side_code",
-]  # fmt: skip
 # systemd units and running processes of the previous release start these by name.
 STARTED_MODULES = [
     "oms.cli.control",
@@ -88,7 +82,7 @@ def test_every_released_name_accepts_its_released_arguments():
         module, _, name = path.partition(":")
         name, _, member = name.partition(".")
         try:
-            value = getattr(importlib.import_module(module), name)
+            value = pkgutil.resolve_name(f"{module}.{name}")
             present = public_names.form(members(value)[member] if member else value)
         except AttributeError, KeyError:
             broken.append(f"{path} is missing")
@@ -98,17 +92,24 @@ def test_every_released_name_accepts_its_released_arguments():
     assert not broken, "\n".join(broken)
 
 
-def test_the_reference_lists_every_released_name_of_its_modules():
-    for path, _ in RELEASED:
-        module, _, name = path.partition(":")
-        if module in public_names.REFERENCE_MODULES and "." not in name:
-            page = ROOT / "docs/reference" / python_api.file_name(module)
-            assert f"\n## {name}\n" in page.read_text(encoding="utf-8")
+def test_the_recorded_names_are_those_of_the_manual():
+    assert [path for path, _ in RELEASED] == [path for path, _ in public_names.public_names(ROOT)]
 
 
-@pytest.mark.parametrize("name", EARLIER_ORDER_NAMES)
-def test_a_name_of_an_earlier_release_can_be_imported(name):
-    assert hasattr(importlib.import_module("oms.client.orders"), name)
+@pytest.mark.parametrize(
+    ("page", "expected"),
+    [
+        ("# oms.lab\n\n## Market\n\n### Market.day\n", [("oms.lab", "Market")]),
+        ("# pytest fixtures\n\n## Fixture market\n", [("pytest_quorate.lab", "market")]),
+        ("# A guide\n\n## Market\n", []),
+        ("from oms.lab import Market as M, Run\n", [("oms.lab", "Market"), ("oms.lab", "Run")]),
+        ("from oms.lab import (\n    Market,\n)\n", [("oms.lab", "Market")]),
+        ("Call `oms.lab.Market.day()`.", [("oms.lab", "Market")]),
+        ("The logger is `oms.client.feed`.", []),
+    ],
+)
+def test_the_names_that_a_page_shows(page, expected):
+    assert list(public_names.shown_names(page)) == expected
 
 
 @pytest.mark.parametrize("module", STARTED_MODULES)
@@ -116,12 +117,6 @@ def test_a_module_can_be_started_by_name(module):
     assert (
         '\nif __name__ == "__main__":' in Path(importlib.util.find_spec(module).origin).read_text()
     )
-
-
-def test_the_forgetful_file_system_starts_under_its_first_name():
-    command = [sys.executable, "-m", "oms.chaos.forgetful_fs"]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert (done.returncode, "BACKING" in done.stderr) == (2, True)
 
 
 def test_the_installed_entry_points_are_unchanged():

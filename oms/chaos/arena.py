@@ -15,7 +15,8 @@ from pathlib import Path
 from typing import Final
 
 from oms.chaos import networks
-from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
+from oms.chaos.disk.fuse import why_not
+from oms.chaos.forgetful_disk import ForgetfulDisk
 from oms.chaos.http_identity import use_tls
 from oms.chaos.kinds import NODE_COUNTS
 from oms.chaos.networks import Links, Networks

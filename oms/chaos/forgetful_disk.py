@@ -18,7 +18,6 @@ import msgspec
 
 from oms.chaos.disk import fuse
 from oms.chaos.disk.file_system import DiskAnswer
-from oms.chaos.disk.fuse import why_not as why_not  # noqa: PLC0414  # for callers
 from oms.datadir.guardian import marked
 from oms.runtime.children import module_command
 

@@ -29,7 +29,7 @@ Exit codes:
   4  The cluster is degraded (only `oms cluster health`).
 
 The manual begins at docs/index.md. For every command and option, see docs/reference/cli.md.
-`oms node run` and `oms gateway run` have the exit codes in docs/operating.md.
+`oms node run` and `oms gateway run` have the exit codes in docs/reference/processes.md.
 """
 
 # The sections of the help. Each command has a name, a module and a summary.

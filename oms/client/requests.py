@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from oms.bounds import FIRM_BYTES, OUCH_CL_ORD_ID_BYTES, SYMBOL_BYTES_MAX
 from oms.client.orders import Order
-from oms.client.prices import price_units, whole_number
+from oms.client.prices import whole_number
 from oms.client.replace_checks import is_waiting_stop, price_to_send, stop_options
 from oms.client.term_fields import display, term_options
 from oms.client.terms import CROSS_OF_TIME, side_code
@@ -15,8 +15,6 @@ from oms.wire import ouch, soupbin, unchanged_fields
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage
 from oms.wire.link_fields import LinkFields
-
-__all__ = ["price_units"]  # its place in 0.16.0
 
 TIME_IN_FORCE_CODE: Final = {
     "DAY": m.TIF_DAY,

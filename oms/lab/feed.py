@@ -7,8 +7,8 @@ from operator import attrgetter
 from typing import Final, Self
 
 from oms.bounds import EVENT_BYTES, SYMBOL_BYTES_MAX
-from oms.client.feed import FeedMessage, decode, read_topics
-from oms.client.feed_arguments import read_starts
+from oms.client.feed import FeedMessage, decode
+from oms.client.feed_arguments import read_starts, read_topics
 from oms.client.market_data import Book, MarketData
 from oms.gateways.itch.days import TIME_AT, Days
 from oms.gateways.itch.topics import answer

@@ -31,7 +31,7 @@ NOBODY_SAYS: Final[Mapping[str, Ending]] = {}
 
 
 class Verdict(IntEnum):
-    """A cluster's worst trouble; the values are exit codes (docs/operating.md)."""
+    """A cluster's worst trouble; the values are exit codes (docs/monitoring.md)."""
 
     HEALTHY = 0
     DIFFERENT = 1  # two nodes have different states: keep every folder

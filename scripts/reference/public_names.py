@@ -1,76 +1,70 @@
-"""The list of public modules, and the names and arguments that they export.
+"""Finds the Python names that the manual shows, with their arguments.
 
-The Python reference and tests/test_released_api.py both use this list. For a release, record it:
+A name is public if it has a section in the Python reference, or if a page or an example imports it
+or gives its full path. A member of such a class is public if the manual has its name as code.
+tests/test_released_api.py checks the recorded names. After a change of the manual, record them:
 
     python -m scripts.reference.public_names > tests/released_api.txt
 """
 
-import ast
 import enum
 import importlib
 import inspect
+import pkgutil
+import re
 import typing
 from collections.abc import Iterator
-from types import ModuleType
+from pathlib import Path
 from typing import Final
 
-REFERENCE_MODULES: Final = (
-    "oms.client",
-    "oms.lab",
-    "oms.local",
-    "oms.admin",
-    "oms.counterparty",
-    "oms.price_paths",
-    "oms.errors",
-)
-# The manual or the examples of a release import from these. Only some have a reference page.
-OTHER_MODULES: Final = (
-    "oms.chaos.forgetful_disk",
-    "oms.check.fix_recorder",
-    "oms.check.history",
-    "oms.check.http_recorder",
-    "oms.check.judge",
-    "oms.client.aio",
-    "oms.client.blocking",
-    "oms.client.errors",
-    "oms.client.feed",
-    "oms.client.orders",
-    "oms.client.prices",
-    "oms.client.reject_codes",
-    "oms.client.requests",
-    "oms.client.topic_requests",
-    "oms.config",
-    "oms.grpc.quorate_pb2",
-    "oms.grpc.quorate_pb2_grpc",
-    "oms.lab.gym",
-    "oms.lab.pytest_plugin",
-    "oms.local.pytest_plugin",
-    "oms.local.venue",
-    "oms.messages.enums",
-    "oms.messages.executions",
-    "oms.messages.market_data",
-    "oms.messages.reasons",
-    "oms.replay.synthetic",
-    "pytest_quorate.lab",
-    "pytest_quorate.venue",
-)
 PRIVATE: Final = ":meta private:"  # It marks a member that only other modules of Quorate use.
+_PATTERNS: Final = ("README.md", "docs/**/*.md", "examples/**/*.md", "examples/**/*.py")
+# These pages quote earlier releases, or the source that a contributor changes.
+_NOT_FOR_PROGRAMS: Final = ("docs/releases/*", "docs/extending.md")
+_PLUGINS: Final = ("pytest_quorate.venue", "pytest_quorate.lab", "pytest_quorate.bot")
+_PATH: Final = r"(?:oms|pytest_quorate)(?:\.\w+)+"
+_IMPORT: Final = re.compile(rf"from ({_PATH}) import (\([^)]*\)|[\w, ]+)")
+_FULL_PATH: Final = re.compile(rf"`({_PATH})[`(]")
+_CODE_WORD: Final = re.compile(r"[`.](\w+)")
+_TITLE: Final = re.compile(r"# (oms\.[\w.]+|pytest fixtures)\n")
+_SECTION: Final = re.compile(r"^## (?:Fixture )?(\w+)$", re.MULTILINE)
 
 
-def public_names() -> Iterator[tuple[str, str]]:
+def public_names(root: Path) -> Iterator[tuple[str, str]]:
     """Yield each name as `module:name`, with its `form`. A class's members are listed once."""
+    pages = [
+        path.read_text(encoding="utf-8")
+        for pattern in _PATTERNS
+        for path in root.glob(pattern)
+        if not any(map(path.match, _NOT_FOR_PROGRAMS))
+    ]
+    words = {word for page in pages for word in _CODE_WORD.findall(page)}
     classes: set[type] = set()
-    for module_name in (*REFERENCE_MODULES, *OTHER_MODULES):
-        module = importlib.import_module(module_name)
-        for name in _exported(module):
-            value = getattr(module, name)
-            if name.startswith(("_", "pytest_")):
-                continue
-            yield f"{module_name}:{name}", form(value)
-            if inspect.isclass(value) and value not in classes and "_pb2" not in module_name:
-                classes.add(value)
-                for member, found in members(value).items():
+    for module_name, name in sorted({shown for page in pages for shown in shown_names(page)}):
+        value = pkgutil.resolve_name(f"{module_name}.{name}")
+        yield f"{module_name}:{name}", form(value)
+        if inspect.isclass(value) and value not in classes:
+            classes.add(value)
+            for member, found in members(value).items():
+                if member in words:
                     yield f"{module_name}:{name}.{member}", form(found)
+
+
+def shown_names(page: str) -> Iterator[tuple[str, str]]:
+    """Yield the module and the name of everything that one page shows."""
+    if title := _TITLE.match(page):
+        modules = _PLUGINS if title[1] == "pytest fixtures" else (title[1],)
+        for name in _SECTION.findall(page):
+            yield next(one for one in modules if hasattr(importlib.import_module(one), name)), name
+    for module_name, imported in _IMPORT.findall(page):
+        for name in re.findall(r"(\w+)(?: as \w+)?", imported):
+            yield module_name, name
+    for path in _FULL_PATH.findall(page):
+        parts = path.split(".")
+        for count in range(2, len(parts) + 1):
+            if not inspect.ismodule(pkgutil.resolve_name(".".join(parts[:count]))):
+                yield ".".join(parts[: count - 1]), parts[count - 1]
+                break
 
 
 def members(kind: type) -> dict[str, object]:
@@ -114,20 +108,6 @@ def _plain(parameter: inspect.Parameter) -> Iterator[inspect.Parameter]:
         yield inspect.Parameter(parameter.name, parameter.kind, default=shown)
 
 
-def _exported(module: ModuleType) -> list[str]:
-    """Return `__all__`, or otherwise the module's own classes and functions, and its re-exports."""
-    if hasattr(module, "__all__"):
-        return sorted(module.__all__)
-    if hasattr(module, "DESCRIPTOR"):
-        return sorted(module.DESCRIPTOR.message_types_by_name)
-    statements = ast.parse(inspect.getsource(module)).body
-    kinds = ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef
-    defined = [one.name for one in statements if isinstance(one, kinds)]
-    imports = [one for one in statements if isinstance(one, ast.ImportFrom)]
-    imported = [alias for one in imports for alias in one.names]
-    return sorted([*defined, *(alias.name for alias in imported if alias.asname == alias.name)])
-
-
 if __name__ == "__main__":
-    for public_name, public_form in public_names():
+    for public_name, public_form in public_names(Path.cwd()):
         print(f"{public_name} {public_form}".rstrip())

@@ -14,7 +14,7 @@ from pytest_quorate import bot as bot_plugin
 from pytest_quorate import lab as lab_plugin
 from pytest_quorate import venue as venue_plugin
 from scripts.reference.docstrings import parse
-from scripts.reference.public_names import OTHER_MODULES, PRIVATE
+from scripts.reference.public_names import PRIVATE
 
 
 class Module(NamedTuple):
@@ -47,11 +47,12 @@ _INTRODUCTION: Final = """\
 
 These pages are generated from the source by `make reference`. Import each name from the module \
 under which it is listed."""
-_OF_OTHER_MODULES: Final = """\
-## Other modules
+_OF_ENUMERATIONS: Final = """\
+## Enumerations and gRPC stubs
 
-The following modules have no page, but their released names also stay importable. They include \
-the enumerations, the [gRPC stubs](../protocols/grpc.md) and older import paths."""
+The enumerations of the venue's messages are in `oms.messages.enums` and `oms.messages.reasons`. \
+The [gRPC stubs](../protocols/grpc.md) are `oms.grpc.quorate_pb2` and \
+`oms.grpc.quorate_pb2_grpc`."""
 _OF_ORDERS: Final = """\
 `Client.enter` returns a `BlockingOrder`, and `AsyncClient.enter` an `AsyncOrder`. Both are \
 subclasses of `Order` that add the methods `outcome` and `wait`."""
@@ -100,8 +101,7 @@ def _page(*blocks: str) -> str:
 def _index() -> str:
     listed = [f"* [{name}]({file_name(name)}): {one.subject}." for name, one in MODULES.items()]
     listed.append(f"* [pytest fixtures]({file_name('fixtures')}): venues and clients for tests.")
-    others = [f"* `{name}`" for name in OTHER_MODULES if name not in MODULES]
-    return _page(_INTRODUCTION, "\n".join(listed), _OF_OTHER_MODULES, "\n".join(others))
+    return _page(_INTRODUCTION, "\n".join(listed), _OF_ENUMERATIONS)
 
 
 def _module_page(module_name: str) -> str:

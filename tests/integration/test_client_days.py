@@ -8,9 +8,10 @@ from oms.client import orders as o
 from oms.client.aio import AsyncClient
 from oms.client.blocking import Client
 from oms.client.errors import LoginShared, OrderRejected
-from oms.client.orders import OrderState, Terms
+from oms.client.orders import OrderState
 from oms.client.prices import PriceUnits, price_units
 from oms.client.reject_codes import RejectCode
+from oms.client.terms import Terms
 from tests.support.days import roll
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]

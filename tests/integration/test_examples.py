@@ -29,7 +29,7 @@ def test_the_workflow_of_the_bot_passes(tmp_path):
     assert install.startswith("pip install pytest ")
     environment = dict(
         os.environ, PYTHONPATH=str(ROOT), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1",
-        PYTEST_ADDOPTS="-q -p oms.local.pytest_plugin -p oms.lab.pytest_plugin --rootdir .",
+        PYTEST_ADDOPTS="-q -p pytest_quorate.venue -p pytest_quorate.lab --rootdir .",
     )  # fmt: skip
     run = subprocess.run(
         [sys.executable, "-m", *command.split()], env=environment, cwd=project,
@@ -51,7 +51,7 @@ def test_the_fix_certification_suite_passes(tmp_path):
     (command,) = re.findall(r"^pytest .*$", (project / "README.md").read_text(), re.MULTILINE)
     environment = dict(
         os.environ, PYTHONPATH=str(ROOT), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1",
-        PYTEST_ADDOPTS="-q -p oms.local.pytest_plugin --rootdir .", QUICKFIXJ_JARS=str(JARS),
+        PYTEST_ADDOPTS="-q -p pytest_quorate.venue --rootdir .", QUICKFIXJ_JARS=str(JARS),
     )  # fmt: skip
     run = subprocess.run(
         [sys.executable, "-m", *command.split()], env=environment, cwd=project,

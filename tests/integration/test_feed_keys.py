@@ -7,8 +7,8 @@ import pytest
 import zmq
 
 from oms.client.blocking import Client
+from oms.client.errors import FeedForbidden
 from oms.client.feed import FeedReader
-from oms.client.topic_requests import FeedForbidden
 from oms.messages.executions import OrderEvent
 from oms.messages.market_data import Trade
 from oms.transport import keys, sockets, topics

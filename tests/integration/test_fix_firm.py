@@ -146,7 +146,7 @@ def test_a_firms_project(tmp_path):
     (tmp_path / "test_firm.py").write_text(PROJECT, encoding="utf-8")
     environment = dict(os.environ, PYTHONPATH=str(ROOT), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
     run = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "-p", "oms.local.pytest_plugin", "--rootdir", "."],
+        [sys.executable, "-m", "pytest", "-q", "-p", "pytest_quorate.venue", "--rootdir", "."],
         env=environment, cwd=tmp_path, capture_output=True, text=True, timeout=220, check=False,
     )  # fmt: skip
     assert "1 failed, 5 passed" in run.stdout, run.stdout + run.stderr

@@ -37,7 +37,7 @@ def test_the_examples_pass_and_print_what_the_page_shows(tmp_path: Path) -> None
     tests = [name for name in files if name.startswith("test_")]
     environment = dict(os.environ, PYTHONPATH=str(ROOT), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
     run = subprocess.run(
-        [sys.executable, "-m", "pytest", "-qs", "-p", "oms.local.pytest_plugin", *tests],
+        [sys.executable, "-m", "pytest", "-qs", "-p", "pytest_quorate.venue", *tests],
         env=environment, cwd=tmp_path, capture_output=True, text=True, timeout=150, check=False,
     )  # fmt: skip
     assert f"{len(tests)} passed" in run.stdout, run.stdout + run.stderr

@@ -23,8 +23,9 @@ from typing import Final
 import pytest
 
 from oms.chaos.disk import fuse
+from oms.chaos.disk.fuse import why_not
 from oms.chaos.fault_node import delayed
-from oms.chaos.forgetful_disk import DiskError, ForgetfulDisk, why_not
+from oms.chaos.forgetful_disk import DiskError, ForgetfulDisk
 from oms.chaos.switch import Switch
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(60)]

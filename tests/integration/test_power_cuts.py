@@ -9,7 +9,7 @@ import asyncio
 
 import pytest
 
-from oms.chaos.forgetful_disk import why_not
+from oms.chaos.disk.fuse import why_not
 from oms.messages.enums import Protocol
 from tests.support import troubles
 from tests.support.crash_evidence import (

@@ -149,7 +149,7 @@ def run_pytest(folder, **files):
         (folder / f"{name}.py").write_text(text)
     environment = dict(os.environ, PYTHONPATH=str(ROOT), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
     run = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "-p", "oms.local.pytest_plugin",
+        [sys.executable, "-m", "pytest", "-q", "-p", "pytest_quorate.venue",
          "--rootdir", str(folder), str(folder)],
         env=environment, cwd=folder, capture_output=True, text=True, timeout=100, check=False,
     )  # fmt: skip
@@ -182,7 +182,7 @@ def test_a_configuration_that_cannot_be_used_says_why(tmp_path, conftest, words)
 
 def test_a_run_without_a_venue_pays_nothing():
     """The plugin is imported by every run of pytest where the package is installed."""
-    code = "import sys, oms.local.pytest_plugin; print([m for m in sys.modules if 'zmq' in m])"
+    code = "import sys, pytest_quorate.venue; print([m for m in sys.modules if 'zmq' in m])"
     done = subprocess.run(
         [sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=True
     )

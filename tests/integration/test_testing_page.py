@@ -27,7 +27,7 @@ def test_the_command(venue):
 def run_pytest(folder):
     """As in a project of its own; what it prints."""
     environment = dict(os.environ, PYTHONPATH=str(ROOT), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
-    plugins = ["-p", "oms.local.pytest_plugin", "-p", "oms.lab.pytest_plugin"]
+    plugins = ["-p", "pytest_quorate.venue", "-p", "pytest_quorate.lab"]
     run = subprocess.run(
         [sys.executable, "-m", "pytest", "-q", *plugins, "--rootdir", str(folder), str(folder)],
         env=environment, cwd=folder, capture_output=True, text=True, timeout=100, check=False,

@@ -136,7 +136,7 @@ def _run_command(command: str, directory: Path) -> str:
         PYTHONPATH=str(ROOT),
         PYTHONUNBUFFERED="1",
         PYTEST_DISABLE_PLUGIN_AUTOLOAD="1",
-        PYTEST_ADDOPTS="-p oms.local.pytest_plugin -p oms.lab.pytest_plugin --color=no",
+        PYTEST_ADDOPTS="-p pytest_quorate.venue -p pytest_quorate.lab --color=no",
         COLUMNS="80",
     )
     done = subprocess.run(

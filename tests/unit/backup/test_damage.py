@@ -9,7 +9,8 @@ import pytest
 
 from oms.backup.checking import verify
 from oms.backup.kept import FILE, LOCK, files_below
-from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
+from oms.chaos.disk.fuse import why_not
+from oms.chaos.forgetful_disk import ForgetfulDisk
 from oms.config import SettingsError
 from oms.replication.journal_reader import no_progress
 from tests.support.backups import convert_to_format_1

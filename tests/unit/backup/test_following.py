@@ -20,7 +20,8 @@ from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
 from oms.backup.watching import Watch
 from oms.bounds import EVENT_BYTES
-from oms.chaos.forgetful_disk import ForgetfulDisk, why_not
+from oms.chaos.disk.fuse import why_not
+from oms.chaos.forgetful_disk import ForgetfulDisk
 from oms.cli import backup_follow
 from oms.config import NodeAddress, SettingsError
 from oms.datadir.folder import to_toml

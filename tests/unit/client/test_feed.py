@@ -11,9 +11,8 @@ import pytest
 import zmq
 
 from oms.client import feed_links, feed_requests
-from oms.client.errors import FeedLost
+from oms.client.errors import FeedForbidden, FeedLost
 from oms.client.feed import FeedReader, decode
-from oms.client.topic_requests import FeedForbidden
 from oms.config import NodeAddress
 from oms.messages.book_topics import Best, Depth, Statistics, Trades
 from oms.messages.link import FollowTopic, GetStatus, Refusal, ReplayTopic, Request

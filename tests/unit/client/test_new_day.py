@@ -9,8 +9,9 @@ from oms.client import orders as o
 from oms.client.aio import AsyncClient
 from oms.client.blocking import Client
 from oms.client.errors import LoginRejected, OrderRejected, OrderStatusUnknown, SessionClosed
-from oms.client.orders import OrderState, Terms
+from oms.client.orders import OrderState
 from oms.client.session import SessionState
+from oms.client.terms import Terms
 from oms.wire import ouch_messages as m
 from oms.wire import soupbin
 from tests.support import fake_venue

@@ -8,9 +8,10 @@ import msgspec
 import numpy as np
 import pytest
 
-from oms.client import PriceUnits, feed, prices, requests
-from oms.client.orders import Executed, Terms
+from oms.client import PriceUnits, feed, prices
+from oms.client.orders import Executed
 from oms.client.prices import price_units
+from oms.client.terms import Terms
 from oms.messages.market_data import BookTop
 from tests.unit.client.session_rig import Rig
 
@@ -99,7 +100,3 @@ def test_messages_are_encoded_as_before() -> None:
     top = BookTop("ALDER", 1, 2, 3, 899_900, 1, 900_100, 1)
     assert msgspec.json.decode(msgspec.json.encode(top), type=BookTop) == top
     assert type(msgspec.structs.asdict(top)["bid_price"]) is int
-
-
-def test_released_programs_find_it_where_it_was():
-    assert requests.price_units is prices.price_units

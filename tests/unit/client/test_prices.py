@@ -4,8 +4,9 @@ import random
 
 import pytest
 
-from oms.client.orders import Order, Terms
+from oms.client.orders import Order
 from oms.client.prices import price_units
+from oms.client.terms import Terms
 from oms.messages.enums import Side
 from oms.wire import ouch_messages as m
 from tests.support.seeds import seed_of_this_run

@@ -9,8 +9,9 @@ from oms.client import orders as o
 from oms.client.aio import AsyncClient
 from oms.client.blocking import Client
 from oms.client.errors import ClientError, LoginShared, OrderRejected
-from oms.client.orders import Order, OrderState, Terms
+from oms.client.orders import Order, OrderState
 from oms.client.retrying import SOON_NS, Retrying
+from oms.client.terms import Terms
 from oms.wire import ouch_messages as m
 from tests.support.fake_server import FakeServer
 from tests.support.fake_venue import UNLUCKY_QTY, FakeVenue

@@ -4,7 +4,8 @@ import pytest
 
 from oms.client import requests
 from oms.client.book import OrderTable
-from oms.client.orders import Order, Restated, Terms
+from oms.client.orders import Order, Restated
+from oms.client.terms import Terms
 from oms.messages.enums import Side
 from oms.wire import ouch
 from oms.wire import ouch_messages as m

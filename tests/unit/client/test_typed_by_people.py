@@ -13,7 +13,8 @@ from oms.client.addresses import read_addresses
 from oms.client.aio import AsyncClient
 from oms.client.blocking import Client
 from oms.client.errors import ConnectionLost, OrderRejected
-from oms.client.orders import Order, Terms
+from oms.client.orders import Order
+from oms.client.terms import Terms
 from oms.wire import ouch
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Tag, parse_appendage

@@ -52,7 +52,7 @@ def test_the_environment_limits_the_ports(monkeypatch):
     monkeypatch.setenv("OMS_PORTS", f" {port} - {port}")
     assert ports.free_ports(1) == [port]
     for wanted in ({"besides": [port]}, {"in_a_row": 2}):
-        with pytest.raises(OSError, match="set OMS_PORTS to a wider range"):
+        with pytest.raises(InvalidConfiguration, match="set OMS_PORTS to a wider range"):
             ports.free_ports(1, **wanted)
 
 

@@ -35,12 +35,10 @@ def test_the_price_of_a_level_can_be_sent_without_a_warning(monkeypatch, caplog)
         assert list(frame["price"]) == [1_075_000]
 
 
-def test_completion_omits_the_internals_of_an_order_which_keep_working():
+def test_completion_omits_the_internals_of_an_order():
     order = Market().client().enter("ALDER", "BUY", 100, "107.50")
     source = "from oms.client import Order\nOrder(1)."
     in_editor = {one.name for one in jedi.Script(source).complete()}
     for offered in (in_editor, set(dir(order))):
         assert {"leaves_qty", "avg_price", "result"} <= offered
         assert not INTERNALS & offered
-    assert (order.fallbacks, order.cancel_numbers, order.is_leaving) == ((), [], False)
-    assert order.as_it_stood(order.state, order.price, 100, 0, order.leaves_qty) == repr(order)

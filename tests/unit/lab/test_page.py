@@ -51,6 +51,6 @@ def test_no_backtest_of_the_page_is_without_fills():
 
 def test_a_pytest_run_without_the_fixtures_pays_nothing():
     """Every run imports the plugin, so the plugin itself imports nothing that is slow."""
-    code = "import sys, oms.lab.pytest_plugin; print({'numpy', 'msgspec'} & sys.modules.keys())"
+    code = "import sys, pytest_quorate.lab; print({'numpy', 'msgspec'} & sys.modules.keys())"
     done = subprocess.run([sys.executable, "-c", code], cwd=ROOT, capture_output=True, check=True)
     assert done.stdout.split() == [b"set()"]

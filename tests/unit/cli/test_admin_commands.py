@@ -1,55 +1,35 @@
-"""The command line that follows from the operations still has everything of version 0.28.0."""
+"""The command line of `oms admin` follows from the definitions of the operations."""
 
 import json
-from pathlib import Path
 
-import pytest
+from typer.core import TyperGroup
+from typer.main import get_command
 from typer.testing import CliRunner
 
 from oms.admin import fields
 from oms.admin.operations import COMMANDS_OF_THE_HOST, OPERATIONS, QUERIES
 from oms.cli.admin import verbs
+from oms.cli.later import resolved
 from oms.cli.main import app
 from oms.lab import Market
-from tests.unit.cli.command_tree import commands
 from tests.unit.cli.typed import admin, refused
 
-# This is the output of command_tree.py for version 0.28.0.
-RELEASED = json.loads(Path(__file__).with_name("admin_commands_0_28.json").read_text())
-RELAXED = {
-    ("bands", "--for"): {"default": None},  # An omitted duration is kept.
-    ("user add", "--account"): {"required": False},  # A user with a role needs no account.
-    ("capacity", "--client-order-ids"): {"required": False},  # There are other sizes.
-    ("set-risk", "--cancel-reserve"): {"default": None},  # The plan applies the same defaults.
-    ("set-risk", "--rate-window-ms"): {"default": None},
-    ("fees set", "--maker"): {"default": None},
-    ("fees set", "--taker"): {"default": None},
-    ("account add", "--max-order-qty"): {"default": None},
-    ("account add", "--max-order-value"): {"default": None},
-    ("account add", "--long-limit"): {"default": None},
-    ("account add", "--short-limit"): {"default": None},
-}
+
+def commands(command, words=()):
+    """Yield the words of each command below `command`."""
+    command = resolved(command)
+    if isinstance(command, TyperGroup):
+        for name, child in command.commands.items():
+            yield from commands(child, (*words, name))
+    else:
+        yield " ".join(words)
 
 
-@pytest.fixture(scope="module")
-def present():
-    return json.loads(json.dumps(commands()))
-
-
-@pytest.mark.parametrize("words", RELEASED)
-def test_a_released_command_keeps_its_arguments_and_options(present, words):
-    was, now = RELEASED[words], present[words]
-    assert now["arguments"] == was["arguments"]
-    for flag, option in was["options"].items():
-        assert now["options"][flag] == option | RELAXED.get((words, flag), {}), flag
-    added = now["options"].keys() - was["options"].keys()
-    assert not [flag for flag in added if now["options"][flag]["required"]]
-
-
-def test_every_command_is_defined_or_has_a_reason(present):
+def test_every_command_is_defined_or_has_a_reason():
+    present = set(commands(get_command(app).commands["admin"]))
     defined = {kind.about.words for kind in (*OPERATIONS.values(), *QUERIES.values())}
-    assert defined <= present.keys()
-    others = present.keys() - defined
+    assert defined <= present
+    others = present - defined
     listed = {words if words in COMMANDS_OF_THE_HOST else words.split()[0] for words in others}
     assert listed == COMMANDS_OF_THE_HOST.keys()
 
