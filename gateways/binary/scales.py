@@ -61,7 +61,10 @@ def _price(instrument: InstrumentView) -> int:
 
 def _write(instruments: Iterable[InstrumentView], directory: DirectoryIndex) -> bytes:
     return b"".join(
-        extensions.write_scale(symbol, scale=one.quantity_scale, price=_price(one))
+        extensions.write_scale(
+            directory.symbols[one.instrument_id].rstrip(),
+            scale=one.quantity_scale,
+            price=_price(one),
+        )
         for one in instruments
-        for symbol in directory.symbols_of(one.instrument_id)
     )

@@ -6,10 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from operator import attrgetter
 from typing import Final, Self
 
-from oms.bounds import EVENT_BYTES, SYMBOL_BYTES_MAX
+from oms.bounds import EVENT_BYTES
 from oms.client.feed import FeedMessage, decode
 from oms.client.feed_arguments import read_starts, read_topics
-from oms.client.market_data import Book, MarketData
 from oms.gateways.itch.days import TIME_AT, Days
 from oms.gateways.itch.topics import answer
 from oms.lab.venue import PLAYED_EACH, Venue
@@ -137,16 +136,9 @@ class Feed:
 class ItchFeed(Feed):
     """The publishers' ITCH stream of the market."""
 
-    def __init__(self, venue: Venue, back_ns: int, symbols: Sequence[str] = ()) -> None:
-        # An instrument that `symbols` names by an alias has that symbol in the stream.
+    def __init__(self, venue: Venue, back_ns: int) -> None:
         super().__init__(venue, (), None, back_ns)
-        aliases = venue.broker.aliases if venue.broker else {}
-        named = {
-            number: alias.encode().ljust(SYMBOL_BYTES_MAX)
-            for alias, number in aliases.items()
-            if alias in symbols
-        }
-        self._told = Days(lambda number: named.get(number) or venue.directory.symbols[number])
+        self._told = Days(lambda number: venue.directory.symbols[number])
         self._next = 1
 
     @property
@@ -169,18 +161,3 @@ class ItchFeed(Feed):
             self._next = found.topic_seq + 1
             self._ready += map(decode, found.frames)
         return bool(self._ready)
-
-
-class LabMarketData(MarketData):
-    """The books of a market, which are also found by an instrument's second symbol."""
-
-    def __init__(self, venue: Venue, back_ns: int, symbols: Sequence[str]) -> None:
-        super().__init__(ItchFeed(venue, back_ns, symbols), symbols)
-        self._own_symbols = {
-            alias: venue.directory.symbols[number].decode().rstrip()
-            for alias, number in (venue.broker.aliases if venue.broker else {}).items()
-            if not symbols
-        }
-
-    def __getitem__(self, symbol: str) -> Book:
-        return super().__getitem__(self._own_symbols.get(symbol, symbol))

@@ -24,7 +24,7 @@ from oms.lab.administrator import MarketHost
 from oms.lab.book_levels import use_price_units
 from oms.lab.event_loop import MarketLoop
 from oms.lab.fault_injection import FaultInjection
-from oms.lab.feed import Feed, LabMarketData
+from oms.lab.feed import Feed, ItchFeed
 from oms.lab.lookup import check_has_account, check_user, number_of
 from oms.lab.paths import LabPaths, NoTraders
 from oms.lab.robots import make_a_market
@@ -283,10 +283,7 @@ class Market(FaultInjection):
         Raises:
             QuorateError: The command is invalid, was rejected, or requires a data directory.
         """
-        aliases = self._venue.broker.aliases if self._venue.broker else {}
-        symbols = self._venue.directory.symbols
-        own = {alias: symbols[number].decode().rstrip() for alias, number in aliases.items()}
-        return self._host.run(*(own.get(str(word), word) for word in words))
+        return self._host.run(*words)
 
     async def async_client(
         self, user: str = GUEST, *, from_seq: int = 1, strict_prices: bool = False
@@ -361,8 +358,13 @@ class Market(FaultInjection):
 
         Returns:
             An `oms.client.MarketData` whose waits advance simulated time.
+
+        Raises:
+            InvalidArgument: An instrument does not exist.
         """
-        return LabMarketData(self._venue, self._latency.back_ns, symbols)
+        for symbol in symbols:
+            number_of(symbol, self._venue.directory.instruments, "instrument")
+        return MarketData(ItchFeed(self._venue, self._latency.back_ns), symbols)
 
     def book(self, symbol: str, depth: int = 10) -> BookView:
         """Return the current order book of an instrument.

@@ -171,7 +171,7 @@ class Venue(Clock):
             self._began_ns = self.now_ns - 1
 
     def use_broker(self, broker: Broker) -> None:
-        self.broker, self._symbols.aliases = broker, broker.aliases
+        self.broker = broker
         self.directory = self._read_directory()
 
     def _read_directory(self, patched: DirectoryIndex | None = None) -> DirectoryIndex:
@@ -179,8 +179,6 @@ class Venue(Clock):
         self._directory_seq = self.events.event_seq
         if self.broker is not None:
             self.broker.use_limits(self.engine.account(self.broker.account_id))
-            for alias, instrument_id in self.broker.aliases.items():
-                directory.instruments.setdefault(alias.encode(), instrument_id)
         return directory
 
     def fork(self) -> "Venue":
@@ -193,7 +191,7 @@ class Venue(Clock):
         fork.tape = self.tape.copy() if self.tape else None
         fork.directory, fork._directory_seq = self.directory, self._directory_seq
         if self.broker is not None:
-            fork.broker, fork._symbols.aliases = self.broker.copy(), self.broker.aliases
+            fork.broker = self.broker.copy()
         fork._number = self._number
         return fork
 

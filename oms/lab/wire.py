@@ -69,7 +69,7 @@ class Wire(FaultConnection, Member):
     def __init__(self, venue: Venue, latency: Latency, faults: FaultQueue | None = None) -> None:
         self._venue = venue
         self._latency = latency
-        self._session = Session(self._seen(venue.directory), venue.now_ns)
+        self._session = Session(venue.directory, venue.now_ns)
         self._faults = faults or FaultQueue("binary")
         self._faults.use_directory(venue.directory.views)
         self._inbox: list[bytes] = []
@@ -220,10 +220,6 @@ class Wire(FaultConnection, Member):
         found = self._venue.engine.directory_part(rows)
         self._carry_out(self._session.instruments_read(found.instruments))
 
-    def _seen(self, directory: DirectoryIndex) -> DirectoryIndex:
-        broker = self._venue.broker
-        return directory if broker is None else broker.for_connections(directory)
-
     def _as_sent(self, events: bytes) -> bytes:
         return events if self._venue.broker is None else self._venue.broker.events_as_sent(events)
 
@@ -272,5 +268,5 @@ class Wire(FaultConnection, Member):
 
     def use_directory(self, directory: DirectoryIndex) -> None:
         self._faults.use_directory(directory.views)
-        self._session.use_directory(self._seen(directory))
+        self._session.use_directory(directory)
         self._carry_out(self._session.announce_directory())

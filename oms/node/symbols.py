@@ -13,7 +13,6 @@ class Symbols:
 
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
-        self.aliases: dict[str, int] = {}  # further symbols, which only a recorded day has
         self.known: dict[int, str] = {}  # `symbol` adds the instruments that it lacks.
         self._ids: dict[str, int] = {}
         self._read_at = -1  # engine.applied_index at the last reading
@@ -42,7 +41,7 @@ class Symbols:
 
     def instrument_id(self, symbol: str) -> int:
         """The id of the instrument with that symbol; 0: there is none."""
-        instrument_id = self._ids.get(symbol) or self.aliases.get(symbol)
+        instrument_id = self._ids.get(symbol)
         if instrument_id is None:
             self._refresh()
             instrument_id = self._ids.get(symbol)

@@ -97,7 +97,6 @@ cdef class Seat:
     cdef readonly tuple first_rejection
     cdef public object failure
     cdef public tuple strategies
-    cdef public dict aliases  # The instrument id of each second symbol.
 
     def __cinit__(
         self, Engine engine not None, Tape tape not None, Clock clock not None, host,
@@ -114,7 +113,7 @@ cdef class Seat:
         self.signed.session_id, self.signed.conn_epoch = session_id, session.conn_epoch
         self.signed.client_seq, self.signed.not_after_ns = session.client_seq, INT64_MAX
         self.signed.policy = policy
-        self.strategies, self.aliases = (), {}
+        self.strategies = ()
         tape.seat = self
 
     def __dealloc__(self):

@@ -549,7 +549,7 @@ cdef int64_t place_of_symbol(Strategy view, str symbol) except -1:
     cdef Strategy one
     for place in range(len(view.seat.strategies)):
         one = view.seat.strategies[place]
-        if one.symbol == symbol or one.instrument_id == view.seat.aliases.get(symbol):
+        if one.symbol == symbol:
             return place
     raise KeyError(f"there is no instrument {symbol!r}: the day has {', '.join(view.symbols)}")
 

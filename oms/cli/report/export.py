@@ -24,8 +24,7 @@ def export_parquet(name: str, log: Path, filters: Filters, out: Path) -> None:
         with progress("reading the log", "bytes") as on_progress:
             history = read_log(source, out.parent, on_progress)
         with history:
-            users = list(history.users.values())
-            catalog = Catalog(history.accounts, history.symbols, users, history.default_date)
+            catalog = Catalog(history.accounts, history.symbols, history.default_date)
             wanted, row_count = selection(catalog, name, filters), 0
             with (
                 progress(f"writing {name}", "blocks") as on_progress,

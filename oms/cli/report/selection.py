@@ -8,7 +8,6 @@ from oms.cli.dates import trading_date
 from oms.cli.report.places import wrong
 from oms.history.reports import Report, Selection, complete_period, default_date
 from oms.history.safe_text import date_text
-from oms.messages.second_symbol import second_id
 
 
 class Filters(NamedTuple):
@@ -26,7 +25,6 @@ class Catalog(NamedTuple):
 
     accounts: dict[int, str]
     symbols: dict[int, str]
-    users: list[str]
     default_date: int
 
 
@@ -34,7 +32,6 @@ def catalog_of(db: sqlite3.Connection, report: Report) -> Catalog:
     return Catalog(
         dict(db.execute("SELECT account_id, account FROM accounts")),
         dict(db.execute("SELECT instrument_id, symbol FROM instruments")),
-        [user for (user,) in db.execute("SELECT user_name FROM sessions")],
         default_date(db, report),
     )
 
@@ -57,10 +54,7 @@ def selection(catalog: Catalog, name: str, filters: Filters) -> Selection:
     if name == "statement" and not account_id:
         known = there_are(list(catalog.accounts.values()), "")
         raise wrong("a statement requires an account", f"add --account NAME; {known}")
-    symbol, instrument_id = filters.symbol, 0
-    if symbol is not None and symbol not in catalog.symbols.values():
-        instrument_id = second_id(symbol, catalog.users)
-    instrument_id = instrument_id or _id_of("instrument", symbol, catalog.symbols)
+    instrument_id = _id_of("instrument", filters.symbol, catalog.symbols)
     return Selection(first, last, account_id, instrument_id)
 
 

@@ -57,13 +57,12 @@ def convert_day(
             number,
             name,
             increments_for(key, options),
-            names=[name, recorded.named or SYMBOL, SYMBOL] if key is None else [key],
+            names=[name, recorded.named or name] if key is None else [key],
         )
         for number, (key, (name, recorded)) in enumerate(
             zip(given, recordings.items(), strict=True), 1
         )
     ]
-    is_named = symbol is not None or is_by_symbol(source) or SYMBOL in recordings
     rescaled = tuple(
         name
         for (name, shared), alone in zip(recordings.items(), given.values(), strict=True)
@@ -72,11 +71,7 @@ def convert_day(
     has_us_stock = any(one.is_us_stock or one.is_nasdaq for one in recordings.values())
     is_utc_by_default = not time_zone and listings[0].recorded.time_zone in _UTC_NAMES
     return _prepared(
-        listings,
-        rescaled,
-        bar,
-        has_second_symbol=not is_named,
-        has_us_stock_in_utc=has_us_stock and is_utc_by_default,
+        listings, rescaled, bar, has_us_stock_in_utc=has_us_stock and is_utc_by_default
     )
 
 
@@ -215,12 +210,7 @@ def _on_one_day(recordings: dict[str, Recording]) -> dict[str, Recording]:
 
 
 def _prepared(
-    listings: list[Listing],
-    rescaled: tuple[str, ...],
-    bar: Bar,
-    *,
-    has_second_symbol: bool,
-    has_us_stock_in_utc: bool,
+    listings: list[Listing], rescaled: tuple[str, ...], bar: Bar, *, has_us_stock_in_utc: bool
 ) -> PreparedDay:
     spans = [(one.recorded.midnight_ns, one.recorded.messages["time_ns"]) for one in listings]
     tape, counts = tape_of(listings, bar=bar)
@@ -229,7 +219,6 @@ def _prepared(
         units=listings[0].recorded.units,
         time_zone=listings[0].recorded.time_zone,
         opens_ns=min(midnight + max(0, int(times[0]) - BEFORE_NS) for midnight, times in spans),
-        has_second_symbol=has_second_symbol,
         has_halts=any(one.halts for one in counts),
         rescaled=rescaled,
     )

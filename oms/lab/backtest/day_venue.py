@@ -9,8 +9,8 @@ import numpy as np
 
 from oms.admin.samples import GUEST, GUEST_FIRM, HUGE, replay_config
 from oms.config import FeesConfig, InstrumentConfig, UserConfig, VenueConfig
+from oms.lab.broker import EXCHANGE
 from oms.messages.decimals import SCALE, fixed_text
-from oms.messages.second_symbol import EXCHANGE, EXCHANGE_WITH_SECOND_SYMBOL
 from oms.replay.lobster import DOLLAR, Kind
 from oms.replay.own_venue import CENT, US_EQUITY_TICKS
 from oms.replay.recording import Recording
@@ -94,9 +94,8 @@ def list_instrument(
 
 
 def day_config(
-    listings: Sequence[Listed], time_zone: str, fees: Mapping[str, Decimal], *,
-    has_second_symbol: bool,
-) -> VenueConfig:  # fmt: skip
+    listings: Sequence[Listed], time_zone: str, fees: Mapping[str, Decimal]
+) -> VenueConfig:
     """A venue with the sender of the recorded orders, a guest who begins flat, and the exchange.
 
     `fees` has the guest's rates `maker` and `taker` in basis points.
@@ -109,8 +108,7 @@ def day_config(
         fee_schedule=int(has_fees),
     )  # fmt: skip
     guest = replace(config.users[0], name=GUEST, participant=GUEST, accounts=[GUEST_FIRM])
-    name = EXCHANGE_WITH_SECOND_SYMBOL if has_second_symbol else EXCHANGE
-    exchange = UserConfig(name, sender.participant, guest.password, role="admin")
+    exchange = UserConfig(EXCHANGE, sender.participant, guest.password, role="admin")
     rates = {name: f"{rate:f}" for name, rate in fees.items()}
     return replace(
         config,

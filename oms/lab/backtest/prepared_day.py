@@ -31,15 +31,12 @@ class VenuePlan(msgspec.Struct, frozen=True):
     units: Units
     time_zone: str
     opens_ns: int
-    has_second_symbol: bool
     has_halts: bool
     rescaled: tuple[str, ...]  # The instruments that would have other units on their own.
 
     def open(self, fees: Mapping[str, Decimal]) -> tuple[Venue, VenueConfig]:
         """Create the venue, and log in the senders of the recorded messages."""
-        config = day_config(
-            self.listed, self.time_zone, fees, has_second_symbol=self.has_second_symbol
-        )
+        config = day_config(self.listed, self.time_zone, fees)
         config = with_means_for(config, self.units)
         venue = open_venue(config, self.opens_ns)
         broker = broker_for(venue.directory)

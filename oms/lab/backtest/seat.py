@@ -85,7 +85,6 @@ class SeatHost(Member):
         self.seat.strategies = tuple(map(self._strategy_in, contracts))
         if not all(one.is_valued_by_venue for one in contracts):
             self.seat.book_fills = self.book_fills
-        self.seat.aliases = venue.broker.aliases if venue.broker else {}
         venue.strategy_host = self
         if is_kept:
             self.seat.start_keeping(venue.events.open())

@@ -16,7 +16,7 @@ import pytest
 from oms.errors import InvalidArgument
 from oms.lab import Market, ReplayWarning
 from tests.support.seeds import seed_of_this_run
-from tests.unit.lab.small_days import BOOK, END, lobster, lobster_file, until
+from tests.unit.lab.small_days import BOOK, END, lobster, until
 
 START = pd.Timestamp("2024-05-01 10:00")
 OPENING = [(0, "new", 1, "buy", 100.0, 100), (0, "new", 2, "sell", 100.1, 100)]
@@ -272,50 +272,39 @@ def test_a_saved_log_starts_at_its_first_price(tmp_path, latency_ms):
     assert later.time_ns == START.value + 5 * 10**9
 
 
-def test_aapl_names_the_instrument_for_the_administrator_and_in_all_market_data(tmp_path):
-    day = lobster(tmp_path, BOOK + END)
-    data = day.market_data()
-    until(day, 1)
-    while data.next(timeout=0):
-        pass
-    assert data["AAPL"] is data["TEST"]
-    day.administrator.set_phase("AAPL", "HALTED")
-    assert day.client().enter("TEST", "BUY", 1, "100.10").wait(timeout=1).name == "REJECTED"
-
-
 @pytest.fixture
 def saved_log(tmp_path):
     day = lobster(tmp_path, BOOK + END)
-    day.play(lambda client: (client.sleep(3), client.enter("AAPL", "BUY", 10, "100.10")))
+    day.play(lambda client: (client.sleep(3), client.enter("TEST", "BUY", 10, "100.10")))
     day.save(tmp_path / "day.log")
     return tmp_path / "day.log"
 
 
-def test_aapl_names_the_instrument_of_a_saved_log(saved_log, tmp_path):
-    for market in (Market.open(saved_log), Market.day(saved_log, symbol="AAPL", at="09:30:10")):
-        assert market.book("AAPL").asks[0].qty == 90
-        assert market.client().enter("AAPL", "SELL", 50, "100").wait(timeout=1).name == "FILLED"
-        market.chart(tmp_path / "day.svg", "AAPL")
-    Market.day(lobster_file(tmp_path, BOOK + END), symbol="TEST").save(saved_log)
-    with pytest.raises(InvalidArgument, match="no instrument 'AAPL'"):
-        Market.open(saved_log).book("AAPL")
+def test_the_guest_of_a_saved_log_can_sell_short(saved_log):
+    for market in (Market.open(saved_log), Market.day(saved_log, symbol="TEST", at="09:30:10")):
+        assert market.book("TEST").asks[0].qty == 90
+        assert market.client().enter("TEST", "SELL", 50, "100").wait(timeout=1).name == "FILLED"
 
 
 @pytest.mark.parametrize(
     "words",
     [
-        "at 09:30:10 show book AAPL",
-        "report trades --symbol AAPL --store tables",
-        "report book --symbol AAPL",
-        "why GUEST 1",
+        "at 09:30:10 show book {}",
+        "report trades --symbol {} --store tables",
+        "report book --symbol {}",
     ],
 )
-def test_commands_accept_aapl_for_a_saved_log(saved_log, words):
-    command = [Path(sys.executable).with_name("oms"), *words.split(), "--file", saved_log]
-    done = subprocess.run(
-        command, cwd=saved_log.parent, capture_output=True, text=True, check=False
-    )
-    assert (done.returncode, "100.1" in done.stdout) == (0, True), done.stderr
+def test_commands_accept_only_the_own_symbol_of_a_saved_log(saved_log, words):
+    def run(symbol):
+        command = [Path(sys.executable).with_name("oms"), *words.format(symbol).split()]
+        return subprocess.run(
+            [*command, "--file", saved_log],
+            cwd=saved_log.parent, capture_output=True, text=True, check=False,
+        )  # fmt: skip
+
+    own, other = run("TEST"), run("AAPL")
+    assert (own.returncode, "100.1" in own.stdout) == (0, True), own.stderr
+    assert (other.returncode, other.stdout, "AAPL" in other.stderr) == (1, "", True)
 
 
 def test_a_title_above_a_lobster_file_is_ignored(tmp_path):

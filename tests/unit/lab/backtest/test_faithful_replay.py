@@ -44,7 +44,7 @@ def test_the_best_price_moves_when_the_strategy_takes_it(tmp_path):
     day = lobster(tmp_path, BOOK + "34200.1,1,3,100,1002000,-1\n" + END)
     client = day.client()
     client.sleep(5)
-    client.enter("AAPL", "BUY", 100, "100.10").wait(timeout=1)
+    client.enter("TEST", "BUY", 100, "100.10").wait(timeout=1)
     assert day.best[1] == 1002000
 
 
@@ -67,7 +67,7 @@ def test_no_execution_passes_a_better_price(tmp_path, execution, side, price, fi
     day = lobster(tmp_path, f"{BOOK}34210,{execution}\n{END}")
     client = day.client()
     client.sleep(2)
-    order = client.enter("AAPL", side, 100, price)
+    order = client.enter("TEST", side, 100, price)
     client.sleep(50)
     assert order.cum_qty == filled
     assert day.report().gave_way == 0
@@ -83,7 +83,7 @@ def test_a_hidden_execution_takes_no_recorded_order(tmp_path):
 
 def test_buying_alone_is_a_loss(tmp_path):
     day = lobster(tmp_path, BOOK + "34200.1,1,3,100,1500000,-1\n34201,4,1,10,1000000,1\n" + END)
-    report = day.play(lambda client: (client.sleep(20), client.enter("AAPL", "BUY", 101, None)))
+    report = day.play(lambda client: (client.sleep(20), client.enter("TEST", "BUY", 101, None)))
     assert report.profit == 101 * 1000500 - 100 * 1001000 - 1500000
     assert "profit -54.95 at the recording's midpoint of 100.05" in str(report)
 
@@ -97,7 +97,7 @@ def test_a_book_that_is_emptied_at_the_end_does_not_value_the_position(tmp_path)
 def test_the_time_after_the_end_does_not_count(tmp_path):
     def strategy(client):
         client.sleep(100)
-        client.enter("AAPL", "BUY", 100, "100.10")
+        client.enter("TEST", "BUY", 100, "100.10")
 
     assert round(lobster(tmp_path, BOOK + END).play(strategy).different, 2) == 0.01
 
@@ -125,12 +125,12 @@ def test_a_sale_without_shares_can_be_replaced_and_survives_a_new_connection(tmp
     day = lobster(tmp_path, BOOK + END)
     client = day.client()
     client.sleep(2)
-    order = client.enter("AAPL", "SELL", 10, "100.08")
+    order = client.enter("TEST", "SELL", 10, "100.08")
     order.outcome(timeout=1)
     client.replace(order, 500, "100.07").outcome(timeout=1)
     client.close()
     (found,) = day.client().open_orders()
-    assert (found.symbol, found.side.name, found.leaves_qty) == ("AAPL", "SELL", 500)
+    assert (found.symbol, found.side.name, found.leaves_qty) == ("TEST", "SELL", 500)
 
 
 def test_an_account_that_may_not_sell_short_can_sell_what_it_has(tmp_path):
@@ -143,21 +143,35 @@ def test_an_account_that_may_not_sell_short_can_sell_what_it_has(tmp_path):
     assert [order.state.name for order in orders] == ["FILLED", "FILLED", "REJECTED"]
 
 
-def test_the_symbol_comes_from_the_name_and_aapl_still_works(tmp_path):
+def test_an_order_for_another_symbol_than_the_recorded_one_is_rejected(tmp_path):
     day = lobster(tmp_path, BOOK + END).fork()
-    feed, data, client = day.feed("md.AAPL|"), day.market_data("AAPL"), day.client()
+    client = day.client()
     client.sleep(2)
     orders = [client.enter(symbol, "BUY", 10, "100.10") for symbol in ("AAPL", "TEST")]
     client.sleep(1)
-    assert [order.cum_qty for order in orders] == [10, 10]
-    assert day.report().symbol == "TEST"
-    assert day.book("AAPL") == day.book("TEST")
-    assert feed.next(timeout=0) is not None
-    while data.next(timeout=0):
-        pass
-    assert data["AAPL"].volume == 20
-    day.admin("phase", "AAPL", "HALTED")
-    assert client.enter("AAPL", "BUY", 1, "100.10").wait(timeout=1).name == "REJECTED"
+    assert [order.state.name for order in orders] == ["REJECTED", "FILLED"]
+    assert (day.report().symbol, day.report().fills) == ("TEST", 1)
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        lambda day: day.book("AAPL"),
+        lambda day: day.market_data("AAPL"),
+        lambda day: day.feed("md.AAPL|"),
+        lambda day: day.admin("phase", "AAPL", "HALTED"),
+        lambda day: day.administrator.set_phase("AAPL", "HALTED"),
+        lambda day: day.strategy()["AAPL"],
+    ],
+)
+def test_another_symbol_than_the_recorded_one_is_an_error(tmp_path, use):
+    with pytest.raises((SettingsError, ValueError, KeyError), match="AAPL"):
+        use(lobster(tmp_path, BOOK + END))
+
+
+def test_the_fees_of_another_symbol_are_an_error(tmp_path):
+    with pytest.raises(SettingsError, match="AAPL"):
+        lobster(tmp_path, BOOK + END, taker_bps={"AAPL": 1})
 
 
 def test_a_given_symbol_is_the_only_one(tmp_path):
@@ -284,11 +298,11 @@ def test_a_halt_is_replayed(tmp_path):
     client = day.client()
     client.sleep(45)
     day.admin("set-risk", "--account", "GST", "--max-day-fills", 9)
-    client.enter("AAPL", "BUY", 100, "100.10")
+    client.enter("TEST", "BUY", 100, "100.10")
     client.sleep(10)
     assert day.report().first_reject_reason == "HALTED"
     assert levels(day) == [[], [(1000900, 50), (1001000, 100)]]
-    assert client.enter("AAPL", "BUY", 100, "100.10").wait(timeout=1).name == "FILLED"
+    assert client.enter("TEST", "BUY", 100, "100.10").wait(timeout=1).name == "FILLED"
 
 
 def test_a_halt_of_an_itch_file_is_replayed(tmp_path):
@@ -316,7 +330,7 @@ def test_a_time_zone_does_not_move_absolute_times(tmp_path):
 
 def test_a_coroutine_is_refused(tmp_path):
     async def strategy(client):
-        client.enter("AAPL", "BUY", 10, "100.10")
+        client.enter("TEST", "BUY", 10, "100.10")
 
     with pytest.raises(SettingsError, match="async def"):
         lobster(tmp_path, BOOK + END).play(strategy)

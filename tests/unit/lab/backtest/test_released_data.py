@@ -27,6 +27,14 @@ def test_a_saved_log_opens():
     assert market.account().positions[0].qty == 100
 
 
+def test_a_saved_log_with_the_user_exaapl_is_still_a_backtest():
+    """The guest has bought 10 of the 100 shares at 100.10, and sells short."""
+    market = Market.open(RELEASED / "saved_log_of_test.bin")
+    assert market.book("TEST").asks[0].qty == 90
+    assert market.client().enter("TEST", "SELL", 50, "100").wait(timeout=1).name == "FILLED"
+    assert market.account().positions[0].qty == -40
+
+
 def test_a_cached_day_stays_beside_a_new_conversion_with_the_same_result(days, tmp_path):
     (released,) = RELEASED.glob("*.day")
     cache = tmp_path / "cache"

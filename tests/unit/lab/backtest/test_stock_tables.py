@@ -355,5 +355,5 @@ def test_the_only_stock_of_a_table_names_the_instrument(column):
     trades = trades_of(quotes).assign(**{column: "ETR"})
     day = Market.day(quotes, trades=trades)
     assert day.report().symbol == "ETR"
-    assert day.client().enter("AAPL", "BUY", 1, "1.00").outcome()  # It was the name in 0.38.0.
+    assert day.client().enter("ETR", "BUY", 1, "1.00").outcome()
     assert Market.day(quotes, trades=trades, symbol="MINE").report().symbol == "MINE"

@@ -316,12 +316,12 @@ def test_several_instruments_share_the_clock_and_the_account(tmp_path):
     assert two.bid == 5_000
 
 
-def test_the_second_symbol_selects_the_first_instrument(tmp_path):
+def test_a_symbol_selects_its_instrument(tmp_path):
     s = small_day(tmp_path).strategy()
-    assert s["AAPL"] is s["TEST"] is s
+    assert s["TEST"] is s
     assert s.symbols == ("TEST",)
     with pytest.raises(KeyError, match="there is no instrument 'AAPL'"):
-        small_day(tmp_path, symbol="TEST").strategy()["AAPL"]
+        s["AAPL"]
 
 
 @pytest.mark.parametrize("latency_ms", [0, 5])
