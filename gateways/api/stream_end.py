@@ -15,9 +15,9 @@ class End(Enum):
     DONE = "the client has ended its requests, and has all outcomes"
     NEW_DAY = 'a new trading day has begun; log in again with `after` set to "0"'
     UNREAD = "events were not read in time; resume with `after` and `trading_date`"
-    GONE = "the gateway is stopping; resume at another gateway with `after`"  # Or the client left.
+    GONE = "the gateway is stopping; resume at another gateway"  # Or the client has left.
     CUT_OFF = "the gateway has no leader; resume at another gateway"
-    TOO_SLOW = "the client is reading too slowly; resume after the last seq that it has received"
+    TOO_SLOW = "the client is reading too slowly; reconnect, and resume where it stopped reading"
     LOGGED_OUT = "the session's login has ended"
     DAY_CHANGED = "the day changed during the replay; resume with `after` and `trading_date`"
     NO_LOGIN = "the client did not authenticate in time"

@@ -40,4 +40,6 @@ def read_login(request: bytes) -> TradeLogin:
     after, date = str(login.get("after", "")), login.get("trading_date")
     if after and not (after.isascii() and after.isdigit() and len(after) < 19):
         raise Refusal("MALFORMED", f"after must be a sequence number, not {after!r}")
+    if int(after or 0) and date is None:  # Every day has the same sequence numbers.
+        raise Refusal("MALFORMED", f"after {after} needs the `trading_date` of its `logged_in`")
     return TradeLogin(after, None if date is None else str(date))

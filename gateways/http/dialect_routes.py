@@ -1,5 +1,6 @@
 """Carries the HTTP requests of a dialect: ordinary responses, and those with a streamed body."""
 
+import asyncio
 import contextlib
 import logging
 from collections.abc import AsyncIterator, Iterable
@@ -93,7 +94,12 @@ class DialectRoute:
 
 
 def is_worth_logging(record: logging.LogRecord) -> bool:
-    """False for uvicorn's complaint about a body that `_send_pieces` has left unfinished."""
+    """False for uvicorn's complaints about streams that end without their last write.
+
+    `_send_pieces` leaves a body unfinished, and a stop cancels the write to a slow reader.
+    """
+    if record.exc_info and record.exc_info[0] is asyncio.CancelledError:
+        return False
     return record.msg != "ASGI callable returned without completing response."
 
 

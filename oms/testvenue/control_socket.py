@@ -53,7 +53,7 @@ async def listening(path: Path, serve: Serve, line_bytes_max: int) -> AsyncItera
 async def listen_until_exit(path: Path, serve: Serve) -> asyncio.AbstractServer:
     """Listen without keeping the short name, which a killed process could leave behind."""
     with short_socket_path(path) as name:
-        return await asyncio.start_unix_server(serve, name)
+        return await asyncio.start_unix_server(serve, name, cleanup_socket=False)
 
 
 async def connect(path: Path) -> Streams | None:

@@ -48,3 +48,13 @@ def test_the_bytes_and_outcomes_of_an_exchange(tmp_path, client):
     asyncio.run(scenario())
     assert received == [b'{"text":"a"}\n'] * 3
     assert not path.exists()
+
+
+def test_a_server_that_lasts_until_the_exit_does_not_use_its_expired_short_name(tmp_path, caplog):
+    async def listen():
+        server = await control_socket.listen_until_exit(tmp_path / "a.sock", lambda *_: None)
+        with (tmp_path / "file").open("w"):  # It gets the descriptor that is in the short name.
+            server.close()
+
+    asyncio.run(listen())
+    assert not caplog.records

@@ -89,9 +89,9 @@ def test_what_is_recorded_after_a_time_is_not_seen_before_that_time_plus_the_lat
 def test_the_best_prices_and_the_book_are_as_old_as_the_delay_back(tmp_path, at):
     day = small_day(tmp_path, BETTER_BID, latency_ms=(0, 500), at=at)
     sleep_until(day, 10.499)
-    assert (day.best[0], day.book("AAPL").bids[0].price) == (1_000_000, 1_000_000)
+    assert (day.best[0], day.book("TEST").bids[0].price) == (1_000_000, 1_000_000)
     sleep_until(day, 10.501)
-    assert (day.best[0], day.book("AAPL").bids[0].price) == (1_000_500, 1_000_500)
+    assert (day.best[0], day.book("TEST").bids[0].price) == (1_000_500, 1_000_500)
 
 
 def test_the_start_of_a_saved_log_is_as_old_as_the_delay_back(tmp_path):
@@ -154,7 +154,7 @@ def test_a_trader_cancels_orders_that_are_under_way(tmp_path):
 
 def test_the_best_prices_change_when_a_client_takes_them(tmp_path):
     day = small_day(tmp_path, "34200.1,1,3,100,1002000,-1\n", at="09:30:05")
-    day.client().enter("AAPL", "BUY", 100, "100.10").wait(timeout=1)
+    day.client().enter("TEST", "BUY", 100, "100.10").wait(timeout=1)
     assert day.best == (BID * 100, 1_002_000)
 
 
