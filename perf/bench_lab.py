@@ -79,13 +79,13 @@ def days(program: Program) -> None:
 
 def quote(day: RecordedDay, client: Client) -> None:
     """Each 100 ms a bid a cent below the best one, if that has moved."""
-    order = None
+    order, symbol = None, day.report().symbol
     while True:
-        bids = day.book("AAPL", 1).bids
+        bids = day.book(symbol, 1).bids
         price = PriceUnits(bids[0].price - 100) if bids else None
         if price and (order is None or order.price != price):
             client.cancel_all()
-            order = client.enter("AAPL", "BUY", 100, price)
+            order = client.enter(symbol, "BUY", 100, price)
         client.sleep(0.1)
 
 

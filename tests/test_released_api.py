@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from oms.lab import Market
+from oms.messages.enums import TimeInForce
 from scripts.reference import public_names
 
 ROOT = Path(__file__).parents[1]
@@ -110,6 +111,12 @@ def test_the_recorded_names_are_those_of_the_manual():
 )
 def test_the_names_that_a_page_shows(page, expected):
     assert list(public_names.shown_names(page)) == expected
+
+
+def test_the_enumerations_and_the_grpc_messages_are_recorded():
+    recorded = dict(RELEASED)
+    assert recorded["oms.messages.enums:TimeInForce.IOC"] == f"= {TimeInForce.IOC.value}"
+    assert "oms.grpc.quorate_pb2:TradeLogin" in recorded
 
 
 @pytest.mark.parametrize("module", STARTED_MODULES)

@@ -1,7 +1,8 @@
 """Finds the Python names that the manual shows, with their arguments.
 
 A name is public if it has a section in the Python reference, or if a page or an example imports it
-or gives its full path. A member of such a class is public if the manual has its name as code.
+or gives its full path. A member of such a class is public if the manual has its name as code,
+and so is every value of an enumeration.
 tests/test_released_api.py checks the recorded names. After a change of the manual, record them:
 
     python -m scripts.reference.public_names > tests/released_api.txt
@@ -27,6 +28,9 @@ _IMPORT: Final = re.compile(rf"from ({_PATH}) import (\([^)]*\)|[\w, ]+)")
 _FULL_PATH: Final = re.compile(rf"`({_PATH})[`(]")
 _CODE_WORD: Final = re.compile(r"[`.](\w+)")
 _TITLE: Final = re.compile(r"# (oms\.[\w.]+|pytest fixtures)\n")
+_INDEX_TITLE: Final = (
+    "# Python API\n"  # The classes of each module on this page are public.
+)
 _SECTION: Final = re.compile(r"^## (?:Fixture )?(\w+)$", re.MULTILINE)
 
 
@@ -46,7 +50,7 @@ def public_names(root: Path) -> Iterator[tuple[str, str]]:
         if inspect.isclass(value) and value not in classes:
             classes.add(value)
             for member, found in members(value).items():
-                if member in words:
+                if member in words or isinstance(found, enum.Enum):
                     yield f"{module_name}:{name}.{member}", form(found)
 
 
@@ -56,6 +60,11 @@ def shown_names(page: str) -> Iterator[tuple[str, str]]:
         modules = _PLUGINS if title[1] == "pytest fixtures" else (title[1],)
         for name in _SECTION.findall(page):
             yield next(one for one in modules if hasattr(importlib.import_module(one), name)), name
+    if page.startswith(_INDEX_TITLE):
+        for module_name in _FULL_PATH.findall(page):
+            for name, kind in inspect.getmembers(importlib.import_module(module_name)):
+                if inspect.isclass(kind) and kind.__module__ == module_name and name[0] != "_":
+                    yield module_name, name
     for module_name, imported in _IMPORT.findall(page):
         for name in re.findall(r"(\w+)(?: as \w+)?", imported):
             yield module_name, name

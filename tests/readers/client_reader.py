@@ -156,7 +156,7 @@ class ClientReader:
             agree(name, "the state", order.state, before[order.order_id].state)
             earlier = before[order.order_id]
             terms = order.terms, earlier.terms
-            if earlier.has_lost_display and not self._truth.live[order.order_id].display_qty:
+            if earlier._has_lost_display and not self._truth.live[order.order_id].display_qty:
                 # The venue never received this display quantity (README.md here, Known gaps).
                 terms = order.terms, replace(earlier.terms, display_qty=0)
             if order.is_from_earlier_day:
@@ -167,7 +167,7 @@ class ClientReader:
                     # response to a replace has the one that the order had reached by then.
                     terms[1] = replace(terms[1], stop_price=PriceUnits(view.first_stop))
             agree(name, "the terms", *terms)
-            if order.unpriced_qty and (life.busted or life.prevented):
+            if order._unpriced_qty and (life.busted or life.prevented):
                 # The engine's view counts these quantities as filled (README.md here, Known gaps).
                 del fields["cum_qty"], fields["cum_qty_with_busts"]
         self._truth.check_live_orders(name, shown, lambda view: view.session_id == SESSION_ID)

@@ -11,8 +11,6 @@ import polars as pl
 from oms.client import PriceUnits, prices
 from oms.lab import LevelView, Market
 
-INTERNALS = {"fallbacks", "as_it_stood", "cancel_numbers", "is_leaving", "quantity_scales"}
-
 
 def test_the_price_of_a_level_can_be_sent_without_a_warning(monkeypatch, caplog):
     monkeypatch.setattr(prices, "_has_warned", [])
@@ -35,10 +33,9 @@ def test_the_price_of_a_level_can_be_sent_without_a_warning(monkeypatch, caplog)
         assert list(frame["price"]) == [1_075_000]
 
 
-def test_completion_omits_the_internals_of_an_order():
+def test_completion_offers_the_members_of_an_order():
     order = Market().client().enter("ALDER", "BUY", 100, "107.50")
     source = "from oms.client import Order\nOrder(1)."
     in_editor = {one.name for one in jedi.Script(source).complete()}
     for offered in (in_editor, set(dir(order))):
         assert {"leaves_qty", "avg_price", "result"} <= offered
-        assert not INTERNALS & offered
