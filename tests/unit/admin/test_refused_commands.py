@@ -64,7 +64,7 @@ CASES = [
     (change(RISK, duplicate_window_ns=3_600_001_000_000), "duplicate_window_ms"),
     (change(RISK, max_exposure=-1), "max_exposure"),
     (change(RISK, short_limit=-1), "short_limit"),
-    (ac.SetRules(*U, 99), "can only be raised to 15"),
+    (ac.SetRules(*U, 99), "can only be raised to 16"),
     (ac.PayDividend(*U, 1, 1 << 62, 17), "amount: must be below the reference price"),
     (ac.Delist(*U, 1, 1 << 62, 18), "price: must not be above the maximum"),
     (ac.DepositCash(*U, 1, 0), "amount"),

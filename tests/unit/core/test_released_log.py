@@ -82,11 +82,11 @@ def test_a_released_rule_version_keeps_its_decisions(version, start):
 
 
 @pytest.mark.parametrize("name", ENGINES)
-@pytest.mark.parametrize("version", [3, 15])
+@pytest.mark.parametrize("version", [3, 16])
 def test_rules_that_no_release_had_are_refused(name, version):
     """Applying other rules silently would lead to a different state than the log's."""
     genesis = c.Genesis(1, version, 0, 10, 1, 1, 1, 1, 1, 1)
     with pytest.raises(
-        ValueError, match=f"has rule version {version}, but this release supports 4 to 14: run"
+        ValueError, match=f"has rule version {version}, but this release supports 4 to 15: run"
     ):
         make_engine(name).apply(1, pack_batch(1, [genesis]))

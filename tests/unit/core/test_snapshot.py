@@ -233,7 +233,7 @@ def test_a_snapshot_by_unknown_rules_is_refused() -> None:
     words = list(struct.unpack(f"<{len(good) // 8}Q", good))
     assert words[RULES_WORD] == RULES_KNOWN
     words[RULES_WORD] = 3
-    with pytest.raises(ValueError, match="has rule version 3, but this release supports 4 to 14"):
+    with pytest.raises(ValueError, match="has rule version 3, but this release supports 4 to 15"):
         Engine().restore(_sealed(words))
 
 
