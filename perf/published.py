@@ -122,7 +122,7 @@ BENCHMARKS: Final = {
     "crowd": [Command("bench_crowd.py", has_target=True, limit_s=600)],
     "bots": [Command("bench_dialects.py", has_target=True)],
     "demo": [Command("oms demo --seconds 10", uses_stderr=True)],
-    "day-change": [Command("bench_day_change.py", has_target=True, limit_s=600)],
+    "day-change": [Command("bench_day_change.py --rounds 2", has_target=True, limit_s=600)],
     "gateway-memory": [Command("bench_gateway_memory.py", limit_s=1_800)],
     "stalls": [Command("bench_stalls.py", has_target=True)],
     "syncs": [Command("bench_syncs.py --rounds 2 --seconds 2", has_target=True)],

@@ -51,8 +51,9 @@ def test_the_gateway_finds_the_last_message_that_a_node_has_included(monkeypatch
 
         questions.append((request, decode, min_seq))
 
+    events = SimpleNamespace(event_seq=venue.events.event_seq, has_directory_at=lambda _: True)
     link = SimpleNamespace(
-        events=venue.events, read=lambda *one: questions.append(one), read_state=read_state
+        events=events, read=lambda *one: questions.append(one), read_state=read_state
     )
     session_id = venue.directory.credentials("A", Protocol.OUCH).session_id
     wanted = ReadAccount(1, Replay(session_id, accepted.seq + 1, venue.directory.trading_date))
