@@ -28,9 +28,7 @@ _IMPORT: Final = re.compile(rf"from ({_PATH}) import (\([^)]*\)|[\w, ]+)")
 _FULL_PATH: Final = re.compile(rf"`({_PATH})[`(]")
 _CODE_WORD: Final = re.compile(r"[`.](\w+)")
 _TITLE: Final = re.compile(r"# (oms\.[\w.]+|pytest fixtures)\n")
-_INDEX_TITLE: Final = (
-    "# Python API\n"  # The classes of each module on this page are public.
-)
+_INDEX_TITLE: Final = "# Python API\n"  # The classes of each module on this page are public.
 _SECTION: Final = re.compile(r"^## (?:Fixture )?(\w+)$", re.MULTILINE)
 
 
