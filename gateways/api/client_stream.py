@@ -24,7 +24,7 @@ FIRST_MESSAGE_WITHIN_S: Final = 10.0  # A login or a call's request must arrive 
 LAST_WRITE_S: Final = 0.5
 DRAIN_ROUNDS_MAX: Final = 60
 
-# It handles a client's message. It returns True if it has sent the message to the log, whose own
+# A handler of a client's message returns True if it has sent the message to the log, whose own
 # limits then apply instead of the connection's budget.
 type Handle = Callable[[bytes], Awaitable[bool | None]]
 type Work = Coroutine[None, None, None]
@@ -41,7 +41,7 @@ class Translator(Protocol):
 
 
 class ClientStream(Outbox):
-    """One connection or streaming call. `who` is its latest login."""
+    """A client connection or streaming call. `who` is its latest login."""
 
     def __init__(self, shared: Shared, pacing: Pacing, who: Login) -> None:
         super().__init__(pacing)

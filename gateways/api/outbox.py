@@ -81,8 +81,8 @@ class Outbox:
     def __init__(self, pacing: Pacing) -> None:
         self.pacing = pacing
         self.over = asyncio.Event()
-        self.is_open = True  # It is False once the stream is finishing or over.
-        self.why, self.detail = End.GONE, ""  # They are valid once the stream is over.
+        self.is_open = True  # A stream that is finishing or over is not open.
+        self.why, self.detail = End.GONE, ""  # The reason is valid once the stream is over.
         self._finishing: asyncio.TimerHandle | None = None
         # It may write a batch without the connection's task, and returns whether it has.
         self.write_now: Callable[[list[bytes]], bool] | None = None

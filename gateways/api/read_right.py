@@ -13,7 +13,7 @@ from oms.gateways.api.names import Names
 
 
 class ReadRight:
-    """One user's right to read one account. `names` returns the current directory."""
+    """A user's right to read an account. `names` returns the current directory."""
 
     def __init__(self, names: Callable[[], Names], *, user_id: int, account_id: int) -> None:
         self._names = names

@@ -25,7 +25,7 @@ PIECE_WITHIN_S: Final = 15.0
 
 
 class PreviousDay(SessionCall):
-    """One call, which wants the events of `trading_date` after the number `after`."""
+    """A call that wants the events of `trading_date` after the number `after`."""
 
     def __init__(
         self,

@@ -25,7 +25,7 @@ class _Refused(bytes):
 
 
 class SessionCall(ClientStream):
-    """One call."""
+    """The outgoing side of a `Trade` call."""
 
     buffer_count = 2  # A client may send tens of thousands of orders before it reads.
     refusal: Refusal | None = None  # If it is set, the call ends with this error.

@@ -61,9 +61,23 @@ class Engines:
         signature = self.sign(session_id)
         number = signature[2]
         return c.NewOrder(
-            *signature, OUCH_POLICY, number, session_id - 1, 1, Side.BUY, 2, 2, 1,
-            99_000 - 100 * (number % 50), b"", b"", ord("Y"), ord("A"), ord("N"), ord("N"),
-        )  # fmt: skip
+            *signature,
+            OUCH_POLICY,
+            number,
+            session_id - 1,
+            1,
+            Side.BUY,
+            2,
+            2,
+            1,
+            99_000 - 100 * (number % 50),
+            b"",
+            b"",
+            ord("Y"),
+            ord("A"),
+            ord("N"),
+            ord("N"),
+        )
 
     def mass_cancel(self, session_id, side=0):
         signature = self.sign(session_id)

@@ -218,7 +218,6 @@ def test_what_must_be_loaded_at_once_is_limited(tmp_path, monkeypatch):
     assert len(candles_in(path)) == 1
     monkeypatch.setattr(unpacking, "LOADED_BYTES_MAX", len(archive.getvalue()) - 1)
     assert "for a zip archive in a pipe or in a compressed file" in rejection(candles_in, path)
-    pytest.importorskip("pyarrow")
     path = endless_line(tmp_path / "day.parquet.zst", b"PAR1")
     assert "for a Parquet file in a pipe or in a compressed file" in rejection(replay, path)
 

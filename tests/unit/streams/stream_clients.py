@@ -66,9 +66,12 @@ class WebSocket(Client):
     async def open(self, stack, served, path, *requests):
         headers = {"Authorization": f"Bearer {served.token}"}
         connecting = ws.connect(
-            f"ws://127.0.0.1{path}", sock=_narrow_socket(served), additional_headers=headers,
-            max_queue=1, ping_interval=None,
-        )  # fmt: skip
+            f"ws://127.0.0.1{path}",
+            sock=_narrow_socket(served),
+            additional_headers=headers,
+            max_queue=1,
+            ping_interval=None,
+        )
         self._socket = await connecting
         stack.callback(self._socket.transport.abort)
         _narrow_the_gateways_buffers(served)

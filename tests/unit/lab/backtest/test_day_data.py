@@ -299,8 +299,11 @@ def test_commands_accept_only_the_own_symbol_of_a_saved_log(saved_log, words):
         command = [Path(sys.executable).with_name("oms"), *words.format(symbol).split()]
         return subprocess.run(
             [*command, "--file", saved_log],
-            cwd=saved_log.parent, capture_output=True, text=True, check=False,
-        )  # fmt: skip
+            cwd=saved_log.parent,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
 
     own, other = run("TEST"), run("AAPL")
     assert (own.returncode, "100.1" in own.stdout) == (0, True), own.stderr
