@@ -31,7 +31,6 @@ html_show_copyright = False
 smartquotes = False  # It would turn the two hyphens of an option into a dash.
 
 _PYTHON_INDEX = "docs/reference/python"
-_EARLIER_RELEASES = "\n```{toctree}\n:hidden:\n:glob:\n:reversed:\n\ndocs/releases/[0-9]*\n```\n"
 _REDIRECT = f"""<!DOCTYPE html>
 <html lang="en">
 <meta charset="utf-8">
@@ -79,9 +78,7 @@ def _prepare_page(app: Sphinx, name: str, source: list[str]) -> None:
         text = _with_navigation(text.replace("# Quorate manual", f"# {html_title}", 1))
     elif name == _PYTHON_INDEX:
         text += _table_of_contents(text)
-    elif name == "CHANGELOG":
-        text += _EARLIER_RELEASES
-    elif not name.startswith("docs/"):
+    elif not name.startswith("docs/") and name != "CHANGELOG":
         text = f"---\norphan: true\n---\n{text}"  # Only pages in docs/ must be in the index.
     source[0] = text
 

@@ -24,7 +24,12 @@ DIARY = re.compile(
     r"\b20\d\d-\d\d-\d\d\b|\b(?:no longer|previously|formerly|used to be)\b|\(before, \d",
     re.IGNORECASE,
 )
-DATED = ("CHANGELOG.md", "docs/releases/")  # Only these pages describe earlier releases.
+DATED = (  # Only these pages describe earlier releases.
+    "CHANGELOG.md",
+    "docs/upgrade-steps.md",
+    "docs/reference/rule-versions.md",
+    "docs/reference/stored-formats.md",
+)
 
 
 def read_documents(root: Path) -> dict[str, str]:
@@ -53,7 +58,7 @@ def _anchors(document: str) -> set[str]:
 
 def check_diary(path: str, text: str) -> Iterator[Finding]:
     """Documents say how things are; how they were is in git. Examples may have dates."""
-    if path.startswith(DATED):
+    if path in DATED:
         return
     for number, line in enumerate(without_code(text).splitlines(), 1):
         for found in DIARY.finditer(line):

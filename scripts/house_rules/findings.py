@@ -52,7 +52,8 @@ MESSAGES = {
     "diary": "'{name}': a document says how things are (CONTRIBUTING.md, Documents); how they were"
     " is in git",
     "releases": "'{name}': the manual describes the current product (CONTRIBUTING.md, Documents);"
-    " move what differs in earlier versions to docs/releases/compatibility.md",
+    " move what differs in earlier versions to docs/upgrade-steps.md,"
+    " docs/reference/rule-versions.md or docs/reference/stored-formats.md",
     "wording": "'{name}' makes the reader guess (CONTRIBUTING.md, Comments): name the thing, and"
     " what happens to it",
     "terms": "'{name}' is not standard technical English: write the term that a reader would"

@@ -21,7 +21,12 @@ from typing import Final
 PRIVATE: Final = ":meta private:"  # It marks a member that only other modules of Quorate use.
 _PATTERNS: Final = ("README.md", "docs/**/*.md", "examples/**/*.md", "examples/**/*.py")
 # These pages quote earlier releases, or the source that a contributor changes.
-_NOT_FOR_PROGRAMS: Final = ("docs/releases/*", "docs/extending.md")
+_NOT_FOR_PROGRAMS: Final = (
+    "docs/upgrade-steps.md",
+    "docs/reference/rule-versions.md",
+    "docs/reference/stored-formats.md",
+    "docs/extending.md",
+)
 _PLUGINS: Final = ("pytest_quorate.venue", "pytest_quorate.lab", "pytest_quorate.bot")
 _PATH: Final = r"(?:oms|pytest_quorate)(?:\.\w+)+"
 _IMPORT: Final = re.compile(rf"from ({_PATH}) import (\([^)]*\)|[\w, ]+)")

@@ -6,7 +6,12 @@ from scripts import tidy
 from scripts.house_rules.findings import finding
 from scripts.house_rules.releases import check_releases
 
-NOTES = {"CHANGELOG.md": "# Changelog\n\n## 0.36.0\n", "docs/releases/0.1.0.md": "# 0.1.0\n"}
+NOTES = {
+    "CHANGELOG.md": "# Changelog\n\n## 0.36.0\n",
+    "docs/upgrade-steps.md": "# Upgrade steps\n",
+    "docs/reference/rule-versions.md": "# Rule versions\n",
+    "docs/reference/stored-formats.md": "| Release | Backup |\n|---|---|\n| 0.1.0 | None |\n",
+}
 
 
 @pytest.mark.parametrize(
@@ -18,7 +23,7 @@ NOTES = {"CHANGELOG.md": "# Changelog\n\n## 0.36.0\n", "docs/releases/0.1.0.md":
         ("Rule versions 9 and 10 reject it.", ["Rule versions 9"]),
         ("It requires [rule version](upgrades.md) 10.", ["rule version 10"]),
         ("The rule version is below 9.", ["rule version is below 9"]),
-        ("The [rule version](releases/0.1.0.md) is too old.", []),
+        ("The [rule version](notes/0.1.0.md) is too old.", []),
         ("It works with hftbacktest 2.4.4 and DBN version 3.", []),
         ("The addresses are 10.0.1.0 and 0.1.0.5.", []),
         ("It prints `release 0.36.0`.\n```text\nrule version 11\n```", []),
