@@ -25,8 +25,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from oms.admin.samples import replay_config
 from oms.chaos.http_requests import AnswerReader, bearer, write_request
 from oms.config import UserConfig
-from oms.datadir.folder import load_gateway, to_toml, write_whole
+from oms.datadir.folder import load_gateway, to_toml
 from oms.local.venue import LocalVenue, VenueError
+from oms.runtime.atomic_files import write_whole
 from perf.bare_http import bare_server
 from perf.bench_fix import (
     PRICE,

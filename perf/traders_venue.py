@@ -13,9 +13,10 @@ from msgspec.structs import replace
 from oms.admin.samples import new_login
 from oms.config import AccountConfig, InstrumentConfig, VenueConfig
 from oms.config.fix import FixConfig
-from oms.datadir.folder import load_gateway, to_toml, write_whole
+from oms.datadir.folder import load_gateway, to_toml
 from oms.datadir.guardian import guarded_folder
 from oms.local.venue import LocalVenue
+from oms.runtime.atomic_files import write_whole
 from perf.bench_fix import PRICE, SYMBOL
 from perf.bench_http import NO_LIMIT
 from perf.started_venue import run_oms

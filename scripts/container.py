@@ -21,10 +21,11 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from oms.config import SettingsError, VenueConfig, load
-from oms.datadir.folder import load_gateway, to_toml, write_whole
+from oms.datadir.folder import load_gateway, to_toml
 from oms.datadir.processes import TIMETABLE
 from oms.errors import InvalidConfiguration
 from oms.local.venue import LocalVenue
+from oms.runtime.atomic_files import write_whole
 
 PORTS = {"binary": 9000, "fix": 9001, "http": 9002, "grpc": 9003}
 NAMES = ("localhost", "quorate", socket.gethostname())

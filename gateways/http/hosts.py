@@ -10,6 +10,7 @@ from functools import lru_cache
 from typing import Final
 
 from oms.gateways.api.problems import Refusal
+from oms.runtime.addresses import split_address
 
 _LOOPBACK: Final = ("127.0.0.1", "localhost", "[::1]")
 _NAMES_KEPT: Final = 1_024  # in the cache: the same headers come again and again
@@ -45,5 +46,7 @@ def _name_of(text: bytes) -> str:
     host = text.decode("utf-8", "replace").strip().lower().rpartition("://")[2].rstrip("/")
     if host.count(":") > 1 and host[0] != "[":
         return f"[{host}]"  # an IPv6 address without brackets
-    name, _, port = host.rpartition(":")
-    return (name if port.isdigit() else host).removesuffix(".")
+    name, port = split_address(host)
+    if port.isdigit():
+        host = f"[{name}]" if host.startswith("[") else name
+    return host.removesuffix(".")

@@ -55,7 +55,6 @@ class Acceptor:
 
     async def listen(self, host: str, port: int, *, backlog: int) -> int:
         """Start to accept connections, and return the port. Raises: OSError."""
-        host = host.removeprefix("[").removesuffix("]")
         others = own_addresses.besides(host)
         if self._certificate is None:
             make, hosts = self._make_protocol, [host, *others] if others else host

@@ -14,9 +14,10 @@ from oms.admin.requests import NodeRequests
 from oms.backup.kept import READ_FOLLOW, Backup
 from oms.config import NodeAddress, SettingsError, load
 from oms.datadir import listening
-from oms.datadir.folder import to_toml, write_whole
+from oms.datadir.folder import to_toml
 from oms.errors import InvalidConfiguration
 from oms.messages.link import Replaced
+from oms.runtime.atomic_files import write_whole
 from oms.transport import keys
 
 NODES_FILE: Final = "nodes.toml"

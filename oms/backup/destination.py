@@ -26,9 +26,10 @@ from oms.backup.kept import (
     read_backup,
 )
 from oms.config import SettingsError
-from oms.datadir.folder import OF_THE_STORAGE, STAGED_SUFFIX, sync_folder, to_toml, write_whole
+from oms.datadir.folder import OF_THE_STORAGE, to_toml
 from oms.errors import StorageError
 from oms.replication.journal_archive import make_folder
+from oms.runtime.atomic_files import STAGED_SUFFIX, sync_folder, write_whole
 
 _FOLLOWER: Final = "follower.lock"
 _NAMES_SHOWN: Final = 4

@@ -20,13 +20,14 @@ import msgspec
 from oms.backup.kept import FOLLOWED, READ_FOLLOW, Backup, damaged
 from oms.config import read_utf8
 from oms.config.toml_files import parse_toml
-from oms.datadir.folder import STAGED_SUFFIX, to_toml
+from oms.datadir.folder import to_toml
 from oms.errors import StorageError
 from oms.messages.link import Entry
 from oms.messages.records import BATCH_HEADER
 from oms.replication.journal_archive import make_folder
 from oms.replication.stored_log import LocalFiles, StoredLog
 from oms.runtime import system
+from oms.runtime.atomic_files import atomic_file
 
 ENTRIES: Final = "entries"
 END: Final = "end.toml"
@@ -177,14 +178,8 @@ class Appender:
     def _write_end(self, end: End) -> None:
         """Write next to the open entries, even if the path has begun to name a copy."""
         self._changed_ns = os.fstat(self._fd).st_ctime_ns
-        staged, folder = END + STAGED_SUFFIX, self._folder_fd
-        descriptor = os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600, dir_fd=folder)
-        with os.fdopen(descriptor, "wb") as file:
+        with atomic_file(Path(END), dir_fd=self._folder_fd) as file:
             file.write(to_toml(end.with_checksum()).encode())
-            file.flush()
-            os.fsync(descriptor)
-        os.rename(staged, END, src_dir_fd=folder, dst_dir_fd=folder)
-        os.fsync(folder)
         self.end = end
 
     def close(self) -> None:

@@ -21,9 +21,10 @@ import msgspec
 
 from oms.config import SettingsError, read_utf8
 from oms.config.toml_files import parse_toml
-from oms.datadir.folder import STAGED_SUFFIX, GatewayAddress
+from oms.datadir.folder import GatewayAddress
 from oms.errors import InvalidArgument, StorageError
 from oms.node.snapshot_shelf import NodeFolder
+from oms.runtime.atomic_files import STAGED_SUFFIX
 
 FILE: Final = "backup.toml"
 GENERATIONS: Final = "generations"

@@ -31,7 +31,6 @@ from oms.datadir.folder import (
     VenueFile,
     refuse_content,
     to_toml,
-    write_whole,
 )
 from oms.datadir.listening import split
 from oms.datadir.ports import bind_error, free_ports
@@ -42,6 +41,7 @@ from oms.local.new_venue import NewVenue, lay_out, with_keys
 from oms.local.restored import GATEWAY_PLACES, NODE_PLACES, take_settings
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import OnProgress
+from oms.runtime.atomic_files import write_whole
 from oms.transport import keys
 
 

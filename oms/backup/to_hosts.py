@@ -15,7 +15,7 @@ from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore
 from oms.backup.node_settings import settings_for
 from oms.backup.opening import venue_files
 from oms.datadir.cluster_file import ClusterFile, HostedGateway
-from oms.datadir.folder import to_toml, write_whole
+from oms.datadir.folder import to_toml
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import HISTORY
 from oms.datadir.restored_files import RESTORED, node_in
@@ -30,6 +30,7 @@ from oms.node.snapshot_shelf import NodeFolder
 from oms.node.stored_files import node_files
 from oms.replication.journal_archive import make_folder
 from oms.replication.journal_reader import OnProgress
+from oms.runtime.atomic_files import write_whole
 from oms.transport import keys
 
 

@@ -13,12 +13,13 @@ from oms.admin.credentials import free_places
 from oms.admin.instruments import UNSIGNED
 from oms.admin.session import AdminSession
 from oms.chaos.http_requests import HOST
-from oms.datadir.folder import load_gateway, to_toml, write_whole
+from oms.datadir.folder import load_gateway, to_toml
 from oms.local import fix_files
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.admin_commands import SetCredential
 from oms.messages.enums import CredentialKind
+from oms.runtime.atomic_files import write_whole
 
 CERTIFICATE: Final = "http.pem"  # in the venue's folder, with its key
 

@@ -20,8 +20,9 @@ from pathlib import Path
 from typing import Final
 
 from oms.chaos.relay import Doors, Relay, Relays, Way
-from oms.datadir.folder import HOST, VENUE_FILE, write_whole
+from oms.datadir.folder import HOST, VENUE_FILE
 from oms.local.venue import LocalVenue
+from oms.runtime.atomic_files import write_whole
 
 _NEW_NETWORK: Final = 0x4000_0000  # CLONE_NEWNET
 # The priorities of the rules that drop packets. At one priority, the kernel would reject a rule for

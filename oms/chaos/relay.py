@@ -16,6 +16,7 @@ from enum import IntEnum, unique
 from typing import Final, TypeVar
 
 from oms.local.venue import LocalVenue
+from oms.runtime.addresses import split_address
 
 ANSWER_S: Final = 20.0
 READ_BYTES_MAX: Final = 1 << 16
@@ -68,7 +69,7 @@ class Relay:
 
     def __init__(self, hub: "Relays", target: str) -> None:
         self._hub = hub
-        self._target = target.rpartition(":")
+        self._target = split_address(target)
         self._is_open = asyncio.Event(), asyncio.Event()  # by way
         self._connections: list[_Connection] = []
         self.address = ""
@@ -123,7 +124,7 @@ class Relay:
         ends = connection.ends
         self._connections.append(connection)
         try:
-            far_reader, far_writer = await asyncio.open_connection(self._target[0], self._target[2])
+            far_reader, far_writer = await asyncio.open_connection(*self._target)
             ends.append(far_writer)
             await asyncio.gather(
                 self._pass(connection, Way.UP, reader), self._pass(connection, Way.DOWN, far_reader)
@@ -219,8 +220,8 @@ class Doors:
         }
 
     def doors(self, protocol: str = "binary") -> list[tuple[str, int]]:
-        split = [relay.address.rpartition(":") for of, relay in self._doors if of == protocol]
-        return [(host, int(port)) for host, _, port in split]
+        split = [split_address(relay.address) for of, relay in self._doors if of == protocol]
+        return [(host, int(port)) for host, port in split]
 
     def one_of_each(self, choice: int) -> list[Relay]:
         """The relay of one gateway for each protocol."""

@@ -36,6 +36,7 @@ from oms.replay.report import ReplayResult
 from oms.replay.rescaling import BELOW_A_LOT, FAR_ORDERS, with_increments
 from oms.replay.runner import Login
 from oms.replay.scaling import INFERRED, Increments, stated_increments
+from oms.runtime.addresses import split_address
 from oms.wire.errors import ProtocolError
 
 EXIT_DIFFERENT: Final = 1
@@ -260,7 +261,7 @@ def parse_target(
         return Target(None, [], [], data)
     if data is not None:
         raise _usage("--data and --venue cannot be used together")
-    host, _, port = venue.rpartition(":")
+    host, port = split_address(venue)
     if not host or not port.isdigit():
         raise _usage(f"--venue must have the form HOST:PORT, not {venue!r}")
     if not users or len(users) != len(passwords):

@@ -25,13 +25,14 @@ from oms.datadir.folder import (
     load_node,
     to_toml,
     write_if_changed,
-    write_whole,
 )
 from oms.datadir.ports import free_ports
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.datadir.venue_ports import cluster_ports, port_of, venue_ports
 from oms.local.venue import LocalVenue
 from oms.metrics.companion import TARGETS_FILE, address_file, place_of
+from oms.runtime.addresses import split_address
+from oms.runtime.atomic_files import write_whole
 
 NOWHERE: Final[Mapping[str, str]] = MappingProxyType({})
 _CHANCE: Final = ":0"
@@ -66,8 +67,8 @@ def _reachable_addresses(places: dict[str, str]) -> dict[str, str]:
     found: dict[str, str] = {}
     for name, place in places.items():
         if place and not place.endswith(_CHANCE):
-            host, _, port = place.rpartition(":")
-            found[name] = listening.shown(listening.reached_at(host.strip("[]")), int(port))
+            host, port = split_address(place)
+            found[name] = listening.shown(listening.reached_at(host), int(port))
     return found
 
 
@@ -147,5 +148,5 @@ def _advertised(folder: DataFolder, places: dict[str, str]) -> dict[str, str]:
     return {
         name: listening.shown(hosts.get(name, own_host), port_of(place))
         for name, place in places.items()
-        if place.rpartition(":")[0].strip("[]") in listening.EVERYWHERE
+        if split_address(place)[0] in listening.EVERYWHERE
     }

@@ -19,12 +19,13 @@ from typing import Final
 from oms.cli.cluster import script
 from oms.config import SettingsError
 from oms.config.timeouts import start_timeout_s
-from oms.datadir.folder import is_of_several, is_operators, sync_folder
+from oms.datadir.folder import is_of_several, is_operators
 from oms.datadir.last_words import LINES_WITH_STACKS, Ending, ending
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.errors import CommandRejected, VenueUnavailable
 from oms.local.venue import LocalVenue
 from oms.local.venue_state import POLL_S
+from oms.runtime.atomic_files import sync_folder
 from oms.runtime.output_files import check_replaceable, replaced_file
 from oms.service.units import (
     NODE_UNIT,

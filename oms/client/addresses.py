@@ -2,6 +2,8 @@
 
 from collections.abc import Sequence
 
+from oms.runtime.addresses import split_address
+
 Address = tuple[str, int] | str
 
 
@@ -29,13 +31,13 @@ def _read_address(address: object) -> tuple[str, int]:
     host, port = "", ""
     match address:
         case str():
-            host, _, port = address.rpartition(":")
+            host, port = split_address(address)
         case [str(host), int() | str() as said]:
-            port = str(said)
+            host, port = split_address(f"{host}:{said}")
     if not host or not port.isdecimal():
         msg = (
             f"{address!r} is not a valid gateway address; "
             'use the form "127.0.0.1:9001" or ("127.0.0.1", 9001)'
         )
         raise ValueError(msg)
-    return host.strip("[]"), int(port)
+    return host, int(port)

@@ -9,7 +9,8 @@ import time
 from pathlib import Path
 
 from oms.datadir.cluster_file import ClusterFile
-from oms.datadir.folder import to_toml, write_whole
+from oms.datadir.folder import to_toml
+from oms.runtime.atomic_files import write_whole
 from oms.transport.published_keys import CLUSTER_FILE, read_revision
 
 

@@ -9,6 +9,8 @@ from typing import Final
 
 import msgspec
 
+from oms.runtime.atomic_files import Sync, write_whole
+
 _FILE: Final = "drill.json"
 
 
@@ -21,9 +23,7 @@ class DrillMark(msgspec.Struct, frozen=True):
 
 
 def write(data: Path, mark: DrillMark) -> None:
-    draft = data / f"{_FILE}.new"
-    draft.write_bytes(msgspec.json.encode(mark))
-    draft.replace(data / _FILE)
+    write_whole(data / _FILE, msgspec.json.encode(mark), mode=0o666, sync=Sync.NOTHING)
 
 
 class MarkReader:

@@ -14,9 +14,11 @@ import msgspec
 
 from oms.config import SettingsError, is_name
 from oms.datadir.cluster_file import place
-from oms.datadir.folder import VENUE_FILE, DataFolder, load_gateway, to_toml, write_whole
+from oms.datadir.folder import VENUE_FILE, DataFolder, load_gateway, to_toml
 from oms.datadir.ports import bind_error
 from oms.errors import InvalidArgument
+from oms.runtime.addresses import split_address
+from oms.runtime.atomic_files import write_whole
 
 PORT_MAX: Final = 65_535
 EVERYWHERE: Final = {"0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104  # and where we reach it
@@ -26,13 +28,12 @@ shown = place  # people read an address as it is in settings
 
 
 def split(listen: str) -> tuple[str, int]:
-    host, _, port = listen.rpartition(":")
+    host, port = split_address(listen)
     if not port.isascii() or not port.isdigit() or not 0 < int(port) <= PORT_MAX:
         raise ValueError(f"{listen!r} has no port between 1 and {PORT_MAX}")
-    bare = host.removeprefix("[").removesuffix("]")
-    if not bare or (":" in bare and is_name(bare)):
+    if not host or (":" in host and is_name(host)):
         raise ValueError(f"{listen!r} has no host before its port")
-    return bare, int(port)
+    return host, int(port)
 
 
 def reached_at(host: str) -> str:

@@ -12,7 +12,8 @@ import msgspec
 
 from oms.config import load
 from oms.config.venue_kind import PAPER_FILE
-from oms.datadir.folder import to_toml, write_whole
+from oms.datadir.folder import to_toml
+from oms.runtime.atomic_files import write_whole
 
 INITIAL_PRICE: Final = 100
 QUANTITY_SCALE: Final = 2

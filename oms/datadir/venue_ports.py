@@ -11,11 +11,12 @@ from oms.datadir.cluster_file import PORTS_OF_NODE, ClusterFile
 from oms.datadir.folder import GatewayAddress, VenueFile
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.ports import is_free
+from oms.runtime.addresses import split_address
 
 
 def port_of(address: str) -> int:
     """Return the port of an address in the form `HOST:PORT`."""
-    return int(address.rpartition(":")[2])
+    return int(split_address(address)[1])
 
 
 def gateway_ports(gateways: Iterable[GatewayAddress]) -> set[int]:

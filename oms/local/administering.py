@@ -13,8 +13,9 @@ import msgspec
 
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.cluster_revision import publish_cluster
-from oms.datadir.folder import DataFolder, sync_folder, write_whole
+from oms.datadir.folder import DataFolder
 from oms.errors import InvalidArgument
+from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE, FORMER, PublicKey

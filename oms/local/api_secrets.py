@@ -13,9 +13,9 @@ from typing import Final
 
 from oms.admin import credentials
 from oms.admin.session import AdminSession
-from oms.datadir.folder import write_whole
 from oms.messages import link, views
 from oms.messages.enums import CredentialKind
+from oms.runtime.atomic_files import write_whole
 from oms.transport import keys
 
 _FILE: Final = re.compile(rf"{re.escape(keys.API_KEYS)}([0-9]+)")

@@ -14,10 +14,11 @@ import msgspec
 
 from oms.datadir.cluster_file import ClusterFile
 from oms.datadir.cluster_revision import publish_cluster
-from oms.datadir.folder import DataFolder, write_whole
+from oms.datadir.folder import DataFolder
 from oms.local import gateway_files
 from oms.local.new_venue import write_folder
 from oms.local.site import administering_keys
+from oms.runtime.atomic_files import write_whole
 from oms.transport import keys
 from oms.transport.published_keys import FORMER, PublicKey
 

@@ -36,7 +36,6 @@ from oms.datadir.folder import (
     load_node,
     open_folder,
     to_toml,
-    write_whole,
 )
 from oms.datadir.ports import bind_error
 from oms.datadir.processes import HISTORY
@@ -44,6 +43,7 @@ from oms.datadir.restored_files import RESTORED, check_log_is_current
 from oms.errors import InvalidConfiguration
 from oms.local import restored
 from oms.local.process_folders import add_gateway, keep, make_node, new_node_settings
+from oms.runtime.atomic_files import write_whole
 from oms.transport import keys
 from oms.transport.own_addresses import is_loopback_alias
 from oms.transport.published_keys import READ

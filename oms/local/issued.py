@@ -17,12 +17,13 @@ import zmq
 
 from oms.config.fix import FILE_NAME as FIX_FILE
 from oms.datadir.cluster_file import ClusterFile, read_cluster
-from oms.datadir.folder import is_formatted, refuse_content, sync_folder, write_whole
+from oms.datadir.folder import is_formatted, refuse_content
 from oms.datadir.restored_files import RESTORED, list_in
 from oms.errors import InvalidConfiguration, StorageError
 from oms.local import api_secrets
 from oms.local.gateway_files import SCHEDULE_FILES
 from oms.local.new_venue import GENESIS
+from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.runtime.system import is_disk_full
 from oms.transport import keys
 from oms.transport.published_keys import CLUSTER_FILE, FORMER, read_revision

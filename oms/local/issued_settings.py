@@ -14,9 +14,10 @@ import msgspec
 from oms.config import GatewaySettings, NodeSettings, plain_path
 from oms.config.toml_files import convert, parse_toml, read_utf8
 from oms.datadir.cluster_file import HostedGateway
-from oms.datadir.folder import DataFolder, load_gateway, load_node, to_toml, write_whole
+from oms.datadir.folder import DataFolder, load_gateway, load_node, to_toml
 from oms.errors import InvalidConfiguration
 from oms.local.issued import READ
+from oms.runtime.atomic_files import write_whole
 
 _SUFFIX: Final = ".settings.toml"
 _PATHS: Final = ("tls_certificate", "tls_key")

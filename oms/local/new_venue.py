@@ -35,9 +35,7 @@ from oms.datadir.folder import (
     Options,
     VenueFile,
     refuse_content,
-    sync_folder,
     to_toml,
-    write_whole,
 )
 from oms.datadir.gateway_kinds import KINDS, Gateway, named
 from oms.datadir.listening import split
@@ -49,6 +47,7 @@ from oms.local import administering
 from oms.local.fix_files import files_of_one_host
 from oms.local.past_log import write_past
 from oms.local.process_folders import make_gateway, make_node
+from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.testvenue import reset
 from oms.transport import keys
 from oms.transport.administering_keys import key_name

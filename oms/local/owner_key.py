@@ -10,9 +10,10 @@ import msgspec
 
 from oms.datadir.cluster_file import ClusterFile, read_cluster
 from oms.datadir.cluster_revision import publish_cluster
-from oms.datadir.folder import check_genesis, is_formatted, is_operators, write_whole
+from oms.datadir.folder import check_genesis, is_formatted, is_operators
 from oms.errors import InvalidArgument
 from oms.local.new_venue import GENESIS
+from oms.runtime.atomic_files import write_whole
 from oms.transport import keys
 from oms.transport.published_keys import FORMER, PublicKey
 

@@ -10,11 +10,12 @@ from pathlib import Path
 
 from oms.config import SettingsError
 from oms.datadir import reserved_cores
-from oms.datadir.folder import DataFolder, load_gateway, load_node, sync_folder, write_whole
+from oms.datadir.folder import DataFolder, load_gateway, load_node
 from oms.datadir.reserved_cores import FILE_NAME, READ, Reservation
 from oms.errors import CommandRejected, InvalidArgument
 from oms.local.core_choice import choose
 from oms.runtime import system, topology
+from oms.runtime.atomic_files import sync_folder, write_whole
 
 
 def choose_for(folder: DataFolder, new_nodes: Sequence[str] = ()) -> Reservation:

@@ -35,9 +35,7 @@ from oms.datadir.folder import (
     open_unchecked,
     read_venue,
     refuse_half_resized,
-    sync_folder,
     to_toml,
-    write_whole,
 )
 from oms.datadir.processes import COMPANIONS
 from oms.errors import CommandRejected
@@ -47,6 +45,7 @@ from oms.local.new_venue import write_folder
 from oms.local.process_folders import make_node
 from oms.local.site import NODE_NAME, Placed, check_places
 from oms.messages.link import Replaced, Status
+from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.transport import keys
 from oms.transport.published_keys import CLUSTER_FILE, FORMER, PublicKey
 

@@ -19,11 +19,12 @@ import msgspec
 
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
 from oms.datadir.cluster_file import ClusterFile, read_cluster
-from oms.datadir.folder import JOURNAL, sync_folder, to_toml, write_whole
+from oms.datadir.folder import JOURNAL, to_toml
 from oms.datadir.restored_files import ORIGIN, RESTORED, list_in, node_in
 from oms.errors import StorageError
 from oms.local.process_folders import is_node_made
 from oms.replication.vote_file import VoteFile
+from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.transport import keys
 
 # These settings contain addresses and paths, of which a restored venue has its own.

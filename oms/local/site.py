@@ -38,13 +38,13 @@ from oms.datadir.cluster_file import (
     place,
 )
 from oms.datadir.cluster_revision import publish_cluster
-from oms.datadir.folder import sync_folder, write_whole
 from oms.datadir.gateway_kinds import KINDS, Gateway
 from oms.datadir.processes import COMPANIONS
 from oms.errors import InvalidArgument
 from oms.local import gateway_files
 from oms.local.fix_files import files_of_several_hosts
 from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
+from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.names import resolve

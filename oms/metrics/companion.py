@@ -23,6 +23,7 @@ from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer
 from oms.metrics.sheet import Sheet
 from oms.runtime import temporary_files
+from oms.runtime.addresses import split_address
 from oms.runtime.process_log import Log
 from oms.service.exit_codes import exit_code
 
@@ -40,8 +41,10 @@ def place_of(data: Path, name: str) -> str:
     except FileNotFoundError:
         said = {}
     place = str(said.get("metrics", _ANYWHERE))
-    host, _, port = place.rpartition(":")
-    return f"{host}:{_chosen_port(data, name)}" if host and port == "0" else place
+    host, port = split_address(place)
+    if host and port == "0":
+        return f"{place.removesuffix(port)}{_chosen_port(data, name)}"
+    return place
 
 
 def address_file(data: Path, name: str) -> Path:
@@ -56,7 +59,7 @@ def _chosen_port(data: Path, name: str) -> int:
     try:
         targets = json.loads((data / TARGETS_FILE).read_bytes())
         place = next(str(one["targets"][0]) for one in targets if one["labels"]["process"] == name)
-        return int(place.rpartition(":")[2])
+        return int(split_address(place)[1])
     except (OSError, ValueError, LookupError, TypeError, StopIteration):
         return 0
 

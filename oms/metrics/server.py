@@ -15,6 +15,7 @@ import time
 from http import HTTPStatus
 from typing import Final, Protocol
 
+from oms.runtime.addresses import split_address
 from oms.runtime.process_log import Log, trace_of
 from oms.transport import names, own_addresses
 
@@ -59,9 +60,10 @@ class MetricsServer:
         self._listening: list[socket.socket] = []
         if not address:
             return
-        host, _, port = address.rpartition(":")
+        host, port = split_address(address)
+        before_port = address.removesuffix(port)
         try:
-            for one in host.strip("[]"), *own_addresses.besides(host):
+            for one in host, *own_addresses.besides(host):
                 listening = _listen(one, port)
                 self._listening.append(listening)
                 port = str(listening.getsockname()[1])
@@ -70,7 +72,7 @@ class MetricsServer:
             self.close()
             log.error("metrics_not_served", address=address, reason=str(error))  # noqa: TRY400
             return
-        log.info("metrics", address=f"{host}:{port}")
+        log.info("metrics", address=f"{before_port}{port}")
 
     def close(self) -> None:
         """Stop listening."""

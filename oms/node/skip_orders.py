@@ -7,8 +7,7 @@ cannot be read stops the start, because a node without its orders would go anoth
 """
 
 import hashlib
-import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
@@ -17,7 +16,7 @@ import msgspec
 from oms.config import SettingsError
 from oms.datafiles.limits import BeyondLimit, decode_json, read_document
 from oms.errors import StorageError
-from oms.replication.snapshot_file import sync_folder
+from oms.runtime.atomic_files import write_whole
 
 FILE_NAME: Final = "skips.jsonl"
 HASH_DIGITS: Final = 64
@@ -90,22 +89,12 @@ def add(folder: Path, order: SkipOrder) -> bool:
         )
     if known is not None:
         return False
+    lines = msgspec.json.Encoder().encode_lines([*orders.values(), order])
     try:
-        _write(folder, [*orders.values(), order])
+        write_whole(folder / FILE_NAME, lines, mode=0o666)
     except OSError as error:
         raise _unusable(folder / FILE_NAME, error.strerror or str(error)) from error
     return True
-
-
-def _write(folder: Path, orders: Iterable[SkipOrder]) -> None:
-    """Write a new file, sync it, and put it in the place of the old one."""
-    made = folder / f"{FILE_NAME}.new"
-    with made.open("wb") as file:
-        file.write(msgspec.json.Encoder().encode_lines(list(orders)))
-        file.flush()
-        os.fsync(file.fileno())
-    made.replace(folder / FILE_NAME)
-    sync_folder(folder)
 
 
 def _unusable(path: Path, why: str) -> SettingsError:

@@ -8,10 +8,11 @@ from collections.abc import Sequence
 import msgspec
 
 from oms.datadir.cluster_file import ClusterFile, read_cluster
-from oms.datadir.folder import DataFolder, sync_folder
+from oms.datadir.folder import DataFolder
 from oms.replication.journal_archive import make_folder
 from oms.resize.files import NEW_NODES
 from oms.resize.plan import Decision, Report, Resize, choose_source, rejected
+from oms.runtime.atomic_files import sync_folder
 from oms.transport import keys
 from oms.transport.published_keys import CLUSTER_FILE, FORMER, PublicKey
 

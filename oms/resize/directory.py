@@ -26,9 +26,7 @@ from oms.datadir.folder import (
     DataFolder,
     check_ownership,
     load_gateway,
-    sync_folder,
     to_toml,
-    write_whole,
 )
 from oms.datadir.restored_files import RESTORED, node_in
 from oms.local import restored
@@ -41,6 +39,7 @@ from oms.resize import plan
 from oms.resize.files import NEW_NODES, Progress, check_stopped, read_json, write_json
 from oms.resize.plan import Action, Decision, Report, Resize, Step, rejected
 from oms.resize.reports import report_of
+from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.transport import keys
 from oms.transport.published_keys import read_revision
 

@@ -14,11 +14,12 @@ from typing import Final
 
 import msgspec
 
-from oms.datadir.folder import DataFolder, write_whole
+from oms.datadir.folder import DataFolder
 from oms.datafiles.limits import decode_json, read_document
 from oms.errors import StorageError
 from oms.local.venue_layout import VenueLayout
 from oms.resize.plan import READ, Resize, rejected
+from oms.runtime.atomic_files import write_whole
 
 RESIZES_FILE: Final = "resize.json"
 FINISHED_FILE: Final = "resized.txt"

@@ -10,7 +10,7 @@ import shutil
 import msgspec
 
 from oms.datadir.cluster_file import PORTS_OF_NODE, HostedNode
-from oms.datadir.folder import HOST, sync_folder
+from oms.datadir.folder import HOST
 from oms.datadir.ports import free_ports
 from oms.datadir.venue_ports import venue_ports
 from oms.resize import plan
@@ -19,6 +19,7 @@ from oms.resize.directory import Directory
 from oms.resize.files import NEW_NODES, Progress
 from oms.resize.plan import Resize, rejected
 from oms.resize.request import Request, check_continues, check_request, unused_names
+from oms.runtime.atomic_files import sync_folder
 
 
 def resize_one_host(directory: Directory, request: Request) -> Resize | None:

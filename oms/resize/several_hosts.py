@@ -10,7 +10,7 @@ import os
 import msgspec
 
 from oms.datadir.cluster_file import NODE_PORT, ClusterFile, HostedNode, read_cluster
-from oms.datadir.folder import DataFolder, write_whole
+from oms.datadir.folder import DataFolder
 from oms.errors import CommandRejected
 from oms.local.site import check_places
 from oms.resize import files, plan
@@ -18,6 +18,7 @@ from oms.resize.decision import check_keys_settled, decided
 from oms.resize.directory import Directory, publish_keys
 from oms.resize.plan import Report, Resize, rejected
 from oms.resize.request import Request, check_continues, check_request
+from oms.runtime.atomic_files import write_whole
 
 
 def coordinate(folder: DataFolder, request: Request) -> Resize | None:

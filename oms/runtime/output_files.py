@@ -13,6 +13,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import BinaryIO, Final
 
+from oms.runtime.atomic_files import Sync, atomic_file
+
 _NAME_CHARACTERS_MAX: Final = 48  # With its suffix, a temporary name must fit into 255 bytes.
 
 Recognizer = Callable[[Path], bool]  # Whether a regular file is an earlier output.
@@ -23,23 +25,23 @@ def new_file(path: Path, *, mode: int = 0o666) -> Iterator[BinaryIO]:
     """Write a file that must not exist, either now or when it is complete. Raises: OSError."""
     if os.path.lexists(path):
         raise _exists(path, "the file already exists")
-    with _unfinished(path, mode) as (file, temporary):
+    with _unfinished(path, mode, lambda temporary: _take_free_name(temporary, path)) as file:
         yield file
-        _sync(file)
-        _take_free_name(temporary, path)
 
 
 @contextlib.contextmanager
 def replaced_file(path: Path, is_own: Recognizer, *, mode: int = 0o666) -> Iterator[BinaryIO]:
     """Write a new file, or replace an earlier output and keep its permissions. Raises: OSError."""
-    check_replaceable(path, is_own)
-    with _unfinished(path, mode) as (file, temporary):
-        with contextlib.suppress(OSError):  # It is new, or its file system has no permissions.
-            temporary.chmod(stat.S_IMODE(path.stat().st_mode))
-        yield file
-        _sync(file)
+
+    def replace(temporary: Path) -> None:
         check_replaceable(path, is_own)
         temporary.replace(path)
+
+    check_replaceable(path, is_own)
+    with _unfinished(path, mode, replace) as file:
+        with contextlib.suppress(OSError):  # It is new, or its file system has no permissions.
+            os.fchmod(file.fileno(), stat.S_IMODE(path.stat().st_mode))
+        yield file
 
 
 def check_replaceable(path: Path, is_own: Recognizer) -> None:
@@ -57,25 +59,13 @@ def check_replaceable(path: Path, is_own: Recognizer) -> None:
         raise _exists(path, "the file exists and is not an earlier output of this command")
 
 
-@contextlib.contextmanager
-def _unfinished(path: Path, mode: int) -> Iterator[tuple[BinaryIO, Path]]:
+def _unfinished(
+    path: Path, mode: int, publish: Callable[[Path], None]
+) -> contextlib.AbstractContextManager[BinaryIO]:
+    """The directory is not synced, because the user may be allowed only to write to it."""
     name = f"{path.name[:_NAME_CHARACTERS_MAX]}.{os.urandom(6).hex()}.unfinished"
-    temporary = path.with_name(name)
-    try:
-        descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
-    except OSError as error:
-        error.filename = str(path)
-        raise
-    try:
-        with os.fdopen(descriptor, "wb") as file:
-            yield file, temporary
-    finally:
-        temporary.unlink(missing_ok=True)
-
-
-def _sync(file: BinaryIO) -> None:
-    file.flush()
-    os.fsync(file.fileno())
+    staged = path.with_name(name)
+    return atomic_file(path, mode=mode, sync=Sync.FILE, staged=staged, publish=publish)
 
 
 def _take_free_name(temporary: Path, path: Path) -> None:
@@ -87,6 +77,8 @@ def _take_free_name(temporary: Path, path: Path) -> None:
     except OSError:  # The file system has no hard links.
         path.touch(exist_ok=False)
         temporary.replace(path)
+    else:
+        temporary.unlink()
 
 
 def _exists(path: Path, reason: str) -> FileExistsError:

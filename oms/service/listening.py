@@ -14,6 +14,7 @@ import msgspec
 from oms.config import load
 from oms.datadir.processes import COMPANIONS, Program
 from oms.errors import VenueUnavailable
+from oms.runtime.addresses import split_address
 from oms.runtime.process_log import Log
 from oms.transport import own_addresses
 from oms.transport.published_keys import CLUSTER_FILE, load_cluster
@@ -87,4 +88,4 @@ def _listening_host(data: Path, program: Program, *, is_required: bool) -> str:
     else:
         override = data / f"{program.name}.metrics"  # See oms/metrics/companion.py.
         address = override.read_text("utf-8").strip() if override.exists() else settings.metrics
-    return address.rpartition(":")[0]
+    return split_address(address)[0]

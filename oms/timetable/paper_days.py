@@ -12,9 +12,9 @@ from typing import Final
 from oms.admin.trading_day import NS, trading_day
 from oms.config import SettingsError
 from oms.datadir import paper_mark
-from oms.datadir.folder import write_whole
 from oms.datadir.paper_mark import TIME_ZONE
 from oms.datadir.processes import TIMETABLE
+from oms.runtime.atomic_files import write_whole
 from oms.timetable.timetable_file import followed, parse_timetable
 
 WAIT_NS_MAX: Final = 10 * NS  # If the schedule process has stopped, trading continues after this.

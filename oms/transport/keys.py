@@ -47,6 +47,7 @@ from zmq.utils import z85
 from oms.config import SettingsError
 from oms.datafiles.limits import BeyondLimit, read_document
 from oms.errors import InvalidConfiguration
+from oms.runtime.atomic_files import atomic_file
 from oms.transport import sockets
 from oms.transport.connections import Connections
 from oms.transport.published_keys import (
@@ -133,10 +134,9 @@ def generate_node(folder: Path, node_id: str) -> bytes:
 
 def _ensure_secret(path: Path, secret: bytes) -> None:
     if not path.exists():
-        made = path.with_name(f"{path.name}.making")
-        made.unlink(missing_ok=True)
-        _write_new(made, secret, 0o600)
-        made.rename(path)
+        with atomic_file(path) as file:
+            os.fchmod(file.fileno(), 0o600)  # whatever the umask is
+            file.write(secret)
 
 
 def newest_api_keys(folder: Path) -> bytes:

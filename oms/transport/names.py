@@ -13,6 +13,7 @@ from threading import Thread
 from typing import Final
 
 from oms.config import is_name
+from oms.runtime.addresses import split_address
 
 # Only Linux pins threads to CPUs, and a client's system may lack the Unix modules that `affinity`
 # imports.
@@ -48,8 +49,8 @@ def is_awaited(host: str) -> bool:
 
 def split(address: str) -> tuple[str, int]:
     """Return the host and the port of `host:port` or `[host]:port`."""
-    host, _, port = address.rpartition(":")
-    return host.strip("[]"), int(port)
+    host, port = split_address(address)
+    return host, int(port)
 
 
 class _Name:

@@ -6,7 +6,8 @@ place. The reset before each test restores the replicated state.
 
 import pytest
 
-from oms.datadir.folder import open_unchecked, write_whole
+from oms.datadir.folder import open_unchecked
+from oms.runtime.atomic_files import write_whole
 from pytest_quorate.venue import _RUNNING
 
 _ORIGINAL = pytest.StashKey()

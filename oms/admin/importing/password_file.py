@@ -24,6 +24,7 @@ from oms.admin.new_names import LIKE_A_DATE
 from oms.admin.samples import random_password
 from oms.datafiles.text import DELIMITERS, cells_of
 from oms.errors import InvalidArgument, StorageError
+from oms.runtime.atomic_files import sync_folder
 from oms.runtime.output_files import check_replaceable, replaced_file
 
 _MODE: Final = 0o600
@@ -85,11 +86,7 @@ class PasswordFile:
                 if os.fstat(file.fileno()).st_mode & (stat.S_IRWXG | stat.S_IRWXO):
                     raise OSError("its file system cannot restrict a file to its owner")
                 file.write(text.getvalue().encode())
-            directory = os.open(self._path.parent, os.O_RDONLY | os.O_DIRECTORY)
-            try:
-                os.fsync(directory)
-            finally:
-                os.close(directory)
+            sync_folder(self._path.parent)
 
     def _is_unchanged(self, path: Path) -> bool:
         return _read(path) == self._content

@@ -24,13 +24,13 @@ from oms.cli.options import Data, Json
 from oms.cli.tables import print_tables, table
 from oms.cli.up_service import services_files
 from oms.datadir.cluster_file import read_cluster
-from oms.datadir.folder import STAGED_SUFFIX, write_whole
 from oms.datadir.processes import TIMETABLE
 from oms.errors import CommandRejected
 from oms.local.venue import LocalVenue
 from oms.messages.directory_parts import RowSelection
 from oms.messages.link import GetDirectory, Status, log_time_ns
 from oms.messages.views import Directory
+from oms.runtime.atomic_files import atomic_file, write_whole
 from oms.timetable.timetable import Change, Timetable
 from oms.timetable.timetable_file import END, READ, read_timetable, suspension
 
@@ -59,10 +59,9 @@ def set_timetable(
     with contextlib.closing(LocalVenue.open(data)) as venue, services_files(data):
         read_timetable(file, venue.folder.venue.time_zone)
         _require_process(venue, "the trading schedule was not changed")
-        given = venue.timetable.with_suffix(STAGED_SUFFIX)  # renamed when its process may read it
-        write_whole(given, file.read_bytes())
-        up_service.own(venue.folder.path)
-        given.rename(venue.timetable)
+        with atomic_file(venue.timetable) as installed:
+            installed.write(file.read_bytes())
+            up_service.own(venue.folder.path)  # The process must be able to read the new file.
         _void_commands_under_way(venue)
         up_metrics.keep(venue)
         _start_process(venue)

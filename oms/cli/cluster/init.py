@@ -13,7 +13,6 @@ from oms.cli.cluster import deploy_script, script
 from oms.cli.node_count import warn_if_even
 from oms.config import VenueConfig, load
 from oms.datadir.cluster_file import ClusterFile
-from oms.datadir.folder import write_whole
 from oms.local import administering
 from oms.local.gateway_files import API_PROTOCOLS
 from oms.local.site import (
@@ -25,6 +24,7 @@ from oms.local.site import (
     parse,
 )
 from oms.manual import with_full_paths
+from oms.runtime.atomic_files import write_whole
 
 app = typer.Typer()
 

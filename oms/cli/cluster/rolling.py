@@ -16,7 +16,7 @@ from oms.cli.cluster.transfer import transfer_leadership
 from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.datadir import listening
-from oms.datadir.folder import DataFolder, write_whole
+from oms.datadir.folder import DataFolder
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.errors import CommandRejected, InvalidConfiguration, VenueUnavailable
 from oms.local.health import LAG_MAX, Health, Verdict
@@ -24,6 +24,7 @@ from oms.local.health_clocks import clock_differs
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status
 from oms.node import kept_time
+from oms.runtime.atomic_files import write_whole
 from oms.runtime.system import is_listening
 
 TIMEOUT_S: Final = 120.0  # for each step

@@ -19,6 +19,7 @@ from typing import Final
 
 import msgspec
 
+from oms.runtime.atomic_files import Sync, write_whole
 from oms.testvenue.faults.kinds import FaultRequest, Target
 from oms.testvenue.faults.ledger import Ledger
 
@@ -54,9 +55,8 @@ class FaultFiles(Ledger):
         """Record a fault, and return it with its ticket."""
         request = msgspec.structs.replace(request, ticket=f"{time.time_ns()}-{os.getpid()}")
         self._folder.mkdir(exist_ok=True)
-        draft = self._folder / f"{request.ticket}.new"
-        draft.write_bytes(msgspec.json.encode(Filed(request, gateways, effect, protocols)))
-        draft.rename(self._path(request))
+        content = msgspec.json.encode(Filed(request, gateways, effect, protocols))
+        write_whole(self._path(request), content, mode=0o666, sync=Sync.NOTHING)
         return request
 
     def tickets(self) -> set[str]:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import msgspec
 
+from oms.runtime.atomic_files import Sync, write_whole
 from oms.testvenue.price_paths.messages import STATE_FILE, SavedState
 
 
@@ -20,6 +21,4 @@ def load(data: Path) -> SavedState:
 
 
 def save(data: Path, state: SavedState) -> None:
-    unfinished = data / f"{STATE_FILE}.new"
-    unfinished.write_bytes(msgspec.json.encode(state))
-    unfinished.replace(data / STATE_FILE)
+    write_whole(data / STATE_FILE, msgspec.json.encode(state), mode=0o666, sync=Sync.NOTHING)

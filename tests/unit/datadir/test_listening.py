@@ -12,6 +12,7 @@ from oms.datadir.folder import DataFolder, open_folder
 from oms.datadir.ports import free_ports
 from oms.local.new_venue import format_folder
 from oms.local.venue import LocalVenue
+from oms.runtime.addresses import split_address
 from oms.runtime.system import is_listening
 
 EMPTY = {"participants": [], "accounts": [], "users": [], "instruments": []}
@@ -134,3 +135,14 @@ def test_listener_on_ipv6_is_seen() -> None:
         pytest.skip("this machine has no IPv6")
     with socket.create_server(("::1", 0), family=socket.AF_INET6) as server:
         assert is_listening(os.getpid(), server.getsockname()[1])
+
+
+@pytest.mark.parametrize(
+    ("address", "parts"),
+    [
+        ("venue.example:9001", ("venue.example", "9001")), ("[::1]:9001", ("::1", "9001")),
+        ("::1:9001", ("::1", "9001")), ("*:*", ("*", "*")), ("9001", ("", "9001")),
+    ],
+)  # fmt: skip
+def test_an_address_is_split_into_a_bare_host_and_a_port(address, parts):
+    assert split_address(address) == parts

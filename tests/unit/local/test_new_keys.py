@@ -9,12 +9,13 @@ import pytest
 
 from oms.admin.samples import demo_config
 from oms.config import SettingsError
-from oms.datadir.folder import DataFolder, open_folder, write_whole
+from oms.datadir.folder import DataFolder, open_folder
 from oms.local import new_keys
 from oms.local.new_keys import change, drop_former, is_staged
 from oms.local.new_venue import format_folder
 from oms.local.site import make_site, parse
 from oms.replication import journal_folder
+from oms.runtime.atomic_files import write_whole
 from oms.transport import keys
 
 CONFIG = msgspec.structs.replace(demo_config(1), users=[])  # hashing passwords takes a while

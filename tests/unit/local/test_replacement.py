@@ -8,17 +8,11 @@ import pytest
 
 from oms.admin.samples import demo_config
 from oms.config import NodeSettings, SettingsError, load
-from oms.datadir.folder import (
-    REPLACING_FILE,
-    DataFolder,
-    load_gateway,
-    load_node,
-    open_folder,
-    sync_folder,
-)
+from oms.datadir.folder import REPLACING_FILE, DataFolder, load_gateway, load_node, open_folder
 from oms.local.new_venue import format_folder
 from oms.local.replacement import Replacement
 from oms.replication import journal_folder, vote_file
+from oms.runtime.atomic_files import sync_folder
 from oms.transport import keys
 from tests.support.journals import flip
 from tests.support.oms_command import oms_here
@@ -188,14 +182,14 @@ def interrupt(monkeypatch: pytest.MonkeyPatch, name: str, at: int) -> None:
         count()
         return rename(path, target)
 
-    def counted_sync(path: Path) -> None:
+    def counted_sync(path: Path, *, dir_fd: int | None = None) -> None:
         count()
-        sync_folder(path)
+        sync_folder(path, dir_fd=dir_fd)
 
     if name == "rename":
         monkeypatch.setattr(Path, "rename", counted_rename)
     else:
-        for room in ("local.replacement", "datadir.folder", "local.process_folders"):
+        for room in ("local.replacement", "runtime.atomic_files", "local.process_folders"):
             monkeypatch.setattr(f"oms.{room}.sync_folder", counted_sync)
 
 

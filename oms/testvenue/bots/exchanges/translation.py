@@ -9,6 +9,7 @@ from typing import Final
 
 import httptools
 
+from oms.runtime.addresses import split_address
 from oms.testvenue.bots.exchanges import credentials, frames
 from oms.testvenue.bots.exchanges.credentials import Headers, Key
 from oms.testvenue.bots.exchanges.names import Api, api_of
@@ -107,7 +108,7 @@ class _Requests:
     def on_message_complete(self) -> None:
         self.awaits_continue = False
         host = self._headers.get(b"host", b"").decode("latin-1")
-        self.api = api_of(host.partition(":")[0])
+        self.api = api_of(split_address(host)[0] or host)  # The port is optional.
         if self.api is None:
             raise Untranslatable(f"the Host header {host!r} does not name an exchange")
         target, headers, body = self._for_venue(self.api)
