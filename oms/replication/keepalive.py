@@ -10,8 +10,8 @@ from typing import Final
 from oms.replication.raft_messages import Current, encode
 
 CHECK_S: Final = 1.0
-# A keepalive is a message with term 0. That term is never newer than the receiver's, so release
-# 0.35.0 ignores the message.
+# A keepalive is a message with term 0. That term is never newer than the receiver's, so the
+# message changes no state.
 KEEPALIVE: Final = encode(Current(0))
 # After this many consecutive checks without a received frame, a link is reported as not working.
 DOUBTFUL_CHECKS: Final = 2
@@ -20,20 +20,15 @@ DEAD_CHECKS_MIN: Final = 5
 
 
 class Keepalive:
-    """Counts how long one link between nodes has been silent, and when it needs a keepalive.
-
-    `is_expected` is true once the peer has sent a keepalive. Silence counts only from then on.
-    """
+    """Counts how long one link between nodes has been silent, and when it needs a keepalive."""
 
     def __init__(self) -> None:
-        self.is_expected = False
         self.silent_checks = 0
         self._sent = self._received = 0
 
     def check(self, sent: int, received: int) -> bool:
         """Take the link's counts of frames, and return whether a keepalive must be sent now."""
-        is_silent = self.is_expected and received == self._received
-        self.silent_checks = self.silent_checks + 1 if is_silent else 0
+        self.silent_checks = self.silent_checks + 1 if received == self._received else 0
         is_due = sent == self._sent
         self._sent, self._received = sent + is_due, received
         return is_due

@@ -130,8 +130,7 @@ class Change(msgspec.Struct, frozen=True, array_like=True):
 class Replacements(_Message, frozen=True, tag=11):
     """The membership entries that the sender knows to be committed, the oldest first.
 
-    Releases before 0.31.0 reject this message. It is sent only in a cluster of more than three
-    nodes, in which those releases cannot commit a membership entry.
+    It is sent only in a cluster of more than three nodes.
     """
 
     changes: list[Change]
@@ -145,10 +144,7 @@ class Lineage(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Introduction(_Message, frozen=True, tag=12):
-    """The first message on a link, which is repeated when the admission or the lineage changes.
-
-    This message and the next two are sent only to a peer whose handshake has `ADMISSION_MARK`.
-    """
+    """The first message on a link, which is repeated when the admission or the lineage changes."""
 
     is_admitted: bool
     has_term: bool  # The sender's term is not 0.

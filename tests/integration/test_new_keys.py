@@ -25,7 +25,7 @@ from oms.local.venue import LocalVenue
 from oms.messages.records import RULES_KNOWN
 from oms.plane.log import LinkError
 from oms.plane.log_constants import FRAME_HEAD
-from oms.replication.raft_session import RaftSession
+from oms.replication.raft_session import RaftSession, new_nonce
 from oms.runtime.release import installed_version
 from oms.transport import keys, sockets
 from tests.support.http_client import fetch, url_of
@@ -54,7 +54,7 @@ def links(venue, key):
     names = frozenset(node.node_id for node in venue.nodes)
     session = RaftSession(
         cluster_id=int(venue.folder.venue.cluster_id, 16), key=key, own_id="n1", members=names,
-        dials="n3", nonce=bytes(16),
+        dials="n3", nonce=new_nonce(),
     )  # fmt: skip
     with socket.create_connection(split(venue.nodes[2].raft)) as wire:
         wire.sendall(session.start())

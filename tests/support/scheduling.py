@@ -35,7 +35,6 @@ LONG_IN_RELEASE: Final = (
     "tests/integration/test_http_page_random.py",
     "tests/integration/test_upgrade.py",
     "tests/hosts/test_new_python_services.py",
-    "tests/hosts/test_mixed_releases.py",
     "tests/integration/test_container.py",
     "tests/integration/test_measuring.py",
     "tests/integration/test_health_verdict.py",

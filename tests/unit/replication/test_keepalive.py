@@ -19,14 +19,3 @@ def test_a_silent_link_between_followers_is_reported_and_replaced(cluster):
     cluster.until(lambda: cluster.logs[other].status().unreachable == (one,), 3.5)
     cluster.until(lambda: cluster.logs[one]._transport._links.get(other, link) is not link, 4)
     cluster.until(lambda: cluster.logs[other].status().unreachable == (), 1)
-
-
-def test_a_peer_that_never_sends_keepalives_keeps_its_link(cluster):
-    """Followers of release 0.35.0 send each other nothing."""
-    one, other = cluster.begun().follower_names()
-    link = cluster.logs[one]._transport._links[other]
-    link.keepalive.is_expected = False
-    cluster.logs[other]._transport._keep_alive = lambda _link: None
-    run_for(cluster, 7)
-    assert cluster.logs[one]._transport._links[other] is link
-    assert cluster.logs[one].status().unreachable == ()

@@ -30,7 +30,7 @@ from oms.replication.raft_messages import (
     decode,
     encode,
 )
-from oms.replication.raft_session import RaftSession
+from oms.replication.raft_session import ADMISSION_MARK, RaftSession
 
 GOLDEN = json.loads((Path(__file__).parents[2] / "golden" / "raft_link.json").read_text())
 N6_FOR_N5 = Replaced("n5", "n6", "h:1", "h:2", "h:3", "h:4", "h:5", "key")
@@ -63,7 +63,7 @@ def session(own: str, dials: str | None) -> RaftSession:
         own_id=own,
         members=MEMBERS,
         dials=dials,
-        nonce=own.encode() * 8,
+        nonce=ADMISSION_MARK + own.encode() * 6,
     )
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from oms.plane.log import LinkError
 from oms.plane.log_constants import FRAME_HEAD, SEALED_HEAD, TAG_BYTES
-from oms.replication.raft_session import RaftSession
+from oms.replication.raft_session import ADMISSION_MARK, RaftSession, new_nonce
 
 KEY = b"k" * 32
 NAMES = ("n1", "n2", "n3")
@@ -22,7 +22,7 @@ def session(
         own_id=own,
         members=frozenset(NAMES),
         dials=dials,
-        nonce=(own + str(nonce)).encode().rjust(16, b"."),
+        nonce=ADMISSION_MARK + (own + str(nonce)).encode().rjust(12, b"."),
     )
 
 
@@ -122,11 +122,20 @@ def test_node_of_another_version_is_refused_and_the_cure_named() -> None:
         session("n2", None).handshake(bytes(hello))
 
 
+@pytest.mark.parametrize("old", ["n1", "n2"], ids=["dialer", "acceptor"])
+def test_a_node_without_the_admission_protocol_is_refused_by_name(old: str) -> None:
+    """Such a node would vote after its disk was emptied."""
+    ends = {"n1": session("n1", "n2"), "n2": session("n2", None)}
+    ends[old]._nonce = b"." * 16
+    with pytest.raises(LinkError, match=f"release of {old} is too old.*Stop all processes"):
+        connect(ends["n1"], ends["n2"])
+
+
 def test_node_with_another_list_of_nodes_is_refused() -> None:
     """Two lists could have two majorities: a change of nodes that reached one node only."""
     changed = RaftSession(
         cluster_id=7, key=KEY, own_id="n1", members=frozenset({"n1", "n2", "n4"}), dials="n2",
-        nonce=b"1" * 16,
+        nonce=new_nonce(),
     )  # fmt: skip
     with pytest.raises(LinkError, match="different list of nodes"):
         session("n2", None).handshake(body(changed.start()))
@@ -144,7 +153,7 @@ def test_frame_of_another_cluster_is_refused_though_its_seal_is_right() -> None:
 def test_node_that_may_not_dial_here_is_refused(name: str) -> None:
     """Only lower ids dial, so a reflected or unknown name is never accepted."""
     dialer = RaftSession(
-        cluster_id=7, key=KEY, own_id=name, members=frozenset(NAMES), dials="n2", nonce=b"1" * 16
+        cluster_id=7, key=KEY, own_id=name, members=frozenset(NAMES), dials="n2", nonce=new_nonce()
     )
     with pytest.raises(LinkError, match="may not connect"):
         session("n2", None).handshake(body(dialer.start()))

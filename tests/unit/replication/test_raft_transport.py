@@ -17,7 +17,7 @@ from oms.plane.log_constants import FRAME_HEAD
 from oms.replication.frame_stamps import FrameStamps
 from oms.replication.raft_link import Link
 from oms.replication.raft_messages import AppendEntries, Message, Vote
-from oms.replication.raft_session import RaftSession
+from oms.replication.raft_session import RaftSession, new_nonce
 from oms.replication.raft_transport import RaftTransport, RankedNode
 from tests.support.raft_cluster import free_addresses
 from tests.support.surroundings import no_file_left
@@ -239,7 +239,7 @@ def authenticated(wire: Wire, two: End) -> tuple[socket.socket, RaftSession]:
     """A socket on which n1's handshake is through, to send what n1 never would."""
     sock = wire.stranger()
     session = RaftSession(
-        cluster_id=7, key=KEY, own_id="n1", members=frozenset(NODES), dials="n2", nonce=b"n" * 16
+        cluster_id=7, key=KEY, own_id="n1", members=frozenset(NODES), dials="n2", nonce=new_nonce()
     )
     sock.sendall(session.start())
     sock.setblocking(False)
@@ -368,7 +368,7 @@ def test_a_frame_that_arrives_slowly_is_not_silence(wire, monkeypatch):
     one, two = wire.end("n1"), wire.end("n2")
     wire.until(lambda: one.seen == ["+n2"] and two.seen == ["+n1"])
     sending, receiving = (end.transport.steady_link(end.peer) for end in (one, two))
-    wire.until(lambda: receiving.keepalive.is_expected)
+    wire.until(lambda: receiving.session.frame_counts[1])
     sending.unsent.append(b"")  # The frame then waits in the queue, from which the test sends it.
     sending.unsent_bytes = 1
     one.transport.send(one.peer, AppendEntries(1, 0, 0, 0, [(1, bytes(1_000))]))
