@@ -191,8 +191,8 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
             The `Account`, which includes the effects of all earlier requests.
 
         Raises:
-            AccountUnavailable: The user may not read the account, or the gateway is too old to
-                report accounts.
+            AccountUnavailable: The user may not read the account, or a relay drops the
+                gateway's Debug packets.
             ClientError: The client is closed or cannot reconnect.
         """
         self._be_ready()

@@ -1,7 +1,7 @@
 """Derives the terms of a replace that changes only what the caller of `amend` has named.
 
 Called by `drafts.py`. Pure. The replace marks the other fields as unchanged. It also repeats their
-values, because an older gateway or rule version ignores the marks. If the client cannot know a
+values, because a rule version before 11 ignores the marks. If the client cannot know a
 value that it must repeat, the amendment raises ValueError instead of guessing.
 """
 

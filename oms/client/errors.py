@@ -89,7 +89,7 @@ class OrderRejected(ClientError):
 
 
 class AccountUnavailable(ClientError):
-    """The user may not read the account, or the gateway's release cannot report accounts."""
+    """The user may not read the account, or a relay drops the gateway's Debug packets."""
 
 
 class OrderStatusUnknown(ClientError):

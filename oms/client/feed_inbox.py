@@ -39,7 +39,7 @@ class FeedInbox:
             for topic, start in starts.items()
         }
         self.history = history
-        self.is_checked = False  # A node has reported the history, or is too old for that.
+        self.is_checked = False  # A node has reported the history.
         self._other_history: str | None = None
         self._is_restored = False
         self._oldest_offered: dict[bytes, int] = {}  # The earliest end of a gap, by topic.
@@ -91,6 +91,8 @@ class FeedInbox:
     def take_from_node(
         self, topic: bytes, found: FramesWithHistory, *, now: float, arrived_after: float
     ) -> None:
+        if found.history is None:
+            raise ValueError("the node does not report its history, so its release is too old")
         if self._is_restored or not self._check_history(topic, found.history, now):
             return
         stream = self.streams[topic]
@@ -110,23 +112,17 @@ class FeedInbox:
         self._oldest_offered.pop(topic, None)
         self._requests.accept(topic, is_end=not stream.is_behind, arrived_after=arrived_after)
 
-    def _check_history(self, topic: bytes, reported: str | None, now: float) -> bool:
-        """Return whether the response can be used. Nodes up to release 0.37.0 report nothing.
+    def _check_history(self, topic: bytes, reported: str, now: float) -> bool:
+        """Return whether the response can be used.
 
         A node that is still applying its log can report the history from before a restore.
         """
         if self.history in {None, reported}:
             self.history, self._other_history, self.is_checked = reported, None, True
             return True
-        if reported is None and self.is_checked and self._other_history is None:
-            return True
-        self._other_history = reported or self._other_history
-        if not self._requests.decline(topic, Obstacle.HISTORY, now):
-            return False
-        if self._other_history is None:
-            self.is_checked = True
-            return True
-        self._is_restored = reported is not None and self._requests.has_sound_server(topic, now)
+        self._other_history = reported
+        if self._requests.decline(topic, Obstacle.HISTORY, now):
+            self._is_restored = self._requests.has_sound_server(topic, now)
         return False
 
     def _skip(self, stream: TopicStream, first: int) -> None:

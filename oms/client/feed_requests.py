@@ -119,8 +119,6 @@ class FeedRequests:
             self._fail(request, Obstacle.BUSY, now)
             if self._follows:
                 self._links.redial(request.server)
-                # This is routine at a gateway of release 0.37.0 while the venue has no events.
-                request.awaited_until = now + CATCH_UP_S
         elif _best(request, ranks) != request.server:
             self._close(request)
         elif is_waiting and self._links.has_old_status(request.server, now):

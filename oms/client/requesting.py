@@ -339,7 +339,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
         """The number of decimals of each instrument's quantities, by symbol, for printing.
 
         The gateway sends the scales at login and after a change. A symbol that is missing has the
-        scale 0. For a gateway that is too old to send them, you can add entries yourself. Your
+        scale 0. If a relay drops the gateway's Debug packets, you can add entries yourself. Your
         entries do not affect how arguments are read.
         """
         return self.session.drafts.quantity_scales

@@ -63,12 +63,12 @@ def test_it_is_requested_again_if_the_response_breaks_off(monkeypatch):
     assert client.account() == expected
 
 
-def test_a_gateway_without_the_extension_causes_an_error():
+def test_a_relay_that_drops_debug_packets_causes_an_error():
     rig = Rig()
     rig.connect()
     request = rig.session.request_account("")
     rig.exchange()
-    with pytest.raises(AccountUnavailable, match="upgrade the venue"):
+    with pytest.raises(AccountUnavailable, match="a relay may drop Debug packets"):
         request.result()
 
 

@@ -52,7 +52,7 @@ class FakeNode:
         self.has = has  # first and last number it can replay
         self.reports_leading = False
         self.has_leader = True
-        self.history = None  # Like release 0.37.0, the node ignores the option by default.
+        self.history = "a" * 16
         self.is_busy = False
         self.is_silent = False
         self.status_delay_s = 0.0
@@ -162,7 +162,7 @@ class FakeNode:
         piece = [frame(one) for one in range(number, min(number + 10, last + 1))]
         self.sent += range(number, number + len(piece))
         answer = [piece, last, number + 10 > last]
-        if request.with_history and self.history:
+        if request.with_history:
             answer += [first if first > request.from_topic_seq > 0 else 0, self.history]
         self._reply([identity, request_id, b"1", msgspec.msgpack.encode(answer)])
 

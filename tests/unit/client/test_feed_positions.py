@@ -21,6 +21,7 @@ from oms.client import (
 from oms.messages.link import Status
 from oms.transport import key_probe, keys
 from oms.wire import frames
+from oms.wire.errors import ProtocolError
 from oms.wire.frames import FrameKind
 from tests.support.key_files import make_keys
 from tests.support.seeds import seed_of_this_run
@@ -170,7 +171,6 @@ def test_a_position_beyond_the_end_is_not_current(nodes, connect):
 @pytest.mark.parametrize("stored", [20, 36, 50])
 def test_a_position_from_another_history_is_reported(nodes, connect, stored):
     set_all(nodes, has=(11, 35))
-    nodes[1].history = None
     with connect(TOPIC, from_seq=stored, history=LOST_HISTORY) as feed:
         nodes[0].publish(frame(20))
         assert not feed.is_current
@@ -180,10 +180,17 @@ def test_a_position_from_another_history_is_reported(nodes, connect, stored):
         assert (take(feed, 25), feed.history) == (list(range(11, 36)), HISTORY)
 
 
-@pytest.mark.parametrize("reported", [(None, None, None), (HISTORY, LOST_HISTORY, LOST_HISTORY)])
-def test_older_or_lagging_nodes_are_not_taken_for_a_restore(nodes, connect, reported):
-    for node, history in zip(nodes, reported, strict=True):
-        node.history = history
+def test_a_node_that_reports_no_history_is_refused(nodes, connect):
+    set_all(nodes, history=None)
+    with (
+        pytest.raises(ProtocolError, match="release is too old"),
+        connect(TOPIC, from_seq=20, history=HISTORY) as feed,
+    ):
+        feed.next(WAIT_S)
+
+
+def test_lagging_nodes_are_not_taken_for_a_restore(nodes, connect):
+    set_all(nodes[1:], history=LOST_HISTORY)
     with connect(TOPIC, from_seq=20, history=HISTORY) as feed:
         assert (take(feed, 16), feed.history) == (list(range(20, 36)), HISTORY)
 

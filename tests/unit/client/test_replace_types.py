@@ -91,7 +91,7 @@ def test_a_trip_reduces_a_stop_order_whose_size_the_client_does_not_know(market,
     market.admin("limits", "GST", "--short-limit", "100")
     me.enter("ALDER", "SELL_SHORT", 100, None, terms=Terms(stop_price="100")).outcome(timeout=5)
     me.close()
-    # An older gateway can leave the client without a list of the open orders.
+    # A relay that drops Debug packets can leave the client without a list of the open orders.
     monkeypatch.setattr("oms.client.session.Session._apply_listing", lambda *_: None)
     me = market.client("GUEST", from_seq=0)
     market.admin("set-risk", "--account", "GST", "--max-day-fills", "1")

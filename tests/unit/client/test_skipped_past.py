@@ -122,18 +122,15 @@ def test_the_async_client_has_the_orders(market):
     assert market.run_async(main()) == (OrderState.CANCELED, 30)
 
 
-@pytest.mark.parametrize(
-    ("begin", "open_urns"), [(open_orders.BEGIN, [5]), (open_orders.BEGIN_ALL, [])]
-)
-def test_an_empty_list_ends_an_order_only_if_it_covers_today(begin, open_urns):
-    """A gateway of release 0.35.0 answers only `list orders`, and can omit today's orders."""
+def test_a_client_that_skips_the_past_requests_a_list_that_covers_today():
     session = Session("U", "P", make_order=Order, from_seq=7)
     session.connected(0)
     session.receive(soupbin.login_accepted(b"20260106", 7) + soupbin.live_from(8), 0)
     requests = session.take(0)
-    assert requests.index(open_orders.REQUEST_ALL) < requests.index(open_orders.REQUEST)
+    assert open_orders.REQUEST_ALL in requests
+    assert open_orders.REQUEST not in requests
     stream = m.Executed(2, 5, 10, 100_000, ord("A"), 1), m.AccountQueryResponse(2, 6)
-    answer = open_orders.packet(begin) + open_orders.write_end(7)
+    answer = open_orders.packet(open_orders.BEGIN_ALL) + open_orders.write_end(7)
     session.receive(answer + b"".join(soupbin.sequenced(ouch.encode(one)) for one in stream), 0)
     assert session.state is SessionState.LIVE
-    assert [order.urn for order in session.open_orders()] == open_urns
+    assert session.open_orders() == []
