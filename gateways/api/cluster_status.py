@@ -55,7 +55,7 @@ def cluster(venue: Venue) -> c.Cluster:
 
 def _current_nodes(known: Iterable[str], statuses: Iterable[Status]) -> list[str]:
     """Return the names of the known nodes that no other node has replaced, in their order."""
-    replaced = {one.old for status in statuses for one in status.replaced or ()}
+    replaced = {one.old for status in statuses for one in status.replaced}
     return sorted(set(known) - replaced)
 
 

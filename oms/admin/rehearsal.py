@@ -41,9 +41,8 @@ def _progress(ask: Ask, node_id: str, request: link.RehearseCapacity) -> link.Re
     try:
         return ask(node_id, request, link.Rehearsal, ANSWER_S)
     except NoAnswer:
-        obstacle = "does not respond"
+        # A raise of only the client order IDs needs no more than a majority of the nodes.
+        is_optional = raises_only_client_order_ids(request.command)
+        return link.Rehearsal(is_done=True, obstacle="" if is_optional else "does not respond")
     except RequestRefused as error:
-        obstacle = f"rejected the rehearsal ({error})"
-    # This raise needs only a majority, and works with nodes of 0.35.0, which cannot rehearse.
-    is_optional = raises_only_client_order_ids(request.command)
-    return link.Rehearsal(is_done=True, obstacle="" if is_optional else obstacle)
+        return link.Rehearsal(is_done=True, obstacle=f"rejected the rehearsal ({error})")

@@ -34,7 +34,7 @@ async def isolate_gateways(due: DueFault) -> str:
     gateway_count = GATEWAYS * len(protocols)
     await control.until(
         lambda statuses: any(
-            one.accepting and (one.order_gateways or 0) >= gateway_count for one in statuses
+            one.accepting and one.order_gateways >= gateway_count for one in statuses
         ),
         "an isolated gateway has not returned to the leader",
     )

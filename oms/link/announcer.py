@@ -1,7 +1,6 @@
 """Announces a gateway to every node, for `oms status`, `oms admin rules` and the health check.
 
-Called by the gateway's process at each tick. `connection_watch.py` reads the responses. A node of
-an older release rejects the request, which has no other effect.
+Called by the gateway's process at each tick. `connection_watch.py` reads the responses.
 """
 
 from collections.abc import Callable, Iterable

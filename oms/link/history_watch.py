@@ -29,8 +29,8 @@ class HistoryWatch:
         if term < led.term and not _was_overtaken(status, by=led):
             return f"{name} leads in term {term}, but had already reached term {led.term}"
         known = self._leader or status
-        # `founders` has the nodes and disks with which the log began. A leader of an older release
-        # reports none.
+        # `founders` has the nodes and disks with which the log began. It is empty if the log has no
+        # record of them.
         if status.founders != known.founders:
             for founder, disk in status.founders:
                 if dict(known.founders).get(founder, disk) != disk:

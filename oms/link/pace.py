@@ -55,8 +55,8 @@ class Pace:
         self._event_seq = 0
         self._idle_from_ns = 0
         self._ticked_ns = 0
-        # This is when each node's last sparse (low-rate) status arrived. A node of an older release
-        # sends none.
+        # This is when each node's last sparse (low-rate) status arrived. The gateway subscribes to
+        # every status of a silent node, so that the node is noticed as soon as it returns.
         self._sparse_heard_ns: dict[str, int] = {}
         # The gateway subscribes to only the sparse (low-rate) statuses of these nodes.
         self._sparse_ids: set[str] = set()

@@ -73,7 +73,7 @@ def nodes_to_accept(statuses: Sequence[Status], node_count: int) -> list[Status]
 
 def is_clock_apart(status: Status) -> bool:
     """Whether a node's clock disagrees with its host's, with the others' or with the log's time."""
-    gaps_ns = (status.refused_step_ns, abs(status.clock_skew_ns), status.log_ahead_ns or 0)
+    gaps_ns = (status.refused_step_ns, abs(status.clock_skew_ns), status.log_ahead_ns)
     return max(gaps_ns) > APART_NS
 
 

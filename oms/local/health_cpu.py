@@ -15,7 +15,7 @@ _NS_PER_MS: Final = 1_000_000
 
 def cpu_findings(leader: Status | None) -> Iterator[Finding]:
     """A sync can also delay the leader, so its time is added to the limit."""
-    if leader is not None and leader.wake_delay_ns >= WAKE_DELAY_NS_MAX + (leader.sync_ns or 0):
+    if leader is not None and leader.wake_delay_ns >= WAKE_DELAY_NS_MAX + leader.sync_ns:
         yield Finding(
             leader.node_id,
             f"lacks CPU time, which delays orders by about {leader.wake_delay_ns // _NS_PER_MS} ms",

@@ -38,12 +38,12 @@ class Push(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 def log_time_ns(status: Status) -> int:
     """The log's time at the time of a status."""
-    return status.timestamp_ns + (status.log_ahead_ns or 0)
+    return status.timestamp_ns + status.log_ahead_ns
 
 
 def by_name(status: Status) -> dict[str, object]:
     """Convert a status for JSON output: in messages its fields have no names."""
-    replaced = [msgspec.structs.asdict(one) for one in status.replaced or ()]
+    replaced = [msgspec.structs.asdict(one) for one in status.replaced]
     lost = [msgspec.structs.asdict(one) for one in status.lost_entries]
     return msgspec.structs.asdict(status) | {"replaced": replaced, "lost_entries": lost}
 
@@ -70,7 +70,7 @@ class GetDirectory(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=2
     """-> Directory, with the applied index it was read at (at least `min_index`).
 
     With `wanted`, the response is a part. With `changed_after_seq` instead, it has at least the
-    rows that changed after that event, or is whole. Releases up to 0.35.0 always return the whole.
+    rows that changed after that event, or is whole.
     """
 
     min_index: int = 0
@@ -123,7 +123,7 @@ class GetAccount(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=6):
     account_id: int
     min_index: int = 0
     linearizable: bool = False
-    # Only the positions in these instruments are needed. Releases up to 0.35.0 return all.
+    # Only the positions in these instruments are needed.
     instrument_ids: tuple[U32, ...] | None = None
 
 
@@ -156,7 +156,7 @@ class GetTotals(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=10):
     """-> Totals, which show that no money and no shares are lost.
 
     With `issued_of`, the response has only `cash_issued` and these instruments' `shares_issued`,
-    and the node does not add up the accounts. Releases up to 0.35.0 always return all totals.
+    and the node does not add up the accounts.
     """
 
     min_index: int = 0
@@ -193,7 +193,7 @@ class FollowTopic(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=14
 
     topic: str
     from_topic_seq: int
-    with_history: bool = False  # A node returns FramesWithHistory, except up to release 0.37.0.
+    with_history: bool = False  # A node then returns FramesWithHistory.
 
 
 class ReplayLog(msgspec.Struct, frozen=True, array_like=True, gc=False, tag=15):
@@ -233,8 +233,8 @@ class AnnounceGateway(msgspec.Struct, frozen=True, array_like=True, gc=False, ta
     release: Annotated[str, msgspec.Meta(max_length=255)]
     rules_known: int  # the highest rule version that its release supports
     is_connected: bool = True  # It also has its connections for this node's commands and events.
-    takes_orders: bool = True  # A market data gateway sends False, except up to release 0.36.0.
-    key_name: str = ""  # The node names the sender's key here, except up to release 0.36.0.
+    takes_orders: bool = True  # A market data gateway sends False.
+    key_name: str = ""  # The node names the sender's key here.
     is_history_failing: bool = False  # The gateway's child cannot update the reporting database.
 
 
@@ -399,7 +399,7 @@ class Orders(msgspec.Struct, frozen=True, array_like=True):
 
     applied_index: int
     orders: list[OrderView]
-    session: SessionView | None = None  # if it was requested, and the node's release supports it
+    session: SessionView | None = None  # if it was requested
     # The quantity that has priority over each order, likewise. None stands for no place in a book.
     ahead: list[int | None] | None = None
     event_seq: int = 0  # This is the last event that the list includes.
@@ -418,8 +418,8 @@ class Entries(msgspec.Struct, frozen=True, array_like=True):
     entries: list[Entry]
     first_index: int  # the first that this node has
     applied_index: int  # no entry between the last one here and this index is missing
-    is_end: bool = False  # The node has applied no later entry. Older releases do not report this.
-    is_from_leader: bool = False  # Releases up to 0.35.0 do not report this.
+    is_end: bool = False  # The node has applied no later entry.
+    is_from_leader: bool = False
 
 
 class StoredNames(msgspec.Struct, frozen=True, array_like=True):
@@ -501,14 +501,14 @@ class Announced(msgspec.Struct, frozen=True, array_like=True):
     """The node has recorded a gateway's announcement."""
 
     lacks_pushes: bool = False  # The node leads, but has received no recent push from the gateway.
-    lease_ns: int = 0  # The node's gateway lease, or 0 if its release does not report it.
+    lease_ns: int = 0  # The node's gateway lease.
 
 
 class Gateways(msgspec.Struct, frozen=True, array_like=True):
     """The gateways from which a node has received something in the last few seconds."""
 
     announced: list[AnnounceGateway]  # the latest announcement last
-    unannounced: int  # gateways with a lease but no announcement; only the leader counts them
+    unannounced: int = 0  # Release 0.39.0 cannot decode the message without a second field.
 
 
 class Refusal(msgspec.Struct, frozen=True, array_like=True):

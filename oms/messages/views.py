@@ -126,10 +126,9 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     earlier_scales: tuple[tuple[int, int], ...] = ()
     is_delisted: bool = False
     dividend_count: int = 0  # It changes with each dividend. After 65,535, it continues at 1.
-    # A node of release 0.37.0 does not report the following fields, which are then None.
-    has_bands: bool | None = None
-    volatility_auction_ns: int | None = None  # The duration that was set with the bands, or 0.
-    has_auction_end: bool | None = None  # The present auction has an end time, or is ending.
+    has_bands: bool = False
+    volatility_auction_ns: int = 0  # The duration that was set with the bands, or 0.
+    has_auction_end: bool = False  # The present auction has an end time, or is ending.
 
     def __eq__(self, other: object) -> bool:
         """Compare only the present state, so that an instrument equals itself after a reset."""
@@ -146,9 +145,9 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
             self,
             earlier_scales=(),
             dividend_count=0,
-            has_bands=None,
-            volatility_auction_ns=None,
-            has_auction_end=None,
+            has_bands=False,
+            volatility_auction_ns=0,
+            has_auction_end=False,
         )
         return msgspec.structs.astuple(present)
 

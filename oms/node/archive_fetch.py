@@ -22,9 +22,9 @@ from oms.runtime import children
 from oms.runtime.process_log import Log
 
 MARKER: Final = "fetch-archive"
-# The fetching process exits with this code if the remaining days can only be on nodes that run an
-# older release or have unknown keys.
-EXIT_UNSUPPORTED: Final = 3
+# The fetching process exits with this code if the remaining days can only be on nodes whose keys
+# are unknown.
+EXIT_UNKNOWN_KEYS: Final = 3
 _MODULE: Final = "oms.backup.fetching"
 _POLL_S: Final = 0.1
 _RETRY_MAX_S: Final = 30.0
@@ -84,9 +84,9 @@ class ArchiveFetch:
             if status is None or status.outputs_missing or status.leader_id is None:
                 time.sleep(_POLL_S)
             elif exit_code := self._fetch(status):
-                # A fetch that other nodes do not support is not reported as pending, because the
-                # upgrade that would fix it waits for a healthy cluster.
-                self.is_pending = exit_code != EXIT_UNSUPPORTED
+                # A fetch that lacks the other nodes' keys is not reported as pending, because a
+                # rolling restart with those keys waits for a healthy cluster.
+                self.is_pending = exit_code != EXIT_UNKNOWN_KEYS
                 time.sleep(retry_s)
                 retry_s = min(2 * retry_s, _RETRY_MAX_S)
         self.is_pending = False

@@ -2,7 +2,7 @@
 
 `queries.py` calls this pure module. A gateway that did the same would have to fetch the events of
 all accounts. A gateway still does this work for messages that were carried over a sequence reset,
-for very large log entries, and with nodes of older releases.
+and for very large log entries.
 """
 
 from collections.abc import Callable

@@ -60,8 +60,8 @@ class DiskWatch:
         followers.
         """
         able = [one for one in followers if one.sync_ns and one.may_lead and one.room == ROOM_AMPLE]
-        fastest = min(able, key=lambda one: one.sync_ns or 0, default=None)
-        if fastest is None or not is_much_slower(self.sync_ns, fastest.sync_ns or 0):
+        fastest = min(able, key=lambda one: one.sync_ns, default=None)
+        if fastest is None or not is_much_slower(self.sync_ns, fastest.sync_ns):
             self._slow_count = 0
             return None
         if not self._slow_count:

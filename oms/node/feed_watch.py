@@ -81,7 +81,7 @@ class FeedWatch:
         has_new_entries = own.applied_index > self._applied_index
         self._applied_index = own.applied_index
         has_faster_peer = _is_following(own) and any(
-            one.sync_ns and _is_following(one) and is_much_slower(own.sync_ns or 0, one.sync_ns)
+            one.sync_ns and _is_following(one) and is_much_slower(own.sync_ns, one.sync_ns)
             for one in peers
         )
         if not has_faster_peer:

@@ -19,7 +19,7 @@ DISTRUST_NS: Final = 600_000_000_000
 
 
 class GatewayList:
-    """Records the gateways' announcements, and compares them with the leader's gateway leases."""
+    """Records the gateways' announcements, and counts the order gateways that reach this node."""
 
     def __init__(self, leases: Leases) -> None:
         self._leases = leases
@@ -77,18 +77,14 @@ class GatewayList:
         running = {gateway_id for name, gateway_id in newest.items() if name not in signaled}
         return self._latest.keys() - running
 
-    def current(self, now_ns: int, *, is_leader: bool) -> Gateways:
-        """Return the gateways with unexpired announcements, and how many others hold a lease.
-
-        That number is 0 on a follower, because only the leader's leases are up to date.
-        """
-        # An announcement stays valid for longer than the lease, so that a gateway that has exited
-        # is never counted as holding a lease without an announcement.
+    def current(self, now_ns: int) -> Gateways:
+        """Return the gateways with unexpired announcements."""
+        # An announcement stays valid for longer than the lease, so that a gateway is listed for as
+        # long as it may have sessions.
         valid_ns = self._leases.lease_ns + GATEWAY_LEASE_NS
         valid = [
             one if now_ns - at_ns <= CONNECTED_NS else replace(one, is_connected=False)
             for at_ns, one in self._latest.values()
             if now_ns - at_ns <= valid_ns
         ]
-        unannounced = self._leases.gateway_ids - {one.gateway_id for one in valid}
-        return Gateways(valid, len(unannounced) if is_leader else 0)
+        return Gateways(valid)

@@ -50,4 +50,4 @@ def with_gateways(followers: Iterable[Status]) -> list[Status]:
     able = [
         one for one in followers if one.order_gateways and one.may_lead and one.room == ROOM_AMPLE
     ]
-    return sorted(able, key=lambda one: (-(one.order_gateways or 0), one.sync_ns or 0, one.node_id))
+    return sorted(able, key=lambda one: (-one.order_gateways, one.sync_ns, one.node_id))

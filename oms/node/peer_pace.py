@@ -33,7 +33,8 @@ class PeerPace:
     def is_sparse_enough(self, peer: Peer, now_ns: int) -> bool:
         """Return whether this node is idle, and can do with the peer's sparse (low-rate) statuses.
 
-        The peer must have sent one recently, because an older release publishes none.
+        The peer must have sent one recently, so that a silent peer is noticed with its first status
+        when it returns.
         """
         heard_ns = peer.sparse_heard_ns
         has_sparse = heard_ns is not None and now_ns - heard_ns < SPARSE_OVERDUE_NS

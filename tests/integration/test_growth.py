@@ -12,7 +12,6 @@ import pytest
 from oms.client import Client
 from oms.client.errors import OrderRejected
 from oms.local import LocalVenue
-from oms.messages.rule_versions import RULES_GROWTH
 from tests.support import released
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(1_800)]
@@ -120,10 +119,8 @@ def test_a_released_venue_with_a_full_table_is_upgraded_and_enlarged(oms, tmp_pa
         enter(buyer, "OAK", "BUY", 5, "10")
         with pytest.raises(OrderRejected, match="CAPACITY"):
             enter(buyer, "ELM", "BUY", 1, "10")
-    oms("admin", "capacity", "--client-order-ids", 2_000_000)
-    oms("cluster", "restart")
-    assert "oms admin rules" in oms("admin", "capacity", "--positions", 8, code=1)
-    oms("admin", "rules", RULES_GROWTH)
+    oms("down")
+    oms("up")
     oms("admin", "capacity", "--positions", 8)
     with (
         Client.connect(venue.gateway_addresses, "FIRST", PASSWORD) as buyer,

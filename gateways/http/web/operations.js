@@ -145,7 +145,7 @@ async function send(name, values) {
   } catch (error) {
     if (isUnknown(error) || isTurnedAway(error)) {
       const deadlines = isOnlyCopy ? [error.deadline] : [error.deadline, earlier.deadline];
-      unsettled.set(request, {key, deadline: deadlines.sort().at(-1)}); // A missing deadline sorts last.
+      unsettled.set(request, {key, deadline: deadlines.sort().at(-1)});
     } else if (isOnlyCopy && (error.applied !== undefined || error.status === 400)) unsettled.delete(request);
     if (unsettled.has(request)) report("warn", "The outcome is not known.", "Send the same values again. They take effect only once.");
     else report("sell", withFormNames(error.message));

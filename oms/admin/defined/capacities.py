@@ -145,8 +145,6 @@ class SetCapacity(Operation[Result], frozen=True, kw_only=True):
     ] = False
 
     def reads(self, names: Names) -> Sequence[Read]:
-        if self._is_for_any_rule_version() or names.directory.rule_version < RULES_GROWTH:
-            return []
         return GetCapacity().reads(names)
 
     def plan(self, facts: Facts) -> Plan[Result]:
@@ -155,21 +153,17 @@ class SetCapacity(Operation[Result], frozen=True, kw_only=True):
             why = "at least one size is required, such as --positions"
             raise wrong(_NOT_RAISED, why, "positions")
         usage = {Table(one.table): one for found in facts.views(link.Usage) for one in found.tables}
-        if not self._is_for_any_rule_version():
+        if sizes.keys() != {Table.CLIENT_ORDER_IDS}:
             _check_rule_version(facts.directory.rule_version)
-            _check_sizes(sizes, usage)
-            if facts.directory.is_day_open and not self.now and sizes.keys() - _WITHOUT_REBUILD:
-                _check_pause(usage)
+        _check_sizes(sizes, usage)
+        if facts.directory.is_day_open and not self.now and sizes.keys() - _WITHOUT_REBUILD:
+            _check_pause(usage)
         listed = ", ".join(f"{size:,} {CONTENTS[table]}" for table, size in sizes.items())
         command = ac.SetCapacity(*UNSIGNED, **{key_of(one): size for one, size in sizes.items()})
         return one_step(f"the capacity is {listed}", command, notes=list(_notes(sizes, usage)))
 
     def _sizes(self) -> dict[Table, int]:
         return {table: size for table in Table if (size := getattr(self, name_of(table)))}
-
-    def _is_for_any_rule_version(self) -> bool:
-        """A leader of release 0.35.0 can raise the client order IDs, but reports no usage."""
-        return self._sizes().keys() == {Table.CLIENT_ORDER_IDS}
 
 
 def _check_rule_version(version: int) -> None:

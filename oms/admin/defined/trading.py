@@ -290,7 +290,7 @@ class SetBands(Operation[Result], frozen=True, kw_only=True):
 
     def plan(self, facts: Facts) -> Plan[Result]:
         now = facts.names.instrument(self.symbol)
-        kept_ns = now.volatility_auction_ns or 0
+        kept_ns = now.volatility_auction_ns
         duration_ns = kept_ns if self.seconds is None else round(self.seconds * _NS_PER_S)
         return one_step(
             f"price bands of {self.symbol}: static {self.static}, dynamic {self.dynamic} basis"

@@ -18,7 +18,7 @@ _DAY_NS: Final = 24 * 3_600 * NS
 
 def endless_auctions(directory: views.Directory) -> Iterator[Finding]:
     for instrument in directory.instruments:
-        if instrument.phase == Phase.VOLATILITY_AUCTION and instrument.has_auction_end is False:
+        if instrument.phase == Phase.VOLATILITY_AUCTION and not instrument.has_auction_end:
             symbol = instrument.symbol.strip(BLANKS)
             yield Finding(
                 f"instrument {symbol}",

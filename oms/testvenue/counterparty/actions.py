@@ -366,7 +366,7 @@ class Actions:
             raise CommandRejected(
                 what=what,
                 why=f"the leader does not accept the counterparty's orders ({error})",
-                do="use a test venue on one host, whose nodes all run this release",
+                do="use a test venue on one host",
                 read=READ,
             ) from error
         events = self.catch_up()

@@ -1,7 +1,6 @@
 """Selects the rows of the directory that an action needs, and finds rows in the response. Pure.
 
-An action therefore costs the same in a venue of any size. A node of an older release responds with
-the whole directory, in which the same rows are found.
+An action therefore costs the same in a venue of any size.
 """
 
 from collections.abc import Iterable

@@ -59,7 +59,7 @@ class CounterpartySession(AdminSession):
                     continue
                 if str(error).endswith(link.BOOK_CHANGED):
                     return False
-                if link.NO_TEST_VENUE in str(error) or "invalid request" in str(error):
+                if link.NO_TEST_VENUE in str(error):
                     raise
             break
         else:

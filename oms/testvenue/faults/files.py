@@ -81,7 +81,7 @@ class FaultFiles(Ledger):
 
     def remove(self, request: FaultRequest) -> bool:
         try:
-            if request.ticket:  # A program of an older release sends none.
+            if request.ticket:  # A fault that happens at once has no file.
                 self._path(request).unlink()
         except FileNotFoundError:
             return False

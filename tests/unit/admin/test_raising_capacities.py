@@ -158,8 +158,8 @@ def test_a_rehearsal_may_take_as_long_as_its_node_responds(monkeypatch):
     assert len(minutes) == 60
 
 
-def test_client_order_ids_are_rehearsed_by_the_nodes_that_can():
-    responses = {"n1": NoAnswer(), "n2": RequestRefused("unknown request")}
+def test_client_order_ids_are_rehearsed_by_the_nodes_that_respond():
+    responses = {"n1": NoAnswer(), "n2": RequestRefused("no")}
 
     def ask(node_id, *_):
         if node_id in responses:
@@ -167,8 +167,9 @@ def test_client_order_ids_are_rehearsed_by_the_nodes_that_can():
         return link.Rehearsal(is_done=True, obstacle="is small")
 
     command = ac.SetCapacity(0, 0, 0, 0, client_order_ids_max=2_000_000)
-    assert rehearse(ask, ["n1", "n2"], command) == []
-    assert rehearse(ask, ["n1", "n2", "n3"], command) == ["n3 is small"]
+    assert rehearse(ask, ["n1"], command) == []
+    assert rehearse(ask, ["n1", "n2"], command) == ["n2 rejected the rehearsal (no)"]
+    assert rehearse(ask, ["n1", "n3"], command) == ["n3 is small"]
 
 
 @pytest.mark.parametrize(("available", "passes"), [(2_000_000, True), (1_999_999, False)])

@@ -98,6 +98,8 @@ class FakeVenue:
                 reply = link.Usage(self.engine.applied_index, self.engine.usage())
             case link.GetTotals():
                 reply = self.engine.totals()
+            case link.RehearseCapacity():
+                reply = link.Rehearsal(is_done=True)
             case _:
                 raise RequestRefused("not offered")
         assert isinstance(reply, answer)

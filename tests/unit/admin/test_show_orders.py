@@ -1,7 +1,4 @@
-"""`oms admin show orders` reads only the user's sessions, unless the node is of release 0.35.0."""
-
-import pytest
-from msgspec.structs import replace
+"""`oms admin show orders` reads only the user's sessions."""
 
 from oms.client import Terms
 from oms.messages import link
@@ -23,25 +20,21 @@ BIDS = (
 AHEAD = {1: 500 + 100 + 2 + 7 + 3 + 20, 2: 500 + 10, 3: 500 + 10 + 2 + 7, 4: 0, 5: None}
 
 
-@pytest.mark.parametrize("old", ["never", "always", "after the directory"])
-def test_the_quantities_ahead_are_the_same_with_either_release(monkeypatch, old):
+def test_the_quantities_ahead_need_no_other_users_orders(monkeypatch):
     market = quoted_market()
     for user, quantity, price, terms in BIDS:
         with market.client(user) as client:
             client.enter("AA", "BUY", quantity, price, terms=Terms(**terms)).outcome(1)
     answer, asked = Queries.answer, set()
 
-    def answer_as_release(self, request, *more):
+    def record(self, request, *more):
         if isinstance(request, link.GetOpenOrders):
             asked.add(request.session_id)
-            request = replace(request, with_ahead=request.with_ahead and old == "never")
-        elif isinstance(request, link.GetDirectory) and old == "always":
-            request = replace(request, wanted=None)
         return answer(self, request, *more)
 
-    monkeypatch.setattr(Queries, "answer", answer_as_release)
+    monkeypatch.setattr(Queries, "answer", record)
     found = market.administrator.orders("A")
     assert {one.leaves_qty: found.ahead[one.order_id] for one in found.orders} == AHEAD
     directory = market.administrator.directory()
     users = {one.user_id for one in directory.sessions if one.session_id in asked}
-    assert len(users) == (1 if old == "never" else 3)
+    assert len(users) == 1

@@ -1,7 +1,6 @@
 """An operation or query has the same outcome with its wanted rows as with the whole directory."""
 
 import pytest
-from msgspec.structs import replace
 
 from oms.admin import InvalidField, fields
 from oms.admin.capacity import check_capacity
@@ -198,16 +197,14 @@ def test_an_example_gets_no_more_rows_in_a_larger_venue(tmp_path):
     assert [rows(*one) for one in examples] == before
 
 
-@pytest.fixture(params=["present", "0.35.0"])
-def market(request, monkeypatch):
-    """A market that records its requests. A node of 0.35.0 ignores the selection of rows."""
+@pytest.fixture
+def market(monkeypatch):
+    """A market that records its requests."""
     ask, made = InMemory.ask, Market()
     made.requests = []
 
     def record(self, node_id, asked, answer, timeout_s):
         made.requests.append(asked)
-        if request.param == "0.35.0" and isinstance(asked, link.GetDirectory):
-            asked = replace(asked, wanted=None)
         return ask(self, node_id, asked, answer, timeout_s)
 
     monkeypatch.setattr(InMemory, "ask", record)

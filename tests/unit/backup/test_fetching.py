@@ -14,7 +14,7 @@ from oms.backup.remote_files import RemoteFiles
 from oms.datadir.folder import load_node
 from oms.messages.link import Replaced
 from oms.node import stored_files
-from oms.node.archive_fetch import EXIT_UNSUPPORTED, MARKER, Task
+from oms.node.archive_fetch import EXIT_UNKNOWN_KEYS, MARKER, Task
 from oms.replication import snapshot_file
 from oms.runtime.process_log import Log
 from oms.transport import keys
@@ -27,15 +27,12 @@ LOG = Log("n1", io.StringIO())
 def task(stopped, out):
     shutil.rmtree(archive_a_day(stopped, out))
     (stopped.node().path / MARKER).touch()
-    status = SimpleNamespace(events_base=0, replaced=None, leader_id="n1", of_other_history=())
+    status = SimpleNamespace(events_base=0, replaced=(), leader_id="n1", of_other_history=())
     return Task(load_node(stopped.folder, "n1"), status)
 
 
-@pytest.mark.parametrize(
-    ("error", "exit_code"),
-    [(NoAnswer("n2"), 1), (RequestRefused("invalid request"), EXIT_UNSUPPORTED)],
-)
-def test_the_work_remains_until_the_other_node_responds(stopped, task, error, exit_code):
+@pytest.mark.parametrize("error", [NoAnswer("n2"), RequestRefused("not now")])
+def test_the_work_remains_until_the_other_node_responds(stopped, task, error):
     errors, marker = [error], stopped.node().path / MARKER
 
     def ask(name, request, *_):
@@ -44,7 +41,7 @@ def test_the_work_remains_until_the_other_node_responds(stopped, task, error, ex
         return stored_files.answer(stopped.node(name).path, request)
 
     sources = [RemoteFiles(SimpleNamespace(ask=ask), "n2")]
-    assert (fetch(task, sources, LOG), marker.exists()) == (exit_code, True)
+    assert (fetch(task, sources, LOG), marker.exists()) == (1, True)
     assert (fetch(task, sources, LOG), marker.exists()) == (0, False)
     batches = [one.batch for one in entries_of(stopped.node())]
     assert batches == [one.batch for one in stopped.entries]
@@ -53,7 +50,7 @@ def test_the_work_remains_until_the_other_node_responds(stopped, task, error, ex
 def test_a_node_of_another_history_is_not_a_source(stopped, task):
     task.status.of_other_history = ("n2",)
     assert peers_of(task, LOG) == []
-    assert fetch(task, [], LOG) == EXIT_UNSUPPORTED
+    assert fetch(task, [], LOG) == EXIT_UNKNOWN_KEYS
     assert (stopped.node().path / MARKER).exists()
 
 
@@ -62,7 +59,7 @@ def test_a_successor_is_a_source_once_its_key_is_known(stopped, task):
     address = msgspec.structs.astuple(task.settings.nodes[1])[1:]
     task.status.replaced = (Replaced("n2", "n3", *address, public.decode()),)
     assert peers_of(task, LOG) == []
-    assert fetch(task, [], LOG) == EXIT_UNSUPPORTED
+    assert fetch(task, [], LOG) == EXIT_UNKNOWN_KEYS
     (stopped.folder.keys / keys.public_file(keys.node_name("n3"))).write_bytes(public)
     assert [one.node_id for one in peers_of(task, LOG)] == ["n3"]
 

@@ -18,6 +18,7 @@ from oms.backup.followed import Appender, time_of_batch
 from oms.backup.following import Follower
 from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
+from oms.backup.remote_files import RemoteFiles
 from oms.backup.watching import Watch
 from oms.bounds import EVENT_BYTES
 from oms.chaos.disk.fuse import why_not
@@ -30,6 +31,7 @@ from oms.messages import link
 from oms.node import stored_files
 from oms.node.engine import make_engine
 from oms.replication.journal_reader import no_progress
+from oms.replication.stored_log import StoredLog
 from oms.runtime.process_log import Log
 from oms.transport import keys
 from tests.support.backups import convert_to_format_1
@@ -46,7 +48,7 @@ class Nodes:
     foreign = ()
 
     def __init__(self, stopped):
-        self.archives, self.replaced = {}, None
+        self.archives, self.replaced = {}, ()
         self._entries = stopped.entries
         self.applied = dict.fromkeys(self.node_ids, stopped.last_index)
         self.first = dict.fromkeys(self.node_ids, 1)
@@ -62,7 +64,7 @@ class Nodes:
             raise NoAnswer(name)
         if isinstance(request, link.ListStored | link.ReadStored):
             if name not in self.archives:
-                raise RequestRefused("invalid request")  # An older release responds like this.
+                raise RequestRefused("its files cannot be read")
             return stored_files.answer(self.archives[name], request)
         applied = self.applied[name]
         if isinstance(request, link.GetStatus):
@@ -169,7 +171,16 @@ def test_only_a_leader_resets_the_lag(stopped, out, nodes):
 
 
 @pytest.mark.usefixtures("base")
-def test_a_gap_is_reported(stopped, out, nodes):
+def test_a_gap_is_reported(stopped, out, nodes, monkeypatch):
+    index_files = StoredLog.__init__
+
+    def without_the_archive(log, files, *more, **options):
+        index_files(log, files, *more, **options)
+        if isinstance(files, RemoteFiles):
+            log.base_index = stopped.middle_index + 1
+
+    monkeypatch.setattr(StoredLog, "__init__", without_the_archive)
+    nodes.archives = dict.fromkeys(nodes.node_ids, stopped.node().path)
     nodes.first = dict.fromkeys(nodes.node_ids, stopped.middle_index + 2)
     with pytest.raises(SettingsError, match="the nodes have archived the entries"):
         follow(out, nodes)

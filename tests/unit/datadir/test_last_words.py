@@ -7,7 +7,7 @@ import pytest
 from oms.datadir.last_words import Ending, ending, readable
 
 PAGE = "docs/operating.md, Start a venue"
-REFUSAL = f"what: journal damaged\nwhy:  a bit\ndo:   delete nothing\nread: {PAGE}"
+REFUSAL = f"error:  journal damaged\ndetail: a bit\nhint:   delete nothing\nsee:    {PAGE}"
 
 
 def line(level: str, event: str, **values: object) -> str:

@@ -7,10 +7,17 @@ from oms.gateways.binary.session import Session, State
 from oms.gateways.tcp.actions import Action, CheckPassword, Close
 from oms.link.directory import DirectoryIndex
 from oms.link.window import LoggedIn
-from oms.messages.enums import Entitlement, EventKind, Protocol
+from oms.messages.enums import CredentialKind, Entitlement, EventKind, Protocol
 from oms.messages.event_records import EVENT
 from oms.messages.passwords import hash_password
-from oms.messages.views import Directory, FirmView, InstrumentView, SessionView, UserView
+from oms.messages.views import (
+    CredentialView,
+    Directory,
+    FirmView,
+    InstrumentView,
+    SessionView,
+    UserView,
+)
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 
@@ -26,6 +33,8 @@ NOT_AFTER_NS = 99
 
 def directory(*, bits: int = Entitlement.ENTER, date: int = DATE) -> DirectoryIndex:
     """A venue with one instrument and one OUCH user, MM01 with the password secret."""
+    verifier = hash_password(b"secret", SALT)
+    password = CredentialView(0, CredentialKind.OUCH_PASSWORD, SALT, verifier)
     return DirectoryIndex(
         Directory(
             applied_index=1,
@@ -35,7 +44,7 @@ def directory(*, bits: int = Entitlement.ENTER, date: int = DATE) -> DirectoryIn
             is_day_open=True,
             instruments=[InstrumentView(1, "OAK", 1, 100, 4, 0, 0, 0, 500, 3)],
             accounts=[FirmView(1, 1, "A1")],
-            users=[UserView(2, 1, "MM01", SALT, hash_password(b"secret", SALT), {1: bits})],
+            users=[UserView(2, 1, "MM01", SALT, verifier, {1: bits}, 0, [password])],
             sessions=[
                 SessionView(1, 1, Protocol.ADMIN, 0, 0, False, 0, 0, 0),
                 SessionView(2, 2, Protocol.OUCH, 1, 0, False, 0, 0, 0),

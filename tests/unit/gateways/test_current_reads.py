@@ -3,7 +3,6 @@
 import asyncio
 import io
 
-import msgspec
 import pytest
 
 from oms.gateways.api import questions
@@ -39,13 +38,9 @@ class ReplayingNodes:
         return response
 
 
-@pytest.mark.parametrize("is_released", [False, True], ids=["current nodes", "nodes of 0.38.0"])
 @pytest.mark.parametrize("path", PATHS)
-def test_a_read_fails_while_the_nodes_replay_their_logs(path, is_released):
+def test_a_read_fails_while_the_nodes_replay_their_logs(path):
     async def scenario(api):
-        if is_released:
-            state = api.venue.state
-            api.venue.state = lambda found: without_event_seq(state(found), type(found))
         nodes = ReplayingNodes(api.venue)
         await api.log_in()
         before = (await api.call("GET", path)).body
@@ -59,11 +54,6 @@ def test_a_read_fails_while_the_nodes_replay_their_logs(path, is_released):
         assert after != before
 
     play(scenario)
-
-
-def without_event_seq(body, kind):
-    found = msgspec.msgpack.decode(body, type=kind)
-    return msgspec.msgpack.encode(msgspec.structs.replace(found, event_seq=0))
 
 
 def test_a_response_waits_until_the_gateway_has_its_events():

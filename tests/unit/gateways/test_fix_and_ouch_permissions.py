@@ -105,10 +105,8 @@ def assert_no_gap(messages: list[dict[bytes, bytes]]) -> None:
 
 @pytest.mark.parametrize("rights", [*CANNOT_READ, Entitlement.READ])
 @pytest.mark.parametrize("options", [DROP_COPY, 0], ids=["drop copy", "former drop copy"])
-@pytest.mark.parametrize("new_nodes", [True, False])
-def test_copies_are_resent_only_with_the_permission(rights, options, new_nodes):
+def test_copies_are_resent_only_with_the_permission(rights, options):
     async def scenario(served):
-        served.venue.replaces_copies = new_nodes
         me = Watcher(served, options=DROP_COPY)
         await me.begin()
         await me.hide(2)

@@ -24,11 +24,6 @@ async def reader_and_trader(served: ServedVenue) -> tuple[FixLine, FixLine]:
     return await logged_on(served), await logged_on(served, "u2")
 
 
-@pytest.fixture(autouse=True, params=[True, False], ids=["new nodes", "older nodes"])
-def nodes(request, monkeypatch):
-    monkeypatch.setattr("tests.support.link_venue.LinkVenue.replaces_copies", request.param)
-
-
 def by_ouch(served: ServedVenue, *orders: dict[str, object]) -> None:
     """Orders of A2 that have no client order id."""
     line = served.venue.log_in(BY_OUCH)

@@ -98,7 +98,6 @@ def test_a_route_that_cannot_honor_a_deadline_rejects_it():
         assert without == {"/v1/tokens", "/v1/tokens/renew"}
         for path in without:
             refused = await api.call("POST", until(path, in_seconds(api, 4)), {})
-            # The console recognizes a gateway of an older release by this pointer.
             assert refused.body["errors"][0]["pointer"] == "/deadline"
 
     play(scenario)

@@ -116,16 +116,14 @@ def test_trading_date_is_that_of_the_events_read(venue: LinkVenue, reader: Reade
     assert reader.events.midnight_ns > 0
 
 
-@pytest.mark.parametrize("has_old_release", [False, True])
-def test_only_changed_rows_are_read_unless_the_node_is_older(venue, reader, has_old_release):
-    venue.has_old_release = has_old_release
+def test_only_changed_rows_are_read(venue, reader):
     venue.apply([Login(1, 4711, 1), add(3, 1)])
     venue.run()
     before, after = reader.told.directories
     changed = after.changed_since(before.views)
     assert after.instruments == before.instruments | {b"NEW3": 3}
-    assert len(changed.instruments) == (3 if has_old_release else 1)
-    assert changed.users == (before.views.users if has_old_release else [])
+    assert len(changed.instruments) == 1
+    assert changed.users == []
 
 
 def test_rows_that_do_not_fit_cause_a_full_reload(venue, reader, monkeypatch):

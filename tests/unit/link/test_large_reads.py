@@ -215,15 +215,6 @@ def test_a_gateway_skips_silent_and_lagging_followers_until_they_recover():
     assert (nodes.served, nodes.timeouts) == (["n1", "n2"], 0)
 
 
-def test_a_slow_response_of_an_older_release_is_judged_by_the_statuses_before_it():
-    nodes, freshness = Nodes([]), Freshness()
-    for index in range(100, 700):  # A minute of statuses passes before the response arrives.
-        nodes.applied["n1"] = index
-        freshness.observe(nodes.status("n1"))
-    assert freshness.accept(link.Orders(105, []), min_index=0, min_seq=105) == 105
-    assert freshness.accept(link.Orders(105, []), min_index=0, min_seq=106) is None
-
-
 def test_a_new_gateway_reads_the_directory_from_a_follower(venue):
     assert venue.leader == NODES[0], "the leader's status arrives first"
     asked = [node_id for node_id, one in venue.requests if isinstance(one, link.GetDirectory)]

@@ -11,20 +11,18 @@ S_NS = 1_000_000_000
 
 def test_the_time_goes_on_from_the_arrival_of_the_last_status():
     clock = LogClock()
-    clock.hear(1_000 * S_NS, 7, is_leader=True)
+    clock.hear(1_000 * S_NS, 7, is_leader=True, ahead_ns=0)
     assert clock.now_ns(7 + 3 * S_NS) == 1_003 * S_NS
-    clock.hear(1_002 * S_NS, 7 + 3 * S_NS, is_leader=True)
+    clock.hear(1_002 * S_NS, 7 + 3 * S_NS, is_leader=True, ahead_ns=0)
     assert clock.now_ns(7 + 3 * S_NS) == 1_002 * S_NS
-    clock.hear(1_001 * S_NS, 7 + 4 * S_NS, is_leader=True)
-    assert clock.now_ns(7 + 4 * S_NS) == 1_003 * S_NS
 
 
 def test_a_follower_sets_the_time_only_until_a_leader_is_heard():
     clock = LogClock()
-    clock.hear(1_005 * S_NS, 0, is_leader=False)
+    clock.hear(1_005 * S_NS, 0, is_leader=False, ahead_ns=0)
     assert clock.now_ns(S_NS) == 1_006 * S_NS
-    clock.hear(1_001 * S_NS, S_NS, is_leader=True)
-    clock.hear(1_007 * S_NS, 2 * S_NS, is_leader=False)
+    clock.hear(1_001 * S_NS, S_NS, is_leader=True, ahead_ns=0)
+    clock.hear(1_007 * S_NS, 2 * S_NS, is_leader=False, ahead_ns=0)
     assert clock.now_ns(2 * S_NS) == 1_002 * S_NS
 
 
@@ -35,7 +33,7 @@ def test_the_time_is_right_when_it_is_first_read_long_after_the_last_status():
     assert venue.link.events.log_ns() == venue.clock.wall_ns()
 
 
-def test_a_leader_that_reports_the_logs_lead_is_followed_in_both_directions():
+def test_a_leader_is_followed_in_both_directions():
     clock = LogClock()
     clock.hear(9_000 * S_NS, 0, is_leader=True, ahead_ns=0)
     clock.hear(1_000 * S_NS, S_NS, is_leader=True, ahead_ns=500 * S_NS)

@@ -1,7 +1,7 @@
 """A relaxed gateway is woken less often, and detects no failure later than an alert one.
 
 Time is virtual. The nodes publish through the product's own `Egress`. The reference is the same
-link with a tick every 50 ms and every status, which is how release 0.35.0 runs it.
+link with a tick every 50 ms and every status.
 """
 
 import msgspec
@@ -26,9 +26,9 @@ MOMENTS_MS = (1, 34, 67, 99)  # A failure directly after a status is found last.
 class TimedVenue(BusyVenue):
     """Runs the nodes' statuses and the gateway's timer, a millisecond at a time."""
 
-    def __init__(self, *, is_reference=False, tick_at_ms=0, old_nodes=(), interests=None):
+    def __init__(self, *, is_reference=False, tick_at_ms=0, interests=None):
         super().__init__(interests)
-        self.is_reference, self.old_nodes = is_reference, set(old_nodes)
+        self.is_reference = is_reference
         self.sparse_ids, self.cut_off = set(), set()
         self.publishers = {node_id: Egress(FakeSocket(), FeedBase()) for node_id in NODES}
         self.received = dict.fromkeys(NODES, 0)
@@ -53,7 +53,7 @@ class TimedVenue(BusyVenue):
         egress = self.publishers[node_id]
         egress.publish_status(self.status_of(node_id))
         for topic, frame in egress._publisher.socket.take():
-            absent = self.sparse_ids if topic == topics.STATUS else self.old_nodes
+            absent = self.sparse_ids if topic == topics.STATUS else set()
             if node_id not in absent | self.down | self.cut_off:
                 self.received[node_id] += 1
                 self.link.events.on_publication(node_id, [topic, frame])
@@ -188,11 +188,10 @@ def test_a_failure_is_detected_no_later(failure, monkeypatch):
     assert worst_ms(failure) <= reference_ms < 1_000
 
 
-@pytest.mark.parametrize("old_nodes", [(), ("n2",), NODES])
 @pytest.mark.parametrize("silent_ms", [0, 300])
-def test_a_new_leader_is_known_with_its_first_status(old_nodes, silent_ms):
+def test_a_new_leader_is_known_with_its_first_status(silent_ms):
     """The old leader hands over, or is silent for an election timeout."""
-    venue = TimedVenue(old_nodes=old_nodes)
+    venue = TimedVenue()
     venue.relax(70)
     if silent_ms:
         venue.down.add("n1")
@@ -201,7 +200,7 @@ def test_a_new_leader_is_known_with_its_first_status(old_nodes, silent_ms):
     venue.publish_status("n2")
     assert venue.link.events.leader.leader_id == "n2"
     venue.relax(0)
-    assert venue.sparse_ids == {"n1", "n3"} - venue.down - venue.old_nodes
+    assert venue.sparse_ids == {"n1", "n3"} - venue.down
 
 
 def test_a_lost_status_of_a_new_leader_is_repeated_in_the_next_period():
@@ -233,14 +232,14 @@ def test_an_idle_gateway_ticks_less_often_and_never_seems_silent():
 
 
 @pytest.mark.parametrize(("orders_every_ms", "within_ms"), [(100, 700), (0, 1_000)])
-def test_a_node_that_restarts_with_an_older_release_is_heard_again(orders_every_ms, within_ms):
+def test_a_gateway_subscribes_to_every_status_of_a_silent_node(orders_every_ms, within_ms):
     venue = TimedVenue()
-    venue.old_nodes.add("n3")
+    venue.down.add("n3")
     venue.run_for(within_ms, orders_every_ms=orders_every_ms)
     assert venue.sparse_ids == {"n2"}
 
 
-def test_older_subscribers_receive_every_status():
+def test_a_node_publishes_every_status():
     venue, pub = LinkVenue(), FakeSocket()
     egress = Egress(pub, FeedBase())
     for _ in range(20):

@@ -35,7 +35,7 @@ class BusyVenue(LinkVenue):
         super().__init__()
         self.nodes, self.unsubscribed = list(NODES), set()
         self.frames, self.unread = [], []
-        self.is_slow = self.is_lease_silent = self.is_old = False
+        self.is_slow = self.is_lease_silent = self.is_refusing = False
         self.orders = 0
         self.new_process()
         self.start()
@@ -59,8 +59,8 @@ class BusyVenue(LinkVenue):
     def _answer(self, node_id, request):
         if not isinstance(request, link.HoldEvents | link.ReleaseEvents):
             return super()._answer(node_id, request)
-        if node_id != self.leader or self.is_old:
-            return [link.REFUSAL, encode(link.Refusal("invalid request"))]
+        if node_id != self.leader or self.is_refusing:
+            return [link.REFUSAL, encode(link.Refusal("not now"))]
         if isinstance(request, link.ReleaseEvents):
             self.holds.release(request.gateway_id, self.clock.monotonic_ns())
         elif not self.holds.hold(request, self.clock.monotonic_ns()):
@@ -164,10 +164,10 @@ def test_a_follower_that_is_ahead_causes_no_replay(busy):
     assert not [one for _, one in busy.requests if isinstance(one, link.ReplayEvents)]
 
 
-@pytest.mark.parametrize("reason", ["quiet", "used", "unknown interests", "old leader"])
+@pytest.mark.parametrize("reason", ["quiet", "used", "unknown interests", "refused"])
 def test_a_gateway_stays_live(reason):
     venue = BusyVenue(None if reason == "unknown interests" else link.Interests)
-    venue.is_old = reason == "old leader"
+    venue.is_refusing = reason == "refused"
     for _ in range(8):
         venue.wait(10, orders=0 if reason == "quiet" else 1)
         venue.trade()

@@ -85,7 +85,7 @@ FENCED = {"role": "fenced", "has_lost_entries": True, "is_joining": True, "appli
 @pytest.mark.parametrize(
     "changes",
     [{"n1": REPORTING}, {"n2": FENCED}, {"n1": REPORTING, "n2": None}],
-    ids=["older release", "after a change of leader", "stopped"],
+    ids=["reported by the leader", "after a change of leader", "stopped"],
 )
 def test_a_node_that_has_lost_entries_is_to_be_replaced(changes):
     found = look(cluster(**changes))
@@ -117,13 +117,11 @@ def test_a_broken_link_is_held_against_one_follower(changes, reason):
 def test_a_gateway_must_be_connected_to_every_node():
     whole = AnnounceGateway(1, "g1", "", 10)
     partial = replace(whole, gateway_id=2, is_connected=False)
-    lists = {"n1": Gateways([whole], 0), "n2": Gateways([whole, partial], 0), "n3": Gateways([], 0)}
-    assert list(map(str, gateway_findings(["g1", "g2"], lists, "n1"))) == [
+    lists = {"n1": Gateways([whole]), "n2": Gateways([whole, partial]), "n3": Gateways([])}
+    assert list(map(str, gateway_findings(["g1", "g2"], lists))) == [
         "g1: is not connected to n2, n3",
         "g2: is not connected to n1, n2, n3",
     ]
-    lists = dict.fromkeys(NAMES, Gateways([], 1))
-    assert list(gateway_findings(["g1"], lists, "n1")) == []
 
 
 def rounds(*times_ms):

@@ -22,7 +22,7 @@ def cluster(**leader):
 
 
 def listed(*names):
-    return Gateways([AnnounceGateway(1, name, "", 0) for name in names], 0)
+    return Gateways([AnnounceGateway(1, name, "", 0) for name in names])
 
 
 def probed(statuses, leaders_list, monkeypatch, **options):
@@ -65,7 +65,7 @@ def test_a_leader_that_cannot_commit_does_not_accept(leader, options):
 
 
 @any_options
-@pytest.mark.parametrize(("count", "names"), [(0, []), (0, ["g1"]), (None, []), (1, ["i1"])])
+@pytest.mark.parametrize(("count", "names"), [(0, []), (0, ["g1"]), (0, ["i1"])])
 def test_a_leader_without_order_gateways_does_not_accept(monkeypatch, count, names, options):
     found = probed(cluster(order_gateways=count), listed(*names), monkeypatch, **options)
     assert found.verdict is Verdict.NOT_ACCEPTING

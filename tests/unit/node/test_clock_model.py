@@ -59,7 +59,7 @@ class Node:
         self.watch.look(clock.now_ns(), self.monotonic_ns(), is_compared=clock.is_compared)
 
     def status(self):
-        status = replace(
+        return replace(
             BLANK,
             node_id=self.name,
             timestamp_ns=self.clock.now_ns(),
@@ -68,11 +68,6 @@ class Node:
             has_venue_time=self.clock.has_venue_time and self.watch.may_stamp,
             may_lead=self.watch.may_lead,
             clock_skew_ns=self.watch.skew_ns,
-        )
-        if self.name in self.cluster.older:
-            return status
-        return replace(
-            status,
             monotonic_ns=self.monotonic_ns(),
             clock_echoes=self.watch.echoes(self.monotonic_ns()),
             clock_check=self.clock.check,
@@ -85,7 +80,7 @@ class Cluster:
         self.names = [f"n{number}" for number in range(1, count + 1)]
         self.errors = dict.fromkeys(self.names, 0)
         self.nodes, self.delays, self.links = {}, {}, defaultdict(deque)
-        self.older, self.cut = set(), set()
+        self.cut = set()
         self.elapsed_ns = 0
         self.log_ns = draw.choice((0, NOW_NS - SECOND, NOW_NS - 3 * HOURS))
         self.stamping = []
@@ -253,14 +248,3 @@ def test_only_a_test_venue_stamps_without_a_comparison(limit_ns, stamping):
     cluster.start(*cluster.names)
     cluster.run(15)
     assert (len(cluster.stamping), len(cluster.findings())) == (stamping, 3 - stamping)
-
-
-@pytest.mark.parametrize("error_ns", [HOURS, 200 * MS, -200 * MS])
-def test_the_statuses_of_an_older_release_expose_a_wrong_clock(error_ns):
-    cluster = Cluster(Random(0), 3, round_trips_ms=[1])
-    cluster.older, cluster.errors["n1"] = {"n2", "n3"}, error_ns
-    for name in cluster.names:
-        cluster.start(name)
-        cluster.run(2)
-    assert cluster.findings() == ["n1"]
-    assert max(map(abs, cluster.errors_in_use())) < 2 * MS

@@ -32,7 +32,10 @@ class Room:
             self.elapsed += STATUS_PERIOD_NS
             for peer, skew in self.skews.items():
                 if peer not in silent:
-                    self.watch.heard(peer, WALL + self.elapsed + skew - delay, self.elapsed)
+                    sent = self.elapsed - delay
+                    self.watch.heard(
+                        peer, WALL + sent + skew, self.elapsed, sent_ns=sent, echo_ns=sent - DELAY
+                    )
             self.watch.look(self.now, self.elapsed)
         return self.watch.may_lead
 
@@ -171,6 +174,12 @@ def test_two_of_five_clocks_that_share_an_error_report_it() -> None:
     watch, hour_ns = ClockWatch(5), 3_600_000_000_000
     for monotonic_ns in (0, 100_000_000, 200_000_000):
         for peer, error_ns in {"n2": -hour_ns, "n3": 0, "n4": 0, "n5": 0}.items():
-            watch.heard(peer, monotonic_ns + error_ns, monotonic_ns)
+            watch.heard(
+                peer,
+                monotonic_ns + error_ns,
+                monotonic_ns,
+                sent_ns=monotonic_ns,
+                echo_ns=monotonic_ns,
+            )
     watch.look(200_000_000 - hour_ns, 200_000_000)
     assert (watch.may_lead, watch.skew_ns) == (False, -hour_ns)

@@ -98,7 +98,7 @@ def test_a_much_slower_follower_rejects_after_two_seconds(cluster):
     [
         {"own": {"sync_ns": 20 * MS}},
         {"other": {"sync_ns": 126 * MS}},
-        {"other": {"sync_ns": None}},
+        {"other": {"sync_ns": 0}},
         {"other": {"leader_id": None}},
         {"other": {"room": "low"}},
         {"own": {"sync_ns": 500 * MS, "role": "leader"}},

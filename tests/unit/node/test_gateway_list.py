@@ -23,13 +23,13 @@ def test_a_gateway_receives_the_lease(leader):
     assert msgspec.msgpack.decode(answer(leader)[1], type=link.Announced).lease_ns == 20 * 10**9
 
 
-def test_the_leader_counts_a_gateway_without_an_announcement(leader: OneReplica) -> None:
+def test_a_node_lists_the_announced_gateways(leader: OneReplica) -> None:
     leader.leases.restart([1, 2], 0)
     ask(leader, announcement(1))
     assert answer(leader)[0] == link.ANSWER
     ask(leader, link.GetGateways(), role="admin")
     found = msgspec.msgpack.decode(answer(leader)[1], type=link.Gateways)
-    assert found == link.Gateways([announcement(1)], unannounced=1)
+    assert found == link.Gateways([announcement(1)])
 
 
 @pytest.mark.parametrize(
@@ -50,22 +50,16 @@ def test_an_announcement_expires_unless_it_is_repeated() -> None:
     gateways = GatewayList(Leases())
     for gateway_id, now_ns in ((1, 0), (2, 0), (1, 5)):
         gateways.add(announcement(gateway_id), now_ns)
-    assert gateways.current(5, is_leader=True).announced == [announcement(2), announcement(1)]
-    [late] = gateways.current(VALID_NS + 1, is_leader=True).announced
+    assert gateways.current(5).announced == [announcement(2), announcement(1)]
+    [late] = gateways.current(VALID_NS + 1).announced
     assert (late.gateway_id, late.is_connected) == (1, False)
-
-
-def test_a_former_leader_ignores_its_stale_leases() -> None:
-    leases = Leases()
-    leases.restart([1], 0)
-    assert GatewayList(leases).current(0, is_leader=False).unannounced == 0
 
 
 def test_a_full_list_drops_the_oldest_announcement() -> None:
     gateways = GatewayList(Leases())
     for gateway_id in range(GATEWAYS_MAX + 1):
         gateways.add(announcement(gateway_id), 0)
-    kept = [one.gateway_id for one in gateways.current(0, is_leader=True).announced]
+    kept = [one.gateway_id for one in gateways.current(0).announced]
     assert kept == list(range(1, GATEWAYS_MAX + 1))
 
 

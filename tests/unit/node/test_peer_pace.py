@@ -18,10 +18,10 @@ PERIOD_NS = 100_000_000
 class Pair:
     """Two followers with the same state, of which one receives the other's statuses."""
 
-    def __init__(self, *, is_peer_old=False):
+    def __init__(self):
         self.status = msgspec.structs.replace(LinkVenue().status_of("n2"), leader_id="n1")
         self.own_offset_ns = self.peer_offset_ns = self.now_ns = 0
-        self.is_peer_old = is_peer_old
+        self.is_peer_down = False
         self.own, self.theirs, self.peer = PeerPace(), PeerPace(), Peer("n2", None)
         self.socket = FakeSocket()
         self.egress = Egress(self.socket, FeedBase())
@@ -34,8 +34,8 @@ class Pair:
         self.theirs.observe(self.status, self.peer_offset_ns, self.now_ns)
         self.egress.publish_status(self.status, is_idle=self.theirs.is_idle(self.now_ns))
         published = {topic for topic, _ in self.socket.take()}
-        if self.is_peer_old:
-            published.discard(topics.SPARSE_STATUS)
+        if self.is_peer_down:
+            published.clear()
         if topics.SPARSE_STATUS in published:
             self.peer.sparse_heard_ns = self.now_ns
         is_received = (topics.SPARSE_STATUS if self.peer.is_sparse else topics.STATUS) in published
@@ -84,22 +84,26 @@ def test_a_node_in_trouble_is_never_idle(trouble):
     assert pair.received(40) == 40
 
 
-def test_every_status_of_an_older_release_is_received():
-    assert Pair(is_peer_old=True).received(40) == 40
+@pytest.mark.parametrize("periods_down", range(10, 15))
+def test_the_first_status_of_a_peer_that_returns_is_received(periods_down):
     pair = idle_pair()
-    pair.is_peer_old = True
-    pair.received(6)
-    assert pair.received(20) == 20
+    pair.is_peer_down = True
+    pair.received(periods_down)
+    pair.is_peer_down = False
+    assert pair.period()
 
 
-def periods_until_distrust(pair):
+def periods_until_distrust(pair, *, receives_all=False):
     """Both peers' clocks are set back by two seconds, which leaves this node's clock alone."""
     watch = ClockWatch(3)
     for period in range(-120, 120):
         pair.peer_offset_ns = -2 * 10**9 if period >= 0 else 0
-        if pair.period():
+        if pair.period() or receives_all:
             for peer in ("n1", "n2"):
-                watch.heard(peer, pair.now_ns + pair.peer_offset_ns, pair.now_ns)
+                now_ns = pair.now_ns
+                watch.heard(
+                    peer, now_ns + pair.peer_offset_ns, now_ns, sent_ns=now_ns, echo_ns=now_ns
+                )
                 if watch.is_falling_behind(peer):
                     pair.own.wake(pair.now_ns)
         watch.look(pair.now_ns, pair.now_ns)
@@ -110,5 +114,5 @@ def periods_until_distrust(pair):
 
 @pytest.mark.parametrize("more_periods", range(5))
 def test_peers_whose_clocks_are_set_back_are_noticed_as_soon_as_with_every_status(more_periods):
-    with_every_status = periods_until_distrust(Pair(is_peer_old=True))
+    with_every_status = periods_until_distrust(Pair(), receives_all=True)
     assert periods_until_distrust(idle_pair(more_periods)) == with_every_status

@@ -10,7 +10,7 @@ from oms.cli.cluster import certificates, delivery
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import open_folder
 from oms.local import site as site_module
-from oms.local.new_keys import judge_gateways
+from oms.local.new_keys import late_gateways
 from oms.local.replacement import replace_in_site
 from oms.local.site import allow_administration, parse
 from oms.messages.link import AnnounceGateway, Gateways
@@ -219,8 +219,8 @@ def test_a_rotation_waits_for_silent_gateways_and_for_former_keys(deploy):
 
     def announced(**used):
         listed = [AnnounceGateway(1, name, "", 0, key_name=key) for name, key in used.items()]
-        return Gateways(listed, 0)
+        return Gateways(listed)
 
-    of_earlier_release = announced(g1="", g2="", g4="")
-    answers = [announced(g1="gateway", g2="gateway-former"), of_earlier_release, None]
-    assert judge_gateways(read_cluster(hosts.operator), answers) == (["g2", "g3"], ["g4"])
+    others = announced(g1="gateway", g2="gateway", g4="gateway")
+    answers = [announced(g1="gateway", g2="gateway-former"), others, None]
+    assert late_gateways(read_cluster(hosts.operator), answers) == ["g2", "g3"]

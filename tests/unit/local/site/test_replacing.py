@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from oms.cli.cluster.replace import can_replace
 from oms.config import SettingsError
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import open_folder
@@ -86,18 +85,6 @@ def test_with_two_of_five_hosts_lost_secrets_come_from_a_host_that_responds(tmp_
     said = standing(n1=None, n2=None, n3=False, n4=False, n5=False)
     made = replace_in_site(open_folder(site / "operator"), "n1", "n6", None, said, accepted)
     assert made.elsewhere == {"cluster.key": "10.0.1.13", "gateway.secret": "10.0.1.14"}
-
-
-@pytest.mark.parametrize(
-    ("release", "node_count", "is_able"),
-    [("0.28.0", 3, True), ("0.28.0", 5, False), ("", 5, False), ("0.30.0", 5, False),
-     ("0.31.0", 5, True), ("1.0.0", 5, True)],
-)  # fmt: skip
-def test_five_nodes_need_a_release_that_catches_up_on_missed_replacements(
-    release: str, node_count: int, *, is_able: bool
-) -> None:
-    found = replace(status("n1", "follower"), release=release, replaced=())
-    assert can_replace(found, node_count) is is_able
 
 
 def test_another_node_takes_a_lost_ones_place(site: Path) -> None:

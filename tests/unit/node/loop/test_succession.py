@@ -55,7 +55,6 @@ def test_an_unreached_leader_hands_over_once_in_a_pause(leading, handovers, trou
         {"pushes": True, "announces": gateway(), "order_gateways": 5},
         {"pushes": True},
         {"order_gateways": 0},
-        {"order_gateways": None},
         {"may_lead": False},
         {"room": "low"},
         {"leader_id": None},
@@ -85,7 +84,7 @@ def test_a_node_that_received_no_pushes_does_not_invite_leadership_back(leading)
     assert leading.statuses()[-1].order_gateways == 1
 
 
-@pytest.mark.parametrize(("count", "expected"), [(0, []), (1, ["n2"]), (None, ["n2"])])
+@pytest.mark.parametrize(("count", "expected"), [(0, []), (1, ["n2"])])
 def test_a_faster_disk_is_no_reason_to_leave_the_gateways(leading, handovers, count, expected):
     run(leading, 5, pushes=True, announces=gateway(), sync_ns=10**8, order_gateways=count)
     assert handovers == expected
