@@ -8,9 +8,10 @@ import errno
 import gc
 import resource
 from collections.abc import Callable
-from pathlib import Path
 from types import TracebackType
 from typing import Final
+
+lazy import psutil
 
 from oms.manual import with_full_paths
 from oms.runtime import system
@@ -20,7 +21,7 @@ _LIMITS: Final = (
     (resource.RLIMIT_AS, "address space", "ulimit -v"),
     (resource.RLIMIT_DATA, "data segment", "ulimit -d"),
 )
-_FIELDS_OF_STATM: Final = {resource.RLIMIT_AS: 0, resource.RLIMIT_DATA: 5}
+_FIELDS_OF_MEMORY_INFO: Final = {resource.RLIMIT_AS: "vms", resource.RLIMIT_DATA: "data"}
 _READ: Final = "docs/reference/backtest-resources.md, Memory"
 _LACK: Final = "not enough memory"
 _ABANDONED: Final = "this market cannot be used, because it ran out of memory while it was changing"
@@ -56,11 +57,11 @@ def _cause_and_remedy() -> str:
 
 def is_near_limit(margin_bytes: int) -> bool:
     """Whether the process has a limit, of which less than so many bytes are left."""
-    for number, field in _FIELDS_OF_STATM.items():
+    for number, field in _FIELDS_OF_MEMORY_INFO.items():
         limit = resource.getrlimit(number)[0]
         if limit != resource.RLIM_INFINITY and system.has_proc():
-            pages = int(Path("/proc/self/statm").read_text("ascii").split()[field])
-            if limit - pages * resource.getpagesize() < margin_bytes:
+            used_bytes = getattr(psutil.Process().memory_info(), field)
+            if limit - used_bytes < margin_bytes:
                 return True
     return False
 

@@ -3,9 +3,11 @@
 import os
 import subprocess
 import sys
+import tomllib
 from decimal import Decimal
 from pathlib import Path
 
+import msgspec
 import pytest
 
 from oms.config import NodeSettings, SettingsError, VenueConfig, load, venue_config
@@ -155,3 +157,22 @@ def test_folder_with_an_accent_opens_in_any_case(tmp_path: Path) -> None:
         open_folder(made.path)
     assert "Startup errors" in str(refused.value)
     assert isinstance(made.venue, VenueFile)
+
+
+def test_written_settings_keep_their_tables_and_any_text() -> None:
+    class Node(msgspec.Struct):
+        node_id: str
+        core: int | None = None
+
+    class Settings(msgspec.Struct):
+        nodes: list[Node]
+        name: str
+        retired: list[str]
+        gateways: list[Node] = []
+
+    settings = Settings([Node("n1"), Node("n2", 3)], 'C:\\Größe "株式"\n\x7f', [])
+    text = to_toml(settings)
+    assert text.count("[[nodes]]\n") == 2
+    assert msgspec.convert(tomllib.loads(text), Settings) == settings
+    extended = tomllib.loads(f'{text}[[gateways]]\nnode_id = "g1"\n')
+    assert extended["gateways"] == [{"node_id": "g1"}]

@@ -13,6 +13,7 @@ import numpy as np
 import pytest
 
 from oms.config import SettingsError
+from oms.datafiles.unpacking import HEAD_BYTES
 from oms.replay import blocks, csv_source
 from oms.replay.recording import read
 from tests.support.lists import ROOT
@@ -102,6 +103,22 @@ def test_every_encoding_of_a_recording_has_its_result(tmp_path: Path, encoding: 
     """Also without a byte order mark."""
     text = "Time,Type,Order,Size,Price,Direction (±1)\n" + LINES
     assert result(read(written(tmp_path, "any.csv", text.encode(encoding)))) == RESULT
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "utf-16-le", "utf-16-be", "utf-32"])
+def test_the_head_of_a_recording_can_end_within_a_character(tmp_path: Path, encoding: str) -> None:
+    """The moving title puts each byte of a character of four bytes at the end of the head."""
+    width = len("..".encode(encoding)) - len(".".encode(encoding))
+    for shift in range(1, 5):
+        title = ("Orders of the day " * 30)[: HEAD_BYTES // width - shift] + "📈"
+        data = f"{title}\n{LINES}".encode(encoding)
+        assert result(read(written(tmp_path, "any.csv", data))) == RESULT
+
+
+@pytest.mark.parametrize("encoding", ["cp1252", "cp850", "mac-roman"])
+def test_a_title_in_a_code_page_does_not_spoil_a_recording(tmp_path: Path, encoding: str) -> None:
+    data = f"Aufträge für Genève\n{LINES}".encode(encoding)
+    assert result(read(written(tmp_path, "any.csv", data))) == RESULT
 
 
 def zipped(members: dict[str, str]) -> bytes:
@@ -208,7 +225,7 @@ REFUSED = {
     "tar": (gzip.compress(bytes(257) + b"ustar" + bytes(250)), "a tar archive", "tar xf FILE"),
     "damaged Parquet": (b"PAR1" + bytes(20), "Parquet file cannot be read", "is complete"),
     "a picture": (
-        b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR",
+        b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + bytes(range(256)) * 2,
         "neither text nor a supported",
         "use a LOBSTER",
     ),

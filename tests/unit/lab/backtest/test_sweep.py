@@ -18,6 +18,7 @@ import pytest
 
 from oms.lab import BacktestWarning, Market
 from oms.lab.backtest import workers
+from oms.lab.backtest.sweep_progress import SweepBar
 from oms.runtime.children import child_environment
 
 PROGRAM = """
@@ -106,7 +107,21 @@ def test_the_columns_of_parameters(day):
 
 def test_the_progress_bar(day, capsys):
     day.sweep(maker_of(10), away=[1, 2], workers=1, progress=True)
-    assert f"\r[{'#' * 30}] 2 of 2 runs" in capsys.readouterr().err
+    shown = capsys.readouterr()
+    assert "━ 2 of 2 runs" in shown.err.rpartition("\r")[2]
+    assert not shown.out
+
+
+def test_the_progress_bar_has_no_thread_and_leaves_the_streams_alone(monkeypatch, capsys):
+    monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
+    before = threading.active_count(), sys.stdout, sys.stderr
+    bar = SweepBar(3, "runs", progress=None, resumed=1)
+    bar.advance(has_failed=True)
+    assert (threading.active_count(), sys.stdout, sys.stderr) == before
+    bar.close()
+    shown = capsys.readouterr().err
+    assert "2 of 3 runs, 1 failed" in shown
+    assert "\x1b" not in shown, "a notebook cannot move the cursor"
 
 
 def test_warnings_are_those_of_single_runs(day):

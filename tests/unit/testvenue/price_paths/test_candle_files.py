@@ -110,7 +110,7 @@ def test_a_weekend_does_not_change_the_interval():
         (HEADER, "has 0 candles"),
         ("PK\x03\x04", "not a zip file"),
         ("PAR1", "a Parquet file"),
-        ("\0\0\1", "not text"),
+        ("\0\0\1", "has no header"),
         ("time,open,high,low\n1704067200,1,1,1", "has no header"),
         ("open,high,low,close\n1,1,1,1", "no column for the time"),
         (f"{HEADER},close\n1704067200,1,1,1,1,1", "'close' more than once"),
@@ -163,3 +163,8 @@ def test_the_size_after_decompression_is_limited(monkeypatch):
     assert read_candles(gzip.compress(content), "f")[0] == EXPECTED
     with pytest.raises(InvalidArgument, match="is larger than"):
         read_candles(gzip.compress(content + b"\n"), "f")
+
+
+def test_a_picture_is_not_text():
+    with pytest.raises(InvalidArgument, match="not text"):
+        read_candles(b"\x89PNG\r\n\x1a\n" + bytes(range(256)) * 2, "f")
