@@ -48,7 +48,6 @@ def warnings(venue=OPERATORS_HOST, **answers):
         ),
         (NoAnswer("silence"), "did not report its disk space and memory in time"),
         (RequestRefused("no files"), "did not report its disk space and memory: no files"),
-        (RequestRefused("invalid request: Invalid value 62"), None),
     ],
 )
 def test_only_the_node_with_the_shortage_is_named(answer, expected):

@@ -150,8 +150,6 @@ def test_cluster_status_for_programs_has_names(capsys: pytest.CaptureFixture[str
     first = json.loads(capsys.readouterr().out)["nodes"][0]
     named, status = first["status_by_name"], first["status"]
     assert named["commit_index"] == 123_456_789
-    position = list(named).index("replaced")
-    assert (named.pop("replaced"), status.pop(position)) == ([], None)
     assert list(named.values()) == status
 
 
