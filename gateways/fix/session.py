@@ -170,7 +170,7 @@ class Session(tcp.Session):
         self, conversation: Conversation, fields: list[Field], actions: list[Action]
     ) -> bool:
         """Return whether the connection stays open."""
-        ending = self._opening.take(dict(fields), self._now.now_ns, conversation.outbound.receipts)
+        ending = self._opening.take(dict(fields), conversation.outbound.receipts)
         if ending is None:
             conversation.release(actions)
         else:
@@ -300,8 +300,8 @@ class Session(tcp.Session):
         self._opening = OpeningWatch(login.opening, has_first_gap=has_first_gap, now_ns=now_ns)
         if proposal.is_unanswered(texts, login.opening):
             too_low = texts.number_too_low.format(expected=expected, number=proposal.number)
-            ending = self._opening.unanswered(proposal.wrong_terms(texts) or too_low)
-            self._end_opening(ending, actions)
+            reason = f"Logon rejected: {proposal.wrong_terms(texts) or too_low}"
+            self._end_opening(Ending(reason, LogoutOption.UNUSED), actions)
             return actions
         msg_type, body = proposal.answer(
             texts, expected=expected, next_number=outbound.logon_number, opening=login.opening

@@ -29,7 +29,6 @@ _ACCEPTED: Final = frozenset((b"0", b"5"))  # FIX 150
 # Texts of the venue's Logout when the numbers are from a day that has ended.
 _ANOTHER_DAY: Final = (
     b"the trading day is over", b"NextExpectedMsgSeqNum (789) too high", b"MsgSeqNum too high",
-    b"NextExpectedMsgSeqNum (789) is above ours",  # before rule version 9
 )  # fmt: skip
 
 

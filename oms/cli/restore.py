@@ -30,7 +30,7 @@ from oms.lab.past import moment_of
 from oms.local import api_secrets, pinning
 from oms.local.site import Placed, checked_places
 from oms.messages.enums import CredentialKind, Phase
-from oms.messages.records import RULES_OF_RESTORE
+from oms.messages.rule_versions import RULES_SERVED
 from oms.replication.journal_reader import OnProgress
 
 _SYMBOLS_SHOWN: Final = 10
@@ -150,10 +150,10 @@ def _describe(backup: Verified, options: RestoreOptions, restored: Restored) -> 
         f"the restore is recorded at log index {restored.log_index:,} with history number"
         f" {restored.history}: clients must log in to new sessions"
     )
-    if (version := restored.before.rule_version) < RULES_OF_RESTORE:
+    if (version := restored.before.rule_version) < RULES_SERVED:
         print(
-            f"the restored venue was raised from rule version {version} to {RULES_OF_RESTORE};"
-            " the backup is unchanged"
+            f"the backup has rule version {version}, and the venue is raised to {RULES_SERVED} when"
+            " it starts; the backup is unchanged"
         )
     files, api_keys = venue_files(backup, options)
     kinds = {one.kind for user in restored.before.users for one in user.credentials}

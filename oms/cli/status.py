@@ -48,7 +48,7 @@ def status(data: Data, *, as_json: Json = False) -> None:
         is_afar = venue.folder.is_operators
         statuses = venue.statuses(ANSWER_S)
         silent = silent_gateways(venue) if is_afar else []
-        running = releases.of_all_hosts(venue, statuses, silent).by_name
+        running = releases.of_all_hosts(venue, statuses, silent)
     if as_json:
         print(json.dumps(_as_json(venue, statuses, running, silent), indent=2))
     else:

@@ -42,8 +42,10 @@ from oms.history.sqlite_library import unmet_requirement
 from oms.local import administering, pinning, releases
 from oms.local.health_clocks import duration
 from oms.local.health_redundancy import loss_findings
+from oms.local.health_releases import require_no_old_process
 from oms.local.venue import LocalVenue
 from oms.manual import with_full_paths
+from oms.messages.rule_versions import RULES_SERVED
 from oms.timetable import paper_days
 
 if TYPE_CHECKING:
@@ -248,6 +250,9 @@ def _up(
     if is_formatted(data):
         venue = LocalVenue.open(data)
         up_symbols.check_existing(data, symbols)
+        with contextlib.closing(venue):
+            running = releases.of_this_host(venue, venue.statuses(releases.ANSWER_S))
+        require_no_old_process(running, "nothing was started")
         if listen or keeps_history is False:  # These options can stop a process.
             up_service.require_root(venue.folder.path, "nothing was changed")
         pin.before_start(venue, pins=pins)
@@ -310,7 +315,17 @@ def _up(
         up_service.start(venue)
         if (past_hours or paper_mark.read(data)) and venue.settings_of(HISTORY).exists():
             _wait_for_tables(data)
+        _print_raise(venue)
         _show(venue)
+
+
+def _print_raise(venue: LocalVenue) -> None:
+    for status in filter(None, venue.statuses().values()):
+        if status.rules_raised_from:
+            print(
+                f"the venue was raised from rule version {status.rules_raised_from} to"
+                f" {RULES_SERVED}; see {with_full_paths('docs/reference/rule-versions.md')}"
+            )
 
 
 def _read_past_paths(options: Sequence[str]) -> "dict[str, list[Step]]":
@@ -441,7 +456,7 @@ def _shows_running(venue: LocalVenue) -> bool:
 
 def _show(venue: LocalVenue) -> None:
     statuses = venue.statuses()
-    print_status(venue, statuses, releases.of_this_host(venue, statuses).by_name)
+    print_status(venue, statuses, releases.of_this_host(venue, statuses))
     status_cores.print_cores(venue, statuses)
     print(up_metrics.line(venue.folder))
     gateways = [one for one in venue.folder.venue.gateways if one.name not in venue.folder.unusable]

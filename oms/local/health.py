@@ -192,6 +192,19 @@ def judge(
     )
 
 
+def unexamined(statuses: Mapping[str, Status | None], findings: Sequence[Finding]) -> Health:
+    """Return the health of a cluster whose findings prevent every further check."""
+    leader = leader_of(statuses.values())
+    return Health(
+        Verdict.NOT_ACCEPTING if leader is None else Verdict.DEGRADED,
+        [str(finding) for finding in findings],
+        None if leader is None else leader.node_id,
+        0,
+        [NodeHealth(node_id, status, None, "unknown") for node_id, status in statuses.items()],
+        remedies=list(dict.fromkeys(finding.remedy for finding in findings)),
+    )
+
+
 def advice(
     found: Health,
     *,

@@ -35,6 +35,7 @@ class LoopState:
     is_fenced: bool = False
     order_gateways: int = 0
     wake_delay_ns: int = 0
+    rules_raised_from: int = 0
 
 
 class Seen(NamedTuple):
@@ -141,6 +142,7 @@ class StatusReader:
             founders=log.founders if log.role == "leader" else (),
             damaged_event_seq=self._damaged_event_seq(),
             wake_delay_ns=loop_state.wake_delay_ns,
+            rules_raised_from=loop_state.rules_raised_from,
         )
         self.seen = Seen(status, monotonic_ns, engine.open_orders)
         return status

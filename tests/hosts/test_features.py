@@ -261,7 +261,9 @@ def test_a_layout_of_release_0_34_3_gets_reports_by_the_documented_steps(tmp_pat
         site.start(*site.hosts)
         site.wait_until_healthy()
         trade(site)
+        site.stop(*site.hosts)
         site.install(released.ROOT)
         site.on_host("h1", "gateway", "format", "h1")
-        site.run_printed(site.operate("cluster", "restart", "--steps"))
+        site.start(*site.hosts)
+        site.wait_until_healthy()
         assert reported_fills(rest(site)) == [("ANNA", "BUY", 7)]

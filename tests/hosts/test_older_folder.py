@@ -11,6 +11,7 @@ from oms.client.blocking import Client
 from oms.config import SettingsError
 from oms.datadir.ports import free_ports
 from oms.local.venue import LocalVenue
+from oms.messages.rule_versions import RULES_SERVED
 from tests.hosts.test_folders import oms
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
@@ -58,15 +59,12 @@ def test_a_released_folder_trades_and_is_looked_after(tmp_path: Path) -> None:
     before = {path: path.read_bytes() for path in kept}
     with contextlib.closing(LocalVenue.open(data)) as venue:
         try:
-            oms("up", "--data", data)
+            assert f"raised from rule version 4 to {RULES_SERVED}" in oms("up", "--data", data)
             with Client.connect(venue.gateway_addresses, "NORA", "NORTHWIND") as client:
                 client.enter("ALDER", "BUY", 10, "24.50").outcome(timeout=60)
                 assert len(client.session.orders.open_orders()) == 4
             assert {path: path.read_bytes() for path in kept} == before
-            (now,) = re.findall(r"version (\d+)", oms("admin", "rules", "--data", data))
-            for version in range(int(now) + 1, 7):
-                oms("admin", "rules", version, "--data", data)
-            assert "version 7" in oms("admin", "rules", "7", "--data", data)
+            assert "version 15" in oms("admin", "rules", "15", "--data", data)
             oms("down", "--data", data)
             said = oms("cluster", "replace", "n2", "n4", "--data", data)
             assert "n4 replaces n2" in said

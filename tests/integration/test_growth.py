@@ -115,12 +115,12 @@ def limit_address_space(pid):
 def test_a_released_venue_with_a_full_table_is_upgraded_and_enlarged(oms, tmp_path, release):
     oms("up", "--config", "venue.toml", program=released.tree_of(release))
     venue = LocalVenue.open(tmp_path / "venue")
+    oms("down")
+    oms("up")
     with Client.connect(venue.gateway_addresses, "FIRST", PASSWORD) as buyer:
         enter(buyer, "OAK", "BUY", 5, "10")
         with pytest.raises(OrderRejected, match="CAPACITY"):
             enter(buyer, "ELM", "BUY", 1, "10")
-    oms("down")
-    oms("up")
     oms("admin", "capacity", "--positions", 8)
     with (
         Client.connect(venue.gateway_addresses, "FIRST", PASSWORD) as buyer,

@@ -11,7 +11,6 @@ import time
 
 import pytest
 
-from oms.admin import genesis
 from oms.admin.requests import NodeRequests, RequestForbidden
 from oms.admin.samples import demo_config
 from oms.backup.checking import verify
@@ -23,6 +22,7 @@ from oms.lab.day_clock import DayClock
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.commands import Login
+from oms.messages.rule_versions import RULES_SERVED
 from oms.replication.journal_reader import no_progress
 from oms.transport import keys
 from oms.wire import soupbin
@@ -82,8 +82,7 @@ def get(venue, path):
     return fetch(f"http://{host}:{port}{path}").ok().json()
 
 
-def test_clients_notice_a_restore_and_no_id_is_used_twice(tmp_path, monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
+def test_clients_notice_a_restore_and_no_id_is_used_twice(tmp_path):
     backup = tmp_path / "backup"
     with LocalVenue.temporary(CONFIG, node_count=1, others=["fix", "http", "itch"]) as lost:
         fix = FixClient(address(lost, "fix"), "GUEST", PASSWORDS["GUEST"])
@@ -97,7 +96,6 @@ def test_clients_notice_a_restore_and_no_id_is_used_twice(tmp_path, monkeypatch)
     data = tmp_path / "restored"
     printed = run("up", "--from", str(backup), "--data", str(data))
     with LocalVenue.open(data) as venue, client:
-        assert "raised from rule version 8 to 9" in printed
         history = re.search(r"history number (\d\d)", printed)[1]
         assert get(venue, "/v1/cluster")["history"] == int(history)
         with pytest.raises(VenueRestored):
@@ -213,7 +211,7 @@ def test_a_backup_of_0_28_0_is_restored_and_left_unchanged(tmp_path):
     before = {path: path.read_bytes() for path in files_below(backup)}
     with opened(backup, tmp_path / "restored", "--halted") as venue:
         data = str(venue.folder.path)
-        assert (directory(venue).rule_version, directory(venue).history > 0) == (9, True)
+        assert (directory(venue).rule_version, directory(venue).history > 0) == (RULES_SERVED, True)
         restored = json.loads(run("admin", "show", "account", "GST", "--json", "--data", data))
         assert restored["cash"] == account["cash"]
         assert "no  " not in run("report", "check", "--data", data)

@@ -1,4 +1,4 @@
-"""A rolling upgrade from each earlier release, and a rollback, while a client trades.
+"""A rolling upgrade from the previous release, and an upgrade with a stop from each earlier one.
 
 The old release enters orders by HTTP, FIX and OUCH, and changes the day twice. The nodes replay
 only two days of events to a gateway, so the new gateways must recover these orders in other ways.
@@ -7,29 +7,19 @@ only two days of events to a gateway, so the new gateways must recover these ord
 import json
 import re
 import subprocess
-import time
-from contextlib import closing
 from datetime import datetime, timedelta
-from functools import partial
 
 import pytest
 
-from oms.bounds import IDLE_AFTER_NS
-from oms.client import Client, FeedReader
-from oms.client.terms import Terms
-from oms.datadir.processes import Release
-from oms.local.releases import ANSWER_S, OLDER, of_all_hosts
+from oms.client import Client
+from oms.local.health_releases import PREVIOUS_RELEASE
 from oms.local.venue import LocalVenue
-from oms.messages.records import RULES_KNOWN
+from oms.messages.rule_versions import RULES_KNOWN, RULES_SERVED
 from oms.runtime.release import installed_version
 from tests.support import released
-from tests.support.account_copy import AccountCopy
-from tests.support.days import roll
-from tests.support.feed_subscriber import FOLLOW_ACCOUNT, ask, read_into
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch, url_of
 from tests.support.numbering_trader import Trader
-from tests.support.operated_venue import wait_for
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(1_800)]
 NEW = released.ROOT
@@ -39,10 +29,11 @@ MAKE = (
     "LocalVenue.format(Path('venue'), config, gateway_count=2, others=['fix', 'http']);"
     "print(*(one.password for one in config.users if one.name in ('MAKE1', 'GUEST')))"
 )
-READ_N1 = (
-    "from pathlib import Path; from oms.client import FeedReader; from oms.local import LocalVenue;"
-    "feed = FeedReader(LocalVenue.open(Path('venue')).nodes[:1], 'key', 'exec.9|', from_seq=1);"
-    "print(feed.next(60).topic_seq, feed.next(60).topic_seq); feed.close()"
+ENTER_BY_OUCH = (
+    "import sys; from oms.client import Client; from oms.client.terms import Terms;"
+    "client = Client.connect([('127.0.0.1', int(sys.argv[1]))], *sys.argv[2:]);"
+    "terms = Terms(display_qty=20, lives_s=3_600);"
+    "client.enter('ALDER', 'BUY', 100, '100', terms=terms).outcome(timeout=60); client.close()"
 )
 OWNER = "MAKE1"  # of the long-lived orders. GUEST trades during the restarts.
 WEEK_S = 7 * 86_400
@@ -58,13 +49,16 @@ ATTRIBUTES = ("order_id", "ord_type", "time_in_force", "price", "stop_price", "d
 class Upgrade:
     """A venue that an old release has created, and the commands and clients of the test."""
 
-    def __init__(self, old, folder):
+    def __init__(self, old, folder, prelude=""):
         self.old, self._folder = old, folder
         package = "local" if (old / "oms/local/samples.py").exists() else "admin"
-        make = [released.python_of(old), "-c", MAKE.format(package)]
-        printed = subprocess.check_output(make, cwd=folder, env={"PYTHONPATH": str(old)}, text=True)
-        self.password, self.guest_password = printed.split()
+        self.password, self.guest_password = self.run_old(prelude + MAKE.format(package)).split()
         self.venue = LocalVenue.open(folder / "venue")
+
+    def run_old(self, program, *arguments):
+        command = [released.python_of(self.old), "-c", program, *map(str, arguments)]
+        environment = released.environment(self.old, self._folder)
+        return subprocess.check_output(command, cwd=self._folder, env=environment, text=True)
 
     def oms(self, program, *words, code=0):
         return released.oms(program, self._folder, *map(str, words), code=code)
@@ -74,13 +68,24 @@ class Upgrade:
         listed = [*status["nodes"], *status["gateways"], *status["others"]]
         return {one["id"]: one["release"] for one in listed}
 
+    def rule_version(self):
+        return int(re.search(r"has rule version (\d+)", self.oms(NEW, "admin", "rules"))[1])
+
+    def holdings(self):
+        """Return the cash and the positions of OWNER's account."""
+        found = self.http("GET", "/v1/accounts/M1")
+        return [one["cash"] for one in found["balances"]], {
+            one["symbol"]: one["qty"] for one in found["positions"]
+        }
+
     def change_day(self, program):
         for words in (["day", "end"], ["day", "start"], ["phase", "all", "CONTINUOUS"]):
             self.oms(program, "admin", *words)
 
-    def http(self, method, path, body=None):
-        """Send a request as OWNER, and return the body of its successful response."""
-        token = self._request("POST", "/v1/tokens", {"user": OWNER, "password": self.password}, {})
+    def http(self, method, path, body=None, *, user=OWNER):
+        """Send a request, and return the body of its successful response."""
+        password = self.password if user == OWNER else self.guest_password
+        token = self._request("POST", "/v1/tokens", {"user": user, "password": password}, {})
         return self._request(method, path, body, {"Authorization": f"Bearer {token['token']}"})
 
     def _request(self, method, path, body, headers):
@@ -114,17 +119,16 @@ class Upgrade:
         return [{name: order.get(name) for name in ATTRIBUTES} for order in orders]
 
 
-@pytest.mark.parametrize("release", ["0.13.0", "0.28.0", "0.37.0", "0.38.0"])
-def test_a_venue_is_upgraded_while_it_trades(release, tmp_path):
-    upgrade = Upgrade(released.tree_of(release), tmp_path)
+def test_a_venue_of_the_previous_release_is_upgraded_while_it_trades(tmp_path):
+    upgrade = Upgrade(released.tree_of(PREVIOUS_RELEASE), tmp_path)
     venue = upgrade.venue
-    assert release in upgrade.oms(upgrade.old, "version")
     try:
         upgrade.oms(upgrade.old, "up")
+        assert upgrade.rule_version() == RULES_SERVED
         before = enter_long_lived_orders(upgrade)
         trader = Trader(venue.gateway_addresses, upgrade.guest_password, tmp_path / "history")
         trader.start()
-        upgrade_some_and_roll_back(upgrade, release)
+        upgrade_some_and_roll_back(upgrade)
         upgrade_all(upgrade)
         trader.stop()
         print(f"{trader.acknowledged} orders, the longest wait {trader.longest_s:.2f} s")
@@ -132,135 +136,63 @@ def test_a_venue_is_upgraded_while_it_trades(release, tmp_path):
             found = [order.leaves_qty for order in client.open_orders()]
         assert found == list(range(1, trader.acknowledged + 1))
         change_long_lived_orders(upgrade, before)
-        assert upgrade.oms(NEW, "log", "verify").count(": intact;") == len(venue.nodes)
+        check_log_and_reports(upgrade)
     finally:
         upgrade.oms(NEW, "down")
     trader.judge(venue.folder.path)
 
 
-def test_gateways_and_nodes_with_and_without_standby_work_together(tmp_path):
-    upgrade = Upgrade(released.tree_of("0.34.3"), tmp_path)
-    venue = upgrade.venue
+def test_a_rolling_restart_first_requires_the_rules_of_the_previous_release(tmp_path):
+    prelude = "import oms.admin.genesis; oms.admin.genesis.RULE_VERSION = 11;"
+    upgrade = Upgrade(released.tree_of(PREVIOUS_RELEASE), tmp_path, prelude)
     try:
         upgrade.oms(upgrade.old, "up")
-        trader = Trader(venue.gateway_addresses, upgrade.guest_password, tmp_path / "history")
-        trader.start()
-        upgrade.oms(NEW, "cluster", "restart", "n1", "h1", "history")
-        for qty, leader in enumerate(("n2", "n1", "n3"), 1):
-            wait_for(partial(is_led_by, upgrade, leader))
-            with Client.connect(venue.gateway_addresses, OWNER, upgrade.password) as client:
-                until_s = time.monotonic() + 2.5
-                while time.monotonic() < until_s:
-                    for _ in range(30):
-                        client.enter("ALDER", "BUY", 1, "100", tif="IOC")
-                    time.sleep(0.1)
-                client.enter("ALDER", "BUY", qty, "100").outcome(timeout=60)
-                assert len(upgrade.open_orders()) == qty
-        trader.stop()
-        assert upgrade.fix(b"D", {})[b"150"] == b"0"
-        upgrade.oms(NEW, "report", "check")
-        assert upgrade.oms(NEW, "log", "verify").count(": intact;") == len(venue.nodes)
+        pids = upgrade.venue.pids()
+        for words in ["restart"], ["restart", "--steps"], ["health"]:
+            error = upgrade.oms(NEW, "cluster", *words, code=4 if words == ["health"] else 1)
+            assert "has rule version 11" in error
+            assert f"`oms admin rules {RULES_SERVED}`" in error
+        assert upgrade.venue.pids() == pids
+        upgrade.oms(NEW, "admin", "rules", RULES_SERVED)
+        upgrade_all(upgrade)
+        check_log_and_reports(upgrade)
     finally:
         upgrade.oms(NEW, "down")
-        venue.close()
-    trader.judge(venue.folder.path)
 
 
-@pytest.mark.parametrize("release", ["0.35.0"])
-def test_processes_with_and_without_sparse_statuses_fail_over_together(release, tmp_path):
-    """Each node leads in turn, and is killed after the venue has become idle."""
+@pytest.mark.parametrize("release", [one for one in released.RELEASES if one != PREVIOUS_RELEASE])
+def test_an_earlier_release_is_refused_until_it_is_stopped_and_its_data_opens(release, tmp_path):
     upgrade = Upgrade(released.tree_of(release), tmp_path)
-    venue, key = upgrade.venue, tmp_path / "key"
-    programs = {"n1": NEW, "n2": NEW, "n3": upgrade.old}
     try:
         upgrade.oms(upgrade.old, "up")
-        upgrade.oms(NEW, "cluster", "restart", "n1", "n2", "g1", "h1", "history")
-        upgrade.oms(NEW, "admin", "feed-key", "GUEST", "--out", key)
-        new_gateway, old_gateway = venue.gateway_addresses
-        with (
-            FeedReader(venue.nodes, key, "exec.9|", from_seq=1) as feed,
-            Client.connect([new_gateway], "GUEST", upgrade.guest_password) as guest,
-            Client.connect([old_gateway], OWNER, upgrade.password) as owner,
-        ):
-            for qty, (leader, program) in enumerate(programs.items(), 1):
-                wait_for(partial(is_led_by, upgrade, leader))
-                time.sleep(2 * IDLE_AFTER_NS / 1e9)
-                assert venue.kill(leader)
-                for client in (guest, owner):
-                    client.enter("ALDER", "BUY", qty, "100").outcome(timeout=60)
-                    assert [one.leaves_qty for one in client.open_orders()] == [1, 2, 3][:qty]
-                assert feed.next(60).topic_seq == qty
-                upgrade.oms(program, "up")
-                upgrade.oms(NEW, "cluster", "health", "--exit-when-healthy")
-        assert len(upgrade.open_orders()) == len(programs)
-        assert upgrade.fix(b"D", {})[b"150"] == b"0"
-        upgrade.oms(NEW, "report", "check")
-        assert upgrade.oms(NEW, "log", "verify").count(": intact;") == len(venue.nodes)
-    finally:
+        before = enter_long_lived_orders(upgrade)
+        holdings, version = upgrade.holdings(), upgrade.rule_version()
+        check_refusals(upgrade)
         upgrade.oms(NEW, "down")
-        venue.close()
 
-
-def test_subscribers_and_nodes_with_and_without_the_account_feed_work_together(tmp_path):
-    upgrade = Upgrade(released.tree_of("0.34.3"), tmp_path)
-    venue, key = upgrade.venue, tmp_path / "key"
-    try:
-        upgrade.oms(upgrade.old, "up")
-        upgrade.oms(NEW, "cluster", "restart", "n1")
-        upgrade.oms(NEW, "admin", "feed-key", "GUEST", "--out", key)
-        for days in (2, 0):  # The first two orders expire with their four events.
-            with Client.connect(venue.gateway_addresses, "GUEST", upgrade.guest_password) as client:
-                for qty in (1, 2):
-                    client.enter("ALDER", "BUY", qty, "100").outcome(timeout=60)
-            for _ in range(days):
-                roll(venue)
-        venue.wait_equal()
-        copy = AccountCopy(9)
-        assert read_into(copy, key, "n1")["topic_seq"] == 6
-        assert [order["leaves_qty"] for order in copy.orders.values()] == [1, 2]
-        code, [reason] = ask(key, "n2", FOLLOW_ACCOUNT, 9, copy.cursor)
-        assert (code, reason.partition(":")[0]) == (b"0", "invalid request")
-        with FeedReader(venue.nodes[1:], key, "exec.9|", from_seq=5) as feed:
-            assert [feed.next(60).topic_seq for _ in range(2)] == [5, 6]
-        read = [released.python_of(upgrade.old), "-c", READ_N1]
-        environment = {"PYTHONPATH": str(upgrade.old)}
-        assert subprocess.check_output(read, cwd=tmp_path, env=environment) == b"5 6\n"
-    finally:
-        upgrade.oms(NEW, "down")
-        venue.close()
-
-
-def test_a_migrated_reporting_database_prevents_neither_the_upgrade_nor_a_rollback(tmp_path):
-    upgrade = Upgrade(released.tree_of("0.34.3"), tmp_path)
-    venue, old = upgrade.venue, upgrade.old
-    try:
-        upgrade.oms(old, "up")
-        upgrade.fix(b"D", {})
-        orders = upgrade.oms(old, "report", "orders")
-        upgrade.oms(NEW, "report", "orders")
-        wait_for(lambda: venue.pids()["history"] is None)
-        assert "`oms cluster restart`" in upgrade.oms(NEW, "cluster", "health", code=4)
-        assert "history: is not running" in upgrade.oms(NEW, "cluster", "restart", "h1", code=1)
-        upgrade.oms(NEW, "cluster", "restart", "history", "h1")
-        assert upgrade.releases()["history"] == installed_version()
-
+        assert f"raised from rule version {version} to {RULES_SERVED}" in upgrade.oms(NEW, "up")
+        assert upgrade.rule_version() == RULES_SERVED
+        assert upgrade.holdings() == holdings
+        change_long_lived_orders(upgrade, before, expects_news=version == 12)
+        check_log_and_reports(upgrade)
         upgrade.oms(NEW, "down", "history")
-        upgrade.oms(old, "report", "rebuild")
-        upgrade.oms(old, "up")
-        upgrade.oms(old, "cluster", "restart", "h1")
-        assert set(upgrade.releases().values()) == {"0.34.3"}
-        assert upgrade.oms(old, "report", "orders") == orders
+        assert "raised" not in upgrade.oms(NEW, "up")
     finally:
         upgrade.oms(NEW, "down")
-        venue.close()
 
 
-def is_led_by(upgrade, node_id):
-    """Request the transfer if another node leads."""
-    leader = upgrade.venue.leader()
-    if leader != node_id:
-        upgrade.oms(NEW, "cluster", "transfer", node_id)
-    return leader == node_id
+def check_refusals(upgrade):
+    pids = upgrade.venue.pids()
+    for words, code in ("cluster restart", 1), ("cluster health", 4), ("up", 1):
+        error = " ".join(upgrade.oms(NEW, *words.split(), code=code).split())
+        assert set(re.findall(r"(\w+): runs [^;:]*? older than 0", error)) == set(pids)
+        assert "stop every process" in error
+    assert upgrade.venue.pids() == pids
+
+
+def check_log_and_reports(upgrade):
+    assert upgrade.oms(NEW, "log", "verify").count(": intact;") == len(upgrade.venue.nodes)
+    upgrade.oms(NEW, "report", "check")
 
 
 def enter_long_lived_orders(upgrade):
@@ -269,9 +201,11 @@ def enter_long_lived_orders(upgrade):
         order = {"client_order_id": name, "symbol": "ALDER", "side": "BUY", "order_qty": "100"}
         upgrade.http("POST", "/v1/orders", order | attributes)
     assert upgrade.fix(b"D", {})[b"150"] == b"0"
-    with Client.connect(upgrade.venue.gateway_addresses, OWNER, upgrade.password) as client:
-        terms = Terms(display_qty=20, lives_s=3_600)
-        client.enter("ALDER", "BUY", 100, "100", terms=terms).outcome(timeout=60)
+    upgrade.run_old(ENTER_BY_OUCH, upgrade.venue.gateway_addresses[0][1], OWNER, upgrade.password)
+    trade = {"client_order_id": "trade", "symbol": "ALDER", "order_qty": "7", "price": "108"}
+    upgrade.http("POST", "/v1/orders", trade | {"side": "SELL"})
+    bought = upgrade.http("POST", "/v1/orders", trade | {"side": "BUY"}, user="GUEST")
+    assert bought["cum_qty"] == "7"
     orders = upgrade.open_orders()
     assert [order["display_qty"] for order in orders] == [None, "10", None, None, None, "20"]
     for _ in range(2):
@@ -280,36 +214,19 @@ def enter_long_lived_orders(upgrade):
     return orders
 
 
-def upgrade_some_and_roll_back(upgrade, release):
-    """Upgrade the nodes and one gateway. The reporting database could not be converted back."""
+def upgrade_some_and_roll_back(upgrade):
     names = ["g1", "n1", "n2", "n3"]
     assert installed_version() not in upgrade.releases().values()
     upgrade.oms(NEW, "cluster", "restart", *names)
-    is_reported = release not in {"0.13.0", "0.28.0"}
-    others = dict.fromkeys(["history", "g2", "f1", "h1"], release if is_reported else "older")
+    others = dict.fromkeys(["history", "g2", "f1", "h1"], PREVIOUS_RELEASE)
     assert upgrade.releases() == dict.fromkeys(names, installed_version()) | others
     error = upgrade.oms(NEW, "admin", "rules", RULES_KNOWN, code=1)
-    if is_reported:
-        assert re.findall(r"(\w+) only supports versions up to", error) == list(others)
-    else:
-        assert re.findall(r"(\w+) does not report its release", error) == list(others)
-        check_from_another_host(upgrade)
+    assert re.findall(r"(\w+) only supports versions up to", error) == list(others)
     for name in names:
         upgrade.oms(upgrade.old, "down", name)
         upgrade.oms(upgrade.old, "up")
         upgrade.oms(upgrade.old, "cluster", "health", "--exit-when-healthy")
     assert installed_version() not in upgrade.releases().values()
-
-
-def check_from_another_host(upgrade):
-    """The nodes distinguish old gateways from new ones, without access to the gateways' files."""
-    venue = LocalVenue.open(upgrade.venue.folder.path)
-    venue.folder.is_operators = True
-    with closing(venue):
-        wait_for(lambda: of_all_hosts(venue, venue.statuses(ANSWER_S), []).unannounced == 3)
-        found = of_all_hosts(venue, venue.statuses(ANSWER_S), []).by_name
-    assert found["g1"] == Release(installed_version(), RULES_KNOWN)
-    assert [found[name] for name in ("g2", "f1", "h1")] == [OLDER] * 3
 
 
 def upgrade_all(upgrade):
@@ -320,8 +237,8 @@ def upgrade_all(upgrade):
     assert upgrade.releases() == dict.fromkeys(before, installed_version())
 
 
-def change_long_lived_orders(upgrade, before):
-    """Change the orders under the old rules, and again on a later day under the newest rules."""
+def change_long_lived_orders(upgrade, before, *, expects_news=False):
+    """Change the orders under the served rules, and again on a later day under the newest rules."""
     upgrade.oms(NEW, "report", "orders")  # The reporting database has now been converted.
     assert upgrade.open_orders() == before
     limit, iceberg, stop, timed, by_fix, _ = (f"/v1/orders/{one['order_id']}" for one in before)
@@ -329,9 +246,7 @@ def change_long_lived_orders(upgrade, before):
         assert upgrade.http("PATCH", path, {"order_qty": "90"})["order_qty"] == "90"
     before[3]["time_in_force"] = "GTD"  # A change keeps the time of expiry, not the duration.
     assert upgrade.open_orders() == before
-    current = int(re.search(r"has rule version (\d+)", upgrade.oms(NEW, "admin", "rules"))[1])
-    for version in range(current + 1, RULES_KNOWN + 1):
-        upgrade.oms(NEW, "admin", "rules", version)
+    upgrade.oms(NEW, "admin", "rules", RULES_KNOWN)
     upgrade.change_day(NEW)
     upgrade.oms(NEW, "cluster", "restart", "h1")
     for path in (limit, iceberg, stop, timed):
@@ -342,6 +257,6 @@ def change_long_lived_orders(upgrade, before):
     entered, expires = (datetime.fromisoformat(order[name]) for name in ("created_at", "expire_at"))
     assert round((expires - entered) / timedelta(hours=1)) == WEEK_S // 3_600
     # Version 12 has recorded that the absent client missed numbers, but not that none was a report.
-    report = upgrade.fix(b"G", {41: "fix", 11: "fix2", 38: 70}, expects_news=current == 12)
+    report = upgrade.fix(b"G", {41: "fix", 11: "fix2", 38: 70}, expects_news=expects_news)
     assert (report[b"150"], report[b"151"]) == (b"5", b"70")
     assert upgrade.http("GET", by_fix)["order_qty"] == "70"

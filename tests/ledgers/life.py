@@ -300,6 +300,8 @@ def play(seed: int, rule_version: int = RULES_KNOWN, trace: TextIO | None = None
         stack.enter_context(mock.patch("oms.gateways.process.gc"))
         stack.enter_context(mock.patch("oms.node.main.RaftLog", WatchedLog))
         stack.enter_context(mock.patch("oms.admin.genesis.RULE_VERSION", rule_version))
+        for module in "oms.node.rule_floor", "oms.gateways.process":  # Older rules are served too.
+            stack.enter_context(mock.patch(f"{module}.RULES_SERVED", rule_version))
         stack.enter_context(mock.patch("oms.link.standby.BUSY_EVENTS", BUSY_EVENTS))
         # A seed is reproducible only if the steps of the API do not depend on real time.
         clock = itertools.count(step=steps.STEP_S / 4).__next__

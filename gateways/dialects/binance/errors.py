@@ -38,7 +38,7 @@ def wrong_parameter(name: str, detail: str, cause: str) -> Refusal:
 
 
 def translate_error(
-    refusal: Refusal, operation: str, parameters: Mapping[str, str]
+    refusal: Refusal, operation: str, _parameters: Mapping[str, str]
 ) -> tuple[int, JsonObject]:
     """The status and the body of an error. The field `quorate` has the venue's own error."""
     name, detail = "", refusal.detail
@@ -46,7 +46,7 @@ def translate_error(
         field = refusal.errors[0].pointer.removeprefix("/")
         name = WORDS.fields.get(field, field)
         detail = f"{name} {refusal.errors[0].detail}"
-    error = _ERRORS.get(_cause(refusal, name, parameters)) or _ERRORS[refusal.code]
+    error = _ERRORS.get(_cause(refusal, name)) or _ERRORS[refusal.code]
     number = error.number
     if operation == REDUCE and number == _NEW_ORDER_REJECTED:
         number = _REDUCTION_REJECTED
@@ -61,11 +61,9 @@ def translate_error(
     return error.status, {"code": number, "msg": text, "quorate": own}
 
 
-def _cause(refusal: Refusal, name: str, parameters: Mapping[str, str]) -> str:
+def _cause(refusal: Refusal, name: str) -> str:
     """The most exact word for a refusal. `name` is the parameter that it blames, if any."""
     reason = refusal.figures().get("reason", "")
-    if refusal.code == "POSITION_LIMIT" and parameters.get("side") == "SELL":
-        return "INSUFFICIENT_SHARES"  # Rule versions before 9 check the short limit first.
     if refusal.measured is not None and refusal.measured.text == _LEGS_SWAPPED:
         return "LEGS_SWAPPED"
     if refusal.code == "TABLE_FULL":

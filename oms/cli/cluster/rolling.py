@@ -21,6 +21,7 @@ from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.errors import CommandRejected, InvalidConfiguration, VenueUnavailable
 from oms.local.health import LAG_MAX, Health, Verdict
 from oms.local.health_clocks import clock_differs
+from oms.local.health_releases import RAISE_RULES
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status
 from oms.node import kept_time
@@ -56,7 +57,8 @@ def require_healthy(
             break
         if time.monotonic() >= deadline:
             why = f"the venue is not healthy: {'; '.join(found.reasons)}"
-            raise CommandRejected(what=what, why=why, do=_ADVICE, read=READ)
+            do = RAISE_RULES if RAISE_RULES in found.remedies else _ADVICE
+            raise CommandRejected(what=what, why=why, do=do, read=READ)
         time.sleep(POLL_S)
     return found
 

@@ -29,7 +29,6 @@ from oms.messages.directory_parts import SETTINGS, Also, RowSelection
 from oms.messages.enums import EventKind, OrdType
 from oms.messages.event_records import unpack_event
 from oms.messages.reasons import RejectReason
-from oms.messages.records import RULES_OF_ACTS
 from oms.messages.refusals import refusal_at
 from oms.testvenue.counterparty import checks, funding
 from oms.testvenue.counterparty.amounts import Amount
@@ -391,7 +390,6 @@ class Actions:
 
     def _log_in(self, directory: views.Directory) -> views.SessionView:
         """Create the reserved account if necessary, and log in to the counterparty's session."""
-        Names(directory).require_rules(RULES_OF_ACTS)
         if reserved_account.missing(directory):  # New IDs and a free code depend on all rows.
             directory = self._session.directory(None)
             commands = reserved_account.missing(directory)

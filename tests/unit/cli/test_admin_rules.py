@@ -12,12 +12,14 @@ from oms.config import NodeAddress, SettingsError
 from oms.datadir.folder import DataFolder, GatewayAddress, VenueFile
 from oms.datadir.processes import Release
 from oms.messages import link
-from oms.messages.records import RULES_KNOWN
+from oms.messages.rule_versions import RULES_KNOWN, RULES_SERVED
+from oms.node import rule_floor
 from tests.unit.admin import test_session
 from tests.unit.admin.test_session import FakeVenue
 from tests.unit.local.test_health import status
 
 NEW = Release("1.0.0", 99)
+ONLY_SERVED = f"only supports versions up to {RULES_SERVED}"
 
 
 class Venue(FakeVenue):
@@ -28,11 +30,11 @@ class Venue(FakeVenue):
         self.nodes = [NodeAddress(name, *["h:1"] * 5) for name in self.node_ids]
         file = VenueFile(1, "1", self.nodes, [GatewayAddress("g1", "h:1")])
         self.folder = DataFolder(Path("/venue"), file)
-        self.known: dict[str, int | None] = dict.fromkeys(self.node_ids, 5)
+        self.known: dict[str, int | None] = dict.fromkeys(self.node_ids, RULES_KNOWN)
         self.running: dict[str, Release | None] = {"history": NEW, "g1": NEW}
         self.silent: list[str] = []
         # The nodes' successive responses to GetGateways. The last one is repeated.
-        self.lists: list[link.Gateways | None] = [link.Gateways([], 0)]
+        self.lists: list[link.Gateways | None] = [link.Gateways([])]
 
     def requests(self) -> "Venue":
         return self
@@ -50,7 +52,9 @@ class Venue(FakeVenue):
 
     def statuses(self, _timeout_s: float) -> dict[str, link.Status | None]:
         return {
-            name: msgspec.structs.replace(status(name), rules_known=number) if number else None
+            name: msgspec.structs.replace(status(name), rules_known=number, release="1.0.0")
+            if number
+            else None
             for name, number in self.known.items()
         }
 
@@ -62,8 +66,8 @@ class Venue(FakeVenue):
 
 @pytest.fixture
 def venue(monkeypatch: pytest.MonkeyPatch) -> Venue:
-    """A venue with rule version 4."""
-    monkeypatch.setattr(genesis, "RULE_VERSION", 4)
+    """A venue with rule version 12."""
+    monkeypatch.setattr(genesis, "RULE_VERSION", 12)
     monkeypatch.setattr(test_session, "genesis", test_session.genesis.__wrapped__)
     made = Venue()
     monkeypatch.setattr(work, "check_majority", lambda _: None)
@@ -72,36 +76,37 @@ def venue(monkeypatch: pytest.MonkeyPatch) -> Venue:
     return made
 
 
-def check_rejected(venue: Venue, reason: str, version: int = 5) -> None:
+def check_rejected(venue: Venue, reason: str, version: int = RULES_KNOWN) -> None:
     with pytest.raises(SettingsError, match=reason):
         work.rules(Path(), version)
     assert venue.submitted == []
 
 
 def check_raised(venue: Venue) -> None:
-    work.rules(Path(), 5)
-    assert venue.engine.directory().rule_version == 5
+    work.rules(Path(), RULES_KNOWN)
+    assert venue.engine.directory().rule_version == RULES_KNOWN
 
 
 def announced(*rules_known: int) -> link.Gateways:
-    return link.Gateways([link.AnnounceGateway(1, "g1", "1.0.0", one) for one in rules_known], 0)
+    return link.Gateways([link.AnnounceGateway(1, "g1", "1.0.0", one) for one in rules_known])
 
 
-def test_the_next_version_follows(venue: Venue, capsys: pytest.CaptureFixture[str]) -> None:
-    """No version can be left out, and without a number the command only prints."""
+def test_one_command_takes_every_step(venue: Venue, capsys: pytest.CaptureFixture[str]) -> None:
+    """Without a number the command only prints, and a repeat changes nothing."""
     work.rules(Path(), None)
     printed = capsys.readouterr().out
-    assert "has rule version 4" in printed
+    assert "has rule version 12" in printed
     assert "g1: supports versions up to 99" in printed
     assert venue.submitted == []
     check_raised(venue)
-    venue.known = dict.fromkeys(venue.node_ids, 7)
-    with pytest.raises(SettingsError, match="version 5, which can only be raised to 6"):
-        work.rules(Path(), 7)
+    venue.submitted.clear()
+    check_raised(venue)
+    assert "already has" in capsys.readouterr().out
+    check_rejected(venue, "cannot be lowered", RULES_SERVED)
 
 
 @pytest.mark.parametrize(
-    ("known", "said"), [(4, "n3 only supports versions up to 4"), (None, "n3 does not")]
+    ("known", "said"), [(RULES_SERVED, f"n3 {ONLY_SERVED}"), (None, "n3 does not")]
 )
 def test_one_node_that_does_not_know_it_is_enough(
     venue: Venue, known: int | None, said: str
@@ -114,20 +119,17 @@ def test_one_node_that_does_not_know_it_is_enough(
 @pytest.mark.parametrize("name", ["g1", "history"])
 @pytest.mark.parametrize(
     ("release", "reason"),
-    [(None, "does not report"), (Release("0.1.0", 4), "only supports versions up to 4")],
+    [
+        (None, ": runs a release older than"),
+        (Release("0.38.0", 13), ": runs release 0.38.0, which is older than"),
+        (Release("0.39.0", RULES_SERVED), f" {ONLY_SERVED}"),
+    ],
 )
 def test_an_old_process_on_this_host_is_enough(
     venue: Venue, name: str, release: Release | None, reason: str
 ) -> None:
     venue.running[name] = release
-    check_rejected(venue, f"{name} {reason}")
-
-
-def test_a_process_that_lacks_the_version_in_force_is_shown_as_such(venue, capsys):
-    check_raised(venue)
-    venue.running["history"] = Release("0.1.0", 4)
-    work.rules(Path(), None)
-    assert "history: supports versions up to 4" in capsys.readouterr().out
+    check_rejected(venue, name + reason)
 
 
 def test_a_stopped_gateway_on_this_host_counts_as_this_release(venue: Venue) -> None:
@@ -142,8 +144,8 @@ def test_a_stopped_gateway_on_this_host_counts_as_this_release(venue: Venue) -> 
     [
         (announced(), [], "g1 does not report"),
         (None, [], "g1 does not report"),
-        (announced(5, 4), [], "g1 only supports versions up to 4"),
-        (announced(5), ["g1"], "g1 does not respond"),
+        (announced(RULES_KNOWN, RULES_SERVED), [], f"g1 {ONLY_SERVED}"),
+        (announced(RULES_KNOWN), ["g1"], "g1 does not respond"),
     ],
 )
 def test_a_gateway_on_another_host_must_announce_the_version(
@@ -152,18 +154,14 @@ def test_a_gateway_on_another_host_must_announce_the_version(
     venue.folder.is_operators = True
     venue.lists, venue.silent = [gateways], silent
     check_rejected(venue, reason)
-    venue.lists, venue.silent = [announced(4, 5)], []
+    venue.lists, venue.silent = [announced(RULES_SERVED, RULES_KNOWN)], []
     check_raised(venue)
 
 
-def test_an_old_gateway_that_is_not_listed_is_enough(
-    venue: Venue, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    venue.lists = [link.Gateways([], 1)]
-    monkeypatch.setattr(work, "gateway_lease_ns", lambda _timeout_ms: 0)
-    check_rejected(venue, "connected to gateways of an older release")
-
-
-def test_the_lease_of_a_stopped_old_gateway_is_waited_for(venue: Venue) -> None:
-    venue.lists = [link.Gateways([], 1), link.Gateways([], 0)]
-    check_raised(venue)
+def test_a_leader_raises_no_venue_with_an_older_process(venue: Venue) -> None:
+    directory = venue.engine.directory_part(rule_floor.OWNER_SESSION)
+    venue.known = {"n2": RULES_SERVED, "n3": RULES_SERVED - 1}
+    current, older = venue.statuses(0).values()
+    assert rule_floor.obstacle(directory, [current], announced(RULES_SERVED).announced) == ""
+    reason = rule_floor.obstacle(directory, [current, older], announced(13).announced)
+    assert "the release of n3, g1 does not support" in reason

@@ -13,6 +13,8 @@ import pytest
 
 from oms.messages import commands as c
 from oms.messages.packing import pack_batch
+from oms.messages.rule_versions import RULES_SERVED
+from oms.node import rule_floor
 
 GOLDEN = Path(__file__).parents[2] / "golden"
 ENGINES = {"reference": "oms.reference.engine", "core": "oms._core.engine"}
@@ -90,3 +92,47 @@ def test_rules_that_no_release_had_are_refused(name, version):
         ValueError, match=f"has rule version {version}, but this release supports 4 to 15: run"
     ):
         make_engine(name).apply(1, pack_batch(1, [genesis]))
+
+
+def kept_by_a_raise(engine):
+    """Return the open orders, the cash and the positions."""
+    directory = engine.directory()
+    accounts = [engine.account(one.account_id) for one in directory.accounts]
+    orders = [engine.session_orders(one.session_id).orders for one in directory.sessions]
+    return (
+        [(one.order_id, one.leaves_qty) for listed in orders for one in listed],
+        [[one.cash for one in account.balances] for account in accounts],
+        [[(one.instrument_id, one.qty) for one in account.positions] for account in accounts],
+    )
+
+
+@pytest.mark.parametrize("version", [9, 10, 11, 12, 13])
+def test_one_entry_raises_a_released_venue_and_keeps_what_it_holds(version):
+    """The sixth sequence of version 12 takes the permission admin from the owner's user.
+
+    The engine then rejects every command of that user. `oms admin grant` refuses such a change.
+    """
+    data = lzma.decompress((GOLDEN / f"released_logs_{version}.bin").read_bytes())
+    for number, log in enumerate(msgspec.msgpack.decode(data, type=list[Released]), 1):
+        engines = [make_engine(name) for name in ENGINES]
+        core = engines[-1]
+        for engine in engines:
+            for entry in log.entries:
+                engine.apply(engine.applied_index + 1, entry)
+        while core.is_work_pending:
+            apply_to_all(engines, [])
+        before, directory = kept_by_a_raise(core), core.directory_part(rule_floor.OWNER_SESSION)
+        if (version, number) == (12, 6):
+            assert "has lost the permission admin" in rule_floor.obstacle(directory, [], [])
+            continue
+        assert not rule_floor.obstacle(directory, [], [])
+        apply_to_all(engines, rule_floor.raising_commands(directory, core.last_timestamp_ns))
+        assert core.directory().rule_version == RULES_SERVED
+        assert kept_by_a_raise(core) == before
+        assert len({(engine.digest(), engine.state_digest()) for engine in engines}) == 1
+
+
+def apply_to_all(engines, commands):
+    entry = pack_batch(engines[-1].last_timestamp_ns + 1, commands)
+    for engine in engines:
+        engine.apply(engine.applied_index + 1, entry)

@@ -71,6 +71,9 @@ def play_requests(scenario, version=b"FIX.4.4"):
         served.venue.run()
         await scenario(await Requester.log_on(served, version))
 
+    play(logged_on, gateway_with_settings())
+
+
+def gateway_with_settings():
     shared = Shared(SETTINGS, ZoneInfo("America/New_York"))
-    make_session = functools.partial(Session, comp_id=VENUE, shared=shared)
-    play(logged_on, Spoken("fix", make_session, FixLine))
+    return Spoken("fix", functools.partial(Session, comp_id=VENUE, shared=shared), FixLine)

@@ -352,20 +352,6 @@ def test_every_order_of_a_canceled_list_has_the_id_of_the_cancel():
     play(scenario)
 
 
-def test_a_venue_with_older_rules_offers_no_lists():
-    async def scenario(served):
-        for version, is_offered in ((9, True), (8, False)):
-            use_rule_version(served, version)
-            said = await served.call("GET", "/binance/api/v3/exchangeInfo?symbol=OAK")
-            (one,) = said.body["symbols"]
-            assert (one["ocoAllowed"], one["otoAllowed"]) == (is_offered, is_offered)
-            assert ("TAKE_PROFIT" in one["orderTypes"]) == is_offered
-        code, detail = await refusal(served, "POST", "orderList/oco", **OCO)
-        assert (code, "rule version 9" in detail) == (-1104, True)
-
-    play(scenario)
-
-
 def test_a_split_converts_a_list():
     async def scenario(served):
         await enter(served, "orderList/otoco")

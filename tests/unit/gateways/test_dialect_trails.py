@@ -4,9 +4,8 @@ from decimal import Decimal
 
 import pytest
 
-from oms.admin import genesis
 from tests.unit.gateways.alpaca_trader import AlpacaTrader, values
-from tests.unit.gateways.binance_client import call, error, trade_at
+from tests.unit.gateways.binance_client import call, trade_at
 from tests.unit.gateways.served_api import play
 from tests.unit.gateways.test_binance_orders import SALE, query
 from tests.unit.gateways.test_order_changes import split
@@ -95,21 +94,6 @@ def test_alpacas_mark_is_a_traded_price_after_a_split_has_put_the_trail_off_the_
     play(scenario)
 
 
-def test_alpaca_uses_a_fixed_distance_before_rule_version_9(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
-
-    async def scenario(served):
-        bot = AlpacaTrader(served)
-        await bot.others_trade_at(100)
-        order = await bot.enter("sell", type="trailing_stop", trail_percent=2)
-        await bot.others_trade_at(104)
-        path = f"/orders/{order['id']}"
-        assert values(await bot.get(path), TRAIL) == ("2", None, "104", "102")
-        assert "trail requires rule version 9" in await bot.error("PATCH", path, trail=5)
-
-    play(scenario)
-
-
 # These cases have the deltas and turns of the five scenarios in Binance's FAQ on trailing stops,
 # with prices near 100. Each begins where its order starts to track the market, and has no limit.
 # The last price is exactly the one that triggers the order.
@@ -135,16 +119,5 @@ def test_binance_triggers_at_the_delta_from_the_best_trade(kind, side, delta, pa
         await trade_at(served, trigger_price)
         found = await query(served, entered)
         assert (found["isWorking"], found["type"], found["trailingDelta"]) == (True, kind, delta)
-
-    play(scenario)
-
-
-def test_binance_names_the_rule_version_that_a_delta_needs(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
-
-    async def scenario(served):
-        terms = {"type": "STOP_LOSS", "trailingDelta": 100}
-        rejected = await error(served, "POST", "order", **SALE | terms)
-        assert "trailingDelta requires rule version 9" in rejected["msg"]
 
     play(scenario)

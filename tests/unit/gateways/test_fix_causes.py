@@ -1,13 +1,20 @@
 """The rejection of an invalid quantity, price or expiry names its field and its real cause."""
 
+import lzma
+from pathlib import Path
+from types import SimpleNamespace
+
+import msgspec
 import pytest
 
-from oms.admin import genesis
-from oms.messages.admin_commands import SetRules
-from tests.unit.gateways.fix_requests import play_requests
+from tests.support import link_venue
+from tests.unit.gateways.fix_requests import Requester, gateway_with_settings, play_requests
+from tests.unit.gateways.served_venue import play
 from tests.unit.gateways.test_fix_named_rejections import FIXT, responses
+from tests.unit.gateways.test_fix_next_day import DATED
 from tests.unit.gateways.test_fix_wording import logged_on_after
 
+OLD_DAYS = Path(__file__).parents[2] / "golden/fix_days_0.39.0.bin"
 TOO_LATE = "is too late: use a date before 21160220"
 LAST_EXPIRY = "59=6|126=21160220-23:53:38"
 MISTAKES = {
@@ -107,23 +114,25 @@ def test_the_cause_displaces_no_field_of_the_report(length, start):
     play_requests(scenario)
 
 
-def test_reports_from_before_and_after_rule_version_12_are_resent_unchanged(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 11)
+@pytest.mark.parametrize("rule_version", [8, 11])
+def test_a_day_that_began_under_older_rules_is_resent_unchanged(rule_version, monkeypatch):
+    """Release 0.39.0 wrote the log and the responses, for MISTAKES and for other bad requests."""
+    day = msgspec.msgpack.decode(lzma.decompress(OLD_DAYS.read_bytes()))[rule_version]
+    first = [[tuple(field) for field in fields] for fields in day["responses"]]
+    monkeypatch.setattr(link_venue, "build_genesis", lambda *_, **__: day["entries"])
 
-    async def scenario(me):
+    async def scenario(served):
+        served.venue.clock.now_ns += 60 * 10**9
+        served.venue.raise_rules()
+        line = await logged_on_after(served, SimpleNamespace(next_number=day["next_number"]))
+        line.send(b"2", (b"7", b"1"), (b"16", b"0"))
+        await served.until(lambda: len(responses(line)) >= len(first))
+        assert responses(line) == first
+
+        me = Requester(served, line)
+        await me.ask("D", f"97=Y|11=dated|{DATED}", "150=I 39=0")
         for mistake, text in MISTAKES.items():
-            me.case += 1
-            assert await me.rejection("D", mistake) != text
-        assert not any(b"58=" in entry for entry in me.served.venue.entries)
-        me.served.venue.apply([SetRules(1, 1, 2, 1 << 62, 12)])
-        me.served.venue.run()
-        for mistake, text in MISTAKES.items():
-            me.case += 1
+            me.case -= 1
             assert await me.rejection("D", mistake) == text
-        first = responses(me.line)
-        later = await logged_on_after(me.served, me.line)
-        later.send(b"2", (b"7", b"1"), (b"16", b"0"))
-        await me.served.until(lambda: len(responses(later)) == len(first))
-        assert responses(later) == first
 
-    play_requests(scenario)
+    play(scenario, gateway_with_settings())

@@ -2,7 +2,6 @@
 
 import pytest
 
-from oms.admin import genesis
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login
 from oms.messages.enums import DayLimit, Phase
@@ -314,18 +313,6 @@ def test_an_unsupported_field_is_rejected_by_name():
         longest = order_list(f"{ENTRY}|453=1|448={'x' * 50}", STOP, list_id="L" * 64)
         me.send(longest)
         await me.expect(*[f"150=0 66={'L' * 64}"] * 2)
-
-    play(scenario, FIX)
-
-
-def test_lists_are_rejected_before_rule_version_9(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
-
-    async def scenario(served):
-        me = await Trader.log_on(served)
-        me.send(BRACKET, CANCEL)
-        for response in await me.expect("35=j 372=E 380=3", "35=j 372=K 380=3"):
-            assert response[b"58"] == b"order lists require rule version 9"
 
     play(scenario, FIX)
 

@@ -2,7 +2,6 @@
 
 import pytest
 
-from oms.admin import genesis
 from tests.unit.gateways.fix_requests import ISIN, play_requests
 from tests.unit.gateways.test_fix_wording import logged_on_after
 
@@ -173,20 +172,5 @@ def test_another_connection_resends_the_same_messages():
         later.send(b"2", (b"7", b"1"), (b"16", b"0"))
         await me.served.until(lambda: len(responses(later)) == len(first))
         assert responses(later) == first
-
-    play_requests(scenario)
-
-
-def test_before_rule_version_9_fields_are_rejected_with_the_earlier_texts(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
-
-    async def scenario(me):
-        text = await me.rejection("D", "11=x|100=XLON")
-        assert text == "NOT_OFFERED: the venue does not do that"
-        await me.ask("D", "100=XNAS", "150=0")
-        await me.ask("F", "11=y|167=OPT", "35=9 39=0 58=UNKNOWN_INSTRUMENT")
-        found = await me.ask("H", "790=R", "39=0") + await me.ask("c", "320=R|321=3", "35=j")
-        assert not any(b"790" in one or b"379" in one for one in found)
-        await me.ask("F", "37=99", "150=4")
 
     play_requests(scenario)

@@ -8,7 +8,7 @@ import pytest
 from oms.admin import genesis
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
-from oms.messages.rule_versions import RULES_BUSTED_STATUS, RULES_EARLY_RESENDS
+from oms.messages.rule_versions import RULES_BUSTED_STATUS
 from tests.support.link_venue import NOW_NS
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play
@@ -71,17 +71,8 @@ def test_yesterdays_order_and_list_are_not_entered_again(version):
     play(scenario, FIX)
 
 
-@pytest.mark.parametrize(
-    ("rules", "after_s", "expected"),
-    [
-        (RULES_EARLY_RESENDS, 120, "150=I 37=1 39=C"),
-        (RULES_EARLY_RESENDS, 121, "150=0 37=2"),
-        (RULES_EARLY_RESENDS - 1, 120, "150=0 37=2"),
-    ],
-)
-def test_a_clock_that_is_ahead_does_not_enter_an_order_again(rules, after_s, expected, monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", rules)
-
+@pytest.mark.parametrize(("after_s", "expected"), [(120, "150=I 37=1 39=C"), (121, "150=0 37=2")])
+def test_a_clock_that_is_ahead_does_not_enter_an_order_again(after_s, expected):
     async def scenario(served):
         me = await Trader.log_on(served)
         me.send(new_order("X", 100))
@@ -210,20 +201,5 @@ def test_an_expire_date_before_the_trading_date_is_rejected():
         await me.expect("150=8 58=BAD_EXPIRE_TIME")
         me.send(order_list(dated(ENTRY), PROFIT))
         await me.expect("150=8 58=BAD_EXPIRE_TIME", "11=a2 150=8")
-
-    play(scenario, FIX)
-
-
-def test_a_resend_matches_an_order_with_expire_date_from_before_the_upgrade(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 11)
-
-    async def scenario(served):
-        me = await Trader.log_on(served)
-        me.send(new_order("X", 1, f"{LIMIT}|{DATED}"))
-        await me.expect("150=0")
-        administer(served, 1, ac.SetRules, 12)
-        await me.expect()
-        me.send(new_order("X", 1, f"{LIMIT}|{DATED}", header="97=Y|"))
-        await me.expect("150=I 39=0")
 
     play(scenario, FIX)

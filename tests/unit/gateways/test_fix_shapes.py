@@ -254,14 +254,14 @@ def test_the_order_of_the_fields_does_not_make_a_new_shape():
     assert twins.paths.orders == {"compiled": 19, "general": 1}
 
 
-def test_shapes_outlive_a_change_of_the_directory_but_not_of_the_rule_version():
-    twins = twins_of(b"FIX.4.4", directory(9))
+def test_shapes_outlive_a_change_of_the_directory():
+    twins = twins_of(b"FIX.4.4", directory())
     instrument_ids = []
-    for names in (directory(9), directory(9, is_renumbered=True), directory(10)):
+    for names in (directory(), directory(is_renumbered=True), directory()):
         twins.use_names(names)
         instrument_ids += [one.request.instrument_id for one in twins.send("D", BASES["D"])]
     assert instrument_ids == [1, 3, 1]
-    assert twins.paths.orders == {"compiled": 1, "general": 2}
+    assert twins.paths.orders == {"compiled": 2, "general": 1}
 
 
 def test_the_number_of_shapes_is_limited():

@@ -2,7 +2,6 @@
 
 import pytest
 
-from oms.admin import genesis
 from oms.gateways.fix.logon import Shared
 from oms.messages.commands import Login
 from oms.messages.enums import EventKind
@@ -222,18 +221,3 @@ def test_the_log_has_the_last_number_of_a_broken_connection():
     engine.begin_logon()
     floor.settle()
     assert [one[b"35"] for one in engine.wire.line.messages] == [b"A"]
-
-
-@pytest.mark.parametrize("dialect", DIALECTS)
-@pytest.mark.parametrize("beyond_old_number", [-70, -8, 5])
-def test_rule_version_13_still_guesses(beyond_old_number, dialect, monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 13)
-    floor, engine = with_bid(dialect, heartbeats=100)
-    chat(floor, 0)
-    engine.cut()
-    old_number = engine.next_out
-    engine.reset()
-    floor.sell(2)
-    floor.wait(24 * HOUR_S)
-    engine.next_out = old_number + beyond_old_number
-    assert_trades(floor, [1, 2], attempts=12, news=int(beyond_old_number > -70))

@@ -99,11 +99,11 @@ def test_a_repeat_is_as_temporary_as_the_first_rejection():
     for name, table in (("a", Table.ORDERS), ("b", Table.POSITIONS)):
         measured = refusal_of(RejectReason.CAPACITY, Figures(table, 0, 1), (4, 0))
         refusal = Refusal("CAPACITY", measured.text, measured=measured)
-        first = tables.explain(refusal, 11, 1, name, is_stored=False)
-        again = tables.explain(stored, 11, 1, name, is_stored=True)
+        first = tables.explain(refusal, 1, name, is_stored=False)
+        again = tables.explain(stored, 1, name, is_stored=True)
         assert (again.code, again.detail) == (first.code, measured.text)
         assert (again.code == "CAPACITY") == (table is Table.ORDERS)
-    of_another_user = tables.explain(stored, 11, 2, "b", is_stored=True)
+    of_another_user = tables.explain(stored, 2, "b", is_stored=True)
     assert (of_another_user.code, "try again" in of_another_user.detail) == ("CAPACITY", True)
 
 

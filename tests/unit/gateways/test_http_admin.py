@@ -6,7 +6,6 @@ import json
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
-from msgspec.structs import replace
 
 from oms.admin.instruments import UNSIGNED
 from oms.bounds import ACT_COMMANDS_MAX, COMMAND_BYTES
@@ -264,7 +263,7 @@ def test_an_operation_may_have_32_commands_and_no_more():
     play_administered(scenario)
 
 
-def test_administration_is_off_until_it_is_allowed_and_the_rules_support_it(monkeypatch):
+def test_administration_is_off_until_it_is_allowed():
     async def scenario(world):
         before = len(world.venue.entries)
         world.venue.seal_keys = ()
@@ -276,12 +275,6 @@ def test_administration_is_off_until_it_is_allowed_and_the_rules_support_it(monk
             assert "`oms gateway administration h1 on`" in refused.body["detail"]
         me = (await world.call("ADA", "GET", "/v1/me")).body
         assert (me["roles"], me["administration"]) == (["ADMINISTRATOR"], refused.body["detail"])
-        world.venue.allow_administration()
-        world.tokens.clear()
-        names = world.api.server._service.venue.names
-        monkeypatch.setattr(names, "directory", replace(names.directory, rule_version=8))
-        refused = await world.post("ADA", "deposit", **DEPOSIT)
-        assert (refused.status, "`oms admin rules 9`" in refused.body["detail"]) == (403, True)
         assert not any(
             entry[-COMMAND_BYTES] == LaterKind.ACT for entry in world.venue.entries[before:]
         )

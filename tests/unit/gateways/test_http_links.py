@@ -8,12 +8,11 @@ import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api.past_days import PastDays
-from oms.messages.admin_commands import SetRules, SplitShares
+from oms.messages.admin_commands import SplitShares
 from oms.messages.commands import NewLink, ReplaceOrder
 from oms.messages.enums import EventKind, OrdType, Phase, Side
 from oms.messages.links import link_policy
 from oms.messages.order import Orders, StoredOrder
-from oms.messages.records import RULES_OF_LINKS
 from oms.messages.words import ORDER_EVENTS
 from tests.unit.gateways.served_api import ServedApi, order, play
 from tests.unit.gateways.test_http_days import begin_next_day
@@ -346,23 +345,6 @@ def test_a_link_is_found_only_by_its_id_and_with_a_permission() -> None:
                 assert (await api.call(method, f"{LINKS}/{wrong}")).status == 404
         await api.log_in("U2", "P2")
         assert [(await api.call(one, path)).status for one in ("GET", "DELETE")] == [404, 404]
-
-    play(scenario)
-
-
-def test_links_are_rejected_until_the_rules_are_upgraded(monkeypatch) -> None:
-    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", RULES_OF_LINKS - 1)
-
-    async def scenario(api: ServedApi) -> None:
-        await api.log_in()
-        for path, body in ((LINKS, bracket()), ("/v1/orders", order("a", stop_loss="97"))):
-            problem = (await api.call("POST", path, body)).body
-            assert problem["code"] == "NOT_OFFERED"
-            assert "require rule version 9, but the venue uses version 8" in problem["detail"]
-        assert (await api.call("POST", "/v1/orders", order("a"))).status == 201
-        api.venue.apply([SetRules(*next(Administrator(api).signs), RULES_OF_LINKS)])
-        api.venue.run()
-        await enter(api, bracket())
 
     play(scenario)
 

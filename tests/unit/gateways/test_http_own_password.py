@@ -87,14 +87,12 @@ def test_the_number_of_changes_is_limited(monkeypatch):
     play_administered(scenario)
 
 
-def test_old_rules_and_a_full_list_of_keys_are_explained(monkeypatch):
+def test_a_full_list_of_keys_is_explained():
     async def scenario(world):
         world.tokens["U1"] = world.token("U1")
         for _ in range(7):
             world.own("add-api-key", user="U1")
         assert "revoke one" in (await change(world, "P1", user="U1")).body["detail"]
-        monkeypatch.setattr(own_password, "RULES_OF_OWN_PASSWORDS", 99)
-        assert (await change(world)).body["code"] == "NOT_OFFERED"
 
     play_administered(scenario)
 

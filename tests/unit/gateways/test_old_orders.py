@@ -266,6 +266,7 @@ def test_a_late_gateway_shows_the_moved_limit_and_the_exact_expiry(
         )
         api.venue.link.submit(client.window, [of_ouch])
         api.venue.step()
+        api.venue.raise_rules()
         await pass_days(api, 2, is_forgotten=True)
         trailing, other = (await api.call("GET", "/v1/orders?account=A1&open=true")).body["orders"]
         assert (trailing["stop_price"], trailing["price"]) == ("101", "100")

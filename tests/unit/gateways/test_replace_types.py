@@ -2,15 +2,12 @@
 
 import pytest
 
-from oms.admin import genesis
-from oms.messages.enums import Phase
 from tests.unit.gateways import served_api, served_venue
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_api import order
 from tests.unit.gateways.test_fix_orders import answer, check, logged_on
 from tests.unit.gateways.test_fix_terms import ask, said
 from tests.unit.gateways.test_fix_wording import reports
-from tests.unit.gateways.test_http_instruments import Administrator
 
 
 @pytest.mark.parametrize(
@@ -56,20 +53,6 @@ def test_fix_changes_the_quantity_of_a_market_order_for_an_auction(terms):
     served_venue.play(scenario, FIX)
 
 
-def test_fix_does_not_offer_that_before_rule_version_9(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
-
-    async def scenario(served):
-        line = await logged_on(served)
-        Administrator(served).set_phase(Phase.CLOSING_AUCTION)
-        ask(line, b"D", "11=a 38=10 40=1 59=7")
-        check(await answer(served, line), "150=0")
-        ask(line, b"G", "11=b 41=a 38=5 40=1 59=7")
-        check(await answer(served, line), "35=9 39=0 58=NOT_OFFERED")
-
-    served_venue.play(scenario, FIX)
-
-
 async def entered(api, **fields):
     await api.log_in()
     body = order("a", **fields)
@@ -106,18 +89,5 @@ def test_rest_changes_the_quantity_of_a_market_order_for_an_auction():
         rejected = await api.call("PATCH", path, {"time_in_force": "AT_THE_OPEN"})
         assert rejected.body["reason"] == "TYPE_CHANGED"
         assert (await api.call("PATCH", path, {"price": "99"})).body["ord_type"] == "LIMIT"
-
-    served_api.play(scenario)
-
-
-def test_rest_names_the_rule_version_that_a_market_order_needs(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
-
-    async def scenario(api):
-        Administrator(api).set_phase(Phase.CLOSING_AUCTION)
-        path = await entered(api, ord_type="MARKET", time_in_force="AT_THE_CLOSE")
-        rejected = await api.call("PATCH", path, {"order_qty": "5"})
-        assert rejected.body["code"] == "NOT_OFFERED"
-        assert "requires rule version 9" in rejected.body["detail"]
 
     served_api.play(scenario)

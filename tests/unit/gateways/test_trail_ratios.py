@@ -2,7 +2,6 @@
 
 import pytest
 
-from oms.admin import genesis
 from oms.bounds import TRAIL_RATIO_BASE
 from oms.gateways.binary.translate import Translator
 from oms.gateways.fix.order_terms import TermsWriter
@@ -92,21 +91,6 @@ def test_rest_rejects_an_invalid_trail(fields, text):
         rejected = await enter(api, "a", **fields)
         assert rejected.status in {400, 422}
         assert text in rejected.body["detail"]
-
-    served_api.play(scenario)
-
-
-def test_rest_names_the_rule_version_that_a_ratio_needs(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
-
-    async def scenario(api):
-        path = f"/v1/orders/{(await enter(api, 'a', trail='2')).body['order_id']}"
-        for rejected in (
-            await enter(api, "b", trail_percent="1"),
-            await api.call("PATCH", path, {"trail_percent": "1"}),
-        ):
-            assert rejected.body["code"] == "NOT_OFFERED"
-            assert "trail_percent requires rule version 9" in rejected.body["detail"]
 
     served_api.play(scenario)
 

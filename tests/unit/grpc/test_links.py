@@ -4,7 +4,6 @@ import pytest
 from google.rpc.error_details_pb2 import BadRequest, ErrorInfo
 
 from oms.grpc import quorate_pb2 as pb
-from oms.messages.records import RULES_OF_LINKS
 from tests.unit.gateways.test_http_day_limits import limit_account
 from tests.unit.gateways.test_http_links import bracket
 from tests.unit.grpc.served_grpc import Refused, ServedGrpc, order, play
@@ -75,22 +74,6 @@ def test_the_trade_stream_reports_each_order_of_a_rejected_link() -> None:
         assert [one.code for one in trading.refused] == ["MALFORMED"]
         await trading.stream.done_writing()
         assert await trading.ended() == "OK: "
-
-    play(scenario)
-
-
-def test_the_trade_stream_sends_no_link_to_older_rules(monkeypatch) -> None:
-    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", RULES_OF_LINKS - 1)
-
-    async def scenario(served: ServedGrpc) -> None:
-        await served.log_in()
-        link = pb.TradeRequest(enter_link=pb.LinkEntry(legs=bracket()["legs"]))
-        trading = served.trade(link, pb.TradeRequest(enter=order("a")))
-        assert (await trading.until("ACCEPTED"))[-1].order.client_order_id == "a"
-        assert [(one.client_order_id, one.code) for one in trading.refused] == [
-            ("tp", "NOT_OFFERED")
-        ]
-        trading.stream.cancel()
 
     play(scenario)
 

@@ -1,6 +1,5 @@
 """Faults on demand: what each leaves of an answer's bytes, and faults that are refused."""
 
-import msgspec
 import pytest
 
 from oms.lab import Market
@@ -180,13 +179,6 @@ def test_a_fault_that_waits_at_two_gateways_happens_once(tmp_path):
     assert [one.request for one in files.waiting()] == [fault_request]
     assert [one.pass_on(GUEST, ACCEPTED).ends for one in gateways] == [True, False]
     assert files.waiting() == []
-
-
-def test_a_cancel_cannot_be_refused_before_rule_version_9():
-    faults = FaultQueue("binary")
-    faults.use_directory(msgspec.structs.replace(DIRECTORY, rule_version=8))
-    reply = faults.accept(FaultRequest("GUEST", "refuse", reason="HALTED", of="cancel"), [])
-    assert reply.why_not == "the rejection of a cancel requires rule version 9"
 
 
 @pytest.mark.parametrize(

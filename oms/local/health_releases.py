@@ -1,0 +1,49 @@
+"""Finds what cannot run beside this release: older processes and older rule versions. Pure.
+
+Called by the health check, and by the commands that start processes.
+"""
+
+from collections.abc import Mapping
+from typing import Final
+
+from oms.datadir.processes import Release
+from oms.errors import CommandRejected
+from oms.local.health_finding import Finding
+from oms.local.releases import UNKNOWN, UNREPORTED
+from oms.messages.rule_versions import RULES_SERVED
+
+PREVIOUS_RELEASE: Final = "0.39.0"  # RULES_SERVED is the highest rule version of this release.
+UPGRADE_WITH_STOP: Final = (
+    "upgrade with a stop: stop every process on every host, with `oms down` or systemctl, and then"
+    " start them all with this release"
+)
+RAISE_RULES: Final = f"run `oms admin rules {RULES_SERVED}`, which cannot be undone"
+
+
+def old_processes(releases: Mapping[str, Release | None]) -> list[Finding]:
+    """Return a finding for each running process from before the previous release."""
+    findings = []
+    for name, release in releases.items():
+        if release is not None and release != UNKNOWN and release.rules_known < RULES_SERVED:
+            runs = "a release" if release == UNREPORTED else f"release {release.version}, which is"
+            text = f"runs {runs} older than {PREVIOUS_RELEASE}"
+            findings.append(Finding(name, text, UPGRADE_WITH_STOP))
+    return findings
+
+
+def require_no_old_process(releases: Mapping[str, Release | None], what: str) -> None:
+    """Raises: CommandRejected, with `what` as its first line."""
+    if findings := old_processes(releases):
+        raise CommandRejected(
+            what=what,
+            why="; ".join(map(str, findings)),
+            do=UPGRADE_WITH_STOP,
+            read="docs/upgrades.md",
+        )
+
+
+def old_rules(rule_version: int) -> list[Finding]:
+    if rule_version >= RULES_SERVED:
+        return []
+    text = f"has rule version {rule_version}, but this release's gateways require {RULES_SERVED}"
+    return [Finding("the venue", text, RAISE_RULES)]
