@@ -312,16 +312,17 @@ def _up(
             _allow_administration(venue)
     with contextlib.closing(venue):
         up_metrics.keep(venue)
+        stopped = [name for name, pid in venue.pids().items() if pid is None]
         up_service.start(venue)
         if (past_hours or paper_mark.read(data)) and venue.settings_of(HISTORY).exists():
             _wait_for_tables(data)
-        _print_raise(venue)
+        _print_raise(venue, stopped)
         _show(venue)
 
 
-def _print_raise(venue: LocalVenue) -> None:
+def _print_raise(venue: LocalVenue, started: Sequence[str]) -> None:
     for status in filter(None, venue.statuses().values()):
-        if status.rules_raised_from:
+        if status.rules_raised_from and status.node_id in started:
             print(
                 f"the venue was raised from rule version {status.rules_raised_from} to"
                 f" {RULES_SERVED}; see {with_full_paths('docs/reference/rule-versions.md')}"

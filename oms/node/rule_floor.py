@@ -46,7 +46,7 @@ class RuleFloor:
         followers = recent_statuses(self._peers, now_ns)
         if len(followers) < len(self._peers) // 2:  # The majority's releases are not known yet.
             return
-        gateways = parts.requests.gateways.current(now_ns, is_leader=True).announced
+        gateways = parts.requests.gateways.current(now_ns).announced
         if reason := obstacle(directory, followers, gateways):
             if reason != self._logged_obstacle:
                 self._logged_obstacle = reason

@@ -98,7 +98,7 @@ def kept_by_a_raise(engine):
     """Return the open orders, the cash and the positions."""
     directory = engine.directory()
     accounts = [engine.account(one.account_id) for one in directory.accounts]
-    orders = [engine.session_orders(one.session_id).orders for one in directory.sessions]
+    orders = [engine.session_orders(one.session_id) for one in directory.sessions]
     return (
         [(one.order_id, one.leaves_qty) for listed in orders for one in listed],
         [[one.cash for one in account.balances] for account in accounts],

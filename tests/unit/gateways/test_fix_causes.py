@@ -2,7 +2,6 @@
 
 import lzma
 from pathlib import Path
-from types import SimpleNamespace
 
 import msgspec
 import pytest
@@ -12,7 +11,6 @@ from tests.unit.gateways.fix_requests import Requester, gateway_with_settings, p
 from tests.unit.gateways.served_venue import play
 from tests.unit.gateways.test_fix_named_rejections import FIXT, responses
 from tests.unit.gateways.test_fix_next_day import DATED
-from tests.unit.gateways.test_fix_wording import logged_on_after
 
 OLD_DAYS = Path(__file__).parents[2] / "golden/fix_days_0.39.0.bin"
 TOO_LATE = "is too late: use a date before 21160220"
@@ -120,11 +118,12 @@ def test_a_day_that_began_under_older_rules_is_resent_unchanged(rule_version, mo
     day = msgspec.msgpack.decode(lzma.decompress(OLD_DAYS.read_bytes()))[rule_version]
     first = [[tuple(field) for field in fields] for fields in day["responses"]]
     monkeypatch.setattr(link_venue, "build_genesis", lambda *_, **__: day["entries"])
+    monkeypatch.setattr(link_venue, "GATEWAY_ID", link_venue.GATEWAY_ID + 1)  # A new process.
 
     async def scenario(served):
-        served.venue.clock.now_ns += 60 * 10**9
+        served.venue.clock.now_ns += 10**9
         served.venue.raise_rules()
-        line = await logged_on_after(served, SimpleNamespace(next_number=day["next_number"]))
+        line = (await Requester.log_on(served, number=day["next_number"])).line
         line.send(b"2", (b"7", b"1"), (b"16", b"0"))
         await served.until(lambda: len(responses(line)) >= len(first))
         assert responses(line) == first
