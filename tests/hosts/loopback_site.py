@@ -48,12 +48,12 @@ class Site:
         ports = free_ports(len(self.hosts), in_a_row=PORTS_OF_NODE)
         self.ports = dict(zip(self.hosts, ports, strict=True))
         self.environment = environment or {}
-        self.python = released.python_of(released.ROOT)
+        self._tree = released.ROOT
         self.processes = {}
 
     def install(self, tree):
-        """Run this release's tree in the processes that start from now on."""
-        self.python = released.python_of(tree)
+        """Run this release's tree in the processes and the operator's commands from now on."""
+        self._tree = tree
         self.environment = {"PYTHONPATH": str(tree)}
 
     @property
@@ -71,7 +71,14 @@ class Site:
     def address(self, name):
         return "127.0.0.1", self.ports[name]
 
+    @property
+    def python(self):
+        return released.python_of(self._tree)
+
     def operate(self, *words):
+        if self._tree != released.ROOT:
+            words = *words, "--data", self.operator
+            return released.oms(self._tree, self.root, *map(str, words))
         return oms(*words, "--cluster", self.operator)
 
     def on_host(self, name, *words):
