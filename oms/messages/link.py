@@ -508,7 +508,7 @@ class Gateways(msgspec.Struct, frozen=True, array_like=True):
     """The gateways from which a node has received something in the last few seconds."""
 
     announced: list[AnnounceGateway]  # the latest announcement last
-    unannounced: int = 0  # Release 0.39.0 cannot decode the message without a second field.
+    unused: int = 0  # Release 0.39.0 cannot decode the message without a second field.
 
 
 class Refusal(msgspec.Struct, frozen=True, array_like=True):
