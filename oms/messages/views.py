@@ -129,6 +129,8 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     has_bands: bool = False
     volatility_auction_ns: int = 0  # The duration that was set with the bands, or 0.
     has_auction_end: bool = False  # The present auction has an end time, or is ending.
+    # The static and the dynamic band in basis points. Release 0.39.0 does not report them.
+    band_bps: tuple[int, int] | None = None
 
     def __eq__(self, other: object) -> bool:
         """Compare only the present state, so that an instrument equals itself after a reset."""
@@ -148,6 +150,7 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
             has_bands=False,
             volatility_auction_ns=0,
             has_auction_end=False,
+            band_bps=None,
         )
         return msgspec.structs.astuple(present)
 
@@ -415,6 +418,8 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
         event_seq: The sequence number of the last event that this state includes.
         collateral: The part of `cash` that is reserved for short sales, in addition to `hold`.
         self_trade: The number of the account's self-trade prevention mode, or 0 if it has none.
+        self_trade_group: The number of the account's self-trade prevention group, or 0 if it has
+            none. It is None if the node runs the previous release.
     """
 
     account_id: int
@@ -437,6 +442,7 @@ class AccountView(msgspec.Struct, frozen=True, array_like=True):
     event_seq: int = 0
     collateral: int = 0
     self_trade: int = 0
+    self_trade_group: int | None = None
 
     @property
     def buying_power(self) -> int:

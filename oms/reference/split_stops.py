@@ -12,10 +12,11 @@ nothing. Rounding each price by itself would lose the relations between them, so
 
 from typing import NamedTuple
 
-from oms.bounds import PRICE_MAX
+from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.messages.enums import Side, Trigger
+from oms.messages.rule_versions import RULES_SPLIT_COVER
 from oms.reference import fees, link_holds, stop_terms, ticks
-from oms.reference.order import Order
+from oms.reference.order import STOP_TYPES, Order
 from oms.reference.split_ratio import Split
 from oms.reference.state import Venue
 
@@ -53,15 +54,32 @@ def converted(venue: Venue, its: Split, order: Order) -> StopPrices:
 
 
 def leaves_after(venue: Venue, its: Split, order: Order) -> int:
-    """Return an order's open quantity after a stock split, rounded down to whole lots.
+    """Return an order's open quantity after a stock split.
 
     For a leg that waits for its entry order, the shares which that order has yet to trade are
     rounded separately from the rest, as the entry order and the position are. The leg therefore
     never exceeds their sum.
     """
-    entry = venue.link_of(order).entry if order.link.is_leg else None
+    entry = _entry_of(venue, order)
     to_come = min(entry.leaves, order.leaves) if entry else 0
-    return its.shares(to_come) + its.shares(order.leaves - to_come)
+    return its.shares(to_come) + _rounded(venue, its, order, order.leaves - to_come)
+
+
+def _rounded(venue: Venue, its: Split, order: Order, qty: int) -> int:
+    """Convert a quantity to whole lots, or to the whole shares that it protects if those are more.
+
+    A stop order, or a leg without an entry order, protects the position that it would reduce.
+    """
+    is_protective = order.ord_type in STOP_TYPES or order.link.is_leg
+    if not is_protective or _entry_of(venue, order) or venue.numbers.rule_version < RULES_SPLIT_COVER:
+        return its.shares(qty)
+    held = venue.position(order.account_id, order.instrument_id).qty
+    protected = min(qty, max(-held if order.side == Side.BUY else held, 0))
+    return max(its.shares(qty), min(protected * its.new // its.old, ORDER_QTY_MAX))
+
+
+def _entry_of(venue: Venue, order: Order) -> Order | None:
+    return venue.link_of(order).entry if order.link.is_leg else None
 
 
 def added_hold(venue: Venue, its: Split, order: Order, prices: StopPrices) -> int:
@@ -71,9 +89,10 @@ def added_hold(venue: Venue, its: Split, order: Order, prices: StopPrices) -> in
     if order.link.is_leg:
         link = venue.link_of(order)
         buys = [leg for leg in link.legs if leg.side == Side.BUY]
-        needed = link_holds.cash_for(buys, prices.limit * its.shares(link_holds.largest(buys)))
+        qty = _rounded(venue, its, order, link_holds.largest(buys))
+        needed = link_holds.cash_for(buys, prices.limit * qty)
         return max(needed - link_holds.needs_of(link).cash, 0)
-    value = prices.limit * its.shares(order.leaves)
+    value = prices.limit * _rounded(venue, its, order, order.leaves)
     needed = value + fees.most(order.fees, order.side, value, order.fee_carry)
     return max(needed - order.price * order.leaves - order.fee_held, 0)
 

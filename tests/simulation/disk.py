@@ -18,6 +18,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import IO, Final, NamedTuple, Protocol, cast
 
+from oms.runtime.atomic_files import STAGED_SUFFIX
 from tests.simulation.synced_entries import SyncedEntries
 from tests.simulation.world import US, Died, Process, World
 
@@ -150,14 +151,18 @@ class Disk:
     def _is_ours(self, path: str | Path) -> bool:
         return str(path).startswith(self._prefix)
 
-    def open(self, path: str | Path, flags: int, mode: int = 0o777) -> int:
+    def open(self, path: str | Path, flags: int, mode: int = 0o777, dir_fd: None = None) -> int:
         """As os.open."""
+        assert dir_fd is None
         is_ours = self._is_ours(path)
         is_made = is_ours and bool(flags & os.O_CREAT) and not Path(path).exists()
         if is_ours and flags & os.O_WRONLY:
             flags ^= os.O_WRONLY | os.O_RDWR  # what is overwritten is read first
         fd = int(str(self.real["open"](path, flags, mode)))
-        if is_ours:
+        if is_ours and str(path).endswith(STAGED_SUFFIX):  # A file object writes and closes it.
+            self._unsynced[os.fstat(fd).st_ino] = Unsynced(Path(path), self._draw, is_new=True)
+            self._names.append(Renamed(None, Path(path), None, self._draw))
+        elif is_ours:
             current = self.world.current
             process = "" if current is None else current.name
             is_folder = stat.S_ISDIR(os.fstat(fd).st_mode)
@@ -306,8 +311,9 @@ class Disk:
 
         self._change(target, self._owner(target), "rename", move)
 
-    def unlink(self, path: Path) -> None:
+    def unlink(self, path: Path, dir_fd: None = None) -> None:
         """As os.unlink."""
+        assert dir_fd is None
         if not self._is_ours(path):
             self.real["unlink"](path)
             return

@@ -6,11 +6,12 @@ changes no state. oms/reference/split_stops.py has the rule.
 
 from oms._core.admin.split_ratio cimport Split, shares_in, valid_in
 from oms._core.books.link_table cimport Link, entry_slot, is_leg, link_of
-from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, Order
+from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, ORDER_STOP, Order
 from oms._core.books.triggers cimport Stop, waits_for_rise
 from oms._core.checks.fees cimport fee_at_most
 from oms._core.checks.link_holds cimport Claim, cash_for, largest_buy, leg_claims, needs_of
 from oms._core.checks.refusals cimport market_at
+from oms._core.checks.stop_terms cimport is_stop
 from oms._core.checks.ticks cimport price_ceil, price_floor
 from oms._core.checks.trailing cimport moved_along
 from oms._core.layout.types cimport *
@@ -63,26 +64,52 @@ cdef inline StopPrices stop_prices_in(
 cdef inline uint32_t leaves_after(
     const State* state, const Split* its, uint32_t slot
 ) noexcept nogil:
-    """Return an order's open quantity after a stock split, rounded down to whole lots.
+    """Return an order's open quantity after a stock split.
 
     For a leg that waits for its entry order, the shares which that order has yet to trade are
     rounded separately from the rest.
     """
+    cdef uint32_t leaves = state.pool.orders[slot].leaves
+    cdef uint32_t entry = entry_of(state, slot)
+    cdef uint32_t to_come = min(state.pool.orders[entry].leaves, leaves) if entry else 0
+    return shares_in(its, to_come) + rounded_for(state, its, slot, leaves - to_come)
+
+
+cdef inline uint32_t rounded_for(
+    const State* state, const Split* its, uint32_t slot, uint32_t qty
+) noexcept nogil:
+    """Convert a quantity to whole lots, or to the whole shares that it protects if those are more.
+
+    A stop order, or a leg without an entry order, protects the position that it would reduce.
+    """
     cdef const Order* order = &state.pool.orders[slot]
-    cdef uint32_t entry = 0
-    cdef uint32_t to_come
-    if is_leg(&state.links, &state.pool, order):
-        entry = entry_slot(&state.links, &state.pool, link_of(&state.links, &state.pool, order))
-    to_come = min(state.pool.orders[entry].leaves, order.leaves) if entry else 0
-    return shares_in(its, to_come) + shares_in(its, order.leaves - to_come)
+    cdef bint is_protective = is_leg(&state.links, &state.pool, order) or (
+        order.flags & ORDER_STOP != 0 and is_stop(state.triggers.stops[slot].ord_type)
+    )
+    cdef int64_t held, protected_qty
+    if not is_protective or entry_of(state, slot) or state.numbers.rule_version < RULES_SPLIT_COVER:
+        return shares_in(its, qty)
+    held = state.positions.positions[order.position].qty
+    protected_qty = min(<int64_t>qty, max(-held if order.side == SIDE_BUY else held, 0))
+    protected_qty = min(protected_qty * its.new_shares // its.old_shares, <int64_t>ORDER_QTY_MAX)
+    return max(shares_in(its, qty), <uint32_t>protected_qty)
+
+
+cdef inline uint32_t entry_of(const State* state, uint32_t slot) noexcept nogil:
+    """Return the slot of the entry order for which a leg waits, or 0."""
+    cdef const Order* order = &state.pool.orders[slot]
+    if not is_leg(&state.links, &state.pool, order):
+        return 0
+    return entry_slot(&state.links, &state.pool, link_of(&state.links, &state.pool, order))
 
 
 cdef inline int64_t added_for_link(
-    const State* state, const Split* its, const Link* link, int64_t limit
+    const State* state, const Split* its, uint32_t slot, int64_t limit
 ) noexcept nogil:
+    cdef const Link* link = link_of(&state.links, &state.pool, &state.pool.orders[slot])
     cdef Claim claims[LINK_ORDERS_MAX]
     cdef uint32_t count = leg_claims(state, link, claims)
-    cdef int64_t value = limit * shares_in(its, <uint32_t>largest_buy(claims, count))
+    cdef int64_t value = limit * rounded_for(state, its, slot, <uint32_t>largest_buy(claims, count))
     return max(cash_for(claims, count, value) - needs_of(state, link).cash, 0)
 
 
@@ -92,12 +119,12 @@ cdef inline int64_t added_hold(
     """Return how much more cash a buy order must hold after a split at the valid price `limit`."""
     cdef const Order* order = &state.pool.orders[slot]
     cdef const FeeTerms* fees = &state.pool.fees[slot]
-    cdef int64_t value = limit * shares_in(its, order.leaves)
+    cdef int64_t value = limit * rounded_for(state, its, slot, order.leaves)
     cdef int64_t added = value - <int64_t>order.price * order.leaves
     if order.side != SIDE_BUY:
         return 0
     if is_leg(&state.links, &state.pool, order):
-        return added_for_link(state, its, link_of(&state.links, &state.pool, order), limit)
+        return added_for_link(state, its, slot, limit)
     if order.flags & ORDER_HAS_FEES:
         added += fee_at_most(fees.maker_rate, fees.taker_rate, value, fees.carry) - fees.held
     return max(added, 0)
