@@ -13,7 +13,7 @@ _EPOCH_NS: Final = 1_577_836_800 * 10**9  # 2020-01-01
 _HISTORIES: Final = HISTORY_MAX - HISTORY_MIN + 1
 
 
-def restore_command(now_ns: int, previous_history: int, *, halts: bool) -> Restore:
+def restore_command(now_ns: int, previous_history: int) -> Restore:
     """IDs continue from the number of microseconds since 2020.
 
     No venue issues a million IDs per second on average, so no earlier history has reached that
@@ -22,4 +22,4 @@ def restore_command(now_ns: int, previous_history: int, *, halts: bool) -> Resto
     history = HISTORY_MIN + now_ns // 10**9 % _HISTORIES
     if history == previous_history:
         history = HISTORY_MIN + (history - HISTORY_MIN + _HISTORIES // 2) % _HISTORIES
-    return Restore(history, max(0, now_ns - _EPOCH_NS) // 1_000, int(halts))
+    return Restore(history, max(0, now_ns - _EPOCH_NS) // 1_000, halts=1)

@@ -1,7 +1,8 @@
 """Writes the directories of a restored venue's nodes from a verified backup, which is only read.
 
-The first node receives the backup's log, followed by a RESTORE entry. No client can therefore reach
-the venue before the restore is recorded. The other nodes are copies of the first.
+The first node receives the backup's log, followed by a RESTORE entry, which halts the market, and
+the entries that replace the credentials. No client can therefore reach the venue before these are
+applied. The other nodes are copies of the first.
 """
 
 import errno
@@ -16,7 +17,7 @@ from pathlib import Path
 from typing import Final, NamedTuple, NoReturn
 
 from oms import bounds
-from oms.backup import followed
+from oms.backup import followed, new_credentials
 from oms.backup.checking import Verified
 from oms.backup.new_history import restore_command
 from oms.backup.rebuilding import Rebuilder
@@ -24,6 +25,7 @@ from oms.local.past_log import NO_OP, ROOM_S
 from oms.messages import views
 from oms.messages.link import Entry
 from oms.messages.packing import pack_batch
+from oms.node.engine import Engine, make_engine
 from oms.node.event_file import ARCHIVE, EVENTS
 from oms.node.snapshot_shelf import NodeFolder
 from oms.node.stored_files import node_files
@@ -44,7 +46,7 @@ class RestoreOptions(NamedTuple):
     """The options of a restore."""
 
     until_ns: int | None = None  # Entries after this time are left out.
-    halts: bool = False
+    keeps_credentials: bool = False
 
 
 class Restored(NamedTuple):
@@ -52,10 +54,12 @@ class Restored(NamedTuple):
 
     log_index: int  # Of the RESTORE entry.
     term: int
-    before: views.Directory  # The state before that entry.
+    before: views.Directory  # The state before that entry, with all phase changes completed.
     last_entry_ns: int
     history: int
     past_nodes: set[str]  # The nodes that the log's membership changes name.
+    last_index: int  # The log ends here.
+    passwords: dict[str, str]  # The new ones, by user.
 
 
 def restore_node(
@@ -87,14 +91,49 @@ def restore_node(
                 _append(journal, state, entry, term + 1)
                 if entry.log_index % _PROGRESS_ENTRIES == 0:
                     on_progress(entry.log_index - last, backup.end.log_index - last)
-            before, last_entry_ns = state.engine.directory(), state.engine.last_timestamp_ns
+            before = _settled_directory(state.engine, node.engine)
+            last_entry_ns = state.engine.last_timestamp_ns
             now_ns = max(time.time_ns(), last_entry_ns + 1)
-            command = restore_command(now_ns, before.history, halts=options.halts)
+            command = restore_command(now_ns, before.history)
             log_index = journal.last_index + 1
             _append(journal, state, Entry(log_index, pack_batch(now_ns, [command])), term + 1)
+            passwords = {}
+            if not options.keeps_credentials:
+                passwords = _replace_credentials(journal, state, term + 1)
             journal.sync()
             state.finish()
-    return Restored(log_index, term + 1, before, last_entry_ns, command.history, past_nodes)
+        last_index = journal.last_index
+    return Restored(
+        log_index=log_index,
+        term=term + 1,
+        before=before,
+        last_entry_ns=last_entry_ns,
+        history=command.history,
+        past_nodes=past_nodes,
+        last_index=last_index,
+        passwords=passwords,
+    )
+
+
+def _settled_directory(engine: Engine, kind: str) -> views.Directory:
+    """A backup can end during an uncross, or while a phase change moves through the instruments."""
+    if not engine.is_work_pending:
+        return engine.directory()
+    spare = make_engine(kind)
+    spare.restore(bytes(engine.snapshot()))
+    while spare.is_work_pending:
+        spare.apply(spare.applied_index + 1, pack_batch(spare.last_timestamp_ns + 1, []))
+    return spare.directory()
+
+
+def _replace_credentials(journal: DiskJournal, state: Rebuilder, term: int) -> dict[str, str]:
+    """Return the new passwords by user. Raises: OSError, SettingsError."""
+    before, now_ns = state.engine.directory(), state.engine.last_timestamp_ns + 1
+    passwords = new_credentials.new_passwords(before.users)
+    for batch in new_credentials.renewing_batches(before, passwords, now_ns):
+        _append(journal, state, Entry(journal.last_index + 1, batch), term)
+    new_credentials.require_renewed(before=before, after=state.engine.directory())
+    return passwords
 
 
 def _end_of_copied_log(backup: Verified, until_ns: int | None) -> tuple[int, int]:

@@ -14,13 +14,7 @@ from oms.backup.checking import Verified
 from oms.backup.kept import READ_RESTORE, SETTINGS, VENUE, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
 from oms.backup.node_settings import settings_for
-from oms.backup.selection import (
-    ADMINISTERS,
-    LOGINS_FILE,
-    SUSPENSION_FILE,
-    TIMETABLE_FILE,
-    has_schedule,
-)
+from oms.backup.selection import ADMINISTERS, SUSPENSION_FILE, TIMETABLE_FILE, has_schedule
 from oms.config import GatewaySettings, load, plain_path
 from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
 from oms.datadir.folder import (
@@ -34,14 +28,16 @@ from oms.datadir.folder import (
 )
 from oms.datadir.listening import split
 from oms.datadir.ports import bind_error, free_ports
+from oms.datadir.saved_passwords import LOGINS_FILE, NEW_PASSWORDS_FILE, passwords_text
 from oms.datadir.venue_ports import gateway_ports
 from oms.errors import InvalidConfiguration
-from oms.local import administering
+from oms.local import administering, api_secrets
 from oms.local.new_venue import NewVenue, lay_out, with_keys
 from oms.local.restored import GATEWAY_PLACES, NODE_PLACES, take_settings
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import OnProgress
 from oms.runtime.atomic_files import write_whole
+from oms.timetable import reopening
 from oms.transport import keys
 
 
@@ -65,7 +61,7 @@ def open_backup(
     ]
     cluster, secrets = with_keys(kept.cluster_id, nodes, keys.VENUE_ROLES, kept.time_zone)
     venue = VenueFile(FORMAT_VERSION, kept.cluster_id, cluster.addresses, gateways, kept.time_zone)
-    shared, api_keys = venue_files(backup, options)
+    shared, api_keys = venue_files(backup)
     settings = kept.content(backup.path) / SETTINGS
     results: list[Restored] = []
 
@@ -81,13 +77,18 @@ def open_backup(
             copy_node(first, node, restored.term)
         for gateway in gateways:
             _restore_gateway(folder, gateway.name, settings, is_moved=gateway not in kept.gateways)
+        for name, content in operators_files(backup, restored).items():
+            write_whole(data / name, content)
+        has_http = any(one.protocol == "http" for one in gateways)
+        for name, secret in api_secrets_for(api_keys, restored, options, has_http=has_http).items():
+            write_whole(folder.keys / name, secret)
         retired = retired_names(restored, kept.nodes)
         write_whole(
             data / UNFINISHED_FILE, to_toml(msgspec.structs.replace(venue, retired=retired))
         )
         results.append(restored)
 
-    lay_out(data, venue, NewVenue(cluster, shared, secrets | api_keys), fill_nodes_and_gateways)
+    lay_out(data, venue, NewVenue(cluster, shared, secrets), fill_nodes_and_gateways)
     return results[0]
 
 
@@ -114,13 +115,42 @@ def _can_listen(gateway: GatewayAddress) -> bool:
     return all(bind_error(host, port) is None for port in gateway_ports([gateway]))
 
 
-def venue_files(
-    backup: Verified, options: RestoreOptions
-) -> tuple[dict[str, bytes], dict[str, bytes]]:
-    """The files for the data directory, and the secrets of the API keys, each by its name.
+def operators_files(backup: Verified, restored: Restored) -> dict[str, str]:
+    """The record for `oms admin reopen` and the new passwords, each by its file's name."""
+    stored = _stored_files(backup)
+    record = reopening.Reopening(
+        trading_date=restored.before.trading_date,
+        last_entry_ns=restored.last_entry_ns,
+        resumes_schedule=has_schedule(stored) and SUSPENSION_FILE not in stored,
+        instruments=reopening.former_phases(restored.before),
+    )
+    files = {reopening.FILE: to_toml(record)}
+    if restored.passwords:
+        files[NEW_PASSWORDS_FILE] = passwords_text(restored.passwords)
+    return files
 
-    They come from the generation, and from `venue/` if the operator has added files there.
-    """
+
+def api_secrets_for(
+    stored: dict[str, bytes], restored: Restored, options: RestoreOptions, *, has_http: bool
+) -> dict[str, bytes]:
+    """Whoever has the backup's secrets could derive those of new API keys from them."""
+    users = restored.before.users
+    if not options.keeps_credentials:
+        return api_secrets.next_secret(stored, users) if stored or has_http else {}
+    return stored | api_secrets.secret_after_restore(stored, users, has_http_gateway=has_http)
+
+
+def venue_files(backup: Verified) -> tuple[dict[str, bytes], dict[str, bytes]]:
+    """The files for the data directory, and the stored secrets of API keys, each by its name."""
+    files = _stored_files(backup)
+    if has_schedule(files):  # The schedule would open the market again.
+        files[SUSPENSION_FILE] = b""
+    api_keys = {name: files.pop(name) for name in list(files) if name.startswith(keys.API_KEYS)}
+    return files, api_keys
+
+
+def _stored_files(backup: Verified) -> dict[str, bytes]:
+    """The files come from the generation, and from `venue/` if the operator has added any there."""
     kept = backup.kept
     files = {path.name: path.read_bytes() for path in kept.files_in(backup.path, VENUE)}
     files.pop(LOGINS_FILE, None)  # Releases before 0.35.0 copied this file.
@@ -136,7 +166,4 @@ def venue_files(
                 do="move the added file away",
                 read=READ_RESTORE,
             )
-    if options.halts and has_schedule(files):  # The schedule would open the market again.
-        files[SUSPENSION_FILE] = b""
-    api_keys = {name: files.pop(name) for name in list(files) if name.startswith(keys.API_KEYS)}
-    return files, api_keys
+    return files

@@ -28,7 +28,7 @@ def lacking_files(out: Path, kept: Backup, directory: views.Directory | None) ->
     if secrets or (has_http and not any(name.startswith(API_KEYS) for name in names)):
         yield (
             f"warning: the backup lacks {', '.join(secrets) or f'{API_KEYS}*'}, which API keys"
-            f" require after a restore; copy keys/{API_KEYS}* {remedy}"
+            f" require after a restore that keeps them; copy keys/{API_KEYS}* {remedy}"
         )
     if TIMETABLE_FILE not in names:
         yield (

@@ -16,7 +16,6 @@ from oms.datadir.folder import DataFolder
 from oms.datadir.processes import COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE
 from oms.transport import keys
 
-LOGINS_FILE: Final = "first-logins.txt"
 ROBOTS_FILE: Final = f"{ROBOTS}.toml"
 TIMETABLE_FILE: Final = f"{TIMETABLE}.toml"
 SUSPENSION_FILE: Final = f"{TIMETABLE}.suspended"

@@ -13,15 +13,15 @@ from oms.backup.checking import Verified
 from oms.backup.kept import READ_RESTORE, SETTINGS, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
 from oms.backup.node_settings import settings_for
-from oms.backup.opening import venue_files
+from oms.backup.opening import api_secrets_for, operators_files, venue_files
 from oms.datadir.cluster_file import ClusterFile, HostedGateway
 from oms.datadir.folder import to_toml
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import HISTORY
 from oms.datadir.restored_files import RESTORED, node_in
 from oms.errors import InvalidArgument
-from oms.local import api_secrets, site
 from oms.local import restored as restored_files
+from oms.local import site
 from oms.local.new_venue import NewVenue, with_keys
 from oms.local.site import Placed
 from oms.messages import views
@@ -48,7 +48,7 @@ def restore_to_hosts(
         _check_sessions(gateway, backup.engine.directory())
     roles = (keys.Role.GATEWAY, keys.Role.ADMIN)
     cluster, secrets = with_keys(kept.cluster_id, nodes, roles, kept.time_zone)
-    files, api_keys = venue_files(backup, options)
+    files, api_keys = venue_files(backup)
     # These files record whether the backup's host ran `history`. Each new host chooses for itself.
     for suffix in ("toml", "off", "on-demand"):
         files.pop(f"{HISTORY}.{suffix}", None)
@@ -64,16 +64,17 @@ def restore_to_hosts(
         for node in (first, *others):
             _keep_only_node_files(node)
             key = restored_files.node_key(cluster, node.node_id)
-            restored_files.write_list(making / node.node_id, key, restored.log_index, restored.term)
+            restored_files.write_list(
+                making / node.node_id, key, restored.last_index, restored.term
+            )
         cluster = msgspec.structs.replace(
             cluster, gateways=gateways, retired=retired_names(restored, names), restored=names
         )
-        api_keys |= api_secrets.secret_after_restore(
-            api_keys,
-            restored.before.users,
-            has_http_gateway=any(one.protocol == "http" for one in gateways),
-        )
+        has_http = any(one.protocol == "http" for one in gateways)
+        api_keys = api_secrets_for(api_keys, restored, options, has_http=has_http)
         site.write_folders(making, NewVenue(cluster, files, secrets), api_keys)
+        for name, content in operators_files(backup, restored).items():
+            write_whole(making / site.OPERATOR / name, content)
         _write_settings(making, cluster, backup)
     return cluster, restored
 

@@ -16,10 +16,11 @@ from oms.backup.generation import archived_days
 from oms.backup.kept import FILE, SETTINGS, VENUE, Backup, read_backup
 from oms.backup.missing import missing_in
 from oms.backup.other_hosts import lacking_files
-from oms.backup.selection import LOGINS_FILE, ROBOTS_FILE, ROBOTS_OMITTED
+from oms.backup.selection import ROBOTS_FILE, ROBOTS_OMITTED
 from oms.backup.source import current_status, most_advanced, rank_of
 from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.progress import progress
+from oms.datadir.saved_passwords import LOGINS_FILE
 from oms.errors import InvalidArgument
 from oms.history.safe_text import utc_text
 from oms.local.venue import LocalVenue
@@ -124,7 +125,7 @@ def backup(
 def _restore_command(out: Path, kept: Backup) -> str:
     source = f"--from {shlex.quote(str(out))}"
     if not kept.has_several_hosts:
-        return f"oms up {source} --data NEW --halted"
+        return f"oms up {source} --data NEW"
     places = [f"--node {name}=HOST" for name in kept.nodes]
     places += [f"--gateway {one.name}=HOST" for one in kept.gateways]
     return f"oms cluster init {source} {' '.join(places)} --out NEW"

@@ -28,9 +28,7 @@ HINTS: Final = {
     "serve": _START,
     "stop": "To stop a venue, run `oms down --data DIR`.",
     "restart": "To restart a venue while it trades, run `oms cluster restart`.",
-    "restore": (
-        "To restore a backup, run `oms up --from BACKUP --data DIR --halted` (docs/backup.md)."
-    ),
+    "restore": ("To restore a backup, run `oms up --from BACKUP --data DIR` (docs/backup.md)."),
     "health": "To check a venue's health, run `oms cluster health`.",
     "order": _TRADE,
     "buy": _TRADE,

@@ -35,6 +35,14 @@ Folder = Annotated[
     ),
 ]
 Json = Annotated[bool, typer.Option("--json", help="Print JSON instead of text.")]
+KeepsCredentials = Annotated[
+    bool,
+    typer.Option(
+        "--keep-credentials",
+        help="With --from: keep the backup's passwords and keys, including those that were revoked"
+        " after it (default: revoke the keys, and write new passwords to new-passwords.txt).",
+    ),
+]
 NodeOfLog = Annotated[
     str | None,
     typer.Option("--node", help="The node whose log is read (default: the most complete one)."),

@@ -2,10 +2,8 @@
 
 import contextlib
 import shlex
-from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
-from typing import Final
 
 import typer
 
@@ -19,21 +17,21 @@ from oms.backup.node_settings import settings_for
 from oms.backup.opening import open_backup, venue_files
 from oms.backup.rebuilding import EventsMissing
 from oms.backup.to_hosts import restore_to_hosts
+from oms.cli.admin.reopen import print_by_phase
 from oms.cli.backup import print_warnings
 from oms.cli.progress import progress
 from oms.config import GatewaySettings, load
 from oms.datadir.cluster_file import ClusterFile
 from oms.datadir.folder import UNFINISHED_FILE, refuse_content
+from oms.datadir.saved_passwords import NEW_PASSWORDS_FILE
 from oms.errors import StorageError
 from oms.history.safe_text import utc_text
 from oms.lab.past import moment_of
 from oms.local import api_secrets, pinning
-from oms.local.site import Placed, checked_places
-from oms.messages.enums import CredentialKind, Phase
+from oms.local.site import OPERATOR, Placed, checked_places
+from oms.messages.enums import Phase
 from oms.messages.rule_versions import RULES_SERVED
 from oms.replication.journal_reader import OnProgress
-
-_SYMBOLS_SHOWN: Final = 10
 
 
 def restore_here(
@@ -41,14 +39,14 @@ def restore_here(
     data: Path,
     at: str | None,
     *,
-    halts: bool,
     node_count: int | None,
+    keeps_credentials: bool = False,
     pins: bool = False,
 ) -> None:
     """`node_count` is the value of --nodes, if that was given. Raises: SettingsError."""
     refuse_content(data)
     _refuse_inside(backup, data, "--data")
-    with _verified(backup, at, halts=halts) as (verified, options):
+    with _verified(backup, at, keeps_credentials=keeps_credentials) as (verified, options):
         if node_count not in {None, len(verified.kept.nodes)}:
             raise typer.BadParameter(
                 f"the backup has {len(verified.kept.nodes)} nodes; use `oms cluster init --from`"
@@ -60,24 +58,30 @@ def restore_here(
         with _restoring(leftover=data) as on_progress:
             restored = open_backup(verified, data, options, on_progress)
         print(f"created a venue in {data}: {_state_text(verified, options)}")
-        _describe(verified, options, restored)
+        _describe(verified, options, restored, data)
         for line in changes_on_one_host(verified, data):
             print(line)
 
 
 def restore_on_hosts(
-    backup: Path, out: Path, at: str | None, nodes: Sequence[Placed], gateways: Sequence[Placed]
+    backup: Path,
+    out: Path,
+    at: str | None,
+    nodes: Sequence[Placed],
+    gateways: Sequence[Placed],
+    *,
+    keeps_credentials: bool,
 ) -> ClusterFile:
     """Raises: SettingsError."""
     checked_places(out, nodes, gateways)  # A mistake must not wait for the verification.
     _refuse_inside(backup, out, "--out")
-    with _verified(backup, at, halts=True) as (verified, options):
+    with _verified(backup, at, keeps_credentials=keeps_credentials) as (verified, options):
         with _restoring(leftover=None) as on_progress:
             cluster, restored = restore_to_hosts(
                 verified, out, (nodes, gateways), options, on_progress
             )
         print(f"restored {_state_text(verified, options)}")
-        _describe(verified, options, restored)
+        _describe(verified, options, restored, out / OPERATOR)
         names = {one.name for one in gateways}
         if left_out := [one.name for one in verified.kept.gateways if one.name not in names]:
             print(f"warning: no --gateway names {', '.join(left_out)}, which the backup has")
@@ -107,7 +111,7 @@ def _refuse_inside(backup: Path, target: Path, option: str) -> None:
 
 @contextlib.contextmanager
 def _verified(
-    backup: Path, at: str | None, *, halts: bool
+    backup: Path, at: str | None, *, keeps_credentials: bool
 ) -> Iterator[tuple[Verified, RestoreOptions]]:
     """Verify and hold the backup."""
     with held_for_reading(backup):
@@ -118,7 +122,7 @@ def _verified(
             midnight_ns = verified.engine.directory().midnight_ns
             between = verified.day_began_ns, verified.end.timestamp_ns
             until_ns = moment_of(at, midnight_ns, between, time_zone=verified.kept.time_zone)
-        yield verified, RestoreOptions(until_ns, halts)
+        yield verified, RestoreOptions(until_ns, keeps_credentials)
 
 
 @contextlib.contextmanager
@@ -144,7 +148,8 @@ def _state_text(backup: Verified, options: RestoreOptions) -> str:
     return f"cluster {backup.kept.cluster_id} as it was at {utc_text(end_ns)}"
 
 
-def _describe(backup: Verified, options: RestoreOptions, restored: Restored) -> None:
+def _describe(backup: Verified, options: RestoreOptions, restored: Restored, home: Path) -> None:
+    """`home` is the data directory, or the operator's directory."""
     print_warnings(backup.path, backup.kept)
     print(
         f"the restore is recorded at log index {restored.log_index:,} with history number"
@@ -155,40 +160,34 @@ def _describe(backup: Verified, options: RestoreOptions, restored: Restored) -> 
             f"the backup has rule version {version}, and the venue is raised to {RULES_SERVED} when"
             " it starts; the backup is unchanged"
         )
-    files, api_keys = venue_files(backup, options)
-    kinds = {one.kind for user in restored.before.users for one in user.credentials}
+    files, api_keys = venue_files(backup)
+    if options.keeps_credentials:
+        _describe_kept_credentials(restored, api_keys)
+    else:
+        print("no password or key of the backup works; users need new API, Ed25519 and feed keys")
+        if restored.passwords:
+            print(f"the users' new passwords are in {home / NEW_PASSWORDS_FILE}")
+    _describe_halt(restored, home, has_schedule=selection.has_schedule(files))
+
+
+def _describe_kept_credentials(restored: Restored, api_keys: Collection[str]) -> None:
+    print("the backup's passwords and keys are kept; repeat any revocation that came after it")
     for name in api_secrets.lacking(api_keys, restored.before.users):
         print(
             f"warning: the backup lacks {name}, so the API keys that are derived from that file"
             " must be created again"
         )
-    if CredentialKind.BACKUP_KEY in kinds:
-        print("backup keys are still valid; revoke unused ones with `oms admin user keys ADMIN`")
-    if options.halts:
-        _describe_halt(restored, has_schedule=selection.has_schedule(files))
-    else:
-        count = sum(session.live_orders for session in restored.before.sessions)
-        print(
-            f"warning: the restore does not halt the market, so open orders can trade ({count:,} in"
-            " the backup), even if they were canceled or filled after the backup; to reconcile"
-            " them first, restore with --halted"
-        )
 
 
-def _describe_halt(restored: Restored, *, has_schedule: bool) -> None:
-    symbols = defaultdict(list)
-    for instrument in restored.before.instruments:
-        if not instrument.is_delisted:
-            symbols[Phase(instrument.phase)].append(instrument.symbol.strip(" \0"))
-    if symbols.keys() <= {Phase.CLOSED}:
+def _describe_halt(restored: Restored, home: Path, *, has_schedule: bool) -> None:
+    listed = [one for one in restored.before.instruments if not one.is_delisted]
+    if all(one.phase == Phase.CLOSED for one in listed):
         print("the market is closed, as it was in the backup")
     else:
-        print("the market is halted; `oms admin phase` opens it. The phases in the backup were:")
-        for phase, names in sorted(symbols.items()):
-            more = len(names) - _SYMBOLS_SHOWN
-            shown = ", ".join(names[:_SYMBOLS_SHOWN]) + (f" and {more:,} more" if more > 0 else "")
-            print(f"  {phase.name}: {shown}")
-        if symbols.keys() - {Phase.CONTINUOUS}:
-            print("return each instrument to that phase; CONTINUOUS would match collected orders")
+        print("the market is halted. The phases in the backup were:")
+        print_by_phase(listed)
     if has_schedule:
-        print("the trading schedule is suspended until `oms admin timetable resume`")
+        print("the trading schedule is suspended")
+    else:
+        print("the backup has no trading schedule, so days and phases only change manually")
+    print(f"to resume trading: oms admin reopen --data {shlex.quote(str(home))}")

@@ -58,12 +58,14 @@ def run_bot(
 
 
 def _password_of(data: Path, login: str) -> str:
-    """Return the password from the environment or from a sample venue's list, if there is one."""
-    from oms.backup.selection import LOGINS_FILE
+    """Return the password from the environment or from the venue's lists, if there is one."""
+    from oms.datadir.saved_passwords import LOGINS_FILE, passwords_after_restore
 
     if password := os.environ.get("QUORATE_FIX_PASSWORD"):
         return password
     with contextlib.suppress(OSError):
+        if password := passwords_after_restore(data).get(login.upper()):
+            return password
         for line in (data / LOGINS_FILE).read_text(encoding="utf-8", errors="replace").splitlines():
             match line.split():
                 case [user, password, *_] if user == login.upper():

@@ -28,6 +28,7 @@ from oms.cli import (
 )
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
+from oms.cli.options import KeepsCredentials
 from oms.cli.status import print_status
 from oms.config import SettingsError, VenueConfig, load
 from oms.config.fix import FILE_NAME as FIX_FILE
@@ -38,6 +39,7 @@ from oms.datadir import history_on_demand, listening, paper_mark
 from oms.datadir.folder import GatewayAddress, Options, is_formatted, settings_in_force
 from oms.datadir.gateway_kinds import KINDS, new_venues_others
 from oms.datadir.processes import HISTORY, ROBOTS
+from oms.datadir.saved_passwords import LOGINS_FILE
 from oms.history.sqlite_library import unmet_requirement
 from oms.local import administering, pinning, releases
 from oms.local.health_clocks import duration
@@ -51,7 +53,6 @@ from oms.timetable import paper_days
 if TYPE_CHECKING:
     from oms.testvenue.price_paths.steps import Step
 
-LOGINS_FILE: Final = "first-logins.txt"
 HISTORY_OFF_FILE: Final = f"{HISTORY}.off"
 SAMPLE_SEED: Final = 0  # of a venue without a configuration
 
@@ -107,7 +108,11 @@ def up(
     ] = None,
     backup: Annotated[
         Path | None,
-        typer.Option("--from", metavar="BACKUP", help="Restore this backup as a new venue."),
+        typer.Option(
+            "--from",
+            metavar="BACKUP",
+            help="Restore this backup as a new venue, which is halted until `oms admin reopen`.",
+        ),
     ] = None,
     at: Annotated[
         str | None,
@@ -151,9 +156,9 @@ def up(
             " simulated traders, and five years of simulated bars in the Alpaca API.",
         ),
     ] = None,
-    halted: Annotated[
-        bool, typer.Option("--halted", help="With --from: leave the market halted.")
-    ] = False,
+    keeps_credentials: KeepsCredentials = False,
+    # Every restore halts the market. The manual of release 0.39.0 gives this option.
+    _halted: Annotated[bool, typer.Option("--halted", hidden=True)] = False,
     projector: Annotated[
         bool | None,
         typer.Option(
@@ -219,9 +224,17 @@ def up(
         if past or robots:
             option = "--past" if past else "--robots"
             raise typer.BadParameter("it cannot be used with --from", param_hint=option)
-        restore_here(backup, data, at, halts=halted, node_count=node_count, pins=bool(pins))
-    elif at is not None or halted:
-        raise typer.BadParameter("it requires --from", param_hint="--halted" if halted else "--at")
+        restore_here(
+            backup,
+            data,
+            at,
+            node_count=node_count,
+            keeps_credentials=keeps_credentials,
+            pins=bool(pins),
+        )
+    elif at is not None or keeps_credentials:
+        option = "--keep-credentials" if keeps_credentials else "--at"
+        raise typer.BadParameter("it requires --from", param_hint=option)
     elif node_count is not None and is_formatted(data):
         print(f"--nodes is ignored, because the venue in {data} already exists")
     wanted = {"binary": listen, "fix": fix_listen}

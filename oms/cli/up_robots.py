@@ -21,12 +21,13 @@ import uvloop
 from oms.admin.requests import NodeRequests
 from oms.admin.samples import MAKERS, SAMPLE_RATE, TAKERS, demo_config
 from oms.admin.session import AdminSession
-from oms.cli.up import LOGINS_FILE, SAMPLE_SEED
+from oms.cli.up import SAMPLE_SEED
 from oms.client.errors import ClientError
 from oms.config import RobotsConfig, SettingsError, UserConfig, load, read_utf8
 from oms.datadir import control_on_demand, paper_mark, reserved_cores
 from oms.datadir.folder import load_gateway
 from oms.datadir.processes import ROBOTS
+from oms.datadir.saved_passwords import LOGINS_FILE, NEW_PASSWORDS_FILE, passwords_after_restore
 from oms.errors import InvalidConfiguration
 from oms.local.testvenue.path_server import PathServer
 from oms.local.venue import LocalVenue, VenueError
@@ -51,7 +52,10 @@ def trade(data: Path) -> None:
     """Trade until Ctrl-C or `oms down`. Raises: SettingsError."""
     reserved_cores.move_to_shared_cpus(data)
     sample = demo_config(SAMPLE_SEED)
-    users = with_passwords(sample.users, data / LOGINS_FILE)
+    is_restored = (data / NEW_PASSWORDS_FILE).exists()
+    users = with_passwords(
+        sample.users, data / (NEW_PASSWORDS_FILE if is_restored else LOGINS_FILE)
+    )
     known = RobotsConfig(SAMPLE_RATE, SAMPLE_SEED, sample.instruments, users)
     print("simulated traders are trading; Ctrl-C stops them and leaves the venue running")
     try:
@@ -81,7 +85,17 @@ async def _trade_while_up(config: RobotsConfig, venue: LocalVenue) -> None:
 
 def always(settings: Path, say: CountedLog) -> None:
     seen = Companion(settings.parent, ROBOTS, say)
-    uvloop.run(_trade(load(settings, RobotsConfig), LocalVenue.open(settings.parent), seen.turned))
+    uvloop.run(_trade(read_settings(settings), LocalVenue.open(settings.parent), seen.turned))
+
+
+def read_settings(settings: Path) -> RobotsConfig:
+    """In a restored venue, the settings file has the passwords from before the restore."""
+    config, passwords = load(settings, RobotsConfig), passwords_after_restore(settings.parent)
+    users = [
+        msgspec.structs.replace(user, password=passwords.get(user.name.upper(), user.password))
+        for user in config.users
+    ]
+    return msgspec.structs.replace(config, users=users)
 
 
 def _trust_gateways(venue: LocalVenue) -> ssl.SSLContext | None:

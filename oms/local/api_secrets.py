@@ -36,7 +36,7 @@ def lacking(names: Collection[str], users: Iterable[views.UserView]) -> list[str
 
 
 def secret_after_restore(
-    names: Collection[str], users: Iterable[views.UserView], *, has_http_gateway: bool
+    names: Collection[str], users: Collection[views.UserView], *, has_http_gateway: bool
 ) -> dict[str, bytes]:
     """Return a secret for new API keys by its file name, if the files `names` lack the newest.
 
@@ -45,8 +45,14 @@ def secret_after_restore(
     stored = max(_numbers_of_files(names), default=0)
     used = max(_numbers_in_use(users), default=0)
     if used > stored or (has_http_gateway and not stored):
-        return {file_name(used + 1): os.urandom(keys.CLUSTER_KEY_BYTES)}
+        return next_secret(names, users)
     return {}
+
+
+def next_secret(names: Collection[str], users: Iterable[views.UserView]) -> dict[str, bytes]:
+    """Return a new secret by its file name, whose number no file and no API key has."""
+    number = max((*_numbers_of_files(names), *_numbers_in_use(users)), default=0) + 1
+    return {file_name(number): os.urandom(keys.CLUSTER_KEY_BYTES)}
 
 
 def add_secret(folder: Path, session: AdminSession) -> tuple[int, list[int]]:

@@ -71,7 +71,7 @@ def test_two_lost_disks_cost_no_acknowledged_order(machines):  # noqa: F811
     first.has_power()
     second.has_power()
     venue.follow("Recover from the surviving disk", PAGE)
-    venue.follow("Restore onto three hosts", PAGE)
+    venue.follow("Restore onto three hosts", PAGE, "--keep-credentials")
 
     first.type(f"oms log export --data {DATA} --raw --out /srv/log.raw")
     shutil.copy(first.root / "srv/log.raw", venue.operator.root / "srv/log.raw")

@@ -244,8 +244,9 @@ def test_returning_subscribers_receive_every_retained_fill(tmp_path):
         trade(venue, 6)
         assert book(key, database) == {"fills": [1, -2, 4, -5, 6], "undone": [], "gaps": 1}
         last_day = read_trades(venue, key, 1, [5, -5, 6])
-    run("up", "--from", str(backup), "--data", str(tmp_path / "restored"))
+    run("up", "--from", str(backup), "--data", str(tmp_path / "restored"), "--keep-credentials")
     with LocalVenue.open(tmp_path / "restored") as venue:
+        admin(venue, "reopen")
         admin(venue, "feed-key", "ANN", "--out", str(key := tmp_path / "new"))
         with MarketData.connect(venue.addresses_of("itch"), key) as market:
             trade(venue, 7, 8, 9)

@@ -32,9 +32,10 @@ def run(*words):
 
 @contextlib.contextmanager
 def opened(backup, data, *more):
-    """A venue of a copy, as `oms up --from` leaves it."""
-    run("up", "--from", str(backup), "--data", str(data), *more)
+    """A venue of a copy, which has the copy's credentials and phases."""
+    run("up", "--from", str(backup), "--data", str(data), "--keep-credentials", *more)
     with LocalVenue.open(data) as venue:
+        run("admin", "reopen", "--data", str(data))
         venue.wait_equal()
         yield venue
 

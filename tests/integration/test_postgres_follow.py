@@ -105,9 +105,10 @@ def test_the_rows_equal_the_reports_after_each_failure(tmp_path):
             contextlib.closing(Exporter(server, venue, tmp_path / "log")) as exporter,
         ):
             follow_through_failures(server, venue, exporter, tmp_path / "backup")
-        oms("up", "--from", tmp_path / "backup", "--data", tmp_path / "restored")
-        with LocalVenue.open(tmp_path / "restored") as venue:
-            admin(venue, "phase all CONTINUOUS")
+        restored = tmp_path / "restored"
+        oms("up", "--from", tmp_path / "backup", "--data", restored, "--keep-credentials")
+        with LocalVenue.open(restored) as venue:
+            admin(venue, "reopen")
             trade(venue, 9)
             assert "--after-restore" in export(dsn, *place(venue), code=1)
             assert "--after-restore" in export(dsn, *place(venue), "--follow", code=1)

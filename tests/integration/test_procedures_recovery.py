@@ -6,6 +6,7 @@ import signal
 
 import pytest
 
+from oms.datadir.saved_passwords import passwords_after_restore
 from tests.support.node_on_disk import flip
 from tests.support.operated_venue import operated_venue
 
@@ -100,6 +101,7 @@ def test_a_venue_comes_back_from_a_backup(venue, tmp_path):
         venue.strike(node_id, signal.SIGKILL)
         shutil.rmtree(venue.data / node_id)
     venue.terminal.follow("Restore a backup", {"BACKUP": str(backup)})
+    venue.password = passwords_after_restore(venue.data)["GUEST"]
     assert venue.facts() == before
     venue.trade()
     venue.check_files()

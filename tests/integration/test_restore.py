@@ -16,12 +16,14 @@ from oms.admin.samples import demo_config
 from oms.backup.checking import verify
 from oms.backup.followed import read_end
 from oms.backup.kept import files_below, read_backup
-from oms.client import Client, PriceUnits, VenueRestored
+from oms.client import Client, LoginRejected, PriceUnits, VenueRestored
+from oms.datadir.saved_passwords import passwords_after_restore
 from oms.history.store import tables_of
 from oms.lab.day_clock import DayClock
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.commands import Login
+from oms.messages.enums import Phase, Protocol
 from oms.messages.rule_versions import RULES_SERVED
 from oms.replication.journal_reader import no_progress
 from oms.transport import keys
@@ -94,8 +96,9 @@ def test_clients_notice_a_restore_and_no_id_is_used_twice(tmp_path):
         client = Client.connect(lost.gateway_addresses, "GUEST", PASSWORDS["GUEST"])
         assert get(lost, "/v1/cluster")["history"] == 0
     data = tmp_path / "restored"
-    printed = run("up", "--from", str(backup), "--data", str(data))
+    printed = run("up", "--from", str(backup), "--data", str(data), "--keep-credentials")
     with LocalVenue.open(data) as venue, client:
+        run("admin", "reopen", "--data", str(data))
         history = re.search(r"history number (\d\d)", printed)[1]
         assert get(venue, "/v1/cluster")["history"] == int(history)
         with pytest.raises(VenueRestored):
@@ -106,15 +109,26 @@ def test_clients_notice_a_restore_and_no_id_is_used_twice(tmp_path):
             assert new == old[:8] + history.encode()
             assert soup_login(venue, protocol, new, 2) == new
 
-        refusal = fix.log_on()
-        assert refusal[b"35"] == b"5"
-        assert b"expecting 1" in refusal[b"58"]
+        logon = fix.log_on()
+        assert (logon[b"35"], logon[b"34"]) == (b"A", b"1")
+        fix.close()
+        until(
+            lambda: (
+                not any(
+                    one.is_logged_in
+                    for one in directory(venue).sessions
+                    if one.protocol == Protocol.FIX
+                )
+            ),
+            "the logout",
+        )
         fix.number = 1
         assert fix.log_on((b"141", b"Y"))[b"35"] == b"A"
+        assert b"REPORTS_MISSING" in b" ".join(fix.next().values())
         new_ids = fix_trade(venue, fix, b"new")
         for kind, new_id in new_ids.items():
             assert int(new_id.split(b"-")[0]) > 10**14 > int(lost_ids[kind].split(b"-")[0])
-        fix.send(b"2", (b"7", b"2"), (b"16", b"3"))
+        fix.send(b"2", (b"7", b"3"), (b"16", b"4"))
         assert [fix.next()[b"17"] for _ in range(2)] == [new_ids["report"], new_ids["fill"]]
         fix.close()
         logged = run("fix", "log", "GUEST", "--data", str(data))
@@ -131,6 +145,71 @@ def test_clients_notice_a_restore_and_no_id_is_used_twice(tmp_path):
         with contextlib.closing(sqlite3.connect(tables_of(data))) as tables:
             assert ("RESTORE",) in tables.execute("SELECT command FROM admin").fetchall()
         assert ": intact;" in run("log", "verify", "--data", str(data))
+
+
+def admin(venue, *words):
+    return run("admin", *map(str, words), "--data", str(venue.folder.path))
+
+
+def api_status(venue, printed):
+    """The HTTP status for the API key that `oms admin user api-key add` has printed."""
+    key, secret = (re.search(rf"(?m)^{one}\s+(\S+)", printed)[1] for one in ("key id", "secret"))
+    host, port = address(venue, "http")
+    headers = {"APCA-API-KEY-ID": key, "APCA-API-SECRET-KEY": secret}
+    return fetch(f"http://{host}:{port}/alpaca/v2/account", headers=headers).status
+
+
+def phases(venue):
+    return [Phase(one.phase).name for one in directory(venue).instruments[:4]]
+
+
+def test_a_restored_venue_is_halted_and_has_no_credential_of_the_backup(tmp_path):
+    backup, data = tmp_path / "backup", tmp_path / "restored"
+    symbols = [one.symbol for one in CONFIG.instruments]
+    with LocalVenue.temporary(CONFIG, node_count=1, others=["http"]) as lost:
+        api_key = admin(lost, "user", "api-key", "add", "GUEST")
+        admin(lost, "feed-key", "GUEST", "--out", tmp_path / "feed")
+        admin(lost, "backup-key", "--out", tmp_path / "key")
+        exact = lost.administrator.set_password("GUEST").password
+        admin(lost, "user", "disable", OTHER)
+        admin(lost, "phase", symbols[1], "HALTED")
+        admin(lost, "phase", symbols[2], "CLOSING_AUCTION")
+        assert api_status(lost, api_key) == 200
+        refused = oms_here("admin", "reopen", "--data", str(lost.folder.path), environment={})
+        assert "not restored from a backup" in refused.stderr
+        run("backup", str(backup), "--data", str(lost.folder.path))
+        before, secret = directory(lost), (lost.keys / "api-keys.1").read_bytes()
+    printed = run("up", "--from", str(backup), "--data", str(data))
+    file = data / "new-passwords.txt"
+    assert (str(file) in printed, file.stat().st_mode & 0o777) == (True, 0o600)
+    passwords = passwords_after_restore(data)
+    assert passwords.keys() == PASSWORDS.keys()
+    with LocalVenue.open(data) as venue:
+        assert phases(venue) == ["HALTED"] * 4
+        old, new = (
+            {one.verifier for user in found.users for one in user.credentials}
+            for found in (before, directory(venue))
+        )
+        assert not old & new
+        assert secret not in {path.read_bytes() for path in venue.keys.iterdir()}
+        assert api_status(venue, api_key) == 401
+        assert api_status(venue, admin(venue, "user", "api-key", "add", "GUEST")) == 200
+        for user, password in (("GUEST", exact), (OTHER, passwords[OTHER])):
+            with pytest.raises(LoginRejected):
+                Client.connect(venue.gateway_addresses, user, password)
+        Client.connect(venue.gateway_addresses, "GUEST", passwords["GUEST"]).close()
+
+        admin(venue, "phase", symbols[3], "HALTED")
+        venue.kill("n1")
+        venue.restart("n1")
+        record = (data / "reopen.toml").read_bytes()
+        admin(venue, "reopen")
+        assert phases(venue) == ["CONTINUOUS", "HALTED", "CLOSING_AUCTION", "HALTED"]
+        admin(venue, "phase", symbols[0], "HALTED")
+        assert "nothing was changed" in admin(venue, "reopen")
+        (data / "reopen.toml").write_bytes(record)  # An interrupted run leaves the file.
+        admin(venue, "reopen")
+        assert phases(venue) == ["HALTED", "HALTED", "CLOSING_AUCTION", "HALTED"]
 
 
 def until(is_so, what):
@@ -209,8 +288,12 @@ def test_a_backup_of_0_28_0_is_restored_and_left_unchanged(tmp_path):
     finally:
         released.oms(old, tmp_path, "down")
     before = {path: path.read_bytes() for path in files_below(backup)}
-    with opened(backup, tmp_path / "restored", "--halted") as venue:
-        data = str(venue.folder.path)
+    data = str(tmp_path / "restored")
+    run("up", "--from", str(backup), "--data", data, "--halted")
+    with LocalVenue.open(data) as venue:
+        assert {one.phase for one in directory(venue).instruments} == {Phase.HALTED}
+        run("admin", "reopen", "--data", data)
+        assert {one.phase for one in directory(venue).instruments} == {Phase.CONTINUOUS}
         assert (directory(venue).rule_version, directory(venue).history > 0) == (RULES_SERVED, True)
         restored = json.loads(run("admin", "show", "account", "GST", "--json", "--data", data))
         assert restored["cash"] == account["cash"]

@@ -221,9 +221,9 @@ class Life:
         lost.mkdir()
         for directory in {site.operator.parent, *map(site.directory, site.hosts)}:
             directory.rename(lost / directory.name)
-        site.create("--from", backup)
+        site.create("--from", backup, "--keep-credentials")
         self._start_all_hosts()
-        site.operate("admin", "phase", "all", "CONTINUOUS")
+        site.operate("admin", "reopen")
         self.record, self._backup = copy.deepcopy(record), None
         self._note_expired_days()
         self.may_be_missing = set(self.record.expired)

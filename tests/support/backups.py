@@ -78,7 +78,7 @@ class StoppedVenue:
         """Return the backup's last index, after checking the restored log entry by entry."""
         verified = verify(out, no_progress)
         kept = verified.end
-        open_backup(verified, data, RestoreOptions(), no_progress)
+        open_backup(verified, data, RestoreOptions(keeps_credentials=True), no_progress)
         *restored, last = entries_of(NodeFolder(data / "n1", "n1", self.cluster_id, "core"))
         assert [one.batch for one in restored] == [
             one.batch for one in self.entries[: kept.log_index]

@@ -58,7 +58,7 @@ def set_timetable(
     """
     with contextlib.closing(LocalVenue.open(data)) as venue, services_files(data):
         read_timetable(file, venue.folder.venue.time_zone)
-        _require_process(venue, "the trading schedule was not changed")
+        require_process(venue, "the trading schedule was not changed")
         with atomic_file(venue.timetable) as installed:
             installed.write(file.read_bytes())
             up_service.own(venue.folder.path)  # The process must be able to read the new file.
@@ -148,7 +148,7 @@ def resume(data: Data) -> None:
     Overdue changes of day and phase are applied immediately.
     """
     with contextlib.closing(_open_with_timetable(data)) as venue:
-        _require_process(venue, "the trading schedule was not resumed")
+        require_process(venue, "the trading schedule was not resumed")
         suspension(venue.timetable).unlink(missing_ok=True)
         _start_process(venue)
     show(data)
@@ -177,7 +177,7 @@ def _print_copies(venue: LocalVenue) -> None:
         script.print_commands(lines)
 
 
-def _require_process(venue: LocalVenue, what: str) -> None:
+def require_process(venue: LocalVenue, what: str) -> None:
     """Raises: SettingsError if `_start_process` would lack the permission to start the unit."""
     if venue.folder.is_operators or venue.is_running:
         up_service.require_started(venue, TIMETABLE, what)

@@ -11,6 +11,7 @@ from oms.admin.missing_prices import configured_warnings
 from oms.admin.short_sales import configured_collateral_note
 from oms.cli.cluster import deploy_script, script
 from oms.cli.node_count import warn_if_even
+from oms.cli.options import KeepsCredentials
 from oms.config import VenueConfig, load
 from oms.datadir.cluster_file import ClusterFile
 from oms.local import administering
@@ -63,7 +64,9 @@ def init(
     backup: Annotated[
         Path | None,
         typer.Option(
-            "--from", metavar="BACKUP", help="Restore this backup, with the market halted."
+            "--from",
+            metavar="BACKUP",
+            help="Restore this backup, with the market halted until `oms admin reopen`.",
         ),
     ] = None,
     at: Annotated[
@@ -74,6 +77,7 @@ def init(
             " (default: the end of the backup).",
         ),
     ] = None,
+    keeps_credentials: KeepsCredentials = False,
     administers: Annotated[
         list[str] | None,
         typer.Option(
@@ -106,9 +110,11 @@ def init(
                 "it cannot be used with --from, because the backup contains the configuration",
                 param_hint="VENUE.toml",
             )
-        cluster, notes = restore_on_hosts(backup, out, at, *placed), list[str]()
-    elif at is not None:
-        raise typer.BadParameter("it requires --from", param_hint="--at")
+        cluster = restore_on_hosts(backup, out, at, *placed, keeps_credentials=keeps_credentials)
+        notes = list[str]()
+    elif at is not None or keeps_credentials:
+        option = "--keep-credentials" if keeps_credentials else "--at"
+        raise typer.BadParameter("it requires --from", param_hint=option)
     elif config is None:
         raise typer.BadParameter("it is required, unless --from is given", param_hint="VENUE.toml")
     else:

@@ -104,7 +104,7 @@ def test_omitted_simulated_traders_are_named(stopped, out, tmp_path, capsys, has
     if has_robots:
         (stopped.folder.path / "robots.toml").touch()
     stopped.back_up(out)
-    restore_here(out, tmp_path / "new", None, halts=False, node_count=None)
+    restore_here(out, tmp_path / "new", None, node_count=None)
     for text in (capsys.readouterr().out, verdict(out)):
         assert ("no simulated traders until you copy" in text) == has_robots
 
@@ -118,7 +118,7 @@ def test_stray_files_are_named_and_not_restored_onto_a_new_disk(stopped, out, tm
     text = verdict(out)
     assert all(name in text for name in (*named, "the backup is intact"))
     (new / "lost+found").mkdir(parents=True)
-    restore_here(out, new, None, halts=False, node_count=None)
+    restore_here(out, new, None, node_count=None)
     assert not any(one.read_bytes() == b"stray" for one in new.rglob("*") if one.is_file())
     (content / "node/skips.jsonl").touch()
     with pytest.raises(SettingsError, match=r"skips\.jsonl is not part of the backup"):
@@ -137,7 +137,7 @@ def test_a_gateway_that_must_move_keeps_its_security_settings(stopped, out, tmp_
     folder.gateway_settings("g1").write_text(to_toml(old))
     stopped.back_up(out)
     with socket.create_server(split(old.listen)):
-        restore_here(out, new, None, halts=False, node_count=None)
+        restore_here(out, new, None, node_count=None)
     now, text = load_gateway(open_folder(new), "g1"), capsys.readouterr().out
     assert (now.tls_certificate, now.tls_key, now.metrics) == (str(new / "own.pem"), key, "")
     assert (new / "own.pem").read_text() == "certificate"

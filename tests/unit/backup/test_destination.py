@@ -149,7 +149,7 @@ def test_an_added_timetable_is_used_or_refused(stopped, out, tmp_path, has_sever
     (out / "venue").mkdir()
     (out / "venue/timetable.toml").write_text("# the operator's")
     if has_several_hosts:
-        open_backup(backup, new, RestoreOptions(halts=True), no_progress)
+        open_backup(backup, new, RestoreOptions(), no_progress)
         assert (new / "timetable.toml").read_text() == "# the operator's"
         assert suspension(new / "timetable.toml").exists()
     else:

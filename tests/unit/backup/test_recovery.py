@@ -48,10 +48,10 @@ def init_from(out, site, *more, names=("m1", "m2", "m3"), code=0):
 
 
 def test_two_restores_of_one_backup_share_no_ids_and_no_session_name():
-    first, second = (restore_command(NOW_NS + at * SECOND_NS, 0, halts=False) for at in (0, 5))
+    first, second = (restore_command(NOW_NS + at * SECOND_NS, 0) for at in (0, 5))
     assert second.last_id - first.last_id == 5_000_000
     assert first.history != second.history
-    assert restore_command(NOW_NS, first.history, halts=False).history != first.history
+    assert restore_command(NOW_NS, first.history).history != first.history
 
 
 def test_an_offline_backup_has_the_whole_journal_of_the_most_advanced_node(stopped, out, tmp_path):
@@ -62,7 +62,7 @@ def test_an_offline_backup_has_the_whole_journal_of_the_most_advanced_node(stopp
     printed = run("backup", out, "--offline", "--data", stopped.folder.path)
     assert f"the log of n1 ends in term 1 at index {stopped.last_index:,}" in printed
     assert "may never have been acknowledged" in printed
-    assert f"oms up --from {out} --data NEW --halted" in printed
+    assert f"oms up --from {out} --data NEW\n" in printed
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
     again = run("backup", out, "--offline", "--data", stopped.folder.path, code=1)
     assert "must not replace another backup" in again
@@ -113,7 +113,7 @@ def test_each_host_receives_the_log_the_archive_and_its_settings(stopped, out, t
         run("node", "format", "--data", site / name)
         node = NodeFolder(site / name / name, name, stopped.cluster_id, "core")
         batches = [one.batch for one in entries_of(node)]
-        assert batches[:-1] == [one.batch for one in stopped.entries]
+        assert batches[:-2] == [one.batch for one in stopped.entries]
         engine = make_engine("core")
         engine.restore(bytes(snapshot_shelf.load_all(node)[1][0].state))
         assert {one.phase for one in engine.directory().instruments} == {Phase.HALTED}
@@ -197,7 +197,7 @@ def test_a_restore_keeps_the_files_that_were_set_aside_in_its_directory(stopped,
     kept = tmp_path / "volume/.old-1/venue.toml"
     kept.parent.mkdir(parents=True)
     kept.write_text("old")
-    restore_here(out, tmp_path / "volume", None, halts=True, node_count=None)
+    restore_here(out, tmp_path / "volume", None, node_count=None)
     assert (tmp_path / "volume/venue.toml").exists()
     assert kept.read_text() == "old"
 
@@ -249,7 +249,8 @@ def test_a_refused_restore_creates_nothing(stopped, out, tmp_path, more, message
         ("backup B --follow --key K --metrics 9100", "cannot listen on 9100"),
         ("backup B --data D --key K", "requires --follow"),
         ("backup B --verify --offline", "cannot be used with --verify"),
-        ("up --data D --halted", "requires --from"),
+        ("up --data D --keep-credentials", "requires --from"),
+        ("cluster init V --keep-credentials --node n1=localhost --out S", "requires --from"),
         ("up --data D --from B --past 2", "cannot be used with --from"),
         ("up --data D --from B --robots", "cannot be used with --from"),
         ("up --data B/new --from B", "inside the backup"),
@@ -285,12 +286,5 @@ def test_a_closed_output_is_not_reported_as_a_failed_restore(stopped, out, tmp_p
         contextlib.redirect_stdout(closed),
         pytest.raises(BrokenPipeError),
     ):
-        restore_here(out, tmp_path / "new", None, halts=True, node_count=None)
+        restore_here(out, tmp_path / "new", None, node_count=None)
     assert open_folder(tmp_path / "new").venue.nodes
-
-
-@pytest.mark.parametrize("halts", [False, True])
-def test_a_restore_without_a_halt_warns_of_open_orders(stopped, out, tmp_path, capsys, halts):
-    stopped.back_up(out)
-    restore_here(out, tmp_path / "new", None, halts=halts, node_count=None)
-    assert ("open orders can trade" in capsys.readouterr().out) != halts

@@ -1,0 +1,117 @@
+"""`oms admin reopen`: ends the halt with which a restored venue starts.
+
+oms/timetable/reopening.py decides which commands are sent. The restore's record is removed last, so
+an interrupted run is completed by the next one.
+"""
+
+import contextlib
+from collections import defaultdict
+from pathlib import Path
+from typing import Final
+
+import typer
+
+from oms.admin import halt_notes
+from oms.admin.session import AdminSession
+from oms.cli.admin import timetable
+from oms.cli.admin.administrator import administrator
+from oms.cli.options import Data
+from oms.config import load
+from oms.errors import CommandRejected, VenueUnavailable
+from oms.local.venue import LocalVenue
+from oms.messages.enums import Phase
+from oms.messages.views import Directory, InstrumentView
+from oms.timetable import reopening
+from oms.timetable.keeper import LookAgain, read_venue_day
+from oms.timetable.reopening import FormerPhase, Reopening
+from oms.timetable.timetable import Timetable
+from oms.timetable.timetable_file import read_timetable
+
+_READ: Final = "docs/backup.md, Restore a backup"
+
+app = typer.Typer()
+
+
+@app.command()
+def reopen(data: Data) -> None:
+    """Open the market of a venue that was restored from a backup.
+
+    Each instrument returns to the phase that it had in the backup, unless you have set its phase
+    since the restore. The trading schedule resumes, unless it was suspended in the backup, and its
+    overdue changes are applied immediately. A repeated command changes nothing.
+
+    Example: oms admin reopen
+    """
+    with contextlib.closing(LocalVenue.open(data)) as venue:
+        file = venue.folder.path / reopening.FILE
+        if not file.exists():
+            _report_nothing_to_do(data, file)
+            return
+        record, schedule = load(file, Reopening), None
+        if record.resumes_schedule and venue.timetable.exists():
+            timetable.require_process(venue, "the market was not reopened")
+            schedule = read_timetable(venue.timetable, venue.folder.venue.time_zone)
+    with administrator(data) as session:
+        returned = _return_phases(session, record, schedule)
+        _print_phases(session.directory(None, linearizable=True), returned)
+    if schedule is not None:
+        timetable.resume(data)
+    file.unlink()
+
+
+def _return_phases(
+    session: AdminSession, record: Reopening, schedule: Timetable | None
+) -> list[FormerPhase]:
+    now_ns = session.log_time_ns()  # Its login voids the commands of an interrupted run.
+    directory = session.directory(None, linearizable=True)
+    try:
+        halted = reopening.still_halted(record, directory, read_venue_day(session, directory))
+    except LookAgain as error:
+        raise VenueUnavailable(
+            what="the market was not reopened",
+            why=str(error),
+            do="run the command again",
+            read=_READ,
+        ) from error
+    session.execute_independent(reopening.returning_commands(halted))
+    if schedule is not None:
+        overdue = reopening.overdue_commands(record, halted, schedule.latest(now_ns))
+        session.execute_independent(overdue)
+    return halted
+
+
+def _print_phases(directory: Directory, returned: list[FormerPhase]) -> None:
+    print("the restore's halt has ended; the phases are:")
+    print_by_phase([one for one in directory.instruments if not one.is_delisted])
+    for note in halt_notes.still_killed(directory):
+        print(note)
+    untimed = {one.instrument_id: one.phase for one in returned if one.has_lost_end}
+    if found := [it for it in directory.instruments if untimed.get(it.instrument_id) == it.phase]:
+        print(
+            f"the auction of {halt_notes.symbols_of(found)} has lost its end time; end it with"
+            " `oms admin phase`"
+        )
+
+
+def print_by_phase(instruments: list[InstrumentView]) -> None:
+    by_phase = defaultdict(list)
+    for instrument in instruments:
+        by_phase[Phase(instrument.phase)].append(instrument)
+    for phase, found in sorted(by_phase.items()):
+        print(f"  {phase.name}: {halt_notes.symbols_of(found)}")
+
+
+def _report_nothing_to_do(data: Path, file: Path) -> None:
+    """Raises: CommandRejected if the venue has never been restored."""
+    with administrator(data) as session:
+        directory = session.directory(None, linearizable=True)
+    if not directory.history:
+        raise CommandRejected(
+            what="the market was not reopened",
+            why="the venue was not restored from a backup",
+            do="set the phase of an instrument with `oms admin phase`",
+            read=_READ,
+        )
+    print(f"nothing was changed, because the venue has been reopened ({file} does not exist)")
+    for note in halt_notes.still_halted(directory):
+        print(note)
