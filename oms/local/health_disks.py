@@ -52,8 +52,11 @@ def judge_disks(rounds: Sequence[Round], leader_id: str, node_count: int) -> Dis
 def damage_findings(statuses: Iterable[Status]) -> Iterator[Finding]:
     for status in statuses:
         if event_seq := status.damaged_event_seq:
-            is_archived = event_seq <= status.events_base
-            where = "in the last day of the archive" if is_archived else f"at event {event_seq:,}"
+            where = f"at event {event_seq:,}"
+            if event_seq == status.events_base:
+                where = "in the last day of the archive"
+            elif event_seq < status.events_base:
+                where = "in an earlier day of the archive"
             yield Finding(
                 status.node_id,
                 f"its event log is damaged {where}",

@@ -81,6 +81,7 @@ class EventFile:
         self.base = max(0, seq_at(first) - 1) if base is None and first else base or 0
         self.event_seq = self.base + size // EVENT_BYTES if event_seq is None else event_seq
         self.odd_bytes = size % EVENT_BYTES
+        self.path: Path | None = None  # Only `open` sets the path.
         self.checksums: EventChecksums | None = None  # Only a running node has them.
         self.damaged_version: Version | None = None  # A read has found this version damaged.
 
@@ -91,10 +92,12 @@ class EventFile:
             path = path.with_name(path.name + PACKED)
         fd = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
         try:
-            return cls(fd, packed=PackedFile(fd) if is_packed(path) else None)
+            file = cls(fd, packed=PackedFile(fd) if is_packed(path) else None)
         except OSError:
             os.close(fd)
             raise
+        file.path = path
+        return file
 
     def has(self, event_seq: int) -> bool:
         """Whether the file reaches to `event_seq` and holds that record in its place."""

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
+from oms.node.damaged_days import DamagedDays
 from oms.node.event_file import EVENTS
 from oms.node.stored_files import FILE_OF_A_DAY, SNAPSHOT
 from oms.replication.journal_archive import SEGMENTS
@@ -42,6 +43,7 @@ class OldDays:
         self._kept = kept
         self._say = say
         self._thread: threading.Thread | None = None
+        self.damaged = DamagedDays()
 
     def keep_snapshot(self, snapshot: Path, day: Path) -> None:
         """Link the state at a day's end into its directory, so that later days can be replayed."""
@@ -61,6 +63,11 @@ class OldDays:
                 self._say.warning("archive_not_tidied", reason=str(error))
                 self._thread = None
 
+    def recheck(self) -> None:
+        """Verify a damaged file again once the operator has replaced or removed it."""
+        if self.damaged.changed():
+            self.tidy()
+
     def _run(self) -> None:
         """Sleep between the steps, so that the loop's thread and the disk are mostly left alone."""
         affinity.unpin()
@@ -76,6 +83,8 @@ class OldDays:
         for before, day in pairwise(days):
             yield from self._link_start(day, before=before)
         try:
+            for path in self.damaged.changed():
+                yield from self._verify(path)
             for day in gone:
                 yield from self._remove(day)
             for day in days[len(gone) : -1]:
@@ -118,8 +127,15 @@ class OldDays:
         yield
         self._say.info("day_removed", day=day.name, archive_days=self._kept)
 
+    def _verify(self, events: Path) -> Iterator[None]:
+        yield from self.damaged.verify(events, self._archive.parent)
+        if events in self.damaged:
+            hint = "see docs/trouble.md, The event log of a node is lost or damaged"
+            self._say.error("events_damaged", reason=f"{events} is damaged", hint=hint)
+
     def _pack(self, day: Path) -> Iterator[None]:
-        plain = [(path, EVENT_BYTES) for path in day.glob(EVENTS)]
+        yield from self._verify(day / EVENTS)
+        plain = [(path, EVENT_BYTES) for path in day.glob(EVENTS) if path not in self.damaged]
         plain += [(path, 1) for path in sorted(day.glob(SEGMENTS))]
         for path, width in plain:
             yield from pack_in_steps(path, width=width)

@@ -150,7 +150,8 @@ class StatusReader:
     def _damaged_event_seq(self) -> int:
         """The previous day's last event stands for damage anywhere in that day's file."""
         log = self.event_log
-        return log.damaged_seq or (log.base if self.index.previous.is_damaged else 0)
+        previous_seq = log.base if self.index.previous.is_damaged else 0
+        return log.damaged_seq or previous_seq or self.days.old_days.damaged.event_seq
 
     def latest(self) -> link.Status | None:
         """Return the last status that the loop has made. Any thread may call this method."""

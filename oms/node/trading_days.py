@@ -8,6 +8,7 @@ the node.
 """
 
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 from typing import Final, Protocol
 
@@ -17,6 +18,7 @@ from oms.messages.enums import EventKind
 from oms.node import day_checksum
 from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile
+from oms.node.event_file import archived as archived_files
 from oms.node.event_index import EventIndex
 from oms.node.event_log import EventLog
 from oms.node.old_days import OldDays, archived_days
@@ -60,7 +62,7 @@ class TradingDays:
         """
         self._archive = data / ARCHIVE
         self._snapshot_folder = data / "snapshots"
-        self._old_days = OldDays(self._archive, archive_days, say)
+        self.old_days = OldDays(self._archive, archive_days, say)
         self._engine = engine
         self._event_log = event_log
         self._index = index
@@ -96,6 +98,9 @@ class TradingDays:
             day_checksum.save(
                 self._archive.parent, base=ended.events_base, event_seq=base, crc=ended.events_crc
             )
+        if self._index.previous.is_damaged:  # The index forgets that day with the next step.
+            for path in islice(archived_files(self._archive.parent), 1):
+                self.old_days.damaged.note(path)
         self._ended = self._archive / str(day_end.trading_date)
         self._roll_files(base, self._ended / EVENTS)
         self._snapshots.start_day(day_end.taken)
@@ -134,7 +139,7 @@ class TradingDays:
                 return
         # The next day may start before the log has moved, so the snapshot does not wait for that.
         if self._kept_index != day_end_index and folder.is_dir():
-            self._old_days.keep_snapshot(path_of(self._snapshot_folder, day_end_index), folder)
+            self.old_days.keep_snapshot(path_of(self._snapshot_folder, day_end_index), folder)
             self._kept_index = day_end_index
         if not self._snapshots.has_spare(day_end_index):
             return
@@ -150,4 +155,4 @@ class TradingDays:
         if moved:
             self._say.info("log_archived", day=folder.name, segments=len(moved))
         if self._is_archived:
-            self._old_days.tidy()
+            self.old_days.tidy()

@@ -18,10 +18,19 @@ from tests.simulation.seams import Seams, SteppedOldDays
 from tests.simulation.world import NEVER, SECOND, Process, World
 
 pytestmark = pytest.mark.property
+RECORDS = PIECE_BYTES // 128 + 3
+
+
+def records(first_seq: int, count: int) -> bytes:
+    rest = random.Random(first_seq).randbytes(112)
+    numbers = range(first_seq, first_seq + count)
+    return b"".join(bytes(8) + number.to_bytes(8, "little") + rest for number in numbers)
+
+
 KEPT = {
-    "20261202/events.log": random.Random(1).randbytes(128) * (PIECE_BYTES // 128 + 3),
+    "20261202/events.log": records(2, RECORDS),
     "20261202/segment-00000002": random.Random(2).randbytes(2_000),
-    "20261203/events.log": random.Random(3).randbytes(256),
+    "20261203/events.log": records(2 + RECORDS, 2),
 }
 REMOVED = {"20261201/events.log": bytes(128), "20261201/segment-00000001": bytes(100)}
 TIDY = ["20261202/events.log.packed", "20261202/segment-00000002.packed", "20261203/events.log"]

@@ -107,6 +107,7 @@ class OneReplica:
             status=self.status.status,
             digest_at=self.digests.at,
             is_left_out=lambda *_: False,
+            damaged_days=self.days.old_days.damaged,
         )
         self.leases = Leases()
         self.requests = Requests(

@@ -1,7 +1,7 @@
 """Finds out whether a node's event file has changed since the node wrote it.
 
 The newest snapshot has a checksum of the current day's events up to that snapshot, and
-`previous_day.crc` has one of the previous day. A compressed day is checked while it is read.
+`previous_day.crc` has one of each earlier day. A compressed day is checked while it is read.
 """
 
 import contextlib

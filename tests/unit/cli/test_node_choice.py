@@ -92,6 +92,7 @@ def store_checksums(folder):
     today = folder.events.read_bytes()
     base = len(yesterday) // EVENT_BYTES
     day_checksum.save(folder.path, base=0, event_seq=base, crc=zlib.crc32(yesterday))
+    day_checksum.save(folder.path, base=900, event_seq=999, crc=0)  # This stands for a later day.
     event_seq = base + len(today) // EVENT_BYTES
     snapshot = snapshot_file.Snapshot(CLUSTER_ID, 99, event_seq, 0, b"", zlib.crc32(today), base)
     snapshot_file.write(folder.snapshots, snapshot)

@@ -162,6 +162,40 @@ def test_health_names_a_damaged_previous_day_until_it_is_replaced(one, two_days,
     assert None not in responses(one, [link.ReplayEvents(1), link.ReplayTopic("exec.1|", 1)])
 
 
+@pytest.mark.parametrize("is_known", [True, False])
+@pytest.mark.parametrize("damage", [with_other_price, zeroed, lambda _: b""])
+def test_a_damaged_day_is_never_compressed_and_is_reported_until_replaced(
+    one, two_days, damage, is_known
+):
+    venue, path, _ = two_days
+    content = path.read_bytes()
+    path.write_bytes(content[:-EVENT_BYTES] + damage(content[-EVENT_BYTES:]))
+    if is_known:
+        restart(one)
+        assert health_findings(one, 0)
+        one.index.previous = one.queries.index.previous
+    venue.roll(20261125)
+    one.queries.index = one.status.index = one.index
+    assert bool(one.status.status().damaged_event_seq) == is_known
+    old_days = one.days.old_days
+    for _ in range(2):
+        list(old_days.steps())
+        assert list(path.parent.glob("events.*")) == [path]
+        assert [str(finding) for finding in damage_findings([one.status.status()])] == [
+            "n1: its event log is damaged in an earlier day of the archive"
+        ]
+        with pytest.raises(EventsDamaged):
+            one.queries._read(1, 1)
+        assert old_days.damaged.changed() == []
+    path.with_name("copy").write_bytes(content)
+    path.with_name("copy").replace(path)
+    old_days.recheck()
+    old_days._thread.join()
+    assert one.status.status().damaged_event_seq == 0
+    assert not path.exists()
+    assert one.queries._read(1, len(content) // EVENT_BYTES) == content
+
+
 def test_a_previous_day_that_lacks_only_events_after_its_end_has_not_expired(one):
     venue, first_day = Venue(one), one.days.trading_date
     venue.trade()
