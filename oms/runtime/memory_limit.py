@@ -11,7 +11,7 @@ from collections.abc import Callable
 from types import TracebackType
 from typing import Final
 
-lazy import psutil
+import psutil
 
 from oms.manual import with_full_paths
 from oms.runtime import system

@@ -13,6 +13,7 @@ import numpy as np
 import pytest
 
 from oms.config import SettingsError
+from oms.datafiles.text import encoding_of
 from oms.datafiles.unpacking import HEAD_BYTES
 from oms.replay import blocks, csv_source
 from oms.replay.recording import read
@@ -315,3 +316,13 @@ def test_a_missing_file_and_a_folder_are_refused(tmp_path: Path) -> None:
     for path in (tmp_path, tmp_path / "missing.csv"):
         with pytest.raises(SettingsError, match="hint: "):
             read(path)
+
+
+@pytest.mark.parametrize("encoding", ["utf_8", "cp1252", "utf_16", "utf_16_le", "utf_16_be"])
+@pytest.mark.parametrize(
+    "text",
+    ["user,cash\nÆrø €5,100\n", "user,password\nANN,Ñandú¿\n", "ÅÄÖ\nname;cash\nA;1\xa0000\n"],
+)
+def test_a_short_table_with_unusual_characters_is_decoded_exactly(text: str, encoding: str) -> None:
+    data = text.encode(encoding)
+    assert data.decode(encoding_of(data)) == text
