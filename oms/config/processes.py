@@ -84,7 +84,7 @@ class NodeSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     archive_days: Natural = 0
     has_journal: bool = False
     metrics: MetricsAddress = METRICS_ANYWHERE
-    election_timeout_ms: ElectionTimeout | None = None  # Older releases reject the key.
+    election_timeout_ms: ElectionTimeout | None = None
     clock_step_limit_s: Annotated[int, Meta(ge=1, le=1_000_000_000)] | None = None
 
     def __post_init__(self) -> None:
@@ -136,7 +136,7 @@ class GatewaySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     tls_key: str = ""
     metrics: MetricsAddress = METRICS_ANYWHERE
     binance_weight_per_minute: Annotated[int, msgspec.Meta(ge=1, le=2_000_000_000)] | None = None
-    trusted_proxies: list[str] | None = None  # Older releases reject the key.
+    trusted_proxies: list[str] | None = None
 
     def __post_init__(self) -> None:
         _make_plain(self, "keys")

@@ -195,9 +195,10 @@ def judge(
 def unexamined(statuses: Mapping[str, Status | None], findings: Sequence[Finding]) -> Health:
     """Return the health of a cluster whose findings prevent every further check."""
     leader = leader_of(statuses.values())
+    silent = [name for name, status in statuses.items() if status is None]
     return Health(
         Verdict.NOT_ACCEPTING if leader is None else Verdict.DEGRADED,
-        [str(finding) for finding in findings],
+        [*map(str, findings), *(f"{name}: does not respond" for name in silent)],
         None if leader is None else leader.node_id,
         0,
         [NodeHealth(node_id, status, None, "unknown") for node_id, status in statuses.items()],

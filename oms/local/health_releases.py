@@ -3,6 +3,7 @@
 Called by the health check, and by the commands that start processes.
 """
 
+from collections import defaultdict
 from collections.abc import Mapping
 from typing import Final
 
@@ -11,23 +12,27 @@ from oms.errors import CommandRejected
 from oms.local.health_finding import Finding
 from oms.local.releases import UNKNOWN, UNREPORTED
 from oms.messages.rule_versions import RULES_SERVED
+from oms.runtime.release import installed_version
 
 PREVIOUS_RELEASE: Final = "0.39.0"  # RULES_SERVED is the highest rule version of this release.
 UPGRADE_WITH_STOP: Final = (
-    "upgrade with a stop: stop every process on every host, with `oms down` or systemctl, and then"
-    " start them all with this release"
+    "back up the venue with its own release, stop every process on every host, and start them all"
+    " with this release, which raises the rule version for good"
 )
 RAISE_RULES: Final = f"run `oms admin rules {RULES_SERVED}`, which cannot be undone"
 
 
 def old_processes(releases: Mapping[str, Release | None]) -> list[Finding]:
-    """Return a finding for each running process from before the previous release."""
-    findings = []
+    """Return a finding for each running release from before the previous release."""
+    names = defaultdict[Release, list[str]](list)
     for name, release in releases.items():
         if release is not None and release != UNKNOWN and release.rules_known < RULES_SERVED:
-            runs = "a release" if release == UNREPORTED else f"release {release.version}, which is"
-            text = f"runs {runs} older than {PREVIOUS_RELEASE}"
-            findings.append(Finding(name, text, UPGRADE_WITH_STOP))
+            names[release].append(name)
+    findings = []
+    for release, its in names.items():
+        which = "an older release" if release == UNREPORTED else f"release {release.version}"
+        text = f"{which} cannot run beside {installed_version()}, which requires {PREVIOUS_RELEASE}"
+        findings.append(Finding(", ".join(its), f"{text} or later", UPGRADE_WITH_STOP))
     return findings
 
 
@@ -38,7 +43,7 @@ def require_no_old_process(releases: Mapping[str, Release | None], what: str) ->
             what=what,
             why="; ".join(map(str, findings)),
             do=UPGRADE_WITH_STOP,
-            read="docs/upgrades.md",
+            read="docs/upgrade-steps.md, Upgrade with a stop",
         )
 
 

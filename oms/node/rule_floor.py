@@ -2,6 +2,7 @@
 
 Called by the loop on every status period. The leader logs in as the owner's session, and proposes
 all steps in one log entry. It does so only while every process that it knows can follow.
+Every node keeps earlier releases out of its data directory once they cannot follow the log.
 """
 
 from collections.abc import Iterable, Sequence
@@ -10,7 +11,7 @@ from typing import Final
 from oms.bounds import COMMAND_TTL_NS
 from oms.messages.admin_commands import SetRules
 from oms.messages.commands import Command, Login
-from oms.messages.directory_parts import Also, RowSelection
+from oms.messages.directory_parts import SETTINGS, Also, RowSelection
 from oms.messages.enums import Entitlement
 from oms.messages.link import AnnounceGateway, Status
 from oms.messages.rule_versions import RULES_SERVED
@@ -27,15 +28,31 @@ class RuleFloor:
     def __init__(self, parts: NodeParts, peers: Sequence[Peer]) -> None:
         self._parts = parts
         self._peers = peers
+        self._started_ns = parts.clock.now_ns()
+        self._has_barred = False
         self._is_reached = False
         self._proposed_from = 0  # The rule version from which this node has proposed the raise.
         self._logged_obstacle = ""
 
-    def run(self, now_ns: int) -> None:
-        """Call this method only on a leader that accepts commands."""
+    def run(self, now_ns: int, *, is_leading: bool) -> None:
+        """`is_leading` is true for a leader that accepts commands."""
+        if not self._has_barred and self._parts.replica.engine.has_genesis:
+            self._bar_earlier_releases()
+        if is_leading and not self._is_reached and self._parts.sequencer.is_idle:
+            self._raise_rules(now_ns)
+
+    def _bar_earlier_releases(self) -> None:
         parts = self._parts
-        if self._is_reached or not parts.sequencer.is_idle:
-            return
+        directory = parts.replica.engine.directory_part(SETTINGS)
+        if directory.rule_version > RULES_SERVED or directory.rules_14_since_ns >= self._started_ns:
+            self._has_barred = True
+            try:
+                parts.bar_earlier_releases()
+            except OSError as error:  # The next start tries again.
+                parts.say.error("format_not_raised", reason=str(error))
+
+    def _raise_rules(self, now_ns: int) -> None:
+        parts = self._parts
         directory = parts.replica.engine.directory_part(OWNER_SESSION)
         if directory.rule_version >= RULES_SERVED:
             self._is_reached = True

@@ -55,7 +55,7 @@ def test_a_released_folder_trades_and_is_looked_after(tmp_path: Path) -> None:
     """Orders of then are there, its keys stay where they are, and a node can be replaced."""
     data = tmp_path / "venue"
     unpack("4937f72", data)
-    kept = [data / "venue.toml", data / "genesis.bin", *(data / "keys").iterdir()]
+    kept = [data / "genesis.bin", *(data / "keys").iterdir()]
     before = {path: path.read_bytes() for path in kept}
     with contextlib.closing(LocalVenue.open(data)) as venue:
         try:

@@ -12,6 +12,7 @@ from datetime import datetime, timedelta
 import pytest
 
 from oms.client import Client
+from oms.datadir.folder import read_venue
 from oms.local.health_releases import PREVIOUS_RELEASE
 from oms.local.venue import LocalVenue
 from oms.messages.rule_versions import RULES_KNOWN, RULES_SERVED
@@ -20,6 +21,7 @@ from tests.support import released
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch, url_of
 from tests.support.numbering_trader import Trader
+from tests.support.operated_venue import wait_for
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(1_800)]
 NEW = released.ROOT
@@ -136,6 +138,7 @@ def test_a_venue_of_the_previous_release_is_upgraded_while_it_trades(tmp_path):
             found = [order.leaves_qty for order in client.open_orders()]
         assert found == list(range(1, trader.acknowledged + 1))
         change_long_lived_orders(upgrade, before)
+        check_old_release_is_barred(upgrade)
         check_log_and_reports(upgrade)
     finally:
         upgrade.oms(NEW, "down")
@@ -172,6 +175,7 @@ def test_an_earlier_release_is_refused_until_it_is_stopped_and_its_data_opens(re
 
         assert f"raised from rule version {version} to {RULES_SERVED}" in upgrade.oms(NEW, "up")
         assert upgrade.rule_version() == RULES_SERVED
+        check_old_release_is_barred(upgrade)
         assert upgrade.holdings() == holdings
         change_long_lived_orders(upgrade, before, expects_news=version == 12)
         check_log_and_reports(upgrade)
@@ -185,9 +189,17 @@ def check_refusals(upgrade):
     pids = upgrade.venue.pids()
     for words, code in ("cluster restart", 1), ("cluster health", 4), ("up", 1):
         error = " ".join(upgrade.oms(NEW, *words.split(), code=code).split())
-        assert set(re.findall(r"(\w+): runs [^;:]*? older than 0", error)) == set(pids)
+        (named,) = re.findall(r"((?:\w+, )+\w+): [\w. ]+ cannot run beside", error)
+        assert set(named.split(", ")) == set(pids)
         assert "stop every process" in error
+    assert "cannot run beside" in upgrade.oms(NEW, "report", "orders", code=1)
     assert upgrade.venue.pids() == pids
+
+
+def check_old_release_is_barred(upgrade):
+    """That release would reject the raise in the log, and trade on with another state."""
+    wait_for(lambda: read_venue(upgrade.venue.folder.path / "venue.toml").format_version == 2)
+    assert "version 2" in upgrade.oms(upgrade.old, "up", code=1)
 
 
 def check_log_and_reports(upgrade):

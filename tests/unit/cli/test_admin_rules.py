@@ -6,7 +6,6 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from oms.admin import genesis
 from oms.cli.admin import rules as work
 from oms.config import NodeAddress, SettingsError
 from oms.datadir.folder import DataFolder, GatewayAddress, VenueFile
@@ -14,6 +13,7 @@ from oms.datadir.processes import Release
 from oms.messages import link
 from oms.messages.rule_versions import RULES_KNOWN, RULES_SERVED
 from oms.node import rule_floor
+from tests.support.older_rules import begin_with_rules
 from tests.unit.admin import test_session
 from tests.unit.admin.test_session import FakeVenue
 from tests.unit.local.test_health import status
@@ -67,7 +67,7 @@ class Venue(FakeVenue):
 @pytest.fixture
 def venue(monkeypatch: pytest.MonkeyPatch) -> Venue:
     """A venue with rule version 12."""
-    monkeypatch.setattr(genesis, "RULE_VERSION", 12)
+    begin_with_rules(monkeypatch, 12)
     monkeypatch.setattr(test_session, "genesis", test_session.genesis.__wrapped__)
     made = Venue()
     monkeypatch.setattr(work, "check_majority", lambda _: None)
@@ -120,8 +120,8 @@ def test_one_node_that_does_not_know_it_is_enough(
 @pytest.mark.parametrize(
     ("release", "reason"),
     [
-        (None, ": runs a release older than"),
-        (Release("0.38.0", 13), ": runs release 0.38.0, which is older than"),
+        (None, ": an older release cannot run"),
+        (Release("0.38.0", 13), ": release 0.38.0 cannot run"),
         (Release("0.39.0", RULES_SERVED), f" {ONLY_SERVED}"),
     ],
 )
@@ -134,8 +134,6 @@ def test_an_old_process_on_this_host_is_enough(
 
 def test_a_stopped_gateway_on_this_host_counts_as_this_release(venue: Venue) -> None:
     del venue.running["g1"]
-    venue.known = dict.fromkeys(venue.node_ids, RULES_KNOWN + 1)
-    check_rejected(venue, "g1 would start with a release that lacks", RULES_KNOWN + 1)
     check_raised(venue)
 
 

@@ -15,7 +15,7 @@ from oms.config import NodeAddress
 from oms.datadir.folder import DataFolder, GatewayAddress, VenueFile
 from oms.datadir.last_words import Ending
 from oms.datadir.processes import Release
-from oms.local.releases import OLDER
+from oms.local.releases import UNREPORTED
 from oms.local.venue import LocalVenue
 from oms.messages import link
 
@@ -110,7 +110,7 @@ def test_status_fits_a_terminal(capsys: pytest.CaptureFixture[str]) -> None:
     """With the largest numbers of an ordinary year."""
     venue = Venue()
     release = Release("10.30.0", 1)
-    running = {"n1": release, "n2": release, "n3": None, "g1": OLDER}
+    running = {"n1": release, "n2": release, "n3": None, "g1": UNREPORTED}
     status_verb.print_status(cast("LocalVenue", venue), venue.known, running)
     printed = capsys.readouterr().out
     check(printed, "release 10.30.0: n1, n2\n", "older release: g1\n")
