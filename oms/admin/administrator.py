@@ -171,9 +171,9 @@ class Administrator(Performer):
     ) -> AccountAdded:
         """Add an account for a participant.
 
-        An omitted size or position limit follows the venue's default, if one has been set with
-        `set_risk` (account: default). Otherwise, the account gets its own limit: 1,000,000 shares
-        and a value of 1,000,000,000 for one order, any long position, and no short position.
+        An omitted limit follows the venue's default, which `set_risk` (account: default) changes.
+        If the venue has no such default, the account gets the default of a new venue as its own
+        limit.
 
         The equivalent command is `oms admin account add`.
 
@@ -898,8 +898,8 @@ class Administrator(Performer):
     ) -> Result:
         """Restrict the orders that an instrument accepts.
 
-        The new restriction replaces the existing restriction of the instrument, or of the account
-        in that instrument.
+        The named restrictions are added to those of the instrument, or of the account in that
+        instrument. Only lift removes restrictions.
 
         The equivalent command is `oms admin restrict`.
 
@@ -910,7 +910,7 @@ class Administrator(Performer):
             no_sell: Reject sell orders, including short sales.
             no_short: Reject short sales.
             close_only: Accept only orders that reduce a position.
-            lift: Remove the restriction.
+            lift: Remove the named restrictions, or all if none is named.
             cancel: Also cancel the open orders that violate the new setting. A limit takes
                 stop-losses last.
 
@@ -934,12 +934,11 @@ class Administrator(Performer):
         account: str,
         mode: Literal["none", "newest", "oldest", "both", "decrement"],
         *,
-        group: int = 0,
+        group: int | None = None,
     ) -> Result:
         """Set an account's self-trade prevention mode.
 
-        The mode and the group are replaced together, so an omitted group removes the account from
-        its group.
+        An omitted group keeps the account's group.
 
         The equivalent command is `oms admin self-trade`.
 
@@ -1256,14 +1255,13 @@ class Administrator(Performer):
         self,
         symbol: str,
         *,
-        static: int = 0,
-        dynamic: int = 0,
+        static: int | None = None,
+        dynamic: int | None = None,
         seconds: float | None = None,
     ) -> Result:
         """Set the price bands that trigger a volatility auction.
 
-        Both bands are replaced together, so an omitted band is removed. An omitted duration is
-        kept.
+        Omitted options keep their values.
 
         The equivalent command is `oms admin bands`.
 

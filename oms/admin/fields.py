@@ -23,6 +23,7 @@ from oms.admin.operation import Definition, Operation, Query
 from oms.messages.decimals import in_own_context
 
 U32_MAX: Final = (1 << 32) - 1
+NOT_REPORTED: Final = "the leader's release does not report the present value"
 I64_MAX: Final = (1 << 63) - 1
 TEXT_LENGTH_MAX: Final = 1_024  # This applies to every string, and exceeds every valid value.
 DIGITS: Final = "^[0-9]{1,20}$"  # An integer can also be given as a string of this form.

@@ -17,6 +17,7 @@ from typing import Final
 import msgspec
 
 from oms.admin import reserved_account
+from oms.admin.default_limits import configured_sizes
 from oms.admin.fix_sessions import check_security_ids, fix_sessions
 from oms.admin.holdings import deposits
 from oms.admin.instruments import UNSIGNED, add_instrument, ascii_name, known, tick_tables
@@ -24,6 +25,7 @@ from oms.admin.limits_and_fees import (
     day_limits,
     default_limits,
     fee_schedules,
+    followed_sizes,
     self_trades,
     short_collateral,
 )
@@ -39,6 +41,7 @@ from oms.bounds import (
 from oms.config import (
     SESSIONS_MOST,
     AccountConfig,
+    AccountLimitsConfig,
     CapacityConfig,
     CurrencyConfig,
     UserConfig,
@@ -48,7 +51,7 @@ from oms.config import (
 )
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.decimals import to_currency_rate, to_money
+from oms.messages.decimals import to_currency_rate
 from oms.messages.enums import Entitlement, Protocol, SessionOption
 from oms.messages.packing import pack_batch
 from oms.messages.passwords import SALT_BYTES, hash_password
@@ -166,7 +169,9 @@ def add_currency(config: CurrencyConfig, currency_id: int) -> ac.AddCurrency:
     return ac.AddCurrency(*UNSIGNED, currency_id, config.code.encode(), rate)
 
 
-def add_account(config: AccountConfig, account_id: int, participant_id: int) -> ac.AddAccount:
+def add_account(
+    config: AccountConfig, account_id: int, participant_id: int, defaults: AccountLimitsConfig
+) -> ac.AddAccount:
     what = f"account {config.firm}"
     if config.name in _MEANS_MORE:
         raise ValueError(f"{what}, name: {config.name!r} is a reserved word of `oms admin`")
@@ -178,10 +183,7 @@ def add_account(config: AccountConfig, account_id: int, participant_id: int) -> 
         account_id=account_id,
         participant_id=participant_id,
         firm=ascii_name(config.firm, what, FIRM_BYTES),
-        max_order_qty=config.max_order_qty,
-        max_order_value=to_money(config.max_order_value, f"{what}, max_order_value"),
-        long_limit=config.long_limit,
-        short_limit=config.short_limit,
+        **configured_sizes(defaults, config),
         name=name,
     )
 
@@ -273,6 +275,7 @@ def _commands_after_genesis(config: VenueConfig, now_ns: int, hashed: Hashed) ->
                 item,
                 account_ids[item.firm],
                 known(participants, item.participant, f"account {item.firm}, participant"),
+                config.risk.accounts,
             )
             for item in config.accounts
         ),
@@ -282,6 +285,7 @@ def _commands_after_genesis(config: VenueConfig, now_ns: int, hashed: Hashed) ->
         *tick_tables(config.tick_tables, config.instruments, symbols),
         *deposits(config, account_ids, currencies, instruments),
         *default_limits(config.risk),
+        *followed_sizes(config.accounts, account_ids),
         *day_limits(config, account_ids),
         *short_collateral(config, account_ids),
         *self_trades(config.accounts, account_ids),

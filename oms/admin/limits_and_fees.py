@@ -3,6 +3,9 @@
 from collections.abc import Iterable
 from typing import Final, Protocol
 
+import msgspec
+
+from oms.admin.default_limits import ALL_SIZES, SIZES, configured_sizes
 from oms.admin.instruments import UNSIGNED
 from oms.bounds import FEE_RATE_MAX, FEE_SCHEDULES_MAX, LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.config import (
@@ -55,7 +58,8 @@ def smallest_units(limit: int, instruments: Iterable[Counted]) -> str:
 
 def lowest_limit(config: VenueConfig) -> str:
     """What the smallest order limit of a new venue's configuration allows, likewise."""
-    lowest = min((account.max_order_qty for account in config.accounts), default=0)
+    default = config.risk.accounts.max_order_qty
+    lowest = min((one.max_order_qty or default for one in config.accounts), default=0)
     units = smallest_units(lowest, config.instruments) if lowest else ""
     return units and f"the accounts' lowest max_order_qty is {lowest:,}; {units}"
 
@@ -105,7 +109,7 @@ def self_trades(accounts: list[AccountConfig], account_ids: dict[str, int]) -> l
 
 
 def default_limits(risk: RiskConfig) -> list[c.Command]:
-    """SET_RISK for defaults in the configuration that differ from the engine's."""
+    """SET_RISK for the defaults of accounts, and for those of sessions if there are any."""
     accounts, sessions = risk.accounts, risk.sessions
     of_accounts = ac.SetRisk(
         *UNSIGNED,
@@ -130,11 +134,23 @@ def default_limits(risk: RiskConfig) -> list[c.Command]:
     )
     if of_accounts.duplicate_window_ns > LIMIT_WINDOW_MAX_NS:
         raise ValueError("risk.accounts: duplicate_window_ms must be at most one hour")
-    made: list[c.Command] = []
-    if accounts != AccountLimitsConfig():
-        made.append(of_accounts)
+    made: list[c.Command] = [
+        msgspec.structs.replace(
+            of_accounts, fields=of_accounts.fields | ALL_SIZES, **configured_sizes(accounts)
+        )
+    ]
     if sessions != SessionLimitsConfig():
         made.append(of_sessions)
+    return made
+
+
+def followed_sizes(accounts: list[AccountConfig], account_ids: dict[str, int]) -> list[c.Command]:
+    """SET_RISK for each account whose omitted size and position limits follow the defaults."""
+    made: list[c.Command] = []
+    for account in accounts:
+        if omitted := sum(bit for name, bit in SIZES.items() if getattr(account, name) is None):
+            account_id = account_ids[account.firm]
+            made.append(ac.SetRisk(*UNSIGNED, RiskScope.ACCOUNT, account_id, 0, defaults=omitted))
     return made
 
 
@@ -172,8 +188,7 @@ def _day_limits(
 ) -> ac.SetDayLimits:
     loss, value, fills = given = limits.max_day_loss, limits.max_day_value, limits.max_day_fills
     fields: int = sum(bit for bit, limit in zip(DayLimit, given, strict=True) if limit is not None)
-    # The default is left out while it is off, so that older rule versions accept the command.
-    if limits.day_loss_from_close or (account_id and limits.day_loss_from_close is not None):
+    if limits.day_loss_from_close is not None:
         fields += DaySetting.LOSS_FROM_CLOSE
     return ac.SetDayLimits(
         *UNSIGNED,

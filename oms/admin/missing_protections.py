@@ -7,21 +7,15 @@ accounts. The notes never change what an operation does.
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
-from oms.admin.default_limits import default_sizes
+from oms.admin.default_limits import configured_sizes, default_sizes
 from oms.admin.operation import Read
-from oms.config import AccountConfig
+from oms.config import AccountLimitsConfig
 from oms.messages import link, views
-from oms.messages.decimals import to_units
 from oms.messages.directory_parts import counts_of
 
 SAMPLE_SIZE: Final = 8
-_PLAIN: Final = AccountConfig(firm="", participant="")
 # An account gets these values if neither its command nor the venue's defaults have the limit.
-_PLAIN_SIZES: Final = {
-    "max_order_qty": _PLAIN.max_order_qty,
-    "max_order_value": to_units(_PLAIN.max_order_value, "max_order_value"),
-    "long_limit": _PLAIN.long_limit,
-}
+_PLAIN_SIZES: Final = configured_sizes(AccountLimitsConfig())
 _LIMITS: Final = {
     "order_rate": "order-rate",
     "max_open_orders": "max-open-orders",
@@ -76,7 +70,7 @@ def _missing_limits(
     sizes = [
         f"a lower {name}"
         for name, plain in _PLAIN_SIZES.items()
-        if name not in given and name not in default_sizes(directory)
+        if name not in given and default_sizes(directory).get(name, plain) == plain
         if any(getattr(one, name) < plain for one in others)
     ]
     limits = [

@@ -9,9 +9,11 @@ import msgspec
 from oms.bounds import SOUP_PASSWORD_BYTES
 from oms.config import (
     AccountConfig,
+    AccountLimitsConfig,
     CapacityConfig,
     FeesConfig,
     InstrumentConfig,
+    RiskConfig,
     UserConfig,
     VenueConfig,
 )
@@ -202,4 +204,6 @@ def replay_config(
             new_login(f"REP{number:02d}", "REPLAY", firms) for number in range(1, session_count + 1)
         ],
         capacity=msgspec.structs.replace(SMALL, users_max=256, sessions_max=256),
+        # These accounts cannot lack cash, and orders without collateral take the fast path.
+        risk=RiskConfig(AccountLimitsConfig(short_collateral=False)),
     )

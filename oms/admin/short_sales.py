@@ -43,12 +43,12 @@ def collateral_notes(
 
 def configured_collateral_note(config: VenueConfig) -> str:
     """Name the accounts that have a short limit without collateral, or return an empty string."""
-    default = config.risk.accounts.short_collateral
+    defaults = config.risk.accounts
     firms = [
         one.firm
         for one in config.accounts
-        if one.short_limit
-        if not (default if one.short_collateral is None else one.short_collateral)
+        if (defaults.short_limit if one.short_limit is None else one.short_limit)
+        if not (defaults.short_collateral if one.short_collateral is None else one.short_collateral)
     ]
     more = f" and {len(firms) - _NAMES_MAX} more" if len(firms) > _NAMES_MAX else ""
     return f"{', '.join(firms[:_NAMES_MAX])}{more}: {_NOTE}" if firms else ""

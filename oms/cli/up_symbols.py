@@ -77,7 +77,6 @@ def paper_config(symbols: Sequence[str]) -> VenueConfig:
         cash=str(2 * paper_mark.CREDIT),
         max_order_qty=ORDER_QTY_MAX,
         short_limit=HUGE,
-        short_collateral=True,
     )
     config = VenueConfig(
         instruments=instruments,

@@ -4,7 +4,7 @@ The configuration becomes the first entries of the log, which must have everythi
 outcome.
 """
 
-from typing import Annotated, Final
+from typing import Annotated, Final, Literal
 
 import msgspec
 from msgspec import Meta
@@ -92,6 +92,8 @@ class TickTableConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """An account, with its initial holdings and its limits.
 
+    An omitted limit or setting follows the default of `risk.accounts`, also when that changes.
+
     Attributes:
         firm: The account's code, which OUCH calls the firm.
         participant: The participant that owns the account.
@@ -112,16 +114,13 @@ class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             prevention.
         name: A longer name for the account, which FIX and `oms admin` accept.
         max_day_loss: The daily limit on realized loss plus fees, in the main currency. "0" means no
-            limit. If the key is omitted, the default of `risk.accounts` applies.
+            limit.
         max_day_value: The daily limit on the value of all fills, in the main currency. "0" means no
-            limit. If the key is omitted, the default of `risk.accounts` applies.
-        max_day_fills: The daily limit on the number of fills. 0 means no limit. If the key is
-            omitted, the default of `risk.accounts` applies.
+            limit.
+        max_day_fills: The daily limit on the number of fills. 0 means no limit.
         day_loss_from_close: Whether the daily loss is measured from the previous close, and not
-            from the cost of the shares. If the key is omitted, the default of `risk.accounts`
-            applies.
+            from the cost of the shares.
         short_collateral: Whether a short sale uses buying power, and its proceeds stay reserved.
-            If the key is omitted, the default of `risk.accounts` applies.
     """
 
     firm: Annotated[str, Meta(min_length=1, max_length=4)]
@@ -130,10 +129,10 @@ class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     balances: dict[str, str] = {}
     shares: dict[str, Natural] = {}
     all_shares: Natural = 0
-    max_order_qty: Positive = 1_000_000
-    max_order_value: str = "1000000000"
-    long_limit: Natural = 1 << 40
-    short_limit: Natural = 0
+    max_order_qty: Positive | None = None
+    max_order_value: str | None = None
+    long_limit: Natural | None = None
+    short_limit: Natural | None = None
     fee_schedule: Natural = 0
     self_trade: str = "none"
     self_trade_group: Count = 0
@@ -244,6 +243,12 @@ class AccountLimitsConfig(SessionLimitsConfig, frozen=True, forbid_unknown_field
     """The default risk limits of accounts.
 
     Attributes:
+        max_order_qty: The maximum quantity of one order, in the instrument's smallest units.
+        max_order_value: The maximum value of one order.
+        long_limit: The position limit for a long position in each instrument, in its smallest
+            units.
+        short_limit: The position limit for a short position in each instrument, in its smallest
+            units. 0 allows no short position.
         duplicate_window_ms: An order that repeats an earlier order within this many milliseconds is
             rejected. 0 turns the check off.
         max_exposure: The maximum value of all open orders, in the main currency. "0" means no
@@ -259,14 +264,18 @@ class AccountLimitsConfig(SessionLimitsConfig, frozen=True, forbid_unknown_field
         short_collateral: Whether a short sale uses buying power, and its proceeds stay reserved.
     """
 
+    max_order_qty: Positive = 1_000_000
+    max_order_value: str = "1000000000"
+    long_limit: Natural = 1 << 40
+    short_limit: Natural = 0
     duplicate_window_ms: Natural = 0
     max_exposure: str = "0"
     short_sale: bool = True
     max_day_loss: str = "0"
     max_day_value: str = "0"
     max_day_fills: Natural = 0
-    day_loss_from_close: bool = False
-    short_collateral: bool = False
+    day_loss_from_close: bool = True
+    short_collateral: bool = True
 
 
 class RiskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -310,6 +319,10 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         fees: The fee schedules.
         test_venue: Whether `oms admin reset` and fault injection are allowed.
         time_zone: The IANA time zone of trading dates, such as "America/New_York".
+        timetable: How trading days change. "midnight" starts a new day at each midnight, and keeps
+            the instruments' phases. "manual" leaves the days to `oms admin day`. A table has the
+            keys of a trading schedule. The default is "manual" for a test venue, and otherwise
+            "midnight".
         robots: The total number of orders per second that eight simulated traders send.
         seed: The seed of the simulated traders' random numbers.
         robots_reach_bps: How far the simulated traders let a price move from its reference price,
@@ -344,6 +357,7 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     counterparty: list[CounterpartyRule] = []
     election_timeout_ms: ElectionTimeout | None = None
     bot_safeguards: bool = True
+    timetable: Literal["midnight", "manual"] | dict[str, object] | None = None
 
 
 class RobotsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -25,6 +25,7 @@ from oms.config import RobotsConfig, VenueConfig, plain_path, refused_config
 from oms.config.standing_rules import StandingRules
 from oms.config.timeouts import ElectionTimeout
 from oms.config.venue_kind import NO_SAFEGUARDS_FILE, RESET_FILE
+from oms.datadir import folder_format
 from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, ClusterFile, HostedNode
 from oms.datadir.folder import (
     HOST,
@@ -49,6 +50,7 @@ from oms.local.past_log import write_past
 from oms.local.process_folders import make_gateway, make_node
 from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.testvenue import reset
+from oms.timetable.first_schedule import schedule_files
 from oms.transport import keys
 from oms.transport.administering_keys import key_name
 from oms.transport.published_keys import CLUSTER_FILE, PublicKey
@@ -82,7 +84,9 @@ def new_venue(
     genesis = pack_genesis(commands, now_ns)
     try_genesis(genesis)
     beginning = {GENESIS: b"".join(genesis)}
-    if is_test or config.test_venue:
+    is_test = is_test or config.test_venue
+    beginning |= schedule_files(config, is_test=is_test)
+    if is_test:
         beginning[RESET_FILE] = reset.encode_beginning(commands)
     cluster, secret = with_keys(f"{cluster_id:016x}", nodes, roles, config.time_zone)
     return NewVenue(cluster, beginning, secret)
@@ -141,7 +145,7 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
         GatewayAddress(name, moved.pop(kind, f"{HOST}:{port}"), kind)
         for (kind, name), port in zip(kinds, ports[node_count:], strict=True)
     ]
-    whose = FORMAT_VERSION, cluster.cluster_id
+    whose = folder_format.THIS_RELEASE, cluster.cluster_id
     venue = VenueFile(*whose, cluster.addresses, gateways, config.time_zone)
     files = files_of_one_host(
         config.fix,

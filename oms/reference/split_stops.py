@@ -71,7 +71,11 @@ def _rounded(venue: Venue, its: Split, order: Order, qty: int) -> int:
     A stop order, or a leg without an entry order, protects the position that it would reduce.
     """
     is_protective = order.ord_type in STOP_TYPES or order.link.is_leg
-    if not is_protective or _entry_of(venue, order) or venue.numbers.rule_version < RULES_SPLIT_COVER:
+    if (
+        not is_protective
+        or _entry_of(venue, order)
+        or venue.numbers.rule_version < RULES_SPLIT_COVER
+    ):
         return its.shares(qty)
     held = venue.position(order.account_id, order.instrument_id).qty
     protected = min(qty, max(-held if order.side == Side.BUY else held, 0))

@@ -22,7 +22,8 @@ from oms.messages.views import Directory
 from oms.metrics.sheet import Sheet
 from oms.runtime.process_log import Log
 from oms.timetable.keeper import Clock, LookAgain, keep
-from oms.timetable.timetable import Timetable
+from oms.timetable.kept_phases import KeptPhases
+from oms.timetable.timetable import Change, Timetable
 from oms.timetable.timetable_file import followed
 
 LOOK_S: Final = 1.0  # between two looks at the file
@@ -43,6 +44,7 @@ class Follower:
         self._clock = clock
         self._say = say
         self._timetable: Timetable | None = None
+        self._phases = KeptPhases(settings)
         self._kept_ns = 0  # time of the last change that the venue has
         self._pause_s = PAUSE_S
         self._leader: str | None = None
@@ -76,10 +78,12 @@ class Follower:
         latest = timetable.latest(now_ns)
         coming = next(timetable.coming(now_ns), None)
         next_ns = 0 if coming is None else coming.at_ns
-        if latest is not None and self._kept_ns < latest.at_ns:
+        if latest is not None and self._kept_ns < latest.at_ns and self._may_lack(latest, leader):
             try:
-                self._kept_ns = keep(self._asks, self._timetable_in_force, self._clock, self._say)
-            except (LookAgain, SettingsError) as error:
+                self._kept_ns = keep(
+                    self._asks, self._timetable_in_force, self._phases, self._clock, self._say
+                )
+            except (LookAgain, SettingsError, OSError) as error:
                 self._say.warning("not_given", reason=str(error))
             self._market_until_ns = 0
             if self._kept_ns < latest.at_ns:
@@ -87,6 +91,11 @@ class Follower:
                 return self._doubling_pause_s()
         self._plan, self._pause_s = Plan(next_ns), PAUSE_S
         return min(LOOK_S, (next_ns - now_ns) / 1e9) if next_ns else LOOK_S
+
+    def _may_lack(self, change: Change, leader: link.Status) -> bool:
+        """A needless login could end the operator's first login to a new venue."""
+        has_day = change.phase is not None and leader.trading_date >= change.trading_date
+        return not (change.keeps_phases and has_day) or bool(self._phases.load(change.trading_date))
 
     def describe(self, sheet: Sheet) -> None:
         """Add the day, the phases and the next change to the metrics; called by another thread."""

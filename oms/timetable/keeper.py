@@ -17,6 +17,7 @@ from oms.messages.admin_commands import AdminCommand, EndDay, SetPhase
 from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import Event, unpack_stream
 from oms.runtime.process_log import Log
+from oms.timetable.kept_phases import KeptPhases
 from oms.timetable.timetable import Given, Timetable, VenueDay, missing
 
 
@@ -50,7 +51,9 @@ class _OneLogin(AdminSession):
         return event
 
 
-def keep(asks: Asks, current: Callable[[], Timetable | None], clock: Clock, say: Log) -> int:
+def keep(
+    asks: Asks, current: Callable[[], Timetable | None], kept: KeptPhases, clock: Clock, say: Log
+) -> int:
     """Send the missing commands. Returns the time of the last change that the venue now has, or 0.
 
     `current` returns the timetable in force, if any, and is called after each login, so a timetable
@@ -68,10 +71,16 @@ def keep(asks: Asks, current: Callable[[], Timetable | None], clock: Clock, say:
         [here] = [one for one in directory.sessions if one.session_id == ADMIN_SESSION_ID]
         if here.conn_epoch != session.epoch:
             raise LookAgain("another administrator logged in, or the responding node is behind")
-        commands = missing(wanted, read_venue_day(session, directory), timetable.time_zone)
+        day, phases = read_venue_day(session, directory), kept.load(wanted.trading_date)
+        commands = missing(wanted, day, timetable.time_zone, phases)
         if not commands:
             return wanted.at_ns
         for command in commands:
+            if timetable.keeps_phases and isinstance(command, EndDay):
+                start = (
+                    wanted if wanted.phase is not None else next(timetable.coming(session.login_ns))
+                )
+                kept.save(directory, start.trading_date)
             event = session.execute(command)
             phase = Phase(command.phase).name if isinstance(command, SetPhase) else None
             say.info(
@@ -81,7 +90,8 @@ def keep(asks: Asks, current: Callable[[], Timetable | None], clock: Clock, say:
                 concerned=event.order_id,
                 event_seq=event.event_seq,
             )
-            _log_halts(command, directory, say)
+            if not timetable.keeps_phases:
+                _log_halts(command, directory, say)
 
 
 def _log_halts(command: AdminCommand, directory: views.Directory, say: Log) -> None:

@@ -19,6 +19,7 @@ from oms.messages.enums import CommandKind, Phase
 
 DAYS_SEEN: Final = 366  # how far to search back and ahead for a day with trading
 _UNSIGNED: Final = (0, 0, 0, 0)
+_NO_PHASES: Final[Mapping[int, Phase]] = frozendict()
 
 
 class Change(NamedTuple):
@@ -27,6 +28,7 @@ class Change(NamedTuple):
     at_ns: int
     trading_date: int  # yyyymmdd
     phase: Phase | None  # None: the day ends
+    keeps_phases: bool = False  # Each instrument returns to its earlier phase instead of `phase`.
 
 
 class Hours(NamedTuple):
@@ -50,6 +52,7 @@ class Timetable:
     half_day: Plan
     holidays: Mapping[date, str]
     half_days: Mapping[date, str]
+    keeps_phases: bool = False
 
     @property
     def zone(self) -> tzinfo:
@@ -64,7 +67,10 @@ class Timetable:
     def changes_of(self, day: date) -> list[Change]:
         """A date's changes in order; empty on a day without trading."""
         plan, number = self.plan_of(day), int(day.strftime("%Y%m%d"))
-        return [Change(wall_ns(day, at, self.time_zone), number, phase) for at, phase in plan]
+        return [
+            Change(wall_ns(day, at, self.time_zone), number, phase, self.keeps_phases)
+            for at, phase in plan
+        ]
 
     def holidays_warning(self, now_ns: int) -> str:
         """That the last listed holiday has passed, so the venue opens on the next one; or empty."""
@@ -133,11 +139,14 @@ class VenueDay(NamedTuple):
     given: Sequence[Given]
 
 
-def missing(wanted: Change, venue_day: VenueDay, time_zone: str) -> list[ac.AdminCommand]:
+def missing(
+    wanted: Change, venue_day: VenueDay, time_zone: str, kept: Mapping[int, Phase] = _NO_PHASES
+) -> list[ac.AdminCommand]:
     """The next commands to send; empty if the venue is as it should be.
 
     A day that has ended is not opened again, whether it ended by plan or by hand. A day whose date
-    is still to come is not changed before that.
+    is still to come is not changed before that. `kept` has the phases, by instrument ID, to which
+    a change with `keeps_phases` returns.
     """
     date, is_open = venue_day.trading_date, venue_day.is_day_open
     if wanted.phase is None:
@@ -149,7 +158,21 @@ def missing(wanted: Change, venue_day: VenueDay, time_zone: str) -> list[ac.Admi
         return [ac.StartDay(*_UNSIGNED, wanted.trading_date, midnight)]
     if date > wanted.trading_date or not is_open:
         return []
+    if wanted.keeps_phases:
+        return _missing_kept_phases(wanted, kept, venue_day)
     return _missing_phases(wanted, wanted.phase, venue_day)
+
+
+def _missing_kept_phases(
+    wanted: Change, kept: Mapping[int, Phase], venue_day: VenueDay
+) -> list[ac.AdminCommand]:
+    phases = {kept.get(number) for number in venue_day.instrument_ids}
+    if len(phases) == 1 and (phase := phases.pop()) is not None:
+        return _missing_phases(wanted, phase, venue_day)
+    since = (one for one in venue_day.given if one.timestamp_ns >= wanted.at_ns)
+    done = {one.concerned for one in since if one.kind == CommandKind.SET_PHASE}
+    left = [] if 0 in done else [one for one in venue_day.instrument_ids if one not in done]
+    return [ac.SetPhase(*_UNSIGNED, number, kept[number]) for number in left if number in kept]
 
 
 def _missing_phases(wanted: Change, phase: Phase, venue_day: VenueDay) -> list[ac.AdminCommand]:

@@ -17,6 +17,7 @@ from oms.messages.enums import Phase
 from oms.timetable.timetable import Plan, Timetable
 
 END: Final = "END"
+UNCHANGED: Final = "UNCHANGED"
 READ: Final = "docs/trading-days.md, Trading schedule"
 _WEEKDAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 _TIME: Final = re.compile(r"([0-9]{2}):([0-5][0-9])(?::([0-5][0-9]))?", re.ASCII)
@@ -29,7 +30,8 @@ class TimetableFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     Attributes:
         day: The phase that begins at each time, such as `"09:00" = "CONTINUOUS"`. The first time
-            starts the trading day, and the last must be "END".
+            starts the trading day, and the last must be "END". With "UNCHANGED" as the only phase,
+            a new day returns each instrument to the phase in which the previous day ended.
         time_zone: The IANA time zone of the times. By default it is the venue's time zone.
         weekdays: The days of the week on which the venue trades.
         half_day: The times and phases of a shortened day, in the same form as `day`.
@@ -87,7 +89,13 @@ def parse_timetable(text: str, venue_zone: str) -> Timetable:
         half_day=_plan_of_day("half_day", file.half_day) if file.half_day or file.half_days else (),
         holidays={_parse_date("holidays", text): name for text, name in file.holidays.items()},
         half_days={_parse_date("half_days", text): name for text, name in file.half_days.items()},
+        keeps_phases=UNCHANGED in file.day.values(),
     )
+    phases = {*file.day.values(), *file.half_day.values()}
+    if UNCHANGED in phases and (
+        phases != {UNCHANGED, END} or max(len(file.day), len(file.half_day)) > 2
+    ):
+        raise ValueError(f"a schedule with {UNCHANGED} can have no other phase")
     zone(made.time_zone)
     if not made.weekdays:
         raise ValueError("weekdays: at least one weekday is required")
@@ -130,8 +138,11 @@ def _parse_time(table: str, text: str) -> int:
 def _phase(table: str, at: str, name: str) -> Phase | None:
     if name == END:
         return None
+    if name == UNCHANGED:
+        return Phase.CONTINUOUS  # The calendar counts these hours as trading hours.
     if name not in Phase.__members__:
-        msg = f"{table}, {at}: {name!r} is not one of {', '.join(Phase.__members__)}, {END}"
+        msg = f"{table}, {at}: {name!r} is not one of {', '.join(Phase.__members__)},"
+        msg += f" {UNCHANGED}, {END}"
         raise ValueError(msg)
     return Phase[name]
 

@@ -256,7 +256,7 @@ def test_a_layout_of_release_0_34_3_gets_reports_by_the_documented_steps(tmp_pat
     tree = released.tree_of("0.34.3")
     with contextlib.closing(Site(tmp_path, ["h1"])) as site:
         site.install(tree)
-        config = write_config(tmp_path / "venue.toml")
+        config = write_config(tmp_path / "venue.toml", is_for_old_release=True)
         site.create(config, run=lambda *words: released.oms(tree, tmp_path, *map(str, words)))
         site.start(*site.hosts)
         site.wait_until_healthy()

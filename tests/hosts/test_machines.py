@@ -144,7 +144,8 @@ def type_lines(machine: HostMachine, lines: list[tuple[str, str, str]]) -> None:
 
 def write_config(path: Path, config: VenueConfig) -> None:
     """As an operator has it."""
-    lines = [f"participants = {json.dumps(config.participants)}", "[capacity]"]
+    lines = [f"participants = {json.dumps(config.participants)}", "timetable = 'manual'"]
+    lines.append("[capacity]")
     lines += _fields(config.capacity)
     for kind in ("instruments", "accounts", "users"):
         for item in getattr(config, kind):

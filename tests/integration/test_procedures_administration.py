@@ -119,11 +119,9 @@ def test_a_position_limit_counts_shares_and_its_rejection_is_found(venue):
 
 
 def test_collateral_is_required_for_short_sales(venue):
-    assert venue.terminal.run("oms admin cancel --account GST").returncode == 0
-    venue.terminal.follow("Require collateral for short sales")
+    venue.terminal.follow("Allow short sales")
     assert "collateral" in venue.terminal.run("oms admin show account GST").stdout
-    undo = "oms admin set-risk --account GST --no-short-collateral"
-    assert venue.terminal.run(undo).returncode == 0
+    assert venue.terminal.run("oms admin limits GST --short-limit 0").returncode == 0
 
 
 def test_a_member_is_added(venue):

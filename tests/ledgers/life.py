@@ -20,6 +20,8 @@ from pathlib import Path
 from typing import NamedTuple, TextIO
 from unittest import mock
 
+import pytest
+
 from oms.gateways.api import steps
 from oms.gateways.api.storage.block_file import BLOCKS
 from oms.link.standby import BUSY_EVENTS
@@ -37,6 +39,7 @@ from tests.ledgers.ouch_ledgers import OuchLedger, PythonLedger
 from tests.ledgers.venue import CONFIG, PASSWORD, SYMBOL, Venue
 from tests.simulation.member import WatchedLog
 from tests.simulation.world import MS, SECOND, WALL_NS
+from tests.support.older_rules import begin_with_rules
 from tests.support.production import on_template, open_with_bands
 
 PRODUCTION_EVERY = 3  # Every third seed uses the production template.
@@ -299,7 +302,7 @@ def play(seed: int, rule_version: int = RULES_KNOWN, trace: TextIO | None = None
         stack.enter_context(venue.seams.in_place())
         stack.enter_context(mock.patch("oms.gateways.process.gc"))
         stack.enter_context(mock.patch("oms.node.main.RaftLog", WatchedLog))
-        stack.enter_context(mock.patch("oms.admin.genesis.RULE_VERSION", rule_version))
+        begin_with_rules(stack.enter_context(pytest.MonkeyPatch.context()), rule_version)
         for module in "oms.node.rule_floor", "oms.gateways.process":  # Older rules are served too.
             stack.enter_context(mock.patch(f"{module}.RULES_SERVED", rule_version))
         stack.enter_context(mock.patch("oms.link.standby.BUSY_EVENTS", BUSY_EVENTS))

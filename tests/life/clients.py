@@ -11,8 +11,10 @@ ADMINISTRATOR = "ROOT"
 _REPEATED = (412, 429, 503, 504)  # Orders have a client order ID, so they can be repeated.
 
 
-def write_config(path, capacity=None):
+def write_config(path, capacity=None, *, is_for_old_release=False):
     lines = [f"participants = {list(ACCOUNTS)}"]
+    if not is_for_old_release:  # An old release has manual days, and lacks the key.
+        lines.append("timetable = 'manual'")
     for symbol, price in PRICES.items():
         lines += ["[[instruments]]", f"symbol = '{symbol}'", f"reference_price = '{price}'"]
         lines += ["tick_size = '0.01'", "lot_size = 1"]

@@ -40,7 +40,8 @@ class Life:
 
     def begin(self, run=oms, capacity=None):
         """`run` can be the `oms` of another release."""
-        self.site.create(write_config(self.site.root / "venue.toml", capacity), run=run)
+        path = self.site.root / "venue.toml"
+        self.site.create(write_config(path, capacity, is_for_old_release=run is not oms), run=run)
         make_certificate(self._certificate)
         self._start_all_hosts()
         today = self.clients[ADMINISTRATOR].get("/v1/clock")["trading_date"]

@@ -8,7 +8,7 @@ from oms.admin import halt_notes
 from oms.admin.common_fields import Account, Cancel, Symbol
 from oms.admin.defined.limits import account_read
 from oms.admin.defined.user_status import STAYS_DISABLED
-from oms.admin.fields import U32_MAX, described
+from oms.admin.fields import NOT_REPORTED, U32_MAX, described
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import wrong
 from oms.admin.limits_and_fees import SELF_TRADE_MODES
@@ -16,7 +16,7 @@ from oms.admin.names import BLANKS, Names
 from oms.admin.operation import About, Facts, Operation, Plan, Read, Result, Role, one_step
 from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
-from oms.messages import views
+from oms.messages import link, views
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import KillScope, LimitOption, Restriction
 
@@ -154,8 +154,8 @@ def _kill_commands(names: Names, where: str, name: str, *, is_killed: bool) -> l
 class Restrict(Operation[Result], frozen=True, kw_only=True):
     """Restrict the orders that an instrument accepts.
 
-    The new restriction replaces the existing restriction of the instrument, or of the account
-    in that instrument.
+    The named restrictions are added to those of the instrument, or of the account in that
+    instrument. Only --lift removes restrictions.
 
     Example: oms admin restrict ALDER --no-short
     """
@@ -177,8 +177,20 @@ class Restrict(Operation[Result], frozen=True, kw_only=True):
     no_sell: Annotated[bool, described("Reject sell orders, including short sales.")] = False
     no_short: Annotated[bool, described("Reject short sales.")] = False
     close_only: Annotated[bool, described("Accept only orders that reduce a position.")] = False
-    lift: Annotated[bool, described("Remove the restriction.")] = False
+    lift: Annotated[bool, described("Remove the named restrictions, or all if none is named.")] = (
+        False
+    )
     cancel: Cancel = False
+
+    def reads(self, names: Names) -> Sequence[Read]:
+        if self.account is None:
+            return []
+        account_id = names.account(self.account).account_id
+        instrument_ids = (names.instrument(self.symbol).instrument_id,)
+        request = link.GetAccount(
+            account_id, names.directory.applied_index, instrument_ids=instrument_ids
+        )
+        return [Read(request, views.AccountView)]
 
     def plan(self, facts: Facts) -> Plan[Result]:
         named = (
@@ -187,16 +199,19 @@ class Restrict(Operation[Result], frozen=True, kw_only=True):
             (self.no_short, Restriction.NO_SHORT),
             (self.close_only, Restriction.CLOSE_ONLY),
         )
-        bits = sum(bit for is_named, bit in named if is_named)
-        if self.lift == bool(bits):
+        given = sum(bit for is_named, bit in named if is_named)
+        if not (given or self.lift):
             raise wrong(
-                "either a restriction or --lift is required, but not both",
+                "a restriction or --lift is required",
                 "the restrictions are --no-buy, --no-sell, --no-short and --close-only",
                 "lift",
             )
+        instrument = facts.names.instrument(self.symbol)
+        present = self._present(facts, instrument)
+        bits = present & ~(given or present) if self.lift else present | given
         command = ac.SetRestriction(
             *UNSIGNED,
-            facts.names.instrument(self.symbol).instrument_id,
+            instrument.instrument_id,
             0 if self.account is None else facts.names.account(self.account).account_id,
             bits,
             LimitOption.CANCEL_BREACHES if self.cancel else 0,
@@ -204,6 +219,13 @@ class Restrict(Operation[Result], frozen=True, kw_only=True):
         for_account = "" if self.account is None else f" for account {self.account}"
         shown = ", ".join(restriction_names(bits)) or "not restricted"
         return one_step(f"{self.symbol}{for_account}: {shown}", command)
+
+    def _present(self, facts: Facts, instrument: views.InstrumentView) -> int:
+        if self.account is None:
+            return instrument.restriction
+        (account,) = facts.views(views.AccountView)
+        own = (one for one in account.positions if one.instrument_id == instrument.instrument_id)
+        return next((position.restriction for position in own), 0)
 
 
 def restriction_names(bits: int) -> list[str]:
@@ -213,8 +235,7 @@ def restriction_names(bits: int) -> list[str]:
 class SetSelfTrade(Operation[Result], frozen=True, kw_only=True):
     """Set an account's self-trade prevention mode.
 
-    The mode and the group are replaced together, so an omitted --group removes the account from
-    its group.
+    An omitted --group keeps the account's group.
 
     Example: oms admin self-trade GST oldest
     """
@@ -236,22 +257,32 @@ class SetSelfTrade(Operation[Result], frozen=True, kw_only=True):
             choices=tuple(SELF_TRADE_MODES),
         ),
     ]
-    group: Annotated[
-        int,
-        described(
-            "Prevent trades between all accounts with this group number (0: no group).",
-            ge=0,
-            le=U32_MAX,
-        ),
-    ] = 0
+    group: (
+        Annotated[
+            int,
+            described(
+                "Prevent trades between all accounts with this group number (0: no group).",
+                ge=0,
+                le=U32_MAX,
+            ),
+        ]
+        | None
+    ) = None
+
+    def reads(self, names: Names) -> Sequence[Read]:
+        account_id = names.account(self.account).account_id
+        request = link.GetAccount(account_id, names.directory.applied_index, instrument_ids=())
+        return [Read(request, views.AccountView)]
 
     def plan(self, facts: Facts) -> Plan[Result]:
         if self.mode not in SELF_TRADE_MODES:
             why = f"the modes are {', '.join(SELF_TRADE_MODES)}"
             raise wrong(f"{self.mode!r} is not a valid self-trade prevention mode", why, "mode")
-        account_id = facts.names.account(self.account).account_id
+        (now,) = facts.views(views.AccountView)
+        group = now.self_trade_group if self.group is None else self.group
+        if group is None:
+            raise wrong("--group is required", NOT_REPORTED, "group")
         return one_step(
-            f"account {self.account}: self-trade prevention {self.mode}, group"
-            f" {self.group or 'none'}",
-            ac.SetSelfTrade(*UNSIGNED, account_id, self.group, int(SELF_TRADE_MODES[self.mode])),
+            f"account {self.account}: self-trade prevention {self.mode}, group {group or 'none'}",
+            ac.SetSelfTrade(*UNSIGNED, now.account_id, group, int(SELF_TRADE_MODES[self.mode])),
         )

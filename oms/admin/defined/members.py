@@ -32,7 +32,7 @@ from oms.admin.passwords import prepare_password
 from oms.admin.short_sales import ShortCollateral, collateral_notes
 from oms.admin.wanted import rows_named_by
 from oms.bounds import FIRM_BYTES, MONEY_MAX, USER_NAME_BYTES_MAX
-from oms.config import AccountConfig
+from oms.config import AccountConfig, AccountLimitsConfig
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.decimals import quantity_text, to_money, to_text
@@ -104,9 +104,9 @@ class AccountAdded(Result, frozen=True, kw_only=True):
 class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
     """Add an account for a participant.
 
-    An omitted size or position limit follows the venue's default, if one has been set with
-    `oms admin set-risk --account default`. Otherwise, the account gets its own limit: 1,000,000
-    shares and a value of 1,000,000,000 for one order, any long position, and no short position.
+    An omitted limit follows the venue's default, which `oms admin set-risk --account default`
+    changes. If the venue has no such default, the account gets the default of a new venue as its
+    own limit.
 
     Example: oms admin account add NEW1 --participant NORTH --cash 100000
     """
@@ -175,9 +175,6 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
             )
         if risk.fields or risk.defaults:
             commands.append(risk)
-        if followed:
-            limits = ", ".join(followed).replace("_", "-")
-            notes += (f"account {self.account} follows the venue's default of {limits}",)
         steps = [Step(commands, f"added account {number} {self.account} of {owner}")]
         if cash:
             sentence = f"deposited {to_text(cash)} into account {self.account}"
@@ -204,7 +201,7 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         given = {name: value for name in SIZES if (value := getattr(self, name)) is not None}
         config = AccountConfig(self.account, self.participant, name=self.name, **given)
         with usable(what, "name"):  # The other fields have been checked.
-            return add_account(config, number, participant_id)
+            return add_account(config, number, participant_id, AccountLimitsConfig())
 
 
 def _issued_read(instrument_ids: Iterable[int]) -> Read:

@@ -10,7 +10,7 @@ from oms.admin import halt_notes
 from oms.admin.closed_day import closed_day_notes
 from oms.admin.common_fields import Symbol
 from oms.admin.defined.money import Key, Posted
-from oms.admin.fields import U32_MAX, described
+from oms.admin.fields import NOT_REPORTED, U32_MAX, described, nothing_named
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import usable, wrong
 from oms.admin.names import BLANKS
@@ -19,6 +19,7 @@ from oms.admin.operation import About, Facts, Operation, Plan, Result, Role, Ste
 from oms.admin.trading_day import next_trading_day, parse_date
 from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
+from oms.messages import views
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Phase, Side
 from oms.messages.records import RULES_OF_ACTS, RULES_OF_GUARANTEES
@@ -247,10 +248,28 @@ class Split(Operation[Posted], frozen=True, kw_only=True):
         return Plan([step], Posted(notes=closed_day_notes(facts.directory)))
 
 
+StaticBand = Annotated[
+    int,
+    described(
+        "The band around the last auction price, in basis points (0: no static band).",
+        ge=0,
+        le=U32_MAX,
+    ),
+]
+DynamicBand = Annotated[
+    int,
+    described(
+        "The band around the last trade price, in basis points (0: no dynamic band).",
+        ge=0,
+        le=U32_MAX,
+    ),
+]
+
+
 class SetBands(Operation[Result], frozen=True, kw_only=True):
     """Set the price bands that trigger a volatility auction.
 
-    Both bands are replaced together, so an omitted band is removed. An omitted duration is kept.
+    Omitted options keep their values.
 
     Example: oms admin bands ALDER --static 1000 --dynamic 300 --for 120
     """
@@ -258,22 +277,8 @@ class SetBands(Operation[Result], frozen=True, kw_only=True):
     about = About(name="set-bands", words="bands", group="Instruments", arguments=("symbol",))
 
     symbol: Symbol
-    static: Annotated[
-        int,
-        described(
-            "The band around the last auction price, in basis points (0: no static band).",
-            ge=0,
-            le=U32_MAX,
-        ),
-    ] = 0
-    dynamic: Annotated[
-        int,
-        described(
-            "The band around the last trade price, in basis points (0: no dynamic band).",
-            ge=0,
-            le=U32_MAX,
-        ),
-    ] = 0
+    static: StaticBand | None = None
+    dynamic: DynamicBand | None = None
     seconds: (
         Annotated[
             float,
@@ -289,37 +294,33 @@ class SetBands(Operation[Result], frozen=True, kw_only=True):
     ) = None
 
     def plan(self, facts: Facts) -> Plan[Result]:
+        if self == SetBands(symbol=self.symbol):
+            raise nothing_named(self)
         now = facts.names.instrument(self.symbol)
+        static, dynamic = self._bands(now)
         kept_ns = now.volatility_auction_ns
         duration_ns = kept_ns if self.seconds is None else round(self.seconds * _NS_PER_S)
         return one_step(
-            f"price bands of {self.symbol}: static {self.static}, dynamic {self.dynamic} basis"
-            " points",
-            ac.SetBands(*UNSIGNED, now.instrument_id, self.static, self.dynamic, duration_ns),
-            notes=[self._duration_note(duration_ns), self._removal_note()],
+            f"price bands of {self.symbol}: static {static}, dynamic {dynamic} basis points",
+            ac.SetBands(*UNSIGNED, now.instrument_id, static, dynamic, duration_ns),
+            notes=[self._duration_note(duration_ns)] if static or dynamic else [],
+        )
+
+    def _bands(self, now: views.InstrumentView) -> tuple[int, int]:
+        if now.band_bps is None and now.has_bands and None in {self.static, self.dynamic}:
+            raise wrong("both --static and --dynamic are required", NOT_REPORTED, "static")
+        static, dynamic = now.band_bps or (0, 0)
+        return (
+            static if self.static is None else self.static,
+            dynamic if self.dynamic is None else self.dynamic,
         )
 
     def _duration_note(self, duration_ns: int) -> str:
-        if not (self.static or self.dynamic):
-            return ""
         if duration_ns:
             return f"a volatility auction lasts {duration_ns / _NS_PER_S:,.10g} s"
         return (
             "warning: a volatility auction lasts until the next phase change; to limit it, run"
-            f" `oms admin bands {shlex.quote(self.symbol)} --static {self.static}"
-            f" --dynamic {self.dynamic} --for SECONDS`"
-        )
-
-    def _removal_note(self) -> str:
-        """The note ignores the present bands, so that a repeated request has the same result."""
-        if self.static and self.dynamic:
-            return ""
-        if self.static or self.dynamic:
-            kind = "dynamic" if self.static else "static"
-            return f"this removes any {kind} band of {self.symbol}; to have one, also pass --{kind}"
-        return (
-            f"warning: this removes any price bands of {self.symbol}; to have bands, repeat the"
-            " command with --static and --dynamic"
+            f" `oms admin bands {shlex.quote(self.symbol)} --for SECONDS`"
         )
 
 

@@ -32,7 +32,7 @@ from oms.messages.link import GetDirectory, Status, log_time_ns
 from oms.messages.views import Directory
 from oms.runtime.atomic_files import atomic_file, write_whole
 from oms.timetable.timetable import Change, Timetable
-from oms.timetable.timetable_file import END, READ, read_timetable, suspension
+from oms.timetable.timetable_file import END, READ, UNCHANGED, read_timetable, suspension
 
 _SHOWN: Final = 8  # changes: those of a day, and the next day's first ones
 _ANSWER_S: Final = 5.0
@@ -220,7 +220,9 @@ def _local_and_utc(change: Change, timetable: Timetable) -> tuple[datetime, date
 
 
 def change_name(change: Change) -> str:
-    return END if change.phase is None else change.phase.name
+    if change.phase is None:
+        return END
+    return UNCHANGED if change.keeps_phases else change.phase.name
 
 
 def _open_with_timetable(data: Path) -> LocalVenue:

@@ -72,6 +72,11 @@ fail() {{
 
 {steps}
 [ -z "$failed" ] || fail "not every service has started on$failed"
+if [ -e operator/timetable.toml ] && [ ! -e operator/timetable.suspended ]; then
+  {program} admin timetable resume --data operator >/dev/null
+  echo "the trading schedule runs on this host; to start it at boot, run as root:"
+  echo "  {program} install-systemd --data $PWD/operator --now"
+fi
 echo "all hosts are deployed"
 """
 

@@ -24,8 +24,8 @@ def endless_auctions(directory: views.Directory) -> Iterator[Finding]:
                 f"instrument {symbol}",
                 "its volatility auction has no end",
                 f"end it with `oms admin phase {shlex.quote(symbol)} CONTINUOUS`, and give later"
-                f" auctions a duration with `oms admin bands {shlex.quote(symbol)} --static BPS"
-                " --dynamic BPS --for SECONDS`; repeat the bands, as an omitted band is removed",
+                f" auctions a duration with `oms admin bands {shlex.quote(symbol)} --for"
+                " SECONDS`",
             )
 
 

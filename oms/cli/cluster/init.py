@@ -26,6 +26,7 @@ from oms.local.site import (
 )
 from oms.manual import with_full_paths
 from oms.runtime.atomic_files import write_whole
+from oms.timetable.first_schedule import SCHEDULE_FILE
 
 app = typer.Typer()
 
@@ -134,6 +135,8 @@ def init(
     _print_directories(cluster, out)
     if directories is None:
         print("each directory contains secret keys; delete your copy once it is on its host")
+        if (out / OPERATOR / SCHEDULE_FILE).exists():
+            print("when the hosts run, start the schedule with `oms admin timetable resume`")
         print(with_full_paths("for the next steps, see docs/machines.md"))
         return
     print("each directory contains secret keys; this script moves them to their hosts by ssh, and")

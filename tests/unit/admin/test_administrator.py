@@ -17,6 +17,7 @@ from oms.lab import Market
 from oms.messages.enums import Entitlement, Phase
 from oms.messages.reasons import RejectReason
 from scripts.reference import administrator as generator
+from tests.support.older_rules import begin_with_rules
 
 PUBLIC_KEY = "ab" * 32
 
@@ -272,7 +273,7 @@ def test_an_unusable_role_in_the_configuration_is_rejected(keys, why):
 
 
 def test_an_older_rule_version_rejects_what_it_would_ignore(monkeypatch):
-    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", 8)
+    begin_with_rules(monkeypatch, 8)
     admin = Market(demo_config(55)).administrator
     assert admin.directory().rule_version == 8
     for call in (lambda: admin.cancel_order(1), lambda: admin.grant("GUEST", "venue", "risk")):

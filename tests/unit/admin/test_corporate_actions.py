@@ -12,6 +12,7 @@ from oms.errors import CommandRejected, InvalidArgument
 from oms.lab import Market
 from oms.messages.enums import Phase
 from oms.messages.reasons import RejectReason
+from tests.support.older_rules import begin_with_rules
 
 SYMBOL = "XYZ"
 UNIT = 10_000
@@ -270,7 +271,7 @@ def test_the_result_counts_the_lowered_and_canceled_orders():
 def test_only_a_change_of_orders_between_two_days_prints_a_warning(
     has_order, is_day_open, rules, monkeypatch
 ):
-    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", rules)
+    begin_with_rules(monkeypatch, rules)
     desk = Desk(shares=100)
     if has_order:
         desk.enter(desk.me, "BUY", 10, "49.00", lives_s=30 * 86_400)

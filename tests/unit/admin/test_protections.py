@@ -105,6 +105,7 @@ def test_a_collar_without_a_price_causes_a_warning():
 
 def test_shares_without_a_cost_cause_a_warning_under_a_loss_limit():
     admin = ImportVenue(CONFIG).admin
+    admin.set_risk(account="default", day_loss_from_close=False)
     assert admin.deposit_shares("HOUS", "ABC", 10).notes == ()
     warning = admin.set_risk(account="HOUS", max_day_loss=5_000).notes
     assert "shares of HOUS have no cost" in warning[0]
@@ -134,15 +135,14 @@ def test_bands_keep_an_omitted_duration():
     assert "until the next phase" in market.admin("bands", "OAK", "--dynamic", 300, "--for", 0)
 
 
-def test_the_advice_keeps_the_bands_and_their_removal_is_reported():
+def test_the_advice_keeps_the_bands_and_so_does_any_omitted_option():
     market = Market()
     advice = market.admin("bands", "OAK", "--static", 900, "--dynamic", 300, "--for", 0)
     output = market.admin(*advice.split("`")[1].replace("SECONDS", "2").split()[2:])
     assert "static 900, dynamic 300" in output
     assert "lasts 2 s" in output
-    assert "removes" not in output
-    assert "removes any static band" in market.admin("bands", "OAK", "--dynamic", 300)
-    assert "warning: this removes any price bands" in market.admin("bands", "OAK", "--for", 2)
+    assert "static 900, dynamic 200" in market.admin("bands", "OAK", "--dynamic", 200)
+    assert "static 0, dynamic 200" in market.admin("bands", "OAK", "--static", 0)
 
 
 def test_a_reference_price_that_the_collars_ignore_is_reported():
@@ -185,7 +185,7 @@ def test_health_warns_of_a_volatility_auction_without_an_end(tmp_path, seconds):
     assert health_warnings(venue, tmp_path) == expected
     if not seconds:
         (finding,) = endless_auctions(venue.admin.directory())
-        assert "bands ABC --static BPS --dynamic BPS --for SECONDS" in repr(finding)
+        assert "bands ABC --for SECONDS" in repr(finding)
 
 
 def test_health_warns_of_a_production_day_that_does_not_end(tmp_path):

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from oms.admin import AdminRejected, InvalidField, genesis
+from oms.admin import AdminRejected, InvalidField
 from oms.admin.defined import capacities
 from oms.admin.rehearsal import rehearse
 from oms.admin.requests import NoAnswer, RequestRefused
@@ -23,6 +23,7 @@ from oms.metrics.sheet import Sheet
 from oms.node.rehearsals import Rehearsals
 from oms.node.usage_watch import REJECTING_NS, SAMPLE_PERIOD_NS, UsageWatch
 from oms.runtime import memory
+from tests.support.older_rules import begin_with_rules
 
 RAISE = ac.SetCapacity(0, 0, 0, 0, positions_max=100)
 
@@ -92,7 +93,7 @@ def test_a_long_pause_needs_a_closed_day_or_consent(monkeypatch):
 
 
 def test_an_earlier_rule_version_only_raises_the_client_order_ids(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 10)
+    begin_with_rules(monkeypatch, 10)
     admin = market().administrator
     admin.set_capacity(client_order_ids=2_000_000)
     with pytest.raises(CommandRejected, match="oms admin rules 11"):
@@ -116,7 +117,7 @@ def test_a_split_with_a_key_is_applied_once(monkeypatch):
     admin.set_phase("OAK", "HALTED")
     assert [admin.split("OAK", "3:1", key=5).is_repeat for _ in range(2)] == [False, True]
     assert admin.account("A").positions[0].qty == 15
-    monkeypatch.setattr(genesis, "RULE_VERSION", 10)
+    begin_with_rules(monkeypatch, 10)
     with pytest.raises(CommandRejected, match="requires rule version 11"):
         market().administrator.split("OAK", "3:1", key=5)
 

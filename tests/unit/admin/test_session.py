@@ -14,6 +14,7 @@ from oms.admin.session import AdminRejected, AdminSession, AdminUnavailable
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand, DepositCash, EndDay, StartDay
 from oms.messages.commands import GatewayLost, Login
+from oms.messages.directory_parts import SETTINGS
 from oms.messages.enums import EventKind
 from oms.messages.event_records import EVENT, Event, unpack_events
 from oms.messages.packing import pack_batch
@@ -82,7 +83,8 @@ class FakeVenue:
             case link.GetStatus():
                 reply = link.Status(
                     node_id, "leader", 1, self.leader, node_id == self.leader, 1, 1, 1, "",
-                    self.now_ns + self.clock_ahead_ns, 1, "disk", 0, 1, 5,
+                    self.now_ns + self.clock_ahead_ns,
+                    self.engine.directory_part(SETTINGS).trading_date, "disk", 0, 1, 5,
                 )  # fmt: skip
             case link.ReplaySession(session_id, from_out_seq):
                 own = [event for event in self.stream if event.session_id == session_id]

@@ -53,21 +53,20 @@ def test_an_omitted_fee_is_kept_and_is_0_in_a_new_schedule(admin):
     assert (fees.maker_rate, fees.taker_rate) == (-250, 5_000)
 
 
-def test_a_new_account_follows_the_defaults_that_are_set(admin):
+def test_the_default_limits_reach_each_account_that_does_not_set_its_own(admin):
+    """The configuration has the account GST, and gives it no limit."""
     admin.add_trader("OLD")
     count = len(admin.directory().accounts)
-    reach, remedy = admin.set_risk(account="default", max_order_qty=5, long_limit=6).notes
-    assert reach == f"the default of max-order-qty, long-limit applies to 0 of {count} accounts"
-    assert "`set_risk` (account, follow: max-order-qty,long-limit)" in remedy
-    assert "follows the venue's default" in admin.add_trader("NEW").notes[0]
+    (reach,) = admin.set_risk(account="default", max_order_qty=5, long_limit=6).notes
+    assert reach.endswith(f"max-order-qty, long-limit applies to {count} of {count} accounts")
+    admin.add_trader("NEW")
     admin.add_account("OWN", participant="NORTH", max_order_qty=70)
     admin.set_limits("NEW", short_limit=3)  # The other limits keep following.
-    admin.set_risk(account="OLD", follow="long_limit")
-    notes = admin.set_risk(account="default", max_order_qty=8, long_limit=9).notes
-    assert [re.search(r"to (\d+) of", note)[1] for note in notes[:2]] == ["1", "3"]
-    accounts = [admin.account(name) for name in ("OLD", "NEW", "OWN")]
+    *_, remedy = admin.set_risk(account="default", max_order_qty=8, long_limit=9).notes
+    assert "`set_risk` (account, follow: max-order-qty)" in remedy
+    accounts = [admin.account(name) for name in ("GST", "OLD", "NEW", "OWN")]
     assert [(one.max_order_qty, one.long_limit, one.short_limit) for one in accounts] == [
-        (1_000_000, 9, 0), (8, 9, 3), (70, 9, 0),
+        (8, 9, 0), (8, 9, 0), (8, 9, 3), (70, 9, 0),
     ]  # fmt: skip
     assert {one.max_order_value for one in accounts} == {1_000_000_000 * 10_000}
 
@@ -111,3 +110,30 @@ def test_the_help_for_rest_names_no_command_or_option(kind):
     texts = [fields.description(kind), *(one.meta.description for one in fields.fields_of(kind))]
     for text in texts:
         assert not re.search(r"`oms|--[a-z]", Interface.REST.text(kind, text))
+
+
+@pytest.mark.parametrize("account", [None, "GST"])
+def test_only_lift_removes_a_restriction(admin, account):
+    def restrict(**options):
+        return admin.restrict("OAK", account=account, **options).message.partition(": ")[2]
+
+    assert restrict(no_buy=True) == "no-buy"
+    assert restrict(no_short=True) == "no-buy, no-short"
+    assert restrict(close_only=True) == "no-buy, no-short, close-only"
+    assert restrict(lift=True, no_short=True) == "no-buy, close-only"
+    assert restrict(lift=True) == "not restricted"
+
+
+def test_an_omitted_group_of_self_trade_prevention_is_kept(admin):
+    admin.set_self_trade("GST", "oldest", group=7)
+    admin.set_self_trade("GST", "newest")
+    assert admin.account("GST").self_trade_group == 7
+    admin.set_self_trade("GST", "newest", group=0)
+    assert admin.account("GST").self_trade_group == 0
+
+
+def test_a_new_venue_requires_collateral_and_measures_losses_from_the_close(admin):
+    admin.add_trader("NEW")
+    for account in map(admin.account, ("GST", "NEW")):
+        assert account.limits.short_collateral
+        assert account.day_limits.day_loss_from_close

@@ -52,7 +52,7 @@ def test_open_orders_and_older_rules_prevent_the_setting():
     desk.enter(desk.me, "BUY", 1, "49.00")
     for account in ("ME", "default"):
         with pytest.raises(AdminRejected, match="has open orders; cancel"):
-            desk.admin.set_risk(account=account, short_collateral=True)
+            desk.admin.set_risk(account=account, short_collateral=False)
     facts = Facts(replace(desk.admin.directory(), rule_version=11))
     for operation in (
         SetRisk(account="ME", short_collateral=True),
@@ -81,7 +81,7 @@ def test_an_import_has_the_column(tmp_path):
     venue = ImportVenue()
     lines = venue.run(tmp_path, "name,short_limit,short_collateral\nAA,5,yes\nBB,5,no\nCC,5,\n")
     settings = [venue.admin.account(name).limits.short_collateral for name in ("AA", "BB", "CC")]
-    assert settings == [True, False, False]
+    assert settings == [True, False, True]
     assert str(lines).count(NOTE) == 1
 
 
@@ -98,6 +98,7 @@ def test_a_dividend_and_a_delisting_name_the_overdrawn_account():
 
 def test_a_bust_names_an_overdrawn_account_without_the_setting():
     desk = Desk()
+    desk.admin.set_risk(account="ME", short_collateral=False)
     desk.sell_short(100)
     desk.sell_short(100)
     desk.admin.deposit("ME", -1_005_000)

@@ -1,12 +1,12 @@
 """The check expects the OrdStatus that a busted order had under each response's rule version."""
 
-from oms.admin import genesis
 from oms.check.fix_recorder import FixRecorder
 from oms.check.history import SUFFIX
 from oms.check.judge import check
 from oms.messages import admin_commands as ac
 from oms.messages.rule_versions import RULES_BUSTED_STATUS
 from tests.support.fix_trader import FixTrader, order
+from tests.support.older_rules import begin_with_rules
 from tests.unit.check.recorded_days import kept_log
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play
@@ -16,7 +16,7 @@ CANCEL_TAGS = {b"11", b"38", b"54", b"55", b"60"}
 
 
 def test_rejected_cancels_are_clean_before_and_after_the_upgrade(tmp_path, monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", RULES_BUSTED_STATUS - 1)
+    begin_with_rules(monkeypatch, RULES_BUSTED_STATUS - 1)
 
     async def scenario(served):
         async def status_after_cancel(name):

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from oms.admin import genesis
 from oms.errors import QuorateError
 from oms.lab import Market
 from oms.messages.enums import DayLimit
+from tests.support.older_rules import begin_with_rules
 
 CONFIG = {
     "participants": ["P"],
@@ -117,7 +117,7 @@ def test_an_invalid_command_changes_none_of_its_limits(words, message):
 
 
 def test_an_older_rule_version_is_reported_before_anything_is_sent(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
+    begin_with_rules(monkeypatch, 8)
     market = Market(
         CONFIG | {"risk": {}, "users": [], "accounts": [{"firm": "GST", "participant": "P"}]}
     )
@@ -145,6 +145,6 @@ def test_on_the_first_day_a_loss_from_the_close_is_measured_from_the_reference_p
 
 
 def test_a_loss_from_the_close_requires_rule_version_10(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 9)
+    begin_with_rules(monkeypatch, 9)
     with pytest.raises(QuorateError, match="requires rule version 10"):
         Market(CONFIG).admin("set-risk", "--account", "B", "--day-loss-from-close")

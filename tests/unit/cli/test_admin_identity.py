@@ -12,6 +12,7 @@ from oms.messages.admin_commands import AddUser, SetCredential
 from oms.messages.enums import CredentialKind, FixVersion, Protocol, SessionOption, SessionSetting
 from oms.messages.passwords import is_right_password
 from oms.messages.views import UserView
+from tests.support.older_rules import begin_with_rules
 from tests.unit.admin import test_session
 from tests.unit.admin.test_session import FakeVenue, session
 from tests.unit.cli.typed import admin, refused
@@ -222,7 +223,7 @@ def test_only_a_fix_session_has_complete_reports(venue: FakeVenue) -> None:
 
 
 def test_complete_reports_require_their_rule_version(monkeypatch, request) -> None:
-    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", 11)
+    begin_with_rules(monkeypatch, 11)
     monkeypatch.setattr(test_session, "genesis", test_session.genesis.__wrapped__)
     request.getfixturevalue("venue")
     error = refused("session", "add", "GUEST", "--name", "full", "--complete-reports")

@@ -2,9 +2,9 @@
 
 import pytest
 
-from oms.admin import genesis
 from oms.client import OrderRequest, OrderState, Terms
 from oms.messages.rule_versions import RULES_UNCHANGED_FIELDS
+from tests.support.older_rules import begin_with_rules
 from tests.support.ouch_desk import quoted_market, trade
 from tests.unit.client.test_amend import view_of
 
@@ -17,7 +17,7 @@ def market(request, monkeypatch):
     if request.param == "under way":
         monkeypatch.setattr("oms.client.blocking.Client._read_arrived", lambda _: None)
     else:
-        monkeypatch.setattr(genesis, "RULE_VERSION", RULES_UNCHANGED_FIELDS - 1)
+        begin_with_rules(monkeypatch, RULES_UNCHANGED_FIELDS - 1)
     return quoted_market()
 
 

@@ -13,6 +13,7 @@ from oms.client import (
     Terms,
 )
 from oms.lab import Market
+from tests.support.older_rules import begin_with_rules
 
 LIVE, CANCELED, FILLED = OrderState.LIVE, OrderState.CANCELED, OrderState.FILLED
 WEEK_S = 7 * 86_400
@@ -255,7 +256,7 @@ def test_a_market_order_for_the_close_stays_one(market, me):
 
 
 def test_a_venue_with_older_rules_rejects_every_order_of_a_link(monkeypatch):
-    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", 8)
+    begin_with_rules(monkeypatch, 8)
     market = Market()
     me = market.client("GUEST")
     link = bracket(me)

@@ -2,9 +2,9 @@
 
 import pytest
 
-from oms.admin import genesis
 from oms.client import Canceled, OrderRejected, OrderState, Terms, price_units
 from oms.lab import Market
+from tests.support.older_rules import begin_with_rules
 
 LIVE = OrderState.LIVE
 STOP = Terms(stop_price="110.00")
@@ -78,7 +78,7 @@ def test_a_market_order_for_an_auction_changes_its_quantity(market, me, tif):
 
 
 def test_older_rules_name_the_version_that_a_market_order_needs(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
+    begin_with_rules(monkeypatch, 8)
     market = Market()
     market.admin("phase", "ALDER", "CLOSING_AUCTION")
     me = market.client("GUEST")

@@ -4,7 +4,6 @@ import random
 
 import pytest
 
-from oms.admin import genesis
 from oms.gateways.fix.logon import Terms
 from oms.gateways.fix.versions import VERSIONS
 from oms.gateways.tcp.actions import ListOrders
@@ -16,6 +15,7 @@ from oms.messages.enums import Phase
 from oms.messages.event_records import unpack_events
 from oms.messages.records import RULES_KNOWN
 from tests.support.link_venue import NOW_NS, LinkVenue
+from tests.support.older_rules import begin_with_rules
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.fix_twins import OAK_ISIN, SESSION, TIME, Twins
 from tests.unit.gateways.test_fix_lists import BRACKET
@@ -94,7 +94,7 @@ def trade(flow, dice, kinds, numbers):
 
 @pytest.mark.parametrize("begin_string", list(VERSIONS))
 def test_a_random_flow_agrees_across_rule_versions_a_bust_and_a_split(begin_string, monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 6)
+    begin_with_rules(monkeypatch, 6)
     dice = random.Random(seed_of_this_run())
     flow = Flow(begin_string, Terms(time_digits=dice.choice([0, 6, 9])))
     kinds = KINDS if begin_string == b"FIX.4.2" else KINDS + WITH_PARTIES

@@ -5,7 +5,6 @@ from decimal import Decimal
 import pytest
 from msgspec.structs import astuple
 
-from oms.admin import genesis
 from oms.admin.limits_and_fees import set_collateral
 from oms.gateways.fix.executions import ExecutionWriter
 from oms.messages import admin_commands as ac
@@ -18,6 +17,7 @@ from oms.messages.enums import (
     TimeInForce,
 )  # fmt: skip
 from oms.messages.rule_versions import RULES_ORDER_SUMS
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways.fix_agreement import SESSION
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play
@@ -123,7 +123,7 @@ def test_a_split_has_its_price_and_a_decrement_is_no_fill():
 
 
 def test_an_order_from_before_the_upgrade_gets_sums(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", RULES_ORDER_SUMS - 1)
+    begin_with_rules(monkeypatch, RULES_ORDER_SUMS - 1)
 
     async def scenario(served):
         market, reader = await copy_of_buyer(served, is_complete=False)

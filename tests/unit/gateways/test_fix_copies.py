@@ -5,10 +5,10 @@ from typing import cast
 import msgspec
 import pytest
 
-from oms.admin import genesis
 from oms.bounds import EVENT_BYTES
 from oms.messages.commands import CancelOrder, Meant, Named
 from oms.messages.enums import SessionOption
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways.fix_agreement import agree
 from tests.unit.gateways.fix_line import FIX, FixLine
 from tests.unit.gateways.served_venue import ServedVenue, play
@@ -161,7 +161,7 @@ def test_an_entry_may_say_more_than_one_answer_holds() -> None:
 @pytest.mark.parametrize(("rules", "sums"), [(9, "38=20 14=0 6=0"), (8, "38=30 14=10 6=0")])
 def test_a_named_cancel_of_an_ouch_order_has_no_fill_without_a_price(monkeypatch, rules, sums):
     """The report of an older rule version stays as it was first sent."""
-    monkeypatch.setattr(genesis, "RULE_VERSION", rules)
+    begin_with_rules(monkeypatch, rules)
 
     async def scenario(served: ServedVenue) -> None:
         reader, line = await reader_and_trader(served)

@@ -6,9 +6,9 @@ and D31 in FIX 4.2.
 
 import pytest
 
-from oms.admin import genesis
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Entitlement
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play
 from tests.unit.gateways.test_fix_copies import reader_and_trader, told
@@ -230,7 +230,7 @@ def test_a_copy_has_the_first_order_only_within_one_account():
 
 
 def test_a_rejection_from_before_the_upgrade_is_resent_unchanged(monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 10)
+    begin_with_rules(monkeypatch, 10)
 
     async def scenario(served):
         me = await Trader.log_on(served)

@@ -2,8 +2,8 @@
 
 import pytest
 
-from oms.admin import genesis
 from oms.messages.rule_versions import RULES_REQUIRED_FIELDS
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import ServedVenue, play
 from tests.unit.gateways.test_fix_duplicates import cancel, new_order, replace
@@ -40,7 +40,7 @@ def test_rejections_for_open_and_finished_orders_are_resent_with_the_list_id(lis
 
 
 def test_the_earlier_rule_version_omits_the_list_id(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(genesis, "RULE_VERSION", RULES_REQUIRED_FIELDS - 1)
+    begin_with_rules(monkeypatch, RULES_REQUIRED_FIELDS - 1)
 
     async def scenario(served: ServedVenue) -> None:
         me = await Trader.log_on(served)

@@ -5,11 +5,11 @@ import time
 
 import pytest
 
-from oms.admin import genesis
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 from oms.messages.rule_versions import RULES_BUSTED_STATUS
 from tests.support.link_venue import NOW_NS
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play
 from tests.unit.gateways.test_fix_copies import told
@@ -109,7 +109,7 @@ def test_an_order_whose_fill_was_busted_is_never_reported_as_filled(version):
 
 @VERSIONS
 def test_responses_about_a_busted_order_are_resent_unchanged_after_an_upgrade(version, monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", RULES_BUSTED_STATUS - 1)
+    begin_with_rules(monkeypatch, RULES_BUSTED_STATUS - 1)
 
     async def ask_and_cancel(me, cancel_id, status):
         me.send("35=H|11=X|55=OAK|54=1", f"35=F|11={cancel_id}|41=X|55=OAK|54=1|38=100|{TIME}")

@@ -4,11 +4,11 @@ from typing import cast
 
 import pytest
 
-from oms.admin import genesis
 from oms.gateways.fix import refused_changes
 from oms.messages.admin_commands import AddCurrency, BustTrade
 from oms.messages.commands import Login
 from oms.messages.rule_versions import RULES_PENDING_IDS
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways.fix_line import FIX, FixLine
 from tests.unit.gateways.served_venue import ServedVenue, play
 
@@ -321,7 +321,7 @@ def test_a_refused_change_is_answered_by_how_its_order_stands(
     the last event about it is behind.
     """
     monkeypatch.setattr(refused_changes, "_FIRST_LOOK", first_look)
-    monkeypatch.setattr(genesis, "RULE_VERSION", rule_version)
+    begin_with_rules(monkeypatch, rule_version)
 
     async def scenario(served: ServedVenue) -> None:
         line, other = await logged_on(served), await logged_on(served, "u2")

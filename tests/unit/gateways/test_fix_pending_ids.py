@@ -2,8 +2,8 @@
 
 import pytest
 
-from oms.admin import genesis
 from oms.messages.rule_versions import RULES_PENDING_IDS
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import ServedVenue, play
 from tests.unit.gateways.test_fix_duplicates import cancel, new_order, replace
@@ -55,7 +55,7 @@ def test_a_rejected_new_order_stays_unknown() -> None:
 
 
 def test_the_earlier_rule_version_finds_no_order(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(genesis, "RULE_VERSION", RULES_PENDING_IDS - 1)
+    begin_with_rules(monkeypatch, RULES_PENDING_IDS - 1)
 
     async def scenario(served: ServedVenue) -> None:
         me = await reject_a_replace(served)

@@ -6,9 +6,9 @@ docs/protocols/fix.md, Conditionally required fields, lists the exceptions.
 
 import pytest
 
-from oms.admin import genesis
 from oms.messages import admin_commands as ac
 from oms.messages.rule_versions import RULES_REQUIRED_FIELDS
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.fix_requests import play_requests
 from tests.unit.gateways.served_venue import play
@@ -112,7 +112,7 @@ def test_every_message_of_a_varied_flow_has_its_required_fields(version):
 
 @pytest.mark.parametrize("is_next_day", [False, True])
 def test_a_report_from_before_the_rule_version_is_resent_unchanged(is_next_day, monkeypatch):
-    monkeypatch.setattr(genesis, "RULE_VERSION", RULES_REQUIRED_FIELDS - 1)
+    begin_with_rules(monkeypatch, RULES_REQUIRED_FIELDS - 1)
 
     async def enter(served, line, number):
         """The compiled code reports the first order, and the Python code rejects the second."""

@@ -2,10 +2,10 @@
 
 import pytest
 
-from oms.admin import genesis
 from oms.messages.enums import Table
 from oms.messages.rule_versions import RULES_CANCEL_KEYS
 from oms.reference import engine as reference_engine
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import ServedVenue, play
 from tests.unit.gateways.test_fix_duplicates import cancel, new_order
@@ -98,7 +98,7 @@ def test_a_full_table_blocks_no_cancel(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_the_earlier_rule_version_cancels_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(genesis, "RULE_VERSION", RULES_CANCEL_KEYS - 1)
+    begin_with_rules(monkeypatch, RULES_CANCEL_KEYS - 1)
 
     async def scenario(served: ServedVenue) -> None:
         me = await Trader.log_on(served)

@@ -6,7 +6,6 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from oms.admin import genesis
 from oms.gateways.fix import reasons
 from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.texts_before_rules_9 import BEFORE_RULES_9
@@ -17,6 +16,7 @@ from oms.messages.event_records import Figures
 from oms.messages.reasons import NameReject, RejectReason
 from oms.messages.refusals import refusal_of
 from tests.support.link_venue import LinkVenue
+from tests.support.older_rules import begin_with_rules
 from tests.support.page_examples import shown_text
 from tests.unit.gateways.fix_line import FIX, FixLine
 from tests.unit.gateways.served_venue import ServedVenue, play
@@ -55,7 +55,7 @@ def reports(line: FixLine, start: int) -> list[list[tuple[bytes, bytes]]]:
 
 
 def test_a_resend_across_the_change_of_rules_is_identical(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
+    begin_with_rules(monkeypatch, 8)
 
     async def scenario(served: ServedVenue) -> None:
         line = await logged_on(served)

@@ -4,7 +4,6 @@ import pytest
 from grpc import StatusCode
 from msgspec.structs import replace
 
-from oms.admin import genesis
 from oms.gateways.api.full_tables import FullTables, with_table
 from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.dialects.alpaca.dialect import ALPACA
@@ -15,6 +14,7 @@ from oms.messages.event_records import Figures
 from oms.messages.reasons import RejectReason
 from oms.messages.refusals import refusal_of
 from tests.support import link_venue
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways import served_api, served_venue
 from tests.unit.gateways.administered_api import play_administered
 from tests.unit.gateways.fix_line import FIX
@@ -65,7 +65,7 @@ def test_rest_names_the_table_and_no_repeat_or_query_asks_for_a_retry():
     [(10, "a capacity limit of the venue has been reached: maximum 1"), (11, TEXT)],
 )
 def test_fix_names_the_table_from_rule_version_11_on(monkeypatch, version, text):
-    monkeypatch.setattr(genesis, "RULE_VERSION", version)
+    begin_with_rules(monkeypatch, version)
 
     async def scenario(served):
         line = await logged_on(served)

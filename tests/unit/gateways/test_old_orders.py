@@ -15,6 +15,7 @@ from oms.messages.enums import EventKind, Phase, Protocol, SelfTrade, TimeInForc
 from oms.messages.event_records import unpack_event, unpack_terms
 from oms.messages.order import Orders, OrderState, StoredOrder
 from oms.messages.terms import NO_TERMS
+from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways.served_api import ServedApi, order, play
 
 BY_NAME = "/v1/orders/by-client-order-id?client_order_id="
@@ -247,7 +248,7 @@ def test_a_late_gateway_shows_the_moved_limit_and_the_exact_expiry(
     monkeypatch: pytest.MonkeyPatch, rule_version: int
 ) -> None:
     """It has neither the orders' events nor a reporting database."""
-    monkeypatch.setattr("oms.admin.genesis.RULE_VERSION", rule_version)
+    begin_with_rules(monkeypatch, rule_version)
 
     async def scenario(api: ServedApi) -> None:
         async def trade(price: str) -> None:

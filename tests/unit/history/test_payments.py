@@ -7,7 +7,6 @@ from decimal import Decimal
 import pyarrow.parquet as pq
 import pytest
 
-from oms.admin import genesis
 from oms.gateways.api import stored_trades
 from oms.history import pages, reports, splits
 from oms.history.following import follow, open_projector
@@ -16,6 +15,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, OrdType, Phase, Side, TimeInForce
 from oms.messages.packing import pack_batch
+from tests.support.older_rules import begin_with_rules
 from tests.support.oms_command import oms_here
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand, told
 from tests.unit.history.test_checks import broken, planted
@@ -185,7 +185,7 @@ def test_orders_have_the_lowered_prices_in_the_database_and_in_a_file_export(tmp
 
 @pytest.mark.parametrize("is_restarted", [False, True])
 def test_repeated_keys_before_and_after_rule_version_11(tmp_path, monkeypatch, is_restarted):
-    monkeypatch.setattr(genesis, "RULE_VERSION", 10)
+    begin_with_rules(monkeypatch, 10)
     days, deposit = DaysByHand("2026-03-02T09:00:00"), (ac.DepositCash, FEE, 1_0000, 7)
     for entry in (
         [deposit],

@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from oms.admin import genesis
 from oms.history.following import follow, open_projector
 from oms.history.store import Store
 from oms.messages.enums import Phase
+from tests.support.older_rules import begin_with_rules
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 from tests.unit.history.test_checks import FILLED, TICKET, broken, planted
 
@@ -63,7 +63,7 @@ def test_a_reduction_before_a_split_is_counted_in_new_shares(tmp_path: Path) -> 
 def test_partly_filled_orders_of_rule_version_8_pass_the_checks_after_several_splits(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, is_busted: bool
 ) -> None:
-    monkeypatch.setattr(genesis, "RULE_VERSION", 8)
+    begin_with_rules(monkeypatch, 8)
     days = DaysByHand("2026-03-02T09:00:00")
     ref = days.order("NRTH", BUY, 90, "9.90")
     days.order("STH", SELL, 30, "9.90")

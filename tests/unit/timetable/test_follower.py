@@ -10,9 +10,13 @@ from collections.abc import Callable
 from datetime import date
 from itertools import takewhile
 from pathlib import Path
+from unittest import mock
 
 import pytest
+from msgspec.structs import replace
 
+from oms.admin.samples import demo_config
+from oms.config import SettingsError
 from oms.messages.admin_commands import (
     AddUser,
     AdminCommand,
@@ -29,6 +33,7 @@ from oms.messages.event_records import unpack_event
 from oms.messages.packing import pack_batch
 from oms.metrics.sheet import Sheet
 from oms.runtime.process_log import Log
+from oms.timetable.first_schedule import schedule_files
 from oms.timetable.follower import LOOK_S, Follower
 from oms.timetable.keeper import Clock
 from oms.timetable.timetable_file import suspension
@@ -379,3 +384,63 @@ def test_each_change_is_given_once_whoever_dies(tmp_path: Path, day: date, skipp
         assert venue.settle() == []
     phases = [name for name in ("OPENING_AUCTION", "CONTINUOUS", "CLOSED") if name != skipped]
     assert given == [f"START {day:%Y%m%d}", *phases, "END"]
+
+
+MIDNIGHT = schedule_files(demo_config(1), is_test=False)["timetable.toml"].decode()
+
+
+def phases_of(venue: Venue) -> list[Phase]:
+    return [Phase(one.phase) for one in venue.engine.directory().instruments]
+
+
+@pytest.mark.parametrize("phase", [Phase.CONTINUOUS, Phase.HALTED, Phase.PRE_OPEN, Phase.CLOSED])
+@pytest.mark.parametrize("dies_after", [None, 1, 2, 3])
+def test_a_production_venue_changes_its_day_at_midnight_and_keeps_its_phases(
+    tmp_path: Path, phase: Phase, dies_after: int | None
+) -> None:
+    venue = Venue(tmp_path, MIDNIGHT)
+    venue.by_hand(SetPhase(*NOBODY, TWO, phase))
+    before, epoch = phases_of(venue), venue.engine.directory().sessions[0].conn_epoch
+    venue.follower.turn()
+    assert (venue.given, venue.engine.directory().sessions[0].conn_epoch) == ([], epoch)
+
+    venue.now_ns = at(2026, 9, 22, 0, zone="UTC")
+    if dies_after is not None:
+        submit = venue.submit
+
+        def dying(command: Login | AdminCommand) -> bytes:
+            record = submit(command)
+            if len(venue.given) == dies_after:
+                raise Died
+            return record
+
+        with mock.patch.object(venue, "submit", dying), pytest.raises(Died):
+            venue.follower.turn()
+    venue.another().turn()
+    directory = venue.engine.directory()
+    assert (directory.trading_date, directory.is_day_open) == (20260922, True)
+    assert phases_of(venue) == before
+
+    venue.by_hand(SetPhase(*NOBODY, ONE, Phase.HALTED))
+    venue.another().turn()
+    assert phases_of(venue)[0] is Phase.HALTED
+
+
+@pytest.mark.parametrize(
+    ("chosen", "is_test", "expected"),
+    [
+        (None, True, None),
+        ("manual", False, None),
+        ("midnight", True, "UNCHANGED"),
+        ({"day": {"09:00": "CONTINUOUS", "17:00": "END"}}, False, "17:00"),
+    ],
+)
+def test_the_configuration_chooses_the_first_schedule(chosen, is_test, expected) -> None:
+    files = schedule_files(replace(demo_config(1), timetable=chosen), is_test=is_test)
+    assert [expected in text.decode() for text in files.values()] == [True] * bool(expected)
+
+
+def test_an_invalid_schedule_in_the_configuration_is_rejected() -> None:
+    day = {"09:00": "UNCHANGED", "10:00": "CONTINUOUS", "17:00": "END"}
+    with pytest.raises(SettingsError, match="timetable: a schedule with UNCHANGED"):
+        schedule_files(replace(demo_config(1), timetable={"day": day}), is_test=False)

@@ -24,7 +24,8 @@ PROGRAMS = {
     "ssh": _COUNTED + '[ "$1" = -n ] && shift\n'
     'cd "$ROOT/${1#root@}" && exec bash -c "${2//\\/var\\/lib\\/quorate/data}"\n',
     "scp": _COUNTED + 'to=${*: -1}; to=${to#root@[}; cp -r "${@:2:$#-2}" "$ROOT/${to%%]*}/data"\n',
-    "oms": '#!/bin/sh\n[ "$1" = --version ] || { echo "$*" >> ran; touch data/venue.toml; }\n',
+    "oms": '#!/bin/sh\n[ "$1" = --version ] || [ "$1" = admin ] ||'
+    ' { echo "$*" >> ran; touch data/venue.toml; }\n',
     "systemctl": "exit 3",
     "sync": "",
 }
