@@ -27,6 +27,7 @@ from oms.backup.kept import (
 )
 from oms.config import SettingsError
 from oms.datadir.folder import OF_THE_STORAGE, to_toml
+from oms.datadir.privacy import make_private
 from oms.errors import StorageError
 from oms.replication.journal_archive import make_folder
 from oms.runtime.atomic_files import STAGED_SUFFIX, sync_folder, write_whole
@@ -50,6 +51,7 @@ class Destination:
         directories = [path for path in self.next_content.rglob("*") if path.is_dir()]
         for directory in (*directories, self.next_content, self.next_content.parent):
             sync_folder(directory)
+        make_private(self.path)
         write_whole(self.path / FILE, to_toml(new))
         if self.current is not None and not self.current.generation:
             self._retire_format_1(new)

@@ -137,7 +137,7 @@ def install_systemd(
     # Processes that were started by hand would keep systemd's from using the folder.
     is_in_the_way = venue.is_running and not is_service(data)
     if is_operators and not options:
-        venue.settings_of(HISTORY).touch()
+        venue.settings_of(HISTORY).touch(mode=0o600)
         shutil.chown(venue.settings_of(HISTORY), data.owner())
     _write_files(root, made)
     if options:

@@ -398,12 +398,12 @@ def _keep_history(venue: LocalVenue, *, is_wanted: bool | None) -> None:
         if settings.exists():
             up_service.stop(venue, [HISTORY])
             settings.replace(set_aside)
-        set_aside.touch()
+        set_aside.touch(mode=0o600)
     else:
         if set_aside.exists() and not settings.exists():
             set_aside.replace(settings)
         set_aside.unlink(missing_ok=True)
-        settings.touch()
+        settings.touch(mode=0o600)
         if why := unmet_requirement():
             print(f"the process `history` cannot run: {why}; turn it off with --no-history")
 

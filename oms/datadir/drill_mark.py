@@ -23,7 +23,7 @@ class DrillMark(msgspec.Struct, frozen=True):
 
 
 def write(data: Path, mark: DrillMark) -> None:
-    write_whole(data / _FILE, msgspec.json.encode(mark), mode=0o666, sync=Sync.NOTHING)
+    write_whole(data / _FILE, msgspec.json.encode(mark), sync=Sync.NOTHING)
 
 
 class MarkReader:

@@ -15,7 +15,7 @@ _MARKER: Final = f"{HISTORY}.on-demand"
 
 
 def allow(data: Path) -> None:
-    (data / _MARKER).touch()
+    (data / _MARKER).touch(mode=0o600)
 
 
 def forbid(data: Path) -> None:
@@ -41,6 +41,6 @@ def start_if_allowed(data: Path) -> bool:
     folder, settings = open_folder(data), data / f"{HISTORY}.toml"
     processes = Processes(folder.run, folder.logs)
     with processes.locked():
-        settings.touch()
+        settings.touch(mode=0o600)
         processes.start(Program(HISTORY, COMPANIONS[HISTORY], settings))
     return True

@@ -8,6 +8,7 @@ that it survives a failure, and so that a market which has mapped it into memory
 import errno
 import os
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 from typing import Final
@@ -58,6 +59,8 @@ def save(path: Path, parts: Sequence[bytes | bytearray | memoryview], is_own: Re
                 raise
         else:
             return
+    with suppress(FileExistsError):
+        path.touch(mode=0o600, exist_ok=False)
     path.write_bytes(b"".join(parts))  # Copied first, because a part may be mapped from this file.
 
 

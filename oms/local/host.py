@@ -38,6 +38,7 @@ from oms.datadir.folder import (
     to_toml,
 )
 from oms.datadir.ports import bind_error
+from oms.datadir.privacy import make_private
 from oms.datadir.processes import HISTORY
 from oms.datadir.restored_files import RESTORED, check_log_is_current
 from oms.errors import InvalidConfiguration
@@ -58,6 +59,7 @@ class Host:
         self.path = plain_path(path)
         self.cluster: ClusterFile = read_cluster(self.path)
         self.folder = self._open_folder()
+        make_private(self.path)
 
     def _open_folder(self) -> DataFolder:
         if is_formatted(self.path):
@@ -280,7 +282,7 @@ class Host:
         if other.exists() and not chosen.exists():
             other.rename(chosen)
         other.unlink(missing_ok=True)
-        chosen.touch()
+        chosen.touch(mode=0o600)
         return is_wanted
 
     def _listening_address(

@@ -18,6 +18,7 @@ import zmq
 from oms.config.fix import FILE_NAME as FIX_FILE
 from oms.datadir.cluster_file import ClusterFile, read_cluster
 from oms.datadir.folder import is_formatted, refuse_content
+from oms.datadir.privacy import make_private
 from oms.datadir.restored_files import RESTORED, list_in
 from oms.errors import InvalidConfiguration, StorageError
 from oms.local import api_secrets
@@ -48,6 +49,7 @@ def taken(issued: Path, data: Path) -> Iterator[str]:
             descriptor = os.open(data, os.O_RDONLY | os.O_DIRECTORY)
             stack.callback(os.close, descriptor)
             fcntl.flock(descriptor, fcntl.LOCK_EX)
+            make_private(data)
             reason = _take(issued, data, cluster)
         except OSError as error:
             do = "let this user read the first directory and write the second"

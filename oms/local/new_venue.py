@@ -41,6 +41,7 @@ from oms.datadir.folder import (
 from oms.datadir.gateway_kinds import KINDS, Gateway, named
 from oms.datadir.listening import split
 from oms.datadir.ports import free_rows
+from oms.datadir.privacy import make_private
 from oms.datadir.processes import COUNTERPARTY, ROBOTS
 from oms.datadir.venue_ports import gateway_ports
 from oms.errors import InvalidArgument
@@ -107,6 +108,7 @@ def write_folder(
     path: Path, cluster: ClusterFile, files: Mapping[str, bytes], own: Mapping[str, bytes]
 ) -> None:
     path.mkdir(mode=0o700, parents=True, exist_ok=True)
+    make_private(path)
     (path / "keys").mkdir(mode=0o700)
     write_whole(path / CLUSTER_FILE, to_toml(cluster))
     for name, content in files.items():

@@ -25,6 +25,7 @@ from oms.metrics.sheet import Sheet
 from oms.runtime import temporary_files
 from oms.runtime.addresses import split_address
 from oms.runtime.process_log import Log
+from oms.runtime.umask import private_umask
 from oms.service.exit_codes import exit_code
 
 TARGETS_FILE: Final = "metrics.json"  # in the data folder, in Prometheus' format
@@ -64,6 +65,7 @@ def _chosen_port(data: Path, name: str) -> int:
         return 0
 
 
+@private_umask()
 def become(name: str, work: Callable[[Path, CountedLog], object]) -> int:
     """Run the process: `--settings DIR/NAME.toml`. Returns its exit code, if it ends by itself."""
     parser = argparse.ArgumentParser(description=f"Run the process `{name}` of a venue.")

@@ -91,7 +91,7 @@ def add(folder: Path, order: SkipOrder) -> bool:
         return False
     lines = msgspec.json.Encoder().encode_lines([*orders.values(), order])
     try:
-        write_whole(folder / FILE_NAME, lines, mode=0o666)
+        write_whole(folder / FILE_NAME, lines)
     except OSError as error:
         raise _unusable(folder / FILE_NAME, error.strerror or str(error)) from error
     return True

@@ -21,7 +21,7 @@ Recognizer = Callable[[Path], bool]  # Whether a regular file is an earlier outp
 
 
 @contextlib.contextmanager
-def new_file(path: Path, *, mode: int = 0o666) -> Iterator[BinaryIO]:
+def new_file(path: Path, *, mode: int = 0o600) -> Iterator[BinaryIO]:
     """Write a file that must not exist, either now or when it is complete. Raises: OSError."""
     if os.path.lexists(path):
         raise _exists(path, "the file already exists")
@@ -30,7 +30,7 @@ def new_file(path: Path, *, mode: int = 0o666) -> Iterator[BinaryIO]:
 
 
 @contextlib.contextmanager
-def replaced_file(path: Path, is_own: Recognizer, *, mode: int = 0o666) -> Iterator[BinaryIO]:
+def replaced_file(path: Path, is_own: Recognizer, *, mode: int = 0o600) -> Iterator[BinaryIO]:
     """Write a new file, or replace an earlier output and keep its permissions. Raises: OSError."""
 
     def replace(temporary: Path) -> None:

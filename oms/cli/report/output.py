@@ -161,7 +161,7 @@ def _unnamed_until_complete(out: Path) -> Iterator[BinaryIO]:
     descriptor = None
     if hasattr(os, "O_TMPFILE") and _OPEN_FILES.is_dir() and not os.path.lexists(out):
         with contextlib.suppress(OSError):
-            descriptor = os.open(out.parent, os.O_TMPFILE | os.O_WRONLY, 0o666)
+            descriptor = os.open(out.parent, os.O_TMPFILE | os.O_WRONLY, 0o600)
     if descriptor is None:
         with new_file(out) as file:
             yield file

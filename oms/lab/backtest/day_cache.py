@@ -65,7 +65,7 @@ def cached_day(
 def _store(path: Path, key: str, day: PreparedDay) -> None:
     for abandoned in path.parent.glob(f"{path.name}.*.unfinished"):
         abandoned.unlink(missing_ok=True)
-    with replaced_file(path, is_own=lambda _path: True) as file:
+    with replaced_file(path, is_own=lambda _path: True, mode=0o666) as file:
         cache_file.write(file, key, day)
 
 

@@ -22,6 +22,7 @@ from oms.local.testvenue.fix_xml import write_dictionaries
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.enums import FixVersion, Protocol
+from oms.runtime.atomic_files import Sync, write_whole
 
 # The BeginString of each version, by the names that `venue_fix` accepts.
 VERSIONS: Final = {
@@ -201,7 +202,7 @@ def fix_login(
     if protocol == _MARKET_DATA:  # An engine may also have an order session with these CompIDs.
         text += "SessionQualifier=MD\n"
     text += write_trust(folder, in_force.tls_certificate)
-    login.settings.write_text(text, encoding="utf-8")
+    write_whole(login.settings, text, sync=Sync.NOTHING)  # The file contains the password.
     pattern = f"{venue.folder.logs.name}/{KINDS[protocol].letter}*{SUFFIX}"
     source = _WireLogSource(str(venue.folder.path), pattern, since_ns)
     (folder / _SOURCE_FILE).write_bytes(msgspec.json.encode(source))

@@ -56,7 +56,7 @@ class FaultFiles(Ledger):
         request = msgspec.structs.replace(request, ticket=f"{time.time_ns()}-{os.getpid()}")
         self._folder.mkdir(exist_ok=True)
         content = msgspec.json.encode(Filed(request, gateways, effect, protocols))
-        write_whole(self._path(request), content, mode=0o666, sync=Sync.NOTHING)
+        write_whole(self._path(request), content, sync=Sync.NOTHING)
         return request
 
     def tickets(self) -> set[str]:

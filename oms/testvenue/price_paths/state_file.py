@@ -21,4 +21,4 @@ def load(data: Path) -> SavedState:
 
 
 def save(data: Path, state: SavedState) -> None:
-    write_whole(data / STATE_FILE, msgspec.json.encode(state), mode=0o666, sync=Sync.NOTHING)
+    write_whole(data / STATE_FILE, msgspec.json.encode(state), sync=Sync.NOTHING)
