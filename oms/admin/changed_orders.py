@@ -7,7 +7,6 @@ import msgspec
 
 from oms.admin import deficits
 from oms.admin.action_events import read_events
-from oms.admin.closed_day import CLOSED_DAY_WARNING
 from oms.admin.defined.money import Posted
 from oms.admin.operation import Plan, Result
 from oms.admin.payments_made import payout_note
@@ -18,8 +17,8 @@ from oms.messages.enums import EventKind
 from oms.messages.event_records import Event
 from oms.messages.reasons import CancelReason, RestatedReason
 
-_RESTATEMENTS: Final = frozenset({RestatedReason.SPLIT, RestatedReason.DIVIDEND})
-_CANCELS: Final = frozenset({CancelReason.SPLIT, CancelReason.DIVIDEND, CancelReason.DELISTED})
+_RESTATEMENTS: Final = frozenset({RestatedReason.DIVIDEND})
+_CANCELS: Final = frozenset({CancelReason.DIVIDEND, CancelReason.DELISTED})
 
 
 class _Counts(NamedTuple):
@@ -32,34 +31,26 @@ def send_and_count[R: Result](
 ) -> R:
     """Send a plan, and complete the notes of a corporate action from its events.
 
-    A dividend or delisting gets the total of its payments and the number of changed orders. The
-    warning about a closed day is removed if no order has changed.
+    A dividend or delisting gets the total of its payments and the number of changed orders.
     """
     command = plan.commands[-1] if plan.commands else None
     if isinstance(command, ac.BustTrade):
         return _send_bust(session, plan, send)
-    is_payment = isinstance(command, ac.PayDividend | ac.Delist)
-    if not is_payment and CLOSED_DAY_WARNING not in plan.details.notes:
+    if not isinstance(command, ac.PayDividend | ac.Delist):
         return send(plan)
-    assert isinstance(command, ac.PayDividend | ac.Delist | ac.SplitShares)
     before = session.read(link.GetStatus(), link.Status).event_seq
     result = send(plan)
     if isinstance(result, Posted) and result.is_repeat:
         return result
-    counts, notes = None, [note for note in result.notes if note != CLOSED_DAY_WARNING]
+    counts, notes = None, list(result.notes)
     try:
         events = read_events(session, command.instrument_id, range(before + 1, result.event_seq))
         counts = _count(events.order_changes)
-        if not isinstance(command, ac.SplitShares):
-            notes.insert(0, payout_note(session, command, events.payments))
-            notes += _inquire(session, deficits.after_payments(events.payments))
+        notes.insert(0, payout_note(session, command, events.payments))
+        notes += _inquire(session, deficits.after_payments(events.payments))
     except (AdminRejected, AdminUnavailable) as error:  # An error would hide that it was applied.
-        if is_payment:
-            notes.append(f"the payments were made, but their total could not be read: {error.why}")
-    if is_payment:
-        notes.append(_text(counts, is_dividend=isinstance(command, ac.PayDividend)))
-    if CLOSED_DAY_WARNING in result.notes and (counts is None or any(counts)):
-        notes.append(CLOSED_DAY_WARNING)
+        notes.append(f"the payments were made, but their total could not be read: {error.why}")
+    notes.append(_text(counts, is_dividend=isinstance(command, ac.PayDividend)))
     return msgspec.structs.replace(result, notes=tuple(notes))
 
 

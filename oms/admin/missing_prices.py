@@ -1,4 +1,4 @@
-"""Warns of the controls that a missing price defeats. Pure.
+"""Rejects a control that a missing price would defeat. Pure.
 
 A collar needs a last or reference price, and a daily loss limit needs the cost of the shares.
 Called by the operations that set these, and by the commands that create a venue.
@@ -7,29 +7,33 @@ Called by the operations that set these, and by the commands that create a venue
 from collections.abc import Iterable, Sequence
 from typing import Final
 
+from oms.admin.invalid import wrong
 from oms.admin.names import BLANKS
 from oms.admin.operation import Facts
-from oms.config import VenueConfig
+from oms.config import VenueConfig, refused_config
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.decimals import to_units
 from oms.messages.enums import DayLimit
 
 _NAMES_MAX: Final = 5
+_HIDES_LOSSES: Final = "their sale would count as a profit, and hide losses from the daily limit"
 
 
-def collar_warnings(symbol: str, *, collar: int, price: int) -> tuple[str, ...]:
+def check_collar(symbol: str, field: str, *, collar: int, price: int) -> None:
     """`collar` is in basis points or ticks. `price` is the last price, or the reference price."""
-    return (_collar_warning([symbol]),) if collar and not price else ()
+    if collar and not price:
+        why = "the collar could reject no order before the first trade; set --reference-price"
+        raise wrong(f"the price collar of {symbol} requires a price", why, field)
 
 
-def deposit_warnings(
-    account: str, commands: Iterable[ac.AdminCommand], max_day_loss: int
-) -> tuple[str, ...]:
+def check_costs(
+    account: str, commands: Iterable[ac.AdminCommand], max_day_loss: int, field: str
+) -> None:
     deposits = (one for one in commands if isinstance(one, ac.DepositShares))
     if max_day_loss and any(one.amount > 0 and not one.cost for one in deposits):
-        return (_cost_warning([account]),)
-    return ()
+        why = f"{_HIDES_LOSSES}; deposit them with `oms admin shares` and --cost"
+        raise wrong(f"the shares for {account} require a cost", why, field)
 
 
 def holding_warnings(facts: Facts, command: ac.SetDayLimits) -> tuple[str, ...]:
@@ -45,8 +49,8 @@ def holding_warnings(facts: Facts, command: ac.SetDayLimits) -> tuple[str, ...]:
     return (_cost_warning(names),) if names and command.max_day_loss else ()
 
 
-def configured_warnings(config: VenueConfig) -> list[str]:
-    """Return both kinds of warning for a valid configuration."""
+def check_configured_prices(config: VenueConfig) -> None:
+    """Check an otherwise valid configuration. Raises: SettingsError."""
     unpriced = [one for one in config.instruments if not to_units(one.reference_price, "price")]
     symbols = [one.symbol for one in unpriced if one.price_collar_bps or one.price_collar_ticks]
     accounts = [
@@ -55,8 +59,13 @@ def configured_warnings(config: VenueConfig) -> list[str]:
         if to_units(account.max_day_loss or config.risk.accounts.max_day_loss, "max_day_loss")
         if any(account.all_shares or account.shares.get(one.symbol) for one in unpriced)
     ]
-    warnings = [_collar_warning(symbols)] if symbols else []
-    return [*warnings, _cost_warning(accounts)] if accounts else warnings
+    if symbols:
+        raise refused_config(f"{_listed(symbols)}: a price collar requires a reference_price")
+    if accounts:
+        raise refused_config(
+            f"{_listed(accounts)}: initial shares require a reference_price as their cost, or"
+            f" {_HIDES_LOSSES}"
+        )
 
 
 def _cost_warning(accounts: Sequence[str]) -> str:
@@ -64,13 +73,6 @@ def _cost_warning(accounts: Sequence[str]) -> str:
         f"warning: shares of {_listed(accounts)} have no cost, so their sale can count as a profit"
         " and hide losses from the daily loss limit; withdraw them, and deposit them with their"
         " cost, using `oms admin shares`"
-    )
-
-
-def _collar_warning(symbols: Sequence[str]) -> str:
-    return (
-        f"warning: the price collar of {_listed(symbols)} has no effect until the first trade;"
-        " set a reference price with `oms admin instrument set`"
     )
 
 

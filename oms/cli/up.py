@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Annotated, Final
 import typer
 
 from oms.admin.limits_and_fees import lowest_limit
-from oms.admin.missing_prices import configured_warnings
 from oms.admin.samples import GUEST, coins_config, demo_config
 from oms.admin.short_sales import configured_collateral_note
 from oms.cli import (
@@ -316,8 +315,6 @@ def _up(
             print(units)
         if note := configured_collateral_note(config):
             print(note)
-        for warning in configured_warnings(config):
-            print(warning)
         _keep_history(venue, is_wanted=keeps_history)
         if config_file is None:
             _keep_logins(venue, config, has_robots=has_robots)

@@ -189,8 +189,8 @@ def check_refusals(upgrade):
     pids = upgrade.venue.pids()
     for words, code in ("cluster restart", 1), ("cluster health", 4), ("up", 1):
         error = " ".join(upgrade.oms(NEW, *words.split(), code=code).split())
-        (named,) = re.findall(r"((?:\w+, )+\w+): [\w. ]+ cannot run beside", error)
-        assert set(named.split(", ")) == set(pids)
+        named = re.findall(r"((?:\w+, )*\w+): [\w. ]+ cannot run beside", error)
+        assert set(", ".join(named).split(", ")) == set(pids)
         assert "stop every process" in error
     assert "cannot run beside" in upgrade.oms(NEW, "report", "orders", code=1)
     assert upgrade.venue.pids() == pids

@@ -7,7 +7,6 @@ of a delisting price, which a repeat skips because its instrument is already del
 
 from typing import Annotated, Final
 
-from oms.admin.closed_day import closed_day_notes
 from oms.admin.common_fields import Symbol
 from oms.admin.defined.money import Posted
 from oms.admin.fields import described
@@ -83,7 +82,7 @@ class Dividend(Operation[Posted], frozen=True, kw_only=True):
             raise wrong("invalid amount", "a dividend must be above 0", "amount")
         sentence = f"paid a dividend of {per_share_text(amount, money)} per share of {self.symbol}"
         command = ac.PayDividend(*UNSIGNED, one.instrument_id, amount, self.key)
-        return Plan([Step([command], sentence)], Posted(notes=closed_day_notes(facts.directory)))
+        return Plan([Step([command], sentence)], Posted())
 
 
 class Delist(Operation[Posted], frozen=True, kw_only=True):
@@ -136,7 +135,7 @@ class Delist(Operation[Posted], frozen=True, kw_only=True):
             self._check_plausible(price, one, money)
         sentence = f"delisted {self.symbol} at {per_share_text(price, money)} per share"
         command = ac.Delist(*UNSIGNED, one.instrument_id, price, self.key)
-        return Plan([Step([command], sentence)], Posted(notes=closed_day_notes(facts.directory)))
+        return Plan([Step([command], sentence)], Posted())
 
     def _check_plausible(
         self, price: int, one: views.InstrumentView, money: views.CurrencyView

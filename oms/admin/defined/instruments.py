@@ -14,7 +14,7 @@ from oms.admin.fields import U32_MAX, described, nothing_named
 from oms.admin.instruments import UNSIGNED, add_instrument, set_table
 from oms.admin.invalid import usable, wrong
 from oms.admin.limits_and_fees import smallest_units
-from oms.admin.missing_prices import collar_warnings
+from oms.admin.missing_prices import check_collar
 from oms.admin.missing_protections import SAMPLE_SIZE, instrument_notes
 from oms.admin.names import BLANKS, price_of, quantity_of
 from oms.admin.new_names import check_new_name
@@ -173,7 +173,7 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
         collar = command.price_collar_bps or command.price_collar_ticks
         notes += _unit_notes(self.symbol, self.decimals)
         notes += instrument_notes(self.symbol, others, has_collar=bool(collar))
-        notes += collar_warnings(self.symbol, collar=collar, price=command.reference_price)
+        check_collar(self.symbol, "reference_price", collar=collar, price=command.reference_price)
         state = f"its phase is {phase.name}"
         if phase is Phase.CONTINUOUS:
             is_open = directory.is_day_open
@@ -257,7 +257,8 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
             market_collar_ticks=market_ticks,
         )
         price = now.last_price or command.reference_price
-        notes = collar_warnings(self.symbol, collar=price_bps or price_ticks, price=price)
+        check_collar(self.symbol, "reference_price", collar=price_bps or price_ticks, price=price)
+        notes: tuple[str, ...] = ()
         if reference is not None and now.last_price not in (0, command.reference_price):
             note = (
                 f"{self.symbol} has a last price, which the collars use instead of the reference"
@@ -328,12 +329,13 @@ class SetLastPrice(Operation[Result], frozen=True, kw_only=True):
         now = facts.names.instrument(self.symbol)
         facts.names.require_rules(RULES_SET_PRICE_COMMAND)
         command = ac.SetLastPrice(*UNSIGNED, now.instrument_id, price_of(self.price, now, "price"))
-        notes = collar_warnings(
+        check_collar(
             self.symbol,
+            "price",
             collar=now.price_collar_bps or now.price_collar_ticks,
             price=command.last_price or now.reference_price,
         )
-        return one_step(f"{self.symbol}: the last price is {self.price}", command, notes=notes)
+        return one_step(f"{self.symbol}: the last price is {self.price}", command)
 
 
 class SetTickTable(Operation[Result], frozen=True, kw_only=True):

@@ -15,15 +15,15 @@ from oms.admin.defined.users import (
     NewName,
     Password,
     UserAdded,
+    check_disconnect,
     check_new_user,
-    disconnect_notes,
     user_steps,
 )
 from oms.admin.fields import I64_MAX, described
 from oms.admin.genesis import add_account
 from oms.admin.instruments import UNSIGNED, ascii_name
 from oms.admin.invalid import of_item, usable, wrong
-from oms.admin.missing_prices import deposit_warnings
+from oms.admin.missing_prices import check_costs
 from oms.admin.missing_protections import account_notes, compared_accounts
 from oms.admin.names import BLANKS, Names, quantity_of
 from oms.admin.new_names import account_names, check_new_name, default_account_name, likely_accounts
@@ -323,9 +323,9 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
         )  # fmt: skip
         notes += of_account.details.notes
         if self.cancel_on_disconnect:
-            notes += disconnect_notes(steps, user)
+            check_disconnect(steps, user)
         commands = (command for step in steps for command in step.commands)
-        notes += deposit_warnings(firm, commands, facts.directory.day_limit_defaults.max_day_loss)
+        check_costs(firm, commands, facts.directory.day_limit_defaults.max_day_loss, "shares")
         added = TraderAdded(
             user_id=counts_of(facts.directory).users + 1,
             user=user,

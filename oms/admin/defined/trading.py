@@ -7,7 +7,6 @@ from typing import Annotated, Final
 from msgspec import Meta
 
 from oms.admin import halt_notes
-from oms.admin.closed_day import closed_day_notes
 from oms.admin.common_fields import Symbol
 from oms.admin.defined.money import Key, Posted
 from oms.admin.fields import NOT_REPORTED, U32_MAX, described, nothing_named
@@ -245,7 +244,7 @@ class Split(Operation[Posted], frozen=True, kw_only=True):
         one = facts.names.instrument(self.symbol).instrument_id
         command = ac.SplitShares(*UNSIGNED, one, new, old, self.key)
         step = Step([command], f"split {self.symbol} {new}:{old}")
-        return Plan([step], Posted(notes=closed_day_notes(facts.directory)))
+        return Plan([step], Posted())
 
 
 StaticBand = Annotated[

@@ -126,8 +126,9 @@ class AddUser(Operation[UserAdded], frozen=True, kw_only=True):
             grant = _grant(names, user_id, 0, ROLES[self.role])
             steps.append(Step([grant], f"{name} has the role {self.role}"))
         generated = facts.prepared.secret if self.password is None else None
-        notes = disconnect_notes(steps, name) if self.cancel_on_disconnect else ()
-        return Plan(steps, UserAdded(user_id=user_id, user=name, password=generated, notes=notes))
+        if self.cancel_on_disconnect:
+            check_disconnect(steps, name)
+        return Plan(steps, UserAdded(user_id=user_id, user=name, password=generated))
 
     def _participant_id(self, names: Names, accounts: Sequence[views.FirmView]) -> int:
         if not accounts and self.role is None:
@@ -206,19 +207,18 @@ def user_steps(
     return steps
 
 
-def disconnect_notes(steps: Sequence[Step], name: str) -> tuple[str, ...]:
-    """Warn if cancel on disconnect was requested, but none of the new sessions can store it."""
+def check_disconnect(steps: Sequence[Step], name: str) -> None:
+    """Reject cancel on disconnect if none of the new sessions can store it."""
     commands = (command for step in steps for command in step.commands)
-    if any(
+    if not any(
         isinstance(one, ac.OpenSession) and one.options & SessionOption.CANCEL_ON_DISCONNECT
         for one in commands
     ):
-        return ()
-    warning = (
-        f"warning: cancel on disconnect has no effect, because {name} has no OUCH or FIX session;"
-        " state it for each session that you add later"
-    )
-    return (warning,)
+        raise wrong(
+            f"cancel on disconnect would have no effect for {name}",
+            "the user gets no OUCH or FIX session; state it for each session that you add later",
+            "cancel_on_disconnect",
+        )
 
 
 class Grant(Operation[Result], frozen=True, kw_only=True):

@@ -19,7 +19,6 @@ from oms.admin.defined.members import AddTrader
 from oms.admin.importing.checking import RowChecker
 from oms.admin.importing.password_file import Entry, import_id, new_password
 from oms.admin.importing.sheet import Problem, Sheet
-from oms.admin.missing_prices import deposit_warnings
 from oms.admin.missing_protections import account_notes, compared_accounts
 from oms.admin.names import BLANKS
 from oms.admin.new_names import account_names, numbered_accounts, preferred_accounts
@@ -269,9 +268,6 @@ class ImportPlan:
         is_given = all(work.trader.short_collateral is not None for work in pending)
         given = ["short_collateral"] if is_given else []
         yield from account_notes("an imported account", directory, others, given=given)
-        commands = (command for work in pending for command in work.commands)
-        max_day_loss = directory.day_limit_defaults.max_day_loss
-        yield from deposit_warnings("imported accounts", commands, max_day_loss)
 
     def _row_of_totals(self) -> Iterator[Problem]:
         """Recognize a total by its amount, because its label can be in any language."""

@@ -7,7 +7,6 @@ from typing import Annotated
 import typer
 
 from oms.admin.limits_and_fees import lowest_limit
-from oms.admin.missing_prices import configured_warnings
 from oms.admin.short_sales import configured_collateral_note
 from oms.cli.cluster import deploy_script, script
 from oms.cli.node_count import warn_if_even
@@ -122,7 +121,6 @@ def init(
         wanted = load(config, VenueConfig)
         cluster = make_site(out, wanted, *placed)
         notes = [lowest_limit(wanted), configured_collateral_note(wanted)]
-        notes += configured_warnings(wanted)
     allow_administration(out, cluster, allowed)
     print(f"created the directories of cluster {cluster.cluster_id} in {out}")
     warn_if_even(len(cluster.nodes))

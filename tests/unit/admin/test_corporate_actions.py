@@ -12,7 +12,6 @@ from oms.errors import CommandRejected, InvalidArgument
 from oms.lab import Market
 from oms.messages.enums import Phase
 from oms.messages.reasons import RejectReason
-from tests.support.older_rules import begin_with_rules
 
 SYMBOL = "XYZ"
 UNIT = 10_000
@@ -262,28 +261,6 @@ def test_the_result_counts_the_lowered_and_canceled_orders():
     paid = desk.admin.dividend(SYMBOL, "0.485", key=1)
     assert paid.notes[1:] == ("2 orders were lowered, and 1 order was canceled",)
     assert desk.admin.delist(SYMBOL, price="55", key=2).notes[1:] == ("3 orders were canceled",)
-
-
-@pytest.mark.parametrize(
-    ("has_order", "is_day_open", "rules"),
-    [(True, False, 11), (False, False, 11), (True, True, 11), (True, False, 12)],
-)
-def test_only_a_change_of_orders_between_two_days_prints_a_warning(
-    has_order, is_day_open, rules, monkeypatch
-):
-    begin_with_rules(monkeypatch, rules)
-    desk = Desk(shares=100)
-    if has_order:
-        desk.enter(desk.me, "BUY", 10, "49.00", lives_s=30 * 86_400)
-    desk.admin.end_day()
-    if is_day_open:
-        desk.admin.start_day()
-        desk.halt()
-    dividend = "dividend", SYMBOL, "1", "--key", 1
-    for words in dividend, ("split", SYMBOL, "2:1"), ("delist", SYMBOL, "--price", 9, "--key", 2):
-        has_warning = "warning: no trading day is open" in desk.market.admin(*words)
-        assert has_warning == (has_order and not is_day_open and rules == 11), words
-    assert "warning" not in desk.market.admin(*dividend)
 
 
 def test_an_instrument_that_is_halted_between_two_days_starts_the_day_halted():

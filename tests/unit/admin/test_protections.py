@@ -1,15 +1,16 @@
 """Later sessions inherit their user's controls, and a missing protection is reported."""
 
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
 
-from oms.admin.missing_prices import configured_warnings
+from oms.admin.missing_prices import check_configured_prices
 from oms.cli.cluster.endless_states import endless_auctions
 from oms.cli.cluster.warning_checks import gather_warnings
 from oms.cli.gateway_add import open_sessions
-from oms.config import UserConfig, VenueConfig, load
+from oms.config import RiskConfig, SettingsError, UserConfig, VenueConfig, load
 from oms.config.fix import FixConfig, FixSessionConfig
 from oms.config.venue_kind import RESET_FILE
 from oms.lab import Market
@@ -20,6 +21,7 @@ from oms.reference.engine import Engine as ReferenceEngine
 from oms.timetable.timetable_file import suspension
 from tests.unit.admin.import_venue import GATEWAYS, ImportVenue, quick_hashes  # noqa: F401
 from tests.unit.admin.test_first_user import TEMPLATE
+from tests.unit.admin.test_trader_import import errors
 
 CONFIG = load(TEMPLATE, VenueConfig)
 TOM = UserConfig("TOM", "YOUR FIRM", "WORD", ["HOUS"])
@@ -78,8 +80,9 @@ def test_a_new_instrument_names_what_it_lacks(phase):
 
 
 def test_a_new_account_names_what_it_lacks(tmp_path):
-    venue = ImportVenue(CONFIG)
+    venue = ImportVenue(replace(CONFIG, risk=RiskConfig()))
     admin = venue.admin
+    admin.set_limits("HOUS", max_order_qty=10_000, max_order_value=500_000, long_limit=100_000)
     admin.set_fees(1, to="HOUS", taker=1)
     admin.assign_fees("HOUS", 1)
     admin.set_risk(account="HOUS", order_rate=5, max_day_loss=9)
@@ -93,38 +96,47 @@ def test_a_new_account_names_what_it_lacks(tmp_path):
     assert [word for word in expected if word in note] == ["order-value", "self-", "fees"]
 
 
-def test_a_collar_without_a_price_causes_a_warning():
+def test_a_collar_requires_a_price():
     admin = ImportVenue(CONFIG).admin
-    warning = admin.add_instrument("NEW", price_collar_bps=100).notes
-    assert "collar of NEW has no effect" in warning[0]
-    assert admin.set_instrument("NEW", price_collar_ticks=5).notes == warning
-    assert admin.set_last_price("NEW", 10).notes == ()
-    assert admin.set_last_price("NEW", 0).notes == warning
-    assert admin.set_instrument("NEW", reference_price=10).notes == ()
+    rejected = partial(pytest.raises, SettingsError, match="collar of NEW requires a price")
+    with rejected():
+        admin.add_instrument("NEW", price_collar_bps=100)
+    admin.add_instrument("NEW")
+    with rejected():
+        admin.set_instrument("NEW", price_collar_ticks=5)
+    admin.set_last_price("NEW", 10)
+    admin.set_instrument("NEW", price_collar_ticks=5)
+    with rejected():
+        admin.set_last_price("NEW", 0)
 
 
-def test_shares_without_a_cost_cause_a_warning_under_a_loss_limit():
-    admin = ImportVenue(CONFIG).admin
+def test_a_loss_limit_requires_the_cost_of_shares(tmp_path):
+    venue = ImportVenue(CONFIG)
+    admin, rejected = venue.admin, partial(pytest.raises, SettingsError, match="require a cost")
     admin.set_risk(account="default", day_loss_from_close=False)
-    assert admin.deposit_shares("HOUS", "ABC", 10).notes == ()
-    warning = admin.set_risk(account="HOUS", max_day_loss=5_000).notes
-    assert "shares of HOUS have no cost" in warning[0]
-    assert admin.deposit_shares("HOUS", "ABC", 10).notes == warning
-    assert admin.deposit_shares("HOUS", "ABC", -20).notes == ()
-    assert admin.deposit_shares("HOUS", "ABC", 10, cost=1_000).notes == ()
+    admin.deposit_shares("HOUS", "ABC", 10)
+    (warning,) = admin.set_risk(account="HOUS", max_day_loss=5_000).notes
+    assert "shares of HOUS have no cost" in warning
+    with rejected():
+        admin.deposit_shares("HOUS", "ABC", 10)
+    admin.deposit_shares("HOUS", "ABC", -10)
+    admin.deposit_shares("HOUS", "ABC", 10, cost=1_000)
     admin.set_risk(account="default", max_day_loss=5_000)
     admin.add_instrument("NEW")
-    assert "no cost" in admin.add_trader("TOM", shares={"NEW": 1}).notes[-1]
-    assert "no cost" not in admin.add_trader("LENA", shares={"ABC": 1}).notes[-1]
+    with rejected():
+        admin.add_trader("TOM", shares={"NEW": 1})
+    assert "require a cost" in errors(venue, tmp_path, "name,shares\nTOM,NEW=1\n")
+    admin.add_trader("LENA", shares={"ABC": 1})
 
 
-def test_a_configuration_without_a_price_causes_both_warnings():
+def test_a_configuration_requires_the_prices_of_its_controls():
     config = replace(CONFIG, accounts=[replace(CONFIG.accounts[0], all_shares=1, max_day_loss="5")])
-    assert configured_warnings(config) == []
-    unpriced = [replace(CONFIG.instruments[0], reference_price="0")]
-    collar, cost = configured_warnings(replace(config, instruments=unpriced))
-    assert "collar of ABC has no effect" in collar
-    assert "shares of HOUS have no cost" in cost
+    check_configured_prices(config)
+    unpriced = replace(CONFIG.instruments[0], reference_price="0")
+    for collar, cause in (100, "ABC: a price collar"), (0, "HOUS: initial shares"):
+        instruments = [replace(unpriced, price_collar_bps=collar)]
+        with pytest.raises(SettingsError, match=cause):
+            check_configured_prices(replace(config, instruments=instruments))
 
 
 def test_bands_keep_an_omitted_duration():
@@ -206,13 +218,11 @@ def test_health_warns_of_a_production_day_that_does_not_end(tmp_path):
     assert not warns_at(100)
 
 
-def test_cancel_on_disconnect_without_a_session_for_it_causes_a_warning():
+def test_cancel_on_disconnect_without_a_session_for_it_is_rejected():
     admin = ImportVenue(replace(CONFIG, users=[TOM]), gateways=GATEWAYS[1:]).admin
-    notes = {
-        "MARKETMAKER": admin.add_user("MARKETMAKER", accounts=["HOUS"], cancel_on_disconnect=True),
-        "LONGTRADER": admin.add_trader("LONGTRADER", cancel_on_disconnect=True),
-        "SHORT": admin.add_user("SHORT", accounts=["HOUS"], cancel_on_disconnect=True),
-        "WITHOUTIT": admin.add_user("WITHOUTIT", accounts=["HOUS"]),
-    }
-    warned = [name for name, added in notes.items() if "on disconnect" in " ".join(added.notes)]
-    assert warned == ["MARKETMAKER", "LONGTRADER"]
+    with pytest.raises(SettingsError, match="no effect for MARKETMAKER"):
+        admin.add_user("MARKETMAKER", accounts=["HOUS"], cancel_on_disconnect=True)
+    with pytest.raises(SettingsError, match="no effect for LONGTRADER"):
+        admin.add_trader("LONGTRADER", cancel_on_disconnect=True)
+    admin.add_user("SHORT", accounts=["HOUS"], cancel_on_disconnect=True)
+    admin.add_user("WITHOUTIT", accounts=["HOUS"])

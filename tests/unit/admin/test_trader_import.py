@@ -145,7 +145,7 @@ def test_a_second_run_does_not_undo_later_changes(tmp_path):
 
 def test_nobody_is_paid_twice_if_the_passwords_are_lost(tmp_path):
     venue = ImportVenue()
-    interrupt(venue, tmp_path, after=17)
+    interrupt(venue, tmp_path, after=19)
     assert venue.admin.account("NORA").cash == 100_0000
     assert "user NORA already exists" in errors(venue, tmp_path, THREE, out="other.csv")
 
