@@ -12,11 +12,12 @@ from pathlib import Path
 from typing import Final
 
 from oms.config import TLS_RELOAD_FAILED, GatewaySettings, SettingsError
+from oms.config.tls import READ, require_protection, with_issued_certificate
 from oms.datafiles.limits import BeyondLimit, read_document
 from oms.errors import InvalidConfiguration
 from oms.runtime.process_log import Log
 
-_LOOPBACK: Final = ("127.", "localhost:", "[::1]:", "::1:")
+_CANNOT_START: Final = "cannot start the gateway"
 _PLAIN: Final = {"WRONG_VERSION_NUMBER", "HTTP_REQUEST", "UNKNOWN_PROTOCOL", "RECORD_LAYER_FAILURE"}
 
 
@@ -148,17 +149,12 @@ def _logging_failed_handshakes(log: Log) -> type[ssl.SSLObject]:
 
 
 def certificate_of(
-    settings: GatewaySettings, log: Log, *, is_needed: bool, key_types: Sequence[str] = ()
+    settings: GatewaySettings, log: Log, *, key_types: Sequence[str] = ()
 ) -> Certificate | None:
-    """None: no TLS, which `is_needed` allows on loopback only. Raises: SettingsError."""
-    if settings.tls_certificate:
-        return Certificate(settings, log, key_types)
-    if not is_needed or settings.listen.lower().startswith(_LOOPBACK):
-        return None
-    raise _error(
-        f"listening on {settings.listen} without TLS would expose passwords to the network",
-        "set tls_certificate and tls_key (PEM files), or listen on 127.0.0.1",
-    )
+    """Return None if the gateway may listen without TLS. Raises: SettingsError."""
+    settings = with_issued_certificate(settings)
+    require_protection(settings, _CANNOT_START)
+    return Certificate(settings, log, key_types) if settings.tls_certificate else None
 
 
 def _key_type(pem: bytes) -> str:
@@ -187,6 +183,4 @@ def _valid_until_s(pem: bytes) -> float | None:
 
 
 def _error(why: str, do: str) -> SettingsError:
-    return InvalidConfiguration(
-        what="cannot start the gateway", why=why, do=do, read="docs/security.md, TLS"
-    )
+    return InvalidConfiguration(what=_CANNOT_START, why=why, do=do, read=READ)

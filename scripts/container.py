@@ -1,9 +1,10 @@
 """What a container of the Containerfile runs: a test venue at fixed ports, until it is stopped.
 
 The arguments are the container's own directory, the venue's configuration file, and optionally a
-directory that may contain `certificate.pem` and `key.pem` for HTTP and gRPC. Without those files,
+directory that may contain `certificate.pem` and `key.pem` for the gateways. Without those files,
 the venue makes a certificate for `localhost`, `quorate` and the container's name, and clients trust
 `certificate.pem` in the first directory. Users who have a role can administer the venue by HTTP.
+With QUORATE_PRIVATE_NETWORK=1, the OUCH and FIX gateways do not use TLS.
 """
 
 import contextlib
@@ -21,9 +22,12 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from oms.config import SettingsError, VenueConfig, load
-from oms.datadir.folder import load_gateway, to_toml
+from oms.config.fix_file import read_fix_settings
+from oms.config.tls import PRIVATE_NETWORK_FILE
+from oms.datadir.folder import load_gateway, speaks_fix, to_toml
 from oms.datadir.processes import TIMETABLE
 from oms.errors import InvalidConfiguration
+from oms.local.gateway_files import API_PROTOCOLS
 from oms.local.venue import LocalVenue
 from oms.runtime.atomic_files import write_whole
 
@@ -100,6 +104,10 @@ def make_venue(home: Path, config_file: Path, tls: Path | None = None) -> LocalV
     if not (home / CERTIFICATE).exists():
         make_certificate(home / CERTIFICATE, home / KEY)
     source = home if tls is None or mounted_names is None else tls
+    is_private = os.environ.get("QUORATE_PRIVATE_NETWORK") == "1"
+    (data / PRIVATE_NETWORK_FILE).unlink(missing_ok=True)
+    if is_private:
+        write_whole(data / PRIVATE_NETWORK_FILE, "")
     for gateway in venue.folder.venue.gateways:
         settings = load_gateway(venue.folder, gateway.name)
         # A certificate elsewhere was configured by the user, and stays.
@@ -107,11 +115,13 @@ def make_venue(home: Path, config_file: Path, tls: Path | None = None) -> LocalV
             home,
             tls,
         }
-        if gateway.protocol in {"http", "grpc"} and is_ours:
+        has_other = speaks_fix(gateway.protocol) and read_fix_settings(data).tls
+        needs_ours = gateway.protocol in API_PROTOCOLS or not (is_private or has_other)
+        if is_ours:
             settings = msgspec.structs.replace(
                 settings,
-                tls_certificate=str(source / CERTIFICATE),
-                tls_key=str(source / KEY),
+                tls_certificate=str(source / CERTIFICATE) if needs_ours else "",
+                tls_key=str(source / KEY) if needs_ours else "",
                 hosts=list(dict.fromkeys([*settings.hosts, *NAMES, *(mounted_names or ())])),
             )
             write_whole(venue.folder.gateway_settings(gateway.name), to_toml(settings))

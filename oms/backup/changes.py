@@ -59,7 +59,7 @@ def _of_each_layout(backup: Verified, gateways: Sequence[str]) -> Iterator[str]:
     if lacking := [name for name in gateways if not (settings / f"{name}.toml").exists()]:
         yield (
             f"warning: the backup has no settings for {', '.join(lacking)}; the defaults apply,"
-            " including the CompID and no TLS"
+            " including the CompID and an issued TLS certificate"
         )
     moved = []
     for name in (*backup.kept.nodes, *gateways):

@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.chaos.relay import Doors, Relay, Relays, Way
+from oms.config.tls import PRIVATE_NETWORK_FILE
 from oms.datadir.folder import HOST, VENUE_FILE
 from oms.local.venue import LocalVenue
 from oms.runtime.atomic_files import write_whole
@@ -137,6 +138,7 @@ class Networks(Doors):
         files += [folder.gateway_settings(gateway.name) for gateway in folder.venue.gateways]
         for file in files:
             readdress(file, hosts)
+        write_whole(folder.path / PRIVATE_NETWORK_FILE, "")  # No packet leaves these namespaces.
         venue.reopen()
 
     def _moved_address(self, name: str, address: str) -> str:

@@ -22,6 +22,7 @@ from oms.cli.progress import progress
 from oms.cli.replay_venue import final_nodes, kept_venue, replay_past
 from oms.cli.texts import say
 from oms.client.errors import ClientError
+from oms.client.outside import read_trust
 from oms.client.reject_codes import reject_text
 from oms.config import SettingsError, VenueConfig
 from oms.datadir.gateway_kinds import new_venues_others
@@ -36,7 +37,7 @@ from oms.replay.report import ReplayResult
 from oms.replay.rescaling import BELOW_A_LOT, FAR_ORDERS, with_increments
 from oms.replay.runner import Login
 from oms.replay.scaling import INFERRED, Increments, stated_increments
-from oms.runtime.addresses import split_address
+from oms.runtime.addresses import is_loopback, split_address
 from oms.wire.errors import ProtocolError
 
 EXIT_DIFFERENT: Final = 1
@@ -123,6 +124,14 @@ def replay_verb(
     password: Annotated[
         list[str] | None, typer.Option(help="Password for --venue. Repeat it for each --user.")
     ] = None,
+    tls: Annotated[
+        Path | None,
+        typer.Option(
+            metavar="CA.pem",
+            help="Connect to --venue with TLS, and trust the certificates in this file. An address"
+            " beyond loopback requires this option or --private-network.",
+        ),
+    ] = None,
     firm: Annotated[
         list[str] | None,
         typer.Option(
@@ -180,6 +189,9 @@ def replay_verb(
     dry_run: Annotated[
         bool, typer.Option("--dry-run", help="Print what would be sent, without starting a venue.")
     ] = False,
+    is_private: Annotated[
+        bool, typer.Option("--private-network", help="Allow any address for --venue without TLS.")
+    ] = False,
     as_json: Json = False,
 ) -> None:
     """Replay recorded order flow through a venue.
@@ -189,7 +201,9 @@ def replay_verb(
 
     Example: oms replay --synthetic 1
     """
-    target = parse_target(venue, user or [], password or [], firm or [], data)
+    target = parse_target(
+        venue, user or [], password or [], firm or [], data, tls=tls, is_private=is_private
+    )
     source = Source(file, synthetic, levels, trades, orderbook, queue, stated_increments(lot=lot))
     pace = Pace(repeat, sessions, speed)
     code = replay(source, target, pace, symbol=symbol, as_json=as_json, is_dry_run=dry_run)
@@ -254,8 +268,13 @@ def parse_target(
     passwords: Sequence[str],
     firms: Sequence[str],
     data: Path | None = None,
+    *,
+    tls: Path | None = None,
+    is_private: bool = False,
 ) -> Target:
     if venue is None:
+        if tls or is_private:
+            raise _usage("--tls and --private-network require --venue")
         if users or passwords or firms:
             raise _usage("--user, --password and --firm require --venue")
         return Target(None, [], [], data)
@@ -266,7 +285,16 @@ def parse_target(
         raise _usage(f"--venue must have the form HOST:PORT, not {venue!r}")
     if not users or len(users) != len(passwords):
         raise _usage("--venue requires --user, and one --password for each --user")
-    logins = [Login(user, word) for user, word in zip(users, passwords, strict=True)]
+    if not (tls or is_private or is_loopback(host)):
+        raise _usage(
+            f"the passwords would reach {host} in clear text; add --tls with the venue's ca.pem,"
+            " or --private-network"
+        )
+    try:
+        trust = read_trust(tls)
+    except OSError as error:
+        raise _usage(f"--tls must name a file with PEM certificates: {tls}: {error}") from error
+    logins = [Login(user, word, trust) for user, word in zip(users, passwords, strict=True)]
     for user, word in zip(users, passwords, strict=True):
         _check_text("--user", user, SOUP_USER_BYTES)
         _check_text("--password", word, SOUP_PASSWORD_BYTES)

@@ -25,6 +25,7 @@ from oms.cli import (
     up_service,
     up_symbols,
 )
+from oms.cli.cluster import gateway_tls
 from oms.cli.cluster.certificates import certificate_complaints
 from oms.cli.node_count import warn_if_even
 from oms.cli.options import KeepsCredentials
@@ -94,7 +95,7 @@ def up(
         typer.Option(
             metavar="HOST:PORT",
             help="The address of the OUCH gateway, which is saved for later starts. 0.0.0.0:9000"
-            " accepts clients on other hosts (default: a free port on 127.0.0.1).",
+            " accepts clients on other hosts, with TLS (default: a free port on 127.0.0.1).",
         ),
     ] = None,
     fix_listen: Annotated[
@@ -175,6 +176,7 @@ def up(
             " The setting is saved; `oms gateway administration` changes it.",
         ),
     ] = False,
+    is_private: gateway_tls.PrivateNetwork = False,
     pins: pin.Pin = None,
     robots: Annotated[
         bool,
@@ -241,7 +243,7 @@ def up(
     _up(
         data, config, nodes, places, past_hours=past, keeps_history=projector,
         administers=administers, sample=sample, past_paths=past_paths or (), pins=pins,
-        has_robots=robots, symbols=symbols,
+        has_robots=robots, symbols=symbols, is_private=is_private, is_restored=backup is not None,
     )  # fmt: skip
     if robots and LocalVenue.open(data).settings_of(ROBOTS).exists():
         print("--robots is not needed, because this venue runs its own simulated traders")
@@ -255,6 +257,7 @@ def _up(
     data: Path, config_file: Path | None, node_count: int, listen: Mapping[str, str], *,
     past_hours: int, keeps_history: bool | None, administers: bool, sample: Sample | None,
     past_paths: Sequence[str], pins: bool | None, has_robots: bool, symbols: Sequence[str],
+    is_private: bool, is_restored: bool,
 ) -> None:  # fmt: skip
     """Make the venue if there is none, and start its processes. `listen`: addresses of the first
     gateways by protocol. Raises: SettingsError.
@@ -265,8 +268,11 @@ def _up(
         with contextlib.closing(venue):
             running = releases.of_this_host(venue, venue.statuses(releases.ANSWER_S))
         require_no_old_process(running, "nothing was started")
-        if listen or keeps_history is False:  # These options can stop a process.
+        if listen or is_private or keeps_history is False:  # These options can stop a process.
             up_service.require_root(venue.folder.path, "nothing was changed")
+        if is_private or is_restored:
+            gateway_tls.prepare(venue.folder, is_private=is_private)
+        gateway_tls.require_protection(venue.folder, "nothing was started", moves=listen)
         pin.before_start(venue, pins=pins)
         if config_file is not None:
             print(
@@ -282,6 +288,7 @@ def _up(
             _allow_administration(venue)
         moved = listening.move(venue.folder, listen)
         if moved:
+            gateway_tls.protect(venue.folder, moved)
             up_service.stop(venue, moved)  # they start again at the new address
         _keep_history(venue, is_wanted=keeps_history)
         if paper_mark.read(data):  # Release 0.38.0 created paper venues without a schedule.
@@ -310,6 +317,7 @@ def _up(
             paper_days.install(data)
         print(f"created a venue in {data}: cluster {venue.folder.venue.cluster_id}")
         pin.save(venue.folder, reservation)
+        gateway_tls.prepare(venue.folder, is_private=is_private)
         warn_if_even(node_count)
         if units := lowest_limit(config):
             print(units)
@@ -480,8 +488,7 @@ def _show(venue: LocalVenue) -> None:
         one.name for one in others if not settings_in_force(venue.folder, one.name).tls_certificate
     ]
     if plain:
-        print(f"warning: connections to {', '.join(plain)} are not encrypted, including passwords")
-        print(with_full_paths("use a trusted network, or enable TLS; see docs/security.md"))
+        print(f"the network is declared private, so {', '.join(plain)} accept clients without TLS")
     for lost in loss_findings([status for status in statuses.values() if status is not None]):
         print(f"warning: {lost}; {with_full_paths(lost.remedy)}")
     for name, complaint in certificate_complaints(venue.folder).items():

@@ -25,7 +25,7 @@ from oms.cli.up import SAMPLE_SEED
 from oms.client.errors import ClientError
 from oms.config import RobotsConfig, SettingsError, UserConfig, load, read_utf8
 from oms.datadir import control_on_demand, paper_mark, reserved_cores
-from oms.datadir.folder import load_gateway
+from oms.datadir.folder import settings_in_force
 from oms.datadir.processes import ROBOTS
 from oms.datadir.saved_passwords import LOGINS_FILE, NEW_PASSWORDS_FILE, passwords_after_restore
 from oms.errors import InvalidConfiguration
@@ -98,12 +98,12 @@ def read_settings(settings: Path) -> RobotsConfig:
     return msgspec.structs.replace(config, users=users)
 
 
-def _trust_gateways(venue: LocalVenue) -> ssl.SSLContext | None:
-    """A TLS context for the gateways' certificates, for any host name; None: they use no TLS."""
+def _trust_gateways(venue: LocalVenue) -> ssl.SSLContext | bool:
+    """A TLS context for this host's gateways, for any host name; False: they use no TLS."""
     gateways = [one.name for one in venue.folder.venue.gateways if one.protocol == "binary"]
-    files = {load_gateway(venue.folder, name).tls_certificate for name in gateways}
+    files = {settings_in_force(venue.folder, name).tls_certificate for name in gateways}
     if files == {""}:
-        return None
+        return False
     context = ssl.create_default_context()
     context.check_hostname = False
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN

@@ -19,7 +19,7 @@ from oms.client.addresses import Address
 from oms.client.async_order import AsyncLink, AsyncOrder
 from oms.client.errors import ClientError, LoginRejected, SessionClosed, no_login
 from oms.client.orders import AnyEvent
-from oms.client.outside import DIAL_S, Trust, give_up_early, read_trust
+from oms.client.outside import DIAL_S, Trust, give_up_early, read_trust, require_protection
 from oms.client.recording import ConnectionRecorder, RecordedConnection
 from oms.client.requesting import CLIENT_SILENT_S, NS, TICK_S, Requesting
 from oms.client.session import CLOSED, SessionState
@@ -125,7 +125,8 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
             recorder: An object that receives a copy of all bytes sent and received, such as
                 `oms.check.history.Recorder`.
             tls: The path of a PEM file with the certificates to trust, an `ssl.SSLContext`, or True
-                to trust the system's certificates. The default is no TLS.
+                to trust the system's certificates. The default is no TLS, which only loopback
+                addresses allow. False allows any address without TLS, for a private network.
             strict_prices: Whether a plain int as a price raises ValueError, instead of being read
                 in units of 0.0001.
 
@@ -135,13 +136,15 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
         Raises:
             LoginRejected: The venue rejected the user name, password or sequence number.
             ConnectionLost: No login succeeded within `timeout_s`.
-            ValueError: An address, the user name or the password has an invalid format.
+            ValueError: An address, the user name or the password has an invalid format, or an
+                address requires `tls`.
             OSError: The PEM file cannot be read.
         """
         client = cls(
             addresses, user, password, from_seq=from_seq, reconnect=reconnect, silent_s=silent_s
         )
         client.recorder, client.session.drafts.strict_prices = recorder, strict_prices
+        require_protection(client._addresses, tls)
         client._tls = read_trust(tls)
         client._task = asyncio.create_task(client._stay_connected())
         client._task.add_done_callback(client._fail_with_task)

@@ -112,7 +112,7 @@ def no_login(timeout: float, addresses: Sequence[tuple[str, int]], why: str) -> 
     why = why or "the gateway did not respond"
     return ConnectionLost(
         f"could not log in at {places} within {timeout} s: {why}; `oms status` shows the addresses "
-        "of the OUCH gateways"
+        "of the OUCH gateways, and one that listens beyond loopback requires the argument `tls`"
     )
 
 

@@ -4,9 +4,11 @@ import select
 import socket
 import ssl
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from os import PathLike, fspath
 from typing import Final, Protocol
+
+from oms.runtime.addresses import is_loopback
 
 Trust = ssl.SSLContext | str | PathLike[str] | bool | None
 UNREAD_S_MAX: Final = 0.05  # The orders of a burst do not each pay for a read.
@@ -19,6 +21,17 @@ def give_up_early(connection: socket.socket, *, has_others: bool) -> None:
     """End a connection whose other machine is off after UNHEARD_MS, not after minutes."""
     if has_others and hasattr(socket, "TCP_USER_TIMEOUT"):  # Only Linux has it.
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, UNHEARD_MS)
+
+
+def require_protection(addresses: Iterable[tuple[str, int]], tls: Trust) -> None:
+    """Raises: ValueError if a password would leave this host in clear text by default."""
+    for host, _ in addresses:
+        if not tls and tls is not False and not is_loopback(host):
+            msg = (
+                f'the password would reach {host} in clear text; pass tls="ca.pem" with the'
+                " venue's certificate authority, or tls=False if the network is private"
+            )
+            raise ValueError(msg)
 
 
 def read_trust(tls: Trust) -> ssl.SSLContext | None:

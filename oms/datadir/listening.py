@@ -7,7 +7,6 @@ on this machine is refused before a file is changed.
 
 import errno
 from collections.abc import Iterable, Mapping
-from ipaddress import ip_address
 from typing import Final
 
 import msgspec
@@ -17,7 +16,7 @@ from oms.datadir.cluster_file import place
 from oms.datadir.folder import VENUE_FILE, DataFolder, load_gateway, to_toml
 from oms.datadir.ports import bind_error
 from oms.errors import InvalidArgument
-from oms.runtime.addresses import split_address
+from oms.runtime.addresses import is_loopback, split_address
 from oms.runtime.atomic_files import write_whole
 
 PORT_MAX: Final = 65_535
@@ -42,7 +41,7 @@ def reached_at(host: str) -> str:
 
 
 def is_for_others(host: str) -> bool:
-    return host != "localhost" if is_name(host) else not ip_address(host).is_loopback
+    return not is_loopback(host)
 
 
 def places(wanted: Mapping[str, str]) -> dict[str, str]:

@@ -304,7 +304,7 @@ class Market(FaultInjection):
         """
         self._check_client(user)
         client = await AsyncClient.connect(
-            ADDRESS, user, "", from_seq=from_seq, strict_prices=strict_prices
+            ADDRESS, user, "", from_seq=from_seq, strict_prices=strict_prices, tls=False
         )
         self._inform(client)
         return client

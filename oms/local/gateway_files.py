@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.config.fix import FILE_NAME as FIX_FILE
+from oms.config.tls import PRIVATE_NETWORK_FILE
 from oms.datadir.processes import TIMETABLE
 from oms.transport.keys import API_KEYS
 
@@ -25,7 +26,10 @@ _PATTERNS: Final = {
 
 def is_needed(path: str, protocols: Collection[str]) -> bool:
     """Whether a gateway of one of these protocols reads the file."""
-    return any(fnmatchcase(path, one) for name in protocols for one in _PATTERNS.get(name, ()))
+    patterns = (
+        one for name in protocols for one in (*_PATTERNS.get(name, ()), PRIVATE_NETWORK_FILE)
+    )
+    return any(fnmatchcase(path, one) for one in patterns)
 
 
 def needed_from(operators: Path, protocols: Collection[str]) -> list[str]:

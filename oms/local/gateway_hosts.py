@@ -15,7 +15,7 @@ import msgspec
 from oms.datadir.cluster_file import ClusterFile
 from oms.datadir.cluster_revision import publish_cluster
 from oms.datadir.folder import DataFolder
-from oms.local import gateway_files
+from oms.local import authority, gateway_files
 from oms.local.new_venue import write_folder
 from oms.local.site import administering_keys
 from oms.runtime.atomic_files import write_whole
@@ -114,6 +114,7 @@ def issue(
     protocols = [one.protocol for one in cluster.gateways if one.name in gateways]
     if "http" in protocols:
         keys.newest_api_keys(folder.keys)  # This creates the first secret.
+    created |= authority.issue_for_hosts(folder.path, cluster, gateways)
     shared = gateway_files.needed_from(folder.path, protocols)
     out = folder.path / STAGED / gateways[0]
     if out.exists():  # An earlier attempt has left it.

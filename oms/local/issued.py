@@ -16,6 +16,7 @@ from typing import Final
 import zmq
 
 from oms.config.fix import FILE_NAME as FIX_FILE
+from oms.config.tls import PRIVATE_NETWORK_FILE, issued_file
 from oms.datadir.cluster_file import ClusterFile, read_cluster
 from oms.datadir.folder import is_formatted, refuse_content
 from oms.datadir.privacy import make_private
@@ -92,6 +93,8 @@ def _take(issued: Path, data: Path, cluster: ClusterFile) -> str:
     (data / "keys").mkdir(mode=0o700, exist_ok=True)
     _take_secrets(issued / "keys", data / "keys", cluster)
     _take_api_secrets(issued / "keys", data / "keys")
+    for gateway in cluster.gateways:
+        _copy(issued / "keys", data / "keys", issued_file(gateway.name))
     _take_settings(issued, data)
     if read_revision(issued) >= revision:
         _copy(issued, data, CLUSTER_FILE)
@@ -178,8 +181,10 @@ def _take_api_secrets(issued: Path, own: Path) -> None:
 
 def _take_settings(issued: Path, data: Path) -> None:
     schedule, suspension = SCHEDULE_FILES
-    for name in (FIX_FILE, schedule, suspension):
+    for name in (FIX_FILE, schedule, suspension, PRIVATE_NETWORK_FILE):
         _copy(issued, data, name)
+    if not (issued / PRIVATE_NETWORK_FILE).exists():
+        (data / PRIVATE_NETWORK_FILE).unlink(missing_ok=True)
     if (issued / schedule).exists() and not (issued / suspension).exists():
         (data / suspension).unlink(missing_ok=True)
 

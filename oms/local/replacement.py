@@ -39,7 +39,7 @@ from oms.datadir.folder import (
 )
 from oms.datadir.processes import COMPANIONS
 from oms.errors import CommandRejected
-from oms.local import gateway_files, gateway_hosts
+from oms.local import authority, gateway_files, gateway_hosts
 from oms.local.gateway_hosts import NewFolder
 from oms.local.new_venue import write_folder
 from oms.local.process_folders import make_node
@@ -273,6 +273,7 @@ def replace_in_site(
         check_places(after.nodes, after.gateways, what="no node was replaced", new=[new])
     after, own, elsewhere = gateway_hosts.keys_for(after, gateways, running)
     own[keys.secret_file(name)] = pair.secret
+    own |= authority.issue_for_hosts(folder.path, after, gateways)
     elsewhere = _cluster_keys_of(after, voter) | elsewhere
     if is_begun:
         _update_folder(out, after, own)

@@ -8,7 +8,8 @@ same `cluster.toml`, and only its owner's secrets:
     SITE/g1/         cluster.toml, keys/gateway.secret; for all gateways of a machine without a node
     SITE/operator/   cluster.toml, genesis.bin, keys/admin.secret; of a test venue reset.bin
 
-Every folder also has `fix.toml`, if the configuration has keys for the FIX gateways.
+Every folder also has `fix.toml`, if the configuration has keys for the FIX gateways. The folder of
+a gateway has its TLS certificate, and the operator's has the authority (authority.py).
 
 Promises: wrong input is refused before anything is written, and all folders are written or none.
 """
@@ -41,7 +42,7 @@ from oms.datadir.cluster_revision import publish_cluster
 from oms.datadir.gateway_kinds import KINDS, Gateway
 from oms.datadir.processes import COMPANIONS
 from oms.errors import InvalidArgument
-from oms.local import gateway_files
+from oms.local import authority, gateway_files
 from oms.local.fix_files import files_of_several_hosts
 from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
 from oms.runtime.atomic_files import sync_folder, write_whole
@@ -162,6 +163,9 @@ def write_folders(site: Path, new: NewVenue, api_keys: Mapping[str, bytes]) -> N
             if file == FIX_FILE or gateway_files.is_needed(file, protocols)
         }
         write_folder(site / name, cluster, needed.get(name, {}) | shared, own)
+    for name, hosted in gateways.items():
+        for file, content in authority.issue_for_hosts(site / OPERATOR, cluster, hosted).items():
+            write_whole(site / name / "keys" / file, content)
     publish_cluster(cluster, *(site / name for name in secrets_by_folder(cluster)))
     sync_folder(site)
 

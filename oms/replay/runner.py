@@ -5,6 +5,7 @@ the orders left, which takes time but is not counted. The run ends with the last
 """
 
 import select
+import ssl
 import time
 from collections.abc import Callable, Sequence
 from typing import Final
@@ -28,6 +29,7 @@ class Login(msgspec.Struct, frozen=True):
 
     user: str
     password: str
+    tls: ssl.SSLContext | None = None
 
 
 Progress = Callable[[int], None]  # messages that were certainly processed, in all repeats
@@ -75,7 +77,7 @@ def run(
     counts = _Counts()
     try:
         for flow, login in zip(flows, logins, strict=True):
-            streams.append(SessionStream(address, login.user, login.password, flow))
+            streams.append(SessionStream(address, login.user, login.password, flow, login.tls))
             streams[-1].log_in()
         started_ns = ended_ns = time.monotonic_ns()
         done_before = 0

@@ -5,6 +5,7 @@ sent in large slices, up to REPLAY_IN_FLIGHT_MAX messages ahead.
 """
 
 import socket
+import ssl
 import time
 from bisect import bisect_right
 from collections.abc import Iterable
@@ -31,7 +32,10 @@ _NS: Final = 1_000_000_000
 class SessionStream:
     """A login and its flow."""
 
-    def __init__(self, address: tuple[str, int], user: str, password: str, flow: Flow) -> None:
+    def __init__(
+        self, address: tuple[str, int], user: str, password: str, flow: Flow,
+        tls: ssl.SSLContext | None = None,
+    ) -> None:  # fmt: skip
         self.flow = flow
         self.tally = Tally(flow, 1)
         self.marks: list[tuple[int, int]] = []  # number of messages written before each time
@@ -42,8 +46,11 @@ class SessionStream:
         self._sent_bytes = 0
         self._sent_count = 0
         self._view = memoryview(b"")
+        self._is_blocked = False  # TLS requires that the next write repeats the one that failed.
         try:
             self.socket = socket.create_connection(address, DIAL_S)
+            if tls is not None:
+                self.socket = tls.wrap_socket(self.socket, server_hostname=address[0])
         except OSError as error:
             raise ConnectionLost(f"cannot connect to {address[0]}:{address[1]}: {error}") from error
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -106,10 +113,12 @@ class SessionStream:
             return False
         try:
             sent = self.socket.send(self._view[self._sent_bytes : end])
-        except BlockingIOError:
+        except BlockingIOError, ssl.SSLWantWriteError:
+            self._is_blocked = True
             return True
         except OSError as error:
             raise ConnectionLost(str(error)) from error
+        self._is_blocked = False
         self._sent_bytes += sent
         self._sent_count = bisect_right(self._offsets, self._sent_bytes, self._sent_count) - 1
         self.marks.append((self._sent_count, now_ns))
@@ -119,7 +128,7 @@ class SessionStream:
     def read(self, now_ns: int) -> None:
         try:
             data = self.socket.recv(READ_BYTES)
-        except BlockingIOError:
+        except BlockingIOError, ssl.SSLWantReadError:
             return
         except OSError as error:
             raise ConnectionLost(str(error)) from error
@@ -130,7 +139,7 @@ class SessionStream:
         if self._connection.is_silent(now_ns):
             raise ConnectionLost("no data was received from the venue for 15 s")
         # Only between packets: the socket may have sent a part of one.
-        if self._sent_bytes == self._offsets[self._sent_count]:
+        if self._sent_bytes == self._offsets[self._sent_count] and not self._is_blocked:
             heartbeat = self._connection.tick(now_ns)
             if heartbeat:
                 self.socket.send(heartbeat)

@@ -14,9 +14,10 @@ import shlex
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import threading
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -235,13 +236,10 @@ class NameServer:
 
 
 class Wiretap:
-    """All that goes from one machine to another, as the router sees it; without what clients say to
-    the gateways at `clear`, ports whose protocols are not encrypted.
-    """
+    """All that goes from one machine to another, as the router sees it."""
 
-    def __init__(self, clear: Collection[int]) -> None:
+    def __init__(self) -> None:
         self.seen = bytearray()
-        self._clear = clear
         self._packets = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(_ANY))
         self._packets.settimeout(0.1)
         self._is_over = False
@@ -251,16 +249,23 @@ class Wiretap:
     def _listen(self) -> None:
         while not self._is_over:
             with contextlib.suppress(TimeoutError):
-                packet = self._packets.recv(1 << 16)
-                ports = packet[4 * (packet[0] & 15) :][:4]  # behind the head of IP
-                if not {int.from_bytes(ports[:2]), int.from_bytes(ports[2:])} & {*self._clear}:
-                    self.seen += packet
+                self.seen += self._packets.recv(1 << 16)
 
     def close(self) -> None:
         """Listen no longer."""
         self._is_over = True
         self._thread.join()
         self._packets.close()
+
+
+def trusting(*hosts: HostMachine) -> ssl.SSLContext:
+    """Trust the issuers of these hosts' certificates. The test's process cannot resolve names."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    for host in hosts:
+        for file in host.volume.glob("keys/tls-*.pem"):
+            context.load_verify_locations(file)
+    return context
 
 
 def give_to_user(path: Path) -> None:

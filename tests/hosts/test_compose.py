@@ -59,8 +59,9 @@ def wait_until_healthy(containers):
     containers["operator"].run(f"{SERVICES['operator']['command']} --timeout 150")
 
 
-def orders_after_one_more(gateway):
-    with Client.connect([(ADDRESSES[gateway], 9000)], "NORA", "NORTHWIND") as client:
+def orders_after_one_more(gateway, tmp_path):
+    tls = tmp_path / "volumes/operator/site/operator/ca.pem"
+    with Client.connect([(ADDRESSES[gateway], 9000)], "NORA", "NORTHWIND", tls=tls) as client:
         client.enter("ALDER", "BUY", 1, "24.00").outcome(timeout=60)
         client.settle()
         return len(client.open_orders())
@@ -73,13 +74,13 @@ def responds(name, path):
 
 def test_the_cluster_survives_a_power_cut_with_an_emptied_volume(containers, tmp_path):
     up(containers)
-    assert orders_after_one_more("g1") == 1
+    assert orders_after_one_more("g1", tmp_path) == 1
     for name in ADDRESSES:
         assert responds(name, "/livez")
         containers[name].stop(signal.SIGKILL)
     shutil.rmtree(tmp_path / "volumes/n2")
     up(containers)
-    assert orders_after_one_more("g2") == 2
+    assert orders_after_one_more("g2", tmp_path) == 2
     assert [containers[name].stop() for name in ADDRESSES] == [0] * 5
 
 
@@ -109,4 +110,4 @@ def test_keys_are_rotated_through_the_issued_directories(containers, tmp_path):
     containers["n1"].start()
     wait_until_healthy(containers)
     assert "/issued is ignored" in containers["n1"].log.read_text()
-    assert orders_after_one_more("g1") == 1
+    assert orders_after_one_more("g1", tmp_path) == 1

@@ -11,16 +11,14 @@ import pytest
 from tests.hosts.test_machines import machines  # noqa: F401  # the fixture
 from tests.hosts.test_operator_year import healthy
 from tests.life.clients import PASSWORD, write_config
-from tests.support.certificates import make_certificate
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
 DATA = "/var/lib/quorate"
 
 
 def request(venue, user, path, body=None):
-    """The certificate is for localhost, so curl uses that name for its connection to host4."""
     curl = "curl -sS --fail --retry 30 --retry-delay 1 --retry-all-errors --stderr curl.log"
-    curl += " --cacert venue.pem --connect-to ::host4: https://localhost:9443/v1/"
+    curl += " --cacert site/operator/ca.pem https://host4:9443/v1/"
     login = shlex.quote(json.dumps({"user": user, "password": PASSWORD}))
     token = json.loads(venue.operator.type(f"{curl}tokens --json {login}"))["token"]
     data = f"--json {shlex.quote(json.dumps(body))}" if body else ""
@@ -41,15 +39,8 @@ def trade_and_report(venue, quantity):
 
 def test_reports_survive_a_killed_writer_a_rebuild_and_a_power_cut(machines):  # noqa: F811
     venue, _ = machines
-    host, certificate = venue.gateways, venue.operator.root / "srv/venue.pem"
+    host = venue.gateways
     write_config(venue.operator.root / "srv/venue.toml")
-    make_certificate(certificate)
-    (host.root / "etc/venue.pem").write_bytes(certificate.read_bytes())
-    # As the manual describes, the script's first run stops at the gateway without a certificate.
-    change = f"""sed -i '/^tls_certificate/s|""|"/etc/venue.pem"|' {DATA}/h1/gateway.toml"""
-    venue.operator.typed_after["oms cluster init"] = (
-        f"! sh site/deploy.sh && ssh -n root@host4 {shlex.quote(change)}"
-    )
     host.type(f"export OMS_DATA={DATA}")
     venue.follow("Set up three hosts", options="--gateway h1=host4:9443")
     assert trade_and_report(venue, 1) == [1]

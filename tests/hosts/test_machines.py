@@ -27,7 +27,6 @@ from oms.check.log_source import choose
 from oms.config import VenueConfig
 from tests.hosts import ssh
 from tests.hosts.machines import PATIENCE_S, HostMachine, NameServer, Wiretap
-from tests.hosts.traders import FIX_PORT, OUCH_PORT
 from tests.support.booted_machine import PYTHON, SOURCE
 from tests.support.procedures import ROOT, console_blocks, is_as_shown
 
@@ -205,7 +204,7 @@ def test_three_machines_trade_whatever_breaks(
     begun_s = time.monotonic()
     config = chaos_config(1)
     write_config(venue.operator.root / "srv/venue.toml", config)
-    with contextlib.closing(Wiretap({OUCH_PORT, FIX_PORT})) as wire:
+    with contextlib.closing(Wiretap()) as wire:
         venue.follow("Set up three hosts")
         print(f"set up and healthy after {time.monotonic() - begun_s:.0f} s")
         venue.traded.mkdir()
@@ -217,6 +216,7 @@ def test_three_machines_trade_whatever_breaks(
         venue.until_traded("everything whole")
     assert b"host1" in wire.seen, "not even questions to the name server were heard"
     names_said = [one.name for one in config.users] + [one.symbol for one in config.instruments]
+    names_said += [one.password for one in config.users]
     assert not [one for one in names_said if len(one) >= NAME_MIN and one.encode() in wire.seen]
 
     with venue.broken("a process killed"):

@@ -143,6 +143,11 @@ def test_the_services_of_several_hosts_move_and_return(
         traders = Traders(operator, operator.root, "host1 host4")
         assert running() == [OLD] * 9
 
+        # The changelog's step for clients without TLS. The rollback leaves the files in place.
+        operator.type("touch site/operator/private-network")
+        for host in hosts[1:]:
+            host.type(f"touch {DATA}/private-network")
+
         for prefix, version in (NEW, installed_version()), (OLD, RELEASE):
             select(prefix)
             renew = "oms install-systemd --data {} && systemctl daemon-reload"
@@ -151,7 +156,9 @@ def test_the_services_of_several_hosts_move_and_return(
                 host.type(renew.format(DATA))
             if prefix == NEW:  # One host that has been left out stops the script at its start.
                 error = operator.type("oms cluster restart --steps > restart.sh && ! sh restart.sh")
-                assert f"{OLD}/bin/python" in error
+                assert f"{DATA}/private-network" in error
+                hosts[0].type(f"touch {DATA}/private-network")
+                assert f"{OLD}/bin/python" in operator.type("! sh restart.sh")
                 assert running() == [OLD] * 9
             hosts[0].type(renew.format(DATA))
             venue.follow("Upgrade on several hosts", "upgrades.md")

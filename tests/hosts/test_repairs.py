@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from oms.client import Client
-from tests.hosts.machines import DATA
+from tests.hosts.machines import DATA, trusting
 from tests.hosts.test_machines import machines  # noqa: F401  # the fixture
 from tests.hosts.test_operator_year import healthy
 from tests.support.procedures import ROOT
@@ -35,7 +35,7 @@ def deploy(venue):
 
 
 def orders_after_one_more(host):
-    with Client.connect([(host.address, 9000)], "NORA", "NORTHWIND") as client:
+    with Client.connect([(host.address, 9000)], "NORA", "NORTHWIND", tls=trusting(host)) as client:
         client.enter("ALDER", "BUY", 1, "24.00").outcome(timeout=60)
         client.settle()
         return len(client.open_orders())

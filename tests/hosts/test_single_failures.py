@@ -14,6 +14,7 @@ import pytest
 from oms.client import Client
 from oms.client.errors import ClientError
 from perf.delay_line import delayed
+from tests.hosts.machines import trusting
 from tests.hosts.test_machines import machines  # noqa: F401  # the fixture
 from tests.hosts.test_operator_year import healthy
 from tests.hosts.test_repairs import PAGE, deploy, pipe
@@ -33,10 +34,11 @@ class Trader:
     def trade(self, situation, hosts=None):
         venue, clients = self._venue, []
         addresses = [(host.address, 9000) for host in hosts or (venue.gateways, venue.nodes[0])]
+        tls = trusting(venue.gateways, *venue.nodes)
 
         def log_in():
             try:
-                clients.append(Client.connect(addresses, "NORA", "NORTHWIND"))
+                clients.append(Client.connect(addresses, "NORA", "NORTHWIND", tls=tls))
             except ClientError as error:
                 print(f"{situation}: {error}")
             return bool(clients)

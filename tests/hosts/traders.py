@@ -8,7 +8,9 @@ outstanding responses. Used by test_machines.py.
 
 import asyncio
 import contextlib
+import functools
 import json
+import ssl
 import sys
 import time
 from pathlib import Path
@@ -65,11 +67,18 @@ async def write(crowd: Clients, tally: Waits, folder: Path, stop: asyncio.Event)
         await asyncio.sleep(0.1)
 
 
+@functools.cache
+def trust() -> ssl.SSLContext | None:
+    """Trust the authority in the operator's directory. A venue of 0.39.0 has none."""
+    file = Path("site/operator/ca.pem")
+    return ssl.create_default_context(cafile=file) if file.exists() else None
+
+
 async def dial(door: tuple[str, int]) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
     """As a FIX engine with a second gateway should: when the other machine confirms nothing for a
     while, the connection ends.
     """
-    reader, writer = await asyncio.open_connection(*door)
+    reader, writer = await asyncio.open_connection(*door, ssl=trust())
     connection = writer.get_extra_info("socket")
     if connection is None:  # uvloop: it has ended already
         raise ConnectionResetError
@@ -89,7 +98,7 @@ async def trade(config: VenueConfig, folder: Path, hosts: list[str]) -> None:
             )
             for robot in crowd.robots
         }
-        await crowd.connect([(host, OUCH_PORT) for host in hosts], recorders)
+        await crowd.connect([(host, OUCH_PORT) for host in hosts], recorders, tls=trust() or False)
         by_fix = Gateways([(host, FIX_PORT) for host in hosts])
         crowd.connect_others("fix", by_fix, folder, clock)
         reading = asyncio.create_task(crowd.read())

@@ -59,6 +59,11 @@ token=$(curl -sS --cacert quorate.pem https://localhost:9002/v1/tokens \\
 curl -sS --cacert quorate.pem https://localhost:9002/v1/orders -H "Authorization: Bearer $token" \\
   -d '{"symbol": "ALDER", "side": "BUY", "price": "24.00", "order_qty": "100"}'
 """
+OUCH_LOGIN = """
+import sys
+from oms.client import Client
+Client.connect("localhost:9000", "NORA", "NORTHWIND", tls=sys.argv[1]).close()
+"""
 
 
 @pytest.fixture
@@ -112,13 +117,16 @@ def test_what_the_container_runs_ends_when_it_is_told_to(tmp_path):
         {start}
         cp certificate.pem quorate.pem
         {FIRST_ORDER}
+        {sys.executable} -c '{OUCH_LOGIN}' quorate.pem
         {COMMANDS[1].partition(chr(10))[2]}
         {sys.executable} -m oms.cli.main admin timetable set week.toml --data data
         before=none; {followed}
         kill -KILL $now
         before=$now; {followed}
         kill $venue; wait $venue
+        export QUORATE_PRIVATE_NETWORK=1
         {start}
+        {sys.executable} -c '{OUCH_LOGIN}' ''
         before=none; {followed}
         kill $venue; wait $venue
         ! grep -lE 'oms[.](node|cli[.]control)' /proc/[0-9]*/cmdline

@@ -123,7 +123,7 @@ class TraderProcess(LoopProcess):
             try:
                 return await WatchedClient.connect(
                     self._addresses, self.user, "SECRET", timeout_s=_CONNECT_S,
-                    recorder=self.recorder,
+                    recorder=self.recorder, tls=False,
                 )  # fmt: skip
             except ClientError as error:
                 self.world.note("no login", self.name, str(error))
@@ -246,7 +246,7 @@ class Visitor(LoopProcess):
         try:
             await WatchedClient.connect(
                 self._addresses, self.user, "SECRET", reconnect=False, timeout_s=_CONNECT_S,
-                recorder=recorder,
+                recorder=recorder, tls=False,
             )  # fmt: skip
         except ClientError as error:
             self.world.note("no visit", self.name, str(error))

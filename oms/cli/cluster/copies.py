@@ -1,10 +1,11 @@
 """The commands with which an operator copies a new node, gateway or keys to the machines."""
 
 import shlex
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from pathlib import Path
 
 from oms.cli.cluster.script import FOLDER, oms, oms_on, ssh
+from oms.config.tls import issued_file
 from oms.datadir.cluster_file import ClusterFile, HostedNode
 from oms.datadir.restored_files import RESTORED
 from oms.local.gateway_files import API_PROTOCOLS, SCHEDULE_FILES
@@ -82,6 +83,21 @@ def copies_of_api_secret(
         lines.append(ssh(host, f"chown --reference={there} {there}/{new}"))
         lines += [ssh(host, f"rm -f {there}/{name}") for name in former]
     return lines
+
+
+def copies_of_certificates(
+    staged: Path, cluster: ClusterFile, gateways: Collection[str]
+) -> list[str]:
+    """The commands that deliver certificates. A running gateway never reads a part of one."""
+    lines: list[str] = []
+    for gateway in gateways:
+        host, name, there = cluster.hosts[gateway], issued_file(gateway), f"{FOLDER}/keys"
+        lines += [
+            f"scp {shlex.quote(str(staged / name))} {_there(host, f'/keys/{name}.new')}",
+            ssh(host, f"chown --reference={there} {there}/{name}.new"),
+            ssh(host, f"mv {there}/{name}.new {there}/{name}"),
+        ]
+    return [*lines, f"rm -r {shlex.quote(str(staged))}"]
 
 
 def copies_of_schedule(operators: Path, cluster: ClusterFile, *, is_suspended: bool) -> list[str]:

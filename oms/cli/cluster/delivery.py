@@ -8,7 +8,7 @@ import shlex
 from collections.abc import Collection, Sequence
 from pathlib import Path
 
-from oms.cli.cluster import copies, script
+from oms.cli.cluster import copies, gateway_tls, script
 from oms.cli.texts import say
 from oms.datadir import listening
 from oms.datadir.cluster_file import ClusterFile, read_cluster
@@ -59,6 +59,8 @@ def print_new_folder(operators: Path, made: NewFolder, responding: Collection[st
         f"then run on {made.host}, as root:",
         [script.oms(f"{step} --data {script.FOLDER}") for step in steps],
     )
+    if any(one.name in made.processes for one in cluster.gateways):
+        script.comment(gateway_tls.advice_for_clients(operators))
     if made.has_new_gateway_key:
         say("no responding host has the gateways' key, so a new key was created")
         if any(one.name.startswith(keys.EARLIER_GATEWAY) for one in cluster.keys):

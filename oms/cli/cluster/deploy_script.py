@@ -59,7 +59,7 @@ run() {{ # HOST ARGUMENTS
   on "$1" "'$oms' $2 --data $data"
 }}
 
-# A gateway that still lacks its certificate must not keep the other hosts from starting.
+# A service that cannot start must not keep the other hosts from starting.
 failed=
 start() {{ # HOST
   run "$1" 'install-systemd --now' || failed="$failed $1"

@@ -8,13 +8,12 @@ import typer
 
 from oms.admin.limits_and_fees import lowest_limit
 from oms.admin.short_sales import configured_collateral_note
-from oms.cli.cluster import deploy_script, script
+from oms.cli.cluster import deploy_script, gateway_tls, script
 from oms.cli.node_count import warn_if_even
 from oms.cli.options import KeepsCredentials
 from oms.config import VenueConfig, load
 from oms.datadir.cluster_file import ClusterFile
 from oms.local import administering
-from oms.local.gateway_files import API_PROTOCOLS
 from oms.local.site import (
     OPERATOR,
     allow_administration,
@@ -86,13 +85,14 @@ def init(
             " Repeat the option for each such gateway.",
         ),
     ] = None,
+    is_private: gateway_tls.PrivateNetwork = False,
 ) -> None:
     """Create the directories for a venue on several hosts.
 
     The command creates one directory for each host and one for the operator. Every directory
-    contains all addresses and public keys, but only its own secret keys. The script
-    SITE/deploy.sh copies them to the hosts, and starts the services. HOST is a host name or an
-    IP address, optionally followed by :PORT.
+    contains all addresses and public keys, but only its own secret keys and TLS certificates. The
+    script SITE/deploy.sh copies them to the hosts, and starts the services. Clients trust
+    SITE/operator/ca.pem. HOST is a host name or an IP address, optionally followed by :PORT.
 
     Example: oms cluster init venue.toml --node n1=host1 --node n2=host2 --node n3=host3 --gateway
     g1=host4 --out site
@@ -122,6 +122,10 @@ def init(
         cluster = make_site(out, wanted, *placed)
         notes = [lowest_limit(wanted), configured_collateral_note(wanted)]
     allow_administration(out, cluster, allowed)
+    if is_private:
+        gateway_tls.declare_private(
+            *(out / one for one in (OPERATOR, *gateways_by_folder(cluster)))
+        )
     print(f"created the directories of cluster {cluster.cluster_id} in {out}")
     warn_if_even(len(cluster.nodes))
     for note in filter(None, notes):
@@ -131,6 +135,8 @@ def init(
         text = deploy_script.deploy_script(cluster, directories, script.program())
         write_whole(out / deploy_script.FILE, text)
     _print_directories(cluster, out)
+    if cluster.gateways:
+        print(gateway_tls.advice_for_clients(out / OPERATOR))
     if directories is None:
         print("each directory contains secret keys; delete your copy once it is on its host")
         if (out / OPERATOR / SCHEDULE_FILE).exists():
@@ -139,8 +145,6 @@ def init(
         return
     print("each directory contains secret keys; this script moves them to their hosts by ssh, and")
     print(f"starts the services: sh {shlex.quote(str(out / deploy_script.FILE))}")
-    if names := [one.name for one in cluster.gateways if one.protocol in API_PROTOCOLS]:
-        print(f"TLS certificates are required for {', '.join(names)}")
     print(with_full_paths("for details, see docs/machines.md"))
 
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final
 
 from oms.cli import pin, up_metrics, up_service
+from oms.cli.cluster import gateway_tls
 from oms.cli.cluster.health import Criteria, look
 from oms.cli.cluster.transfer import transfer_leadership
 from oms.cli.texts import say
@@ -68,6 +69,7 @@ def require_usable(folder: DataFolder, what: str, *, checks_cores: bool = True) 
     for name, error in folder.unusable.items():
         why = f"{name} could not start again with its current settings:\n{error}"
         raise InvalidConfiguration(what=what, why=why, do="correct the settings first", read=READ)
+    gateway_tls.require_protection(folder, what)
     if checks_cores:
         pin.check_saved(folder.path)
 

@@ -20,5 +20,6 @@ add_later(
         ("resize", "resize", "Change a stopped venue to one, three or five nodes."),
         ("restart", "restart", "Restart every process, one at a time, while the venue trades."),
         ("keys", "keys", "Rotate all keys while the venue trades."),
+        ("certificates", "gateway_tls", "Issue or renew the gateways' TLS certificates."),
     ),
 )

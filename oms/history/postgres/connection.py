@@ -10,6 +10,7 @@ import socket
 import threading
 import time
 from collections.abc import Iterator, Sequence
+from itertools import zip_longest
 from typing import Any, Final, Self
 
 import psycopg
@@ -19,6 +20,7 @@ from psycopg.rows import TupleRow
 from oms.errors import InvalidArgument, QuorateError, StorageError
 from oms.history.postgres.errors import START_OVER, NotPermitted, Unavailable, cannot_export
 from oms.history.postgres.mistyped import SECRETS, URL_SCHEMES, is_mistyped
+from oms.runtime.addresses import is_loopback
 
 __all__ = ["LOCK_S", "SECRETS", "Connection", "Cursor", "parse_dsn"]
 
@@ -48,6 +50,8 @@ _USED_BY_DRIVER: Final = frozenset(
 # libpq has no error codes for a server that does not match `target_session_attrs`.
 _IS_READ_ONLY: Final = ("session is read-only", "server is in hot standby mode")
 _IS_WRITABLE: Final = ("session is not read-only", "server is not in hot standby mode")
+_MAY_BE_CLEAR: Final = (b"allow", b"prefer")  # The default `sslmode` of libpq is `prefer`.
+_LACKS_TLS: Final = "server does not support SSL"
 _CHECK_SERVER: Final = "check the server, the connection string and the password file"
 
 
@@ -143,18 +147,29 @@ def _connect(given: dict[str, str]) -> psycopg.Connection[TupleRow]:
 def _resolved(given: dict[str, str]) -> dict[str, str]:
     """Let libpq add the service file and the environment to the parameters that the driver uses.
 
-    libpq does that only when it starts a connection. The invalid `sslmode` ends the attempt before
-    a socket is opened, and the password keeps libpq from reading the password file.
+    libpq does that only when it starts a connection. The invalid `channel_binding` ends the attempt
+    before a socket is opened, and the password keeps libpq from reading the password file. Beyond
+    loopback, an `sslmode` that can fall back to clear text becomes `require`.
     """
-    dsn = make_conninfo("", **given | {"sslmode": "invalid", "password": "unused"})
+    dsn = make_conninfo("", **given | {"channel_binding": "invalid", "password": "unused"})
     attempt = psycopg.pq.PGconn.connect_start(dsn.encode())
     try:
         values = {option.keyword.decode(): option.val for option in attempt.info}
-        if values["sslmode"] is None:  # The service could not be read.
+        if values["channel_binding"] is None:  # The service could not be read.
             raise psycopg.OperationalError(attempt.error_message.decode(errors="replace"))
     finally:
         attempt.finish()
-    return {name: value.decode() for name in _USED_BY_DRIVER if (value := values.get(name))}
+    found = {name: value.decode() for name in _USED_BY_DRIVER if (value := values.get(name))}
+    if values["sslmode"] in _MAY_BE_CLEAR and _is_remote(found):
+        found["sslmode"] = "require"
+    return found
+
+
+def _is_remote(parameters: dict[str, str]) -> bool:
+    """Whether any server is beyond loopback. An empty host, a path and `@NAME` are Unix sockets."""
+    hosts, addresses = (parameters.get(name, "").split(",") for name in ("host", "hostaddr"))
+    servers = (address or host for host, address in zip_longest(hosts, addresses, fillvalue=""))
+    return any(one and one[0] not in "/@" and not is_loopback(one) for one in servers)
 
 
 @contextlib.contextmanager
@@ -199,6 +214,9 @@ def _explained(error: psycopg.Error) -> QuorateError:
         return cannot_export(why, do, Unavailable)
     if any(text in why for text in _IS_WRITABLE):
         do = "the export cannot write to a standby; set target_session_attrs to read-write"
+        return cannot_export(why, do, Unavailable)
+    if _LACKS_TLS in why:
+        do = "enable TLS on the server, or set sslmode=disable if the network is private"
         return cannot_export(why, do, Unavailable)
     if isinstance(error, _TEMPORARY) or type(error) is psycopg.DatabaseError:
         return cannot_export(why, _CHECK_SERVER, Unavailable)
