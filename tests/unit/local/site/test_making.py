@@ -21,8 +21,8 @@ def test_each_has_its_own_secrets_alone(site: Path) -> None:
         "n1": {"node-n1.secret", "cluster.key"},
         "n2": {"node-n2.secret", "cluster.key"},
         "n3": {"node-n3.secret", "cluster.key"},
-        "g1": {"gateway.secret"},  # f1 is on the same machine
-        "operator": {"admin.secret"},
+        "g1": {"gateway.secret", "tls-g1.pem", "tls-f1.pem"},  # f1 is on the same machine
+        "operator": {"admin.secret", "tls-authority.pem"},
     }
     shared = {(folder / "cluster.toml").read_bytes() for folder in site.iterdir()}
     assert len(shared) == 1
