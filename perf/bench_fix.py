@@ -19,6 +19,7 @@ import random
 import re
 import select
 import socket
+import ssl
 import statistics
 import sys
 import time
@@ -71,9 +72,11 @@ NS: Final = 1_000_000_000
 class Line(ABC):
     """One session: its orders as bytes, made before they are timed, and how answers are read."""
 
-    def __init__(self, address: tuple[str, int]) -> None:
+    def __init__(self, address: tuple[str, int], tls: ssl.SSLContext | None = None) -> None:
         self.socket = socket.create_connection(address, ANSWER_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if tls is not None:
+            self.socket = tls.wrap_socket(self.socket, server_hostname=address[0])
 
     @abstractmethod
     def order(self, number: int, *, is_buy: bool) -> bytes:
@@ -91,8 +94,10 @@ class Line(ABC):
 class OuchLine(Line):
     """OUCH over SoupBinTCP."""
 
-    def __init__(self, address: tuple[str, int], user: UserConfig) -> None:
-        super().__init__(address)
+    def __init__(
+        self, address: tuple[str, int], user: UserConfig, tls: ssl.SSLContext | None = None
+    ) -> None:
+        super().__init__(address, tls)
         self._splitter = soupbin.FrameSplitter()
         request = soupbin.LoginRequest(user.name.encode(), user.password.encode(), b"", 0)
         self.socket.sendall(soupbin.login_request(request))
@@ -119,8 +124,10 @@ class FixLine(Line):
 
     _ACCEPTED: Final = re.compile(rb"\x0111=(\d+)\x0117=\d+\x01150=0\x01")
 
-    def __init__(self, address: tuple[str, int], user: UserConfig) -> None:
-        super().__init__(address)
+    def __init__(
+        self, address: tuple[str, int], user: UserConfig, tls: ssl.SSLContext | None = None
+    ) -> None:
+        super().__init__(address, tls)
         self._user = user.name.encode()
         self._held = b""
         session = FixSession(user.name, user.password, heartbeat_s=0)

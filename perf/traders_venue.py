@@ -15,6 +15,7 @@ from oms.config import AccountConfig, InstrumentConfig, VenueConfig
 from oms.config.fix import FixConfig
 from oms.datadir.folder import load_gateway, to_toml
 from oms.datadir.guardian import guarded_folder
+from oms.local import authority
 from oms.local.venue import LocalVenue
 from oms.runtime.atomic_files import write_whole
 from perf.bench_fix import PRICE, SYMBOL
@@ -37,8 +38,13 @@ def traders_config(count: int) -> VenueConfig:
 
 
 @contextmanager
-def traders_venue(build: Path, config: VenueConfig, others: Sequence[str]) -> Iterator[LocalVenue]:
-    """Run the venue with a checkout's code. `others` are its protocols besides OUCH."""
+def traders_venue(
+    build: Path, config: VenueConfig, others: Sequence[str], encrypted: Sequence[str] = ()
+) -> Iterator[LocalVenue]:
+    """Run the venue with a checkout's code.
+
+    `others` are the protocols of its gateways besides g1. The gateways in `encrypted` use TLS.
+    """
     with guarded_folder() as folder:
         data = folder / "venue"
         with closing(LocalVenue.format(data, config, node_count=1, others=others)) as venue:
@@ -47,6 +53,10 @@ def traders_venue(build: Path, config: VenueConfig, others: Sequence[str]) -> It
                     settings = load_gateway(venue.folder, gateway.name)
                     lifted = replace(settings, orders_per_second=NO_LIMIT)
                     write_whole(venue.folder.gateway_settings(gateway.name), to_toml(lifted))
+            for name in encrypted:
+                write_whole(file := folder / f"{name}.pem", authority.issue(data, name, []))
+                settings = replace(load_gateway(venue.folder, name), tls_certificate=str(file))
+                write_whole(venue.folder.gateway_settings(name), to_toml(settings))
         try:
             run_oms(build, data, "up", "--no-history")
             with closing(LocalVenue.open(data)) as venue:
