@@ -243,7 +243,8 @@ def advice(
     if found.bad_certificates:
         return (
             f"install a valid certificate and key that {found.bad_certificates[0]} can read; it"
-            " loads them without a restart, or logs `certificate_kept` with the reason"
+            " loads them without a restart, or logs `certificate_kept` with the reason;"
+            " `oms cluster certificates` renews an issued certificate"
         )
     if found.reasons[-1].startswith(MARKET):
         return (

@@ -77,6 +77,26 @@ def configure(server, tmp_path, monkeypatch):
     return put
 
 
+@pytest.mark.parametrize("source", SOURCES)
+@pytest.mark.parametrize(
+    ("parameters", "is_required"),
+    [
+        ({"host": "127.0.0.1,/run/postgresql"}, False),
+        ({"host": "localhost,db.invalid"}, True),
+        ({"host": "db.invalid", "sslmode": "allow"}, True),
+        ({"host": "db.invalid", "hostaddr": "127.0.0.1"}, False),
+        ({"host": "db.invalid", "sslmode": "disable"}, False),
+        ({"host": "db.invalid", "sslmode": "verify-full"}, False),
+    ],
+)
+def test_a_remote_server_never_gets_the_password_in_clear_text_by_default(
+    configure, source, parameters, is_required
+):
+    """`_resolved` opens no connection. A mode that it omits stays as the user has set it."""
+    found = connection._resolved(parse_dsn(configure(source, **parameters)))
+    assert found.get("sslmode") == ("require" if is_required else None)
+
+
 def both(first_port, second_port):
     return {"host": "127.0.0.1,127.0.0.1", "port": f"{first_port},{second_port}"}
 
