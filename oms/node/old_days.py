@@ -17,6 +17,7 @@ from typing import Final
 from oms.bounds import EVENT_BYTES
 from oms.node.damaged_days import DamagedDays
 from oms.node.event_file import EVENTS
+from oms.node.old_snapshots import compress_snapshots
 from oms.node.stored_files import FILE_OF_A_DAY, SNAPSHOT
 from oms.replication.journal_archive import SEGMENTS
 from oms.replication.packed_file import pack_in_steps
@@ -43,6 +44,7 @@ class OldDays:
         self._kept = kept
         self._say = say
         self._thread: threading.Thread | None = None
+        self.compresses_snapshots = False  # The previous release cannot read that form.
         self.damaged = DamagedDays()
 
     def keep_snapshot(self, snapshot: Path, day: Path) -> None:
@@ -89,6 +91,8 @@ class OldDays:
                 yield from self._remove(day)
             for day in days[len(gone) : -1]:
                 yield from self._pack(day)
+            if self.compresses_snapshots:
+                yield from compress_snapshots(days[len(gone) :], self._say)
         except OSError as error:
             self._say.warning("archive_not_tidied", reason=str(error))
 

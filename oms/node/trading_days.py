@@ -15,6 +15,7 @@ from typing import Final, Protocol
 from oms.bounds import EVENT_BYTES
 from oms.messages.directory_parts import SETTINGS
 from oms.messages.enums import EventKind
+from oms.messages.rule_versions import RULES_COMPRESSED_SNAPSHOTS
 from oms.node import day_checksum
 from oms.node.engine import Engine
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile
@@ -155,4 +156,6 @@ class TradingDays:
         if moved:
             self._say.info("log_archived", day=folder.name, segments=len(moved))
         if self._is_archived:
+            rule_version = self._engine.directory_part(SETTINGS).rule_version
+            self.old_days.compresses_snapshots = rule_version >= RULES_COMPRESSED_SNAPSHOTS
             self.old_days.tidy()

@@ -7,15 +7,18 @@ cannot be trusted is an error, never an empty state.
 Layout, little endian: 0 8s magic  8 u32 version  12 u32 crc32 of bytes 16..80  16 u64 cluster_id
 24 u64 log_index  32 u64 event_seq  40 u64 digest  48 u64 state length  56 u32 crc32 of the state
 60 u32 crc32 of the outputs (events_base, event_seq]  64 u64 events_base  72 8 bytes 0  80 state.
-The name is `<log_index, 16 hex digits>.snapshot`.
+The name is `<log_index, 16 hex digits>.snapshot`. In version 3, which only archived snapshots have,
+the state is one Zstandard frame. The length and the checksum are those of the uncompressed state.
 """
 
 import os
 import struct
 import zlib
+from collections.abc import Iterator
+from compression import zstd
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Final
+from typing import BinaryIO, Final
 
 from oms.replication.segment_maker import sync_folder
 from oms.runtime.paced_writer import PacedWriter, Rest, no_rest
@@ -24,6 +27,8 @@ __all__ = ["Snapshot", "SnapshotDamaged", "sync_folder"]
 
 MAGIC: Final = b"QRSNAP\r\n"
 VERSION: Final = 2
+COMPRESSED_VERSION: Final = 3
+MAKING: Final = ".making"  # Follows the name of an archived snapshot's unfinished replacement.
 SUFFIX: Final = ".snapshot"
 _STEM: Final = "[0-9a-f]" * 16  # A glob pattern for the log index in a name.
 _HEAD: Final = struct.Struct("<8sII")
@@ -81,41 +86,97 @@ def write(folder: Path, snapshot: Snapshot, rest: Rest = no_rest) -> Path:
     return path
 
 
+def compress_in_steps(path: Path) -> Iterator[None]:
+    """Replace a snapshot with its compressed form, and yield after each operation on the disk.
+
+    The caller may pause or stop at any step. Raises: SnapshotDamaged or OSError, and then the file
+    is unchanged.
+    """
+    making = path.with_name(path.name + MAKING)
+    making.unlink(missing_ok=True)  # An interrupted run may have left a link to another file.
+    try:
+        with path.open("rb") as plain, making.open("wb") as file:
+            header = _read_header(path, plain)
+            writer, compressor = PacedWriter(file.fileno(), no_rest), zstd.ZstdCompressor()
+            writer.write(
+                _HEAD.pack(MAGIC, COMPRESSED_VERSION, zlib.crc32(header.body)) + header.body
+            )
+            for piece in _state_pieces(path, plain, header):
+                writer.write(compressor.compress(piece))
+                yield
+            writer.write(compressor.flush())
+            os.fsync(file.fileno())
+    except SnapshotDamaged, OSError:
+        making.unlink(missing_ok=True)
+        raise
+    yield
+    making.rename(path)
+    yield
+    sync_folder(path.parent)
+    yield
+
+
+def is_compressed(path: Path) -> bool:
+    """Only the header is verified. Raises: SnapshotDamaged, OSError."""
+    with path.open("rb") as file:
+        return _read_header(path, file).is_compressed
+
+
 def read(path: Path) -> Snapshot:
     """Read and verify. Raises: SnapshotDamaged, OSError."""
     with path.open("rb") as file:  # Another kind of file is rejected before it is loaded.
-        snapshot, crc = _head(path, file.read(HEADER_BYTES), os.fstat(file.fileno()).st_size)
-        state = file.read()
-    _check_state(path, zlib.crc32(state), crc)
-    return replace(snapshot, state=state)
+        header = _read_header(path, file)
+        # The state is read as one piece, which `join` does not copy.
+        state = b"".join(_state_pieces(path, file, header, piece_bytes=header.state_bytes + 1))
+    return replace(header.snapshot, state=state)
 
 
 def check(path: Path) -> Snapshot:
     """Verify a file as `read` does, a piece at a time. Raises: SnapshotDamaged, OSError."""
     with path.open("rb") as file:
-        snapshot, expected = _head(path, file.read(HEADER_BYTES), path.stat().st_size)
-        file.seek(HEADER_BYTES)
-        crc = 0
-        while piece := file.read(_PIECE_BYTES):
-            crc = zlib.crc32(piece, crc)
-    _check_state(path, crc, expected)
-    return snapshot
+        header = _read_header(path, file)
+        for _ in _state_pieces(path, file, header):
+            pass
+    return header.snapshot
 
 
-def _check_state(path: Path, crc: int, expected: int) -> None:
-    if crc != expected:
+@dataclass(frozen=True, slots=True)
+class _Header:
+    snapshot: Snapshot  # It has no state.
+    body: bytes
+    state_bytes: int
+    state_crc: int
+    is_compressed: bool
+
+
+def _state_pieces(
+    path: Path, file: BinaryIO, header: _Header, *, piece_bytes: int = _PIECE_BYTES
+) -> Iterator[bytes]:
+    """Yield the uncompressed state. Raises: SnapshotDamaged, at the latest after the last piece."""
+    source = zstd.ZstdFile(file) if header.is_compressed else file
+    length = crc = 0
+    try:
+        while piece := source.read(min(piece_bytes, header.state_bytes + 1 - length)):
+            length, crc = length + len(piece), zlib.crc32(piece, crc)
+            yield piece
+    except (zstd.ZstdError, EOFError) as error:
+        raise SnapshotDamaged(f"{path.name}: the compressed state is damaged: {error}") from error
+    if (length, crc) != (header.state_bytes, header.state_crc):
         raise SnapshotDamaged(f"{path.name}: the state's checksum is wrong")
 
 
-def _head(path: Path, data: bytes, file_bytes: int) -> tuple[Snapshot, int]:
-    """The header of a file of so many bytes, and the state's checksum. Raises: SnapshotDamaged."""
+def _read_header(path: Path, file: BinaryIO) -> _Header:
+    """Raises: SnapshotDamaged."""
+    data, file_bytes = file.read(HEADER_BYTES), os.fstat(file.fileno()).st_size
     if file_bytes < HEADER_BYTES:
         raise SnapshotDamaged(
             f"{path.name}: the file has {file_bytes} bytes, which is less than a header"
         )
     magic, version, header_crc = _HEAD.unpack_from(data)
-    if magic != MAGIC or version != VERSION:
-        raise SnapshotDamaged(f"{path.name}: not a snapshot of version {VERSION}")
+    if magic != MAGIC or version not in {VERSION, COMPRESSED_VERSION}:
+        raise SnapshotDamaged(
+            f"{path.name}: not a snapshot of version {VERSION} or {COMPRESSED_VERSION}"
+        )
     body = data[_HEAD.size : HEADER_BYTES]
     if zlib.crc32(body) != header_crc:
         raise SnapshotDamaged(f"{path.name}: the header's checksum is wrong")
@@ -123,13 +184,12 @@ def _head(path: Path, data: bytes, file_bytes: int) -> tuple[Snapshot, int]:
         _BODY.unpack(body)
     )
     state_bytes = file_bytes - HEADER_BYTES
-    if state_bytes != length:
+    if version == VERSION and state_bytes != length:
         raise SnapshotDamaged(f"{path.name}: {state_bytes} bytes of state, {length} expected")
     if path.name != path_of(path.parent, log_index).name:
         raise SnapshotDamaged(f"{path.name}: the header specifies log index {log_index}")
-    return Snapshot(
-        cluster_id, log_index, event_seq, digest, b"", events_crc, events_base
-    ), state_crc
+    snapshot = Snapshot(cluster_id, log_index, event_seq, digest, b"", events_crc, events_base)
+    return _Header(snapshot, body, length, state_crc, version == COMPRESSED_VERSION)
 
 
 def newest_first(folder: Path) -> list[Path]:

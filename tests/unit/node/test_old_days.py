@@ -1,6 +1,7 @@
 """Days that are over for long are packed, and read as before; removed where that is asked for."""
 
 import io
+import itertools
 from pathlib import Path
 
 import pytest
@@ -8,7 +9,10 @@ import pytest
 from oms.bounds import EVENT_BYTES
 from oms.node.event_file import AllEvents, EventFile, archived, read_archived
 from oms.node.old_days import OldDays, archived_days
+from oms.replication import snapshot_file
+from oms.replication.snapshot_file import Snapshot, SnapshotDamaged
 from oms.runtime.process_log import Log
+from tests.support.journals import flip
 
 RECORDS = 3_000  # of a day
 
@@ -57,6 +61,53 @@ def test_all_but_the_newest_day_are_packed_and_read_as_before(tmp_path: Path) ->
     assert read_archived(tmp_path, 3 * RECORDS + 1, 1) == b""
     assert AllEvents(tmp_path / "events.log").read(1, 3 * RECORDS) == everything
     assert tidied(tmp_path) == "", "nothing is left to do"
+
+
+def with_snapshots(folder: Path, days: int) -> list[Snapshot]:
+    """An archive in which each day has the snapshot of its end."""
+    a_node(folder, days)
+    snapshots = [Snapshot(1, day + 1, 0, 0, bytes([day]) * (3 << 20)) for day in range(days)]
+    for home, snapshot in zip(archived_days(folder / "archive"), snapshots, strict=True):
+        snapshot_file.write(home, snapshot)
+    return snapshots
+
+
+def compressing(folder: Path, said: io.StringIO) -> OldDays:
+    old_days = OldDays(folder / "archive", 0, Log("n1", said))
+    old_days.compresses_snapshots = True
+    return old_days
+
+
+def test_older_snapshots_are_compressed_once_wherever_the_work_stops(tmp_path: Path) -> None:
+    snapshots, said = with_snapshots(tmp_path, 3), io.StringIO()
+    tidied(tmp_path)
+    paths = sorted(tmp_path.glob("archive/*/*.snapshot"))
+    assert not any(map(snapshot_file.is_compressed, paths)), "the rule version decides"
+    for count in itertools.count(1):
+        steps = compressing(tmp_path, said).steps()
+        done = len(list(itertools.islice(steps, count)))
+        steps.close()
+        assert [snapshot_file.read(path) for path in paths] == [snapshots[n // 2] for n in range(5)]
+        if done < count:
+            break
+    assert [path.stat().st_size < 1_000 for path in paths] == [True] * 4 + [False]
+    assert [path.stat().st_nlink for path in paths] == [2] * 4 + [1]
+    assert (said.getvalue(), list(tmp_path.rglob("*.making"))) == ("", [])
+
+
+def test_a_damaged_snapshot_stays_damaged_and_spares_the_others(tmp_path: Path) -> None:
+    with_snapshots(tmp_path, 3)
+    (damaged,), (intact,) = (tmp_path.glob(f"archive/2026120{n}/*.snapshot") for n in (1, 2))
+    flip(damaged, 1_000)
+    list(compressing(tmp_path, said := io.StringIO()).steps())
+    assert f"{damaged.name}: the state's checksum is wrong" in said.getvalue()
+    assert list(map(snapshot_file.is_compressed, (damaged, intact))) == [False, True]
+    whole = intact.read_bytes()
+    for wrong in (whole[:-1], whole + b"x", whole[:90] + b"\xff" + whole[91:]):
+        intact.write_bytes(wrong)
+        for reader in (snapshot_file.read, snapshot_file.check):
+            with pytest.raises(SnapshotDamaged):
+                reader(intact)
 
 
 def test_a_file_that_is_packed_after_it_was_found_is_still_opened(tmp_path: Path) -> None:

@@ -223,6 +223,22 @@ def test_the_log_goes_to_the_archive_once_two_snapshots_are_behind_it(venue: Ven
     assert office.asked == [(venue.folder / "archive" / str(first_day), day_end_index)]
 
 
+@pytest.mark.parametrize("later_versions", [0, 1])
+def test_snapshots_are_compressed_only_from_their_rule_version_on(
+    venue: Venue, monkeypatch: pytest.MonkeyPatch, later_versions: int
+) -> None:
+    first_version = venue.one.engine.directory().rule_version + later_versions
+    monkeypatch.setattr("oms.node.trading_days.RULES_COMPRESSED_SNAPSHOTS", first_version)
+    monkeypatch.setattr(OldDays, "tidy", lambda old_days: list(old_days.steps()))
+    for date in (20261124, 20261125):
+        venue.roll(date)
+        venue.write_one()
+        venue.write_one()
+        venue.one.days.archive_log(Office())
+    oldest = min(venue.folder.glob("archive/*/*.snapshot"))
+    assert snapshot_file.is_compressed(oldest) == (later_versions == 0)
+
+
 def test_a_days_snapshot_is_archived_before_its_log(venue: Venue) -> None:
     day = venue.folder / "archive" / str(venue.one.days.trading_date)
     venue.trade()
