@@ -1,9 +1,11 @@
 """Fills a new generation of a backup with the files of a running node and its venue.
 
-A file that has not changed since the previous generation is not copied again, but linked. The node
-is only read. If it moves a file meanwhile, FileNotFoundError is raised, and the caller starts over.
+A file that has not changed since the previous generation is not copied again, but linked. It is not
+read either, if it is archived and its copy still has the recorded size and time. The node is only
+read. If it moves a file meanwhile, FileNotFoundError is raised, and the caller starts over.
 """
 
+import contextlib
 import errno
 import os
 import time
@@ -12,6 +14,7 @@ from typing import Final
 
 from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, KeptFile, damaged, files_below, sha256_of
 from oms.backup.selection import ADMINISTERS, ROBOTS_FILE, ROBOTS_OMITTED, shared_files
+from oms.backup.twins import Twins
 from oms.config import GatewaySettings, NodeSettings, load
 from oms.datadir.folder import DataFolder
 from oms.local import administering
@@ -37,7 +40,8 @@ class Generation:
         self._previous_content = backup if previous is None else previous.content(backup)
         self._previous = {} if previous is None else _files_of(previous, self._previous_content)
         self._source_mtimes_ns: dict[str, int] = {}
-        self._linked_sha256: dict[str, str] = {}
+        self._linked_sha256: dict[str, str] = {}  # These files have been synced before.
+        self._twins = Twins()
         self.copied_archive: list[Path] = []  # The archived files that were not linked.
 
     def copy_node(self, node: Path, *, may_link: bool) -> None:
@@ -53,10 +57,16 @@ class Generation:
                 and (old.size, old.source_mtime_ns) == (stat.st_size, stat.st_mtime_ns)
                 and name != _CURRENT_EVENTS  # Its copy is appended to, so it cannot be shared.
             )
-            if not (may_link and is_unchanged and self._link(name)):
-                _copy(source, self._content / name)
+            target = self._content / name
+            if twin := self._twins.link(stat, target):
+                if sha256 := self._linked_sha256.get(str(twin.relative_to(self._content))):
+                    self._linked_sha256[name] = sha256
+            elif not (may_link and is_unchanged and self._link(name)):
+                _copy(source, target)
                 if name.startswith(_ARCHIVED):
-                    self.copied_archive.append(self._content / name)
+                    _set_time(target, stat.st_mtime_ns)
+                    self.copied_archive.append(target)
+            self._twins.add(stat, target)
 
     def copy_stopped_node(self, node: Path) -> list[Path]:
         """Return the copy's paths of the files outside the journal that the disk cannot read."""
@@ -64,7 +74,10 @@ class Generation:
         for source in node_files(node):
             target = self._content / NODE / source.relative_to(node)
             try:
-                _copy(source, target)
+                stat = source.stat()
+                if not self._twins.link(stat, target):
+                    _copy(source, target)
+                    self._twins.add(stat, target)
             except OSError as error:
                 is_needed = (
                     source.parent == node / "journal" or source.name == skip_orders.FILE_NAME
@@ -113,9 +126,10 @@ class Generation:
     def sync_and_list(self) -> list[KeptFile]:
         files = []
         for path in files_below(self._content):
-            with path.open("rb") as file:
-                os.fsync(file.fileno())
             name = str(path.relative_to(self._content))
+            if name not in self._linked_sha256:
+                with path.open("rb") as file:
+                    os.fsync(file.fileno())
             mtime_ns = self._source_mtimes_ns.get(name, 0)
             sha256 = self._linked_sha256.get(name) or sha256_of(path)
             files.append(KeptFile(name, path.stat().st_size, sha256, mtime_ns))
@@ -124,7 +138,7 @@ class Generation:
     def _link(self, name: str) -> bool:
         """Reuse a file of the previous generation. Return False if that file is damaged."""
         old, new = self._previous_content / name, self._content / name
-        if not old.is_file() or self._previous[name].sha256 not in {"", sha256_of(old)}:
+        if not _is_intact(old, self._previous[name]):
             return False
         new.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         try:
@@ -135,6 +149,26 @@ class Generation:
             if name.startswith(_ARCHIVED):  # A snapshot may still be replaced.
                 self._linked_sha256[name] = self._previous[name].sha256
         return True
+
+
+def _is_intact(copy: Path, file: KeptFile) -> bool:
+    """Only `oms backup --verify` finds damage that keeps an archived file's size and time."""
+    if not copy.is_file():
+        return False
+    stat, is_archived = copy.stat(), file.path.startswith(_ARCHIVED)
+    if is_archived and (stat.st_size, stat.st_mtime_ns) == (file.size, file.source_mtime_ns):
+        return True
+    if file.sha256 not in {"", sha256_of(copy)}:
+        return False
+    if is_archived:
+        _set_time(copy, file.source_mtime_ns)
+    return True
+
+
+def _set_time(copy: Path, mtime_ns: int) -> None:
+    """If the file system cannot store this time, each backup compares the file's checksum."""
+    with contextlib.suppress(OSError):
+        os.utime(copy, ns=(mtime_ns, mtime_ns))
 
 
 def archived_days(kept: Backup, backup: Path) -> list[str]:

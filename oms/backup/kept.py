@@ -14,6 +14,8 @@ A new generation is written beside the current one. Replacing `backup.toml` make
 """
 
 import hashlib
+from collections.abc import Mapping
+from functools import lru_cache
 from pathlib import Path
 from typing import Final
 
@@ -109,7 +111,7 @@ def read_backup(path: Path) -> Backup:
             read=READ,
         )
     try:
-        fields = parse_toml(read_utf8(path / FILE))
+        fields = _parse(read_utf8(path / FILE))
         _refuse_newer_format(path, fields.get("format_version"))
         kept = msgspec.convert(fields, Backup)
         int(kept.cluster_id, 16)
@@ -119,6 +121,12 @@ def read_backup(path: Path) -> Backup:
     if not is_format_1 and kept != kept.with_checksum():
         raise damaged(path, f"{FILE} does not match its own checksum")
     return kept
+
+
+@lru_cache(maxsize=1)
+def _parse(text: str) -> Mapping[str, object]:
+    """One backup reads the file several times, and an old venue's file lists thousands of files."""
+    return parse_toml(text)
 
 
 def _refuse_newer_format(path: Path, version: object) -> None:

@@ -21,6 +21,7 @@ from oms.backup import followed, new_credentials
 from oms.backup.checking import Verified
 from oms.backup.new_history import restore_command
 from oms.backup.rebuilding import Rebuilder
+from oms.backup.twins import Twins
 from oms.local.past_log import NO_OP, ROOM_S
 from oms.messages import views
 from oms.messages.link import Entry
@@ -68,8 +69,15 @@ def restore_node(
     """Fill `node`, which must have no journal. Raises: OSError, SettingsError."""
     copy = backup.kept.node(backup.path)
     last, term = _end_of_copied_log(backup, options.until_ns)
+    twins = Twins()
     for source in node_files(copy.path):
-        _copy_file(source, node.path / source.relative_to(copy.path))
+        stat, target = source.stat(), node.path / source.relative_to(copy.path)
+        make_folder(target.parent)
+        if twins.link(stat, target):
+            sync_folder(target.parent)
+        else:
+            _copy_file(source, target)
+            twins.add(stat, target)
     for snapshot in snapshot_file.newest_first(node.snapshots):
         if int(snapshot.stem, 16) > last:
             snapshot.unlink()

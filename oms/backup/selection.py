@@ -26,6 +26,7 @@ _NEEDED: Final = (
     FIX_FILE,
     TIMETABLE_FILE,
     SUSPENSION_FILE,
+    f"{TIMETABLE}.phases",
     f"{HISTORY}.toml",
     f"{HISTORY}.off",
     f"{HISTORY}.on-demand",

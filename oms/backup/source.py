@@ -117,6 +117,7 @@ def _no_source(why: str) -> SettingsError:
         what="no backup was made",
         why=why,
         do="start the venue with `oms up` and check `oms cluster health`, or select another node"
-        " with --node; if the other nodes' disks are lost, stop this node and use --offline",
+        " with --node; if the other nodes' disks are lost, stop this node and use --offline"
+        " --partial",
         read=READ,
     )

@@ -221,7 +221,8 @@ async def back_up(due: DueFault) -> str:
     """Copy the venue while it trades; `oms backup` compares the copy's digest with the venue's."""
     copy = due.control.venue.folder.path.with_name("backup")
     in_flight = await due.control.aim()
-    said = await due.control.in_worker(lambda: due.arena.oms("backup", str(copy)))
+    # The node may still be fetching the days that another fault has cost it.
+    said = await due.control.in_worker(lambda: due.arena.oms("backup", str(copy), "--partial"))
     shutil.rmtree(copy)
     return f"{in_flight} in flight: {said.splitlines()[0].partition(': ')[2]}"
 

@@ -21,7 +21,7 @@ from oms.backup.source import current_status, most_advanced, rank_of
 from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.progress import progress
 from oms.datadir.saved_passwords import LOGINS_FILE
-from oms.errors import InvalidArgument
+from oms.errors import InvalidArgument, StorageError
 from oms.history.safe_text import utc_text
 from oms.local.venue import LocalVenue
 from oms.messages.link import log_time_ns
@@ -32,11 +32,12 @@ OFFLINE_WARNING: Final = (
     "warning: this is an offline backup. Its last entries may never have been acknowledged, and"
     " acknowledged orders are missing if the node was behind the others."
 )
+_READ_OFFLINE: Final = "docs/disaster-recovery.md, Recover from the surviving disk"
 # The options that each mode accepts. The empty name is that of an ordinary backup.
 _OPTIONS_OF: Final = {
-    "": ("--data", "--node"),
-    "--offline": ("--data", "--node"),
-    "--verify": (),
+    "": ("--data", "--node", "--partial"),
+    "--offline": ("--data", "--node", "--partial"),
+    "--verify": ("--partial",),
     "--follow": ("--key", "--metrics"),
 }
 
@@ -67,7 +68,18 @@ def backup(
     ] = False,
     is_offline: Annotated[
         bool,
-        typer.Option("--offline", help="Copy a stopped node, after the other disks were lost."),
+        typer.Option(
+            "--offline",
+            help="With --partial: copy a stopped node, after the other disks were lost.",
+        ),
+    ] = False,
+    accepts_partial: Annotated[
+        bool,
+        typer.Option(
+            "--partial",
+            help="Accept a backup that lacks trading days, or that no leader has confirmed"
+            " (default: exit with code 1).",
+        ),
     ] = False,
     follows: Annotated[
         bool, typer.Option("--follow", help="Keep the backup in DIR up to date until interrupted.")
@@ -99,10 +111,11 @@ def backup(
         "--node": node is not None,
         "--key": key is not None,
         "--metrics": metrics is not None,
+        "--partial": accepts_partial,
     }
     _check_options([name for name, is_given in given.items() if is_given])
     if only_verifies:
-        _verify(out)
+        _verify(out, accepts_partial=accepts_partial)
     elif follows:
         if key is None:
             raise typer.BadParameter("it is required with --follow", param_hint="--key")
@@ -111,15 +124,34 @@ def backup(
         follow(out, key, metrics)
     elif data is None:
         raise typer.BadParameter("it is required, unless OMS_DATA is set", param_hint="--data")
+    elif is_offline and not accepts_partial:
+        raise InvalidArgument(
+            what="no offline backup was made",
+            why="no leader can confirm that a stopped node has every acknowledged order",
+            do="add --partial to accept that; if the venue has a leader, leave out --offline",
+            read=_READ_OFFLINE,
+        )
     else:
         nodes = present_nodes(data) if node is None else chosen_nodes(data, node)
         made = (_copy_stopped if is_offline else _copy_running)(LocalVenue.open(data), nodes, out)
-        describe(out, made, read_end(out, made))
+        doubts = describe(out, made, read_end(out, made))
         for line in lacking_files(out, made, None):
             print(line)
         if (aside := out / SET_ASIDE / str(made.generation - 1)).exists():
             print(f"files that were not part of the earlier backup were moved to {aside}")
         print(f"to restore it: {_restore_command(out, made)}")
+        if doubts and not accepts_partial:
+            raise _incomplete(f"the backup in {out} was written, but is incomplete", doubts)
+
+
+def _incomplete(what: str, doubts: list[str]) -> StorageError:
+    return StorageError(
+        what=what,
+        why="; ".join(doubts),
+        do="back up a running node that has the whole history, or accept this backup with"
+        " --partial, as you must if `archive_days` has deleted those days",
+        read="docs/reference/backups.md, Missing history",
+    )
 
 
 def _restore_command(out: Path, kept: Backup) -> str:
@@ -139,17 +171,19 @@ def _check_options(given: list[str]) -> None:
             raise typer.BadParameter(problem, param_hint=name)
 
 
-def _verify(out: Path) -> None:
+def _verify(out: Path, *, accepts_partial: bool) -> None:
     with held_for_reading(out), progress("verifying", "entries") as on_progress:
         verified = verify(out, on_progress)
-        is_complete = describe(out, verified.kept, verified.end)
+        doubts = describe(out, verified.kept, verified.end)
         lacking = list(lacking_files(out, verified.kept, verified.engine.directory()))
     for line in lacking:
         print(line)
-    if not verified.kept.generation:
+    if doubts and not accepts_partial:
+        raise _incomplete(f"the backup in {out} is restorable, but may be incomplete", doubts)
+    if doubts:
+        print("the backup is restorable, but may be incomplete")
+    elif not verified.kept.generation:
         print("the log is intact; format 1 has no checksums for the settings")
-    elif not is_complete:
-        print("the backup is restorable, but incomplete")
     elif lacking:
         print("the backup is intact, but lacks files of other hosts")
     else:
@@ -177,7 +211,7 @@ def _copy_stopped(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Back
             what=f"no offline backup was made, because node {node.node_id} is running",
             why="--offline copies a stopped node",
             do="stop the node first, or leave out --offline if the venue still has a leader",
-            read="docs/disaster-recovery.md, Recover from the surviving disk",
+            read=_READ_OFFLINE,
         )
     changes: list[str] = []
     with stopped(node), progress(f"{node.node_id} checking", "entries") as on_progress:
@@ -188,8 +222,8 @@ def _copy_stopped(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Back
     return made
 
 
-def describe(out: Path, kept: Backup, end: End) -> bool:
-    """Print what a backup contains, and return whether its history is complete."""
+def describe(out: Path, kept: Backup, end: End) -> list[str]:
+    """Print what a backup contains, and return the reasons why its history may be incomplete."""
     last_entry = utc_text(end.last_entry_ns or end.timestamp_ns)
     print(
         f"{out}: {kept.node_id} up to log index {end.log_index:,} of {last_entry}, "
@@ -200,8 +234,8 @@ def describe(out: Path, kept: Backup, end: End) -> bool:
     return print_warnings(out, kept)
 
 
-def print_warnings(out: Path, kept: Backup) -> bool:
-    """Return whether the backup's history is complete."""
+def print_warnings(out: Path, kept: Backup) -> list[str]:
+    """Return the reasons why the backup's history may be incomplete."""
     gaps = missing_in(kept.node(out).path)
     missing = gaps.texts()
     for text in missing:
@@ -223,6 +257,8 @@ def print_warnings(out: Path, kept: Backup) -> bool:
             f"warning: the backup omits {ROBOTS_FILE}, which contains passwords; a restored venue"
             " has no simulated traders until you copy that file into its directory and run `oms up`"
         )
+    doubts = [f"it lacks {text}" for text in missing]
     if kept.is_offline:
         print(OFFLINE_WARNING)
-    return not missing
+        doubts.append("no leader has confirmed that the stopped node was up to date")
+    return doubts

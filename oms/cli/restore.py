@@ -189,5 +189,5 @@ def _describe_halt(restored: Restored, home: Path, *, has_schedule: bool) -> Non
     if has_schedule:
         print("the trading schedule is suspended")
     else:
-        print("the backup has no trading schedule, so days and phases only change manually")
+        print("the backup has no trading schedule; `oms admin timetable set` installs one")
     print(f"to resume trading: oms admin reopen --data {shlex.quote(str(home))}")

@@ -78,7 +78,7 @@ def overdue_commands(
     """
     if latest is None or latest.phase is None or latest.trading_date != reopening.trading_date:
         return []
-    if latest.at_ns <= reopening.last_entry_ns:
+    if latest.keeps_phases or latest.at_ns <= reopening.last_entry_ns:
         return []
     moved = (one for one in instruments if one.phase not in HALTS)
     return [SetPhase(*UNSIGNED, one.instrument_id, latest.phase) for one in moved]

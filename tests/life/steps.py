@@ -207,10 +207,11 @@ class Life:
         if not can_continue or self.random.random() < 0.3:
             self._backup = self.site.root / f"backup-{next(self._numbers)}"
         host = self.site.directory(node or self.random.choice(self.site.nodes))
-        run("backup", self._backup, "--data", host)
+        partial = ["--partial"] if self.record.expired else []
+        run("backup", self._backup, "--data", host, *partial)
         for secret in self.site.operator.glob("keys/api-keys.*"):
             shutil.copy(secret, self._backup / "venue")
-        oms("backup", "--verify", self._backup)
+        oms("backup", "--verify", self._backup, *partial)
         self._backed_up = self._backup, copy.deepcopy(self.record)
 
     def restore(self):

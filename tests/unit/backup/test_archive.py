@@ -6,9 +6,14 @@ from collections import deque
 
 import pytest
 
+from oms.backup import generation
 from oms.backup.checking import verify
+from oms.backup.kept import sha256_of
+from oms.backup.node_restore import RestoreOptions
+from oms.backup.opening import open_backup
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
+from oms.replication import snapshot_file
 from oms.replication.journal_reader import OWN_TYPE, no_progress
 from oms.replication.packed_file import pack_in_steps
 from oms.replication.stored_log import LocalFiles, StoredLog
@@ -58,6 +63,48 @@ def test_a_day_that_was_compressed_since_is_accepted(stopped, out, tmp_path):
     compress(oldest_segment(day))
     assert stopped.back_up(out).first_log_index == 1
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
+
+
+def archive_a_snapshot(stopped, out):
+    """Return the two links of a snapshot, as the days before and after it have them."""
+    day = archive_a_day(stopped, out)
+    (snapshot,) = stopped.node().snapshots.iterdir()
+    links = [day / snapshot.name, day.with_name("20260105") / snapshot.name]
+    links[1].parent.mkdir()
+    shutil.copy(snapshot, links[0])
+    links[1].hardlink_to(links[0])
+    return links
+
+
+def test_a_snapshot_of_two_days_is_stored_once_in_either_form(stopped, out, tmp_path):
+    links = archive_a_snapshot(stopped, out)
+    plain = snapshot_file.read(links[0])
+    for number in range(3):
+        if number == 1:
+            deque(snapshot_file.compress_in_steps(links[0]), 0)
+            links[1].unlink()
+            links[1].hardlink_to(links[0])
+        copy, new = stopped.back_up(out).node(out).path, tmp_path / f"new-{number}"
+        open_backup(verify(out, no_progress), new, RestoreOptions(), no_progress)
+        for node in (copy, new / "n1"):
+            first, second = node.glob(f"archive/*/{links[0].name}")
+            assert first.samefile(second)
+            assert (snapshot_file.is_compressed(first), snapshot_file.read(first)) == (
+                number > 0,
+                plain,
+            )
+
+
+def test_a_repeated_backup_reads_an_archived_file_only_if_it_has_changed(stopped, out, monkeypatch):
+    archive_a_snapshot(stopped, out)
+    stopped.back_up(out)
+    read = []
+    monkeypatch.setattr(generation, "sha256_of", lambda path: read.append(path) or sha256_of(path))
+    copy = stopped.back_up(out).node(out).path
+    assert [path for path in read if "archive" in path.parts] == []
+    flip(oldest_segment(copy / "archive/20260102"), 700)
+    kept = stopped.back_up(out)
+    assert verify(out, no_progress).kept == kept
 
 
 def test_events_that_the_archived_log_does_not_give_are_refused(stopped, out, tmp_path):

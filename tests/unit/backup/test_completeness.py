@@ -18,10 +18,11 @@ from oms.datadir.folder import load_gateway, open_folder, to_toml
 from oms.datadir.listening import split
 from oms.replication.journal_reader import no_progress
 from tests.support.backups import archive_a_day, entries_of
+from tests.unit.backup.test_recovery import run
 
 
 def verdict(out):
-    result = CliRunner().invoke(app, ["--verify", str(out)], catch_exceptions=False)
+    result = CliRunner().invoke(app, ["--verify", str(out), "--partial"], catch_exceptions=False)
     return result.stdout
 
 
@@ -35,6 +36,16 @@ def test_missing_entries_are_named_until_another_node_supplies_them(stopped, out
     assert rank_of(stopped.node("n2"), "n1") < rank_of(stopped.node("n1"), "n1")
     stopped.back_up(out, name="n2")
     assert verdict(out).endswith("the backup is intact\n")
+
+
+def test_missing_days_fail_a_backup_and_its_check_unless_they_are_accepted(
+    stopped, out, tmp_path, monkeypatch
+):
+    shutil.rmtree(archive_a_day(stopped, tmp_path / "other"))
+    monkeypatch.setattr("oms.cli.backup._copy_running", lambda *_: stopped.back_up(out))
+    for options in (["--data", stopped.folder.path], ["--verify"]):
+        assert "it lacks log entries 1 to" in run("backup", out, *options, code=1)
+        assert "warning: the backup lacks" in run("backup", out, *options, "--partial")
 
 
 def test_a_backup_continues_from_a_node_that_lacks_the_old_days(stopped, out, tmp_path):

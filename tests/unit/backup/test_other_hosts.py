@@ -40,15 +40,15 @@ def test_the_files_of_other_hosts_are_named_and_the_secret_is_replaced(out, tmp_
     cluster = make_site(site, demo_config(1), nodes, gateways)
     run("node", "format", "--data", site / "n1")
     write_genesis(site / "n1", int(cluster.cluster_id, 16))
-    made = run("backup", out, "--offline", "--data", site / "n1")
-    verified = run("backup", "--verify", out)
+    made = run("backup", out, "--offline", "--partial", "--data", site / "n1")
+    verified = run("backup", "--verify", out, "--partial")
     for text in (made, verified):
         assert f"copy keys/api-keys.* from the operator's directory into {out}/venue\n" in text
         assert "has no trading schedule" in text
         assert "node settings of n2, n3;" in text
         assert "gateway settings of h1, g1, including TLS" in text
     assert f"oms cluster init --from {out} --node n1=HOST --node n2=HOST" in made
-    assert verified.endswith("the backup is intact, but lacks files of other hosts\n")
+    assert verified.endswith("the backup is restorable, but may be incomplete\n")
 
     init_from(out, new, *(f"--gateway={name}=localhost:{ports[name]}" for name in ("h1", "g1")))
     secrets = {path.parts[-3]: path.read_bytes() for path in new.glob("*/keys/api-keys.1")}
@@ -58,7 +58,7 @@ def test_the_files_of_other_hosts_are_named_and_the_secret_is_replaced(out, tmp_
 
     shutil.copy(site / "operator/keys/api-keys.1", out / "venue")
     (out / "venue/timetable.toml").touch()
-    assert "operator's directory" not in run("backup", "--verify", out)
+    assert "operator's directory" not in run("backup", "--verify", out, "--partial")
     rotated = SimpleNamespace(users=users_with(1, 2))
     assert "lacks api-keys.2, which" in next(lacking_files(out, read_backup(out), rotated))
 

@@ -59,13 +59,22 @@ def test_an_offline_backup_has_the_whole_journal_of_the_most_advanced_node(stopp
     with stopped.node().events.open("ab") as events:  # A power cut has left this.
         events.write(random.Random(seed_of_this_run()).randbytes(1_000))
     shutil.rmtree(stopped.node("n2").path)
-    printed = run("backup", out, "--offline", "--data", stopped.folder.path)
+    printed = run("backup", out, "--offline", "--partial", "--data", stopped.folder.path)
     assert f"the log of n1 ends in term 1 at index {stopped.last_index:,}" in printed
     assert "may never have been acknowledged" in printed
     assert f"oms up --from {out} --data NEW\n" in printed
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index
-    again = run("backup", out, "--offline", "--data", stopped.folder.path, code=1)
+    again = run("backup", out, "--offline", "--partial", "--data", stopped.folder.path, code=1)
     assert "must not replace another backup" in again
+
+
+def test_an_offline_backup_is_made_and_verified_only_as_a_partial_one(stopped, out):
+    words = "backup", out, "--offline", "--data", stopped.folder.path
+    assert "add --partial" in run(*words, code=1)
+    assert not out.exists()
+    run(*words, "--partial")
+    assert "no leader has confirmed" in run("backup", out, "--verify", code=1)
+    assert run("backup", out, "--verify", "--partial").endswith("may be incomplete\n")
 
 
 def test_a_node_that_is_behind_is_not_chosen(stopped):
@@ -86,12 +95,12 @@ def test_an_offline_backup_omits_the_events_of_entries_that_a_leader_lost(stoppe
     data = "--data", stopped.folder.path, "--node", "n1"
     checked = oms_here("log", "verify", *map(str, data), environment={})
     assert "a leader that lost power" in checked.stdout
-    run("backup", out, "--offline", *data)
+    run("backup", out, "--offline", "--partial", *data)
     assert stopped.assert_restores(out, tmp_path / "new") == stopped.last_index - 1
 
 
 def test_an_offline_backup_refuses_a_running_node_and_a_damaged_journal(stopped, out):
-    words = "backup", out, "--offline", "--data", stopped.folder.path, "--node", "n1"
+    words = "backup", out, "--offline", "--partial", "--data", stopped.folder.path, "--node", "n1"
     with snapshot_shelf.stopped(stopped.node()):
         assert "n1 is running" in run(*words, code=1)
     flip(stopped.node().journal / "segment-00000002", 700)
@@ -226,7 +235,7 @@ def test_names_in_old_membership_changes_are_retired(stopped, out, tmp_path):
     journal.add(payload, stopped.last_index + 1, 1)
     journal.sync()
     journal.close()
-    run("backup", out, "--offline", "--data", stopped.folder.path)
+    run("backup", out, "--offline", "--partial", "--data", stopped.folder.path)
     init_from(out, tmp_path / "site")
     assert read_cluster(tmp_path / "site/operator").retired == ["n2", "n7"]
 
@@ -248,6 +257,7 @@ def test_a_refused_restore_creates_nothing(stopped, out, tmp_path, more, message
         ("backup B --follow --key K --node n1", "cannot be used with --follow"),
         ("backup B --follow --key K --metrics 9100", "cannot listen on 9100"),
         ("backup B --data D --key K", "requires --follow"),
+        ("backup B --follow --key K --partial", "cannot be used with --follow"),
         ("backup B --verify --offline", "cannot be used with --verify"),
         ("up --data D --keep-credentials", "requires --from"),
         ("cluster init V --keep-credentials --node n1=localhost --out S", "requires --from"),

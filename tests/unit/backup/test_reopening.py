@@ -47,6 +47,7 @@ def test_a_schedule_is_resumed_only_if_the_restore_has_suspended_it(
     [
         (Change(BACKUP_NS, DATE, Phase.CONTINUOUS), []),
         (Change(BACKUP_NS + 1, DATE, Phase.CLOSING_AUCTION), [(1, Phase.CLOSING_AUCTION)]),
+        (Change(BACKUP_NS + 1, DATE, Phase.CONTINUOUS, keeps_phases=True), []),
         (Change(BACKUP_NS + 1, DATE, None), []),
         (Change(BACKUP_NS + 1, DATE + 1, Phase.PRE_OPEN), []),
     ],

@@ -52,7 +52,9 @@ class Survivor:
 
     def back_up(self):
         """Return the output and the backup's event logs, after checking the backup's state."""
-        printed = run("backup", self.out, "--offline", "--data", self.venue.folder.path)
+        printed = run(
+            "backup", self.out, "--offline", "--partial", "--data", self.venue.folder.path
+        )
         kept = read_backup(self.out)
         assert (kept.log_index, kept.digest) == (self.venue.last_index, self.digest)
         new = self.out.with_name("new")
