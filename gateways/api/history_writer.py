@@ -15,6 +15,8 @@ from typing import Final
 from oms.datadir import history_failure
 from oms.datadir.folder import is_of_several
 from oms.datadir.processes import HISTORY, Program
+from oms.history import damage_mark
+from oms.history.store import tables_of
 from oms.runtime.children import child_environment
 from oms.runtime.process_log import Log
 
@@ -35,7 +37,9 @@ class HistoryWriter:
     def is_failing(self) -> bool:
         """Whether the child keeps exiting, or runs but cannot update the database."""
         keeps_exiting = time.monotonic() < self._failing_until_s
-        return keeps_exiting or history_failure.is_signaled(self._settings.parent)
+        data = self._settings.parent
+        is_damaged = damage_mark.exists(tables_of(data))
+        return keeps_exiting or is_damaged or history_failure.is_signaled(data)
 
     def supervise(self) -> None:
         pause_s = PAUSE_MIN_S

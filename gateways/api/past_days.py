@@ -20,6 +20,7 @@ from oms.gateways.api.minutes import FOREVER, MINUTE_NS, MINUTES_MAX, Bar, Trade
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import write_decimal, write_time
+from oms.history import damage_mark
 from oms.history.gaps import MissingDays, missing_days
 from oms.history.reports import FILLS, default_date
 from oms.history.sqlite_library import unmet_requirement
@@ -187,6 +188,8 @@ class PastDays:
         """Open the tables for reading. This blocks, so it is called in a thread."""
         if why := unmet_requirement():
             raise sqlite3.NotSupportedError(why)
+        if damage_mark.exists(self._tables):
+            raise sqlite3.DatabaseError(f"{damage_mark.WHY}; the operator must rebuild it")
         address = f"{self._tables.absolute().as_uri()}?mode=ro"
         db = sqlite3.connect(address, timeout=_BUSY_S, uri=True)
         db.row_factory = sqlite3.Row

@@ -16,6 +16,7 @@ from typer.core import TyperCommand
 from typer.main import get_group
 
 from oms.cli.help_pages import cite_manual
+from oms.cli.repeated_options import reject_repeats
 
 if TYPE_CHECKING:  # Typer has its own copy of Click; these are the types of the overridden method
     from typer._click.core import Command, Context
@@ -69,6 +70,7 @@ def _loader(name: str, module: str) -> Callable[[], object]:
         app.rich_markup_mode = None  # importing rich takes longer than printing a help text
         group = get_group(app)
         cite_manual(group)
+        reject_repeats(group)
         return group.commands.get(name, group)
 
     return load

@@ -6,7 +6,7 @@ import typer
 
 from oms.cli.admin.show import SCALED_COMMANDS, shown_in
 from oms.cli.past_account import print_account
-from oms.cli.report.places import Data, File, ReportPaths
+from oms.cli.report.places import Data, File, Partial, ReportPaths
 from oms.cli.report.tables import log_of
 from oms.cli.texts import say
 from oms.datadir.folder import open_folder
@@ -73,7 +73,7 @@ def why(
         list[str],
         typer.Argument(help="An order ID, or a user and a client order ID or UserRefNum."),
     ],
-    data: Data = None, file: File = None,
+    data: Data = None, file: File = None, *, partial: Partial = False,
 ) -> None:  # fmt: skip
     """Explain why an order was rejected or not filled.
 
@@ -94,7 +94,7 @@ def why(
         saved = SavedLog(file)
         told = explain(saved, name, user, saved.description)
     else:
-        with log_of(ReportPaths(data, None, file)) as log:
+        with log_of(ReportPaths(data, None, file, partial)) as log:
             time_zone = "UTC" if data is None else open_folder(data).venue.time_zone
             told = explain(log.entries, name, user, Description(time_zone))
     print("\n".join(map(plain, str(told).splitlines())))

@@ -387,7 +387,7 @@ def _wait_for_tables(data: Path) -> None:
     from oms.cli.report.places import ReportPaths
     from oms.cli.report.tables import up_to_date
 
-    up_to_date(ReportPaths(data, None, None)).close()
+    up_to_date(ReportPaths(data, None, None, is_partial=True)).close()
 
 
 def _keep_history(venue: LocalVenue, *, is_wanted: bool | None) -> None:

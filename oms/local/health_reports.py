@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable
 from typing import Final
 
 from oms.datadir.processes import HISTORY
+from oms.history import damage_mark
 from oms.local.health_finding import Finding
 from oms.messages.link import Gateways
 
@@ -15,6 +16,9 @@ LOCAL_FAILURE: Final = Finding(
     HISTORY,
     "cannot update the reporting database",
     f"check the free disk space on this host, and read the log of `{HISTORY}`",
+)
+LOCAL_DAMAGE: Final = Finding(
+    HISTORY, f"the reporting database is damaged: {damage_mark.WHY}", damage_mark.REMEDY
 )
 
 
@@ -24,7 +28,7 @@ def reporting_findings(running: Collection[str], lists: Iterable[Gateways]) -> l
     return [
         Finding(
             name,
-            f"its process `{HISTORY}` cannot update the reporting database",
+            f"its process `{HISTORY}` cannot update the reporting database, or it is damaged",
             f"check the free disk space on the host of {name}, and read the log of {name}",
         )
         for name in running

@@ -48,7 +48,7 @@ _EITHER_ID: Final = {
 # These queries concern the whole venue unless a parameter narrows them.
 _OF_ALL: Final = frozenset({
     "/v1/instruments", "/v1/admin/directory", "/v1/admin/totals", "/v1/admin/orders",
-    "/v1/reports/market", "/v2/assets", "/api/v3/exchangeInfo", "/api/v3/ticker/24hr",
+    "/v1/reports/market?partial=true", "/v2/assets", "/api/v3/exchangeInfo", "/api/v3/ticker/24hr",
     "/api/v3/ticker/price", "/api/v3/ticker/bookTicker", "/api/v3/account",
     "/sapi/v1/asset/tradeFee", "/v1/admin/capacity", "directory", "risk", "totals", "capacity",
     "/v1/price-changes",

@@ -192,15 +192,13 @@ class Clients:
         return found
 
     def is_report_complete(self):
-        """A report that lacks a fill must be marked or rejected."""
+        """A report that lacks a fill must be rejected."""
         reply = fetch(url_of(self.site.address("h1"), "/v1/reports/fills"), headers=self.headers)
         report = reply.json()
         if reply.status != 200:
             assert report["code"] in {"NOT_YET", "UNAVAILABLE"}, report
             return False
-        if report["missing_days"]:
-            assert report["missing_days"] == [f"{self.date}/{self.date}"]
-            return False
+        assert report["missing_days"] == []
         assert [float(row["quantity"]) for row in report["rows"]] == self.bought
         return True
 

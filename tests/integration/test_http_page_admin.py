@@ -198,6 +198,10 @@ def test_a_report_is_downloaded_as_one_file_however_many_pages_it_has(tmp_path, 
             show(page, "Reports")
             page.run(f"{ONE_ROW_PER_PAGE} report.value = 'orders'; report.onchange()")
             page.press("#download", 10)
+            page.wait(lambda: "missing or incomplete" in page.text("#downloaded"))
+            assert not file.exists()
+            page.run("partialReport.checked = true")
+            page.press("#download", 10)
             page.wait(lambda: file.exists() and file.stat().st_size)
             page.wait(lambda: "Downloaded" in page.text("#downloaded"))
             return page.text("#downloaded")
@@ -205,12 +209,12 @@ def test_a_report_is_downloaded_as_one_file_however_many_pages_it_has(tmp_path, 
     async def scenario(api):
         api.venue.allow_administration()
         reporting = await Reporting.start(api, tmp_path)
-        expected = (await reporting.get("BOSS", "orders?format=csv")).body["text"]
+        expected = (await reporting.get("BOSS", "orders?format=csv&partial=true")).body["text"]
         assert len(expected.splitlines()) > 2
         await reporting.trade()  # The database does not get these orders.
         await reporting.use("BOSS")
         url = f"http://127.0.0.1:{api.server.port}/#token={api.token}"
-        [days] = (await reporting.get("BOSS", "orders")).body["missing_days"]
+        [days] = (await reporting.get("BOSS", "orders?partial=true")).body["missing_days"]
         notice = await asyncio.to_thread(download, url)
         assert notice.endswith(f"Missing or incomplete days: {days.replace('/', ' to ')}.")
         assert file.read_text() == expected

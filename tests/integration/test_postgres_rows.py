@@ -267,7 +267,7 @@ def test_restores(dsn, log):
     # The days up to the restore have expired.
     expired = len(late.entries)
     late.trade(5)
-    export(dsn, *late.store(1, expired))
+    export(dsn, *late.store(1, expired), "--partial")
     late.trade(6)
     assert_exported(dsn, late)
     assert quantities(dsn, "fills") == [1, 2, 5, 6]
@@ -301,7 +301,7 @@ def test_a_restore_within_a_gap_of_the_source(dsn, log):
 def test_a_restore_within_a_gap_of_the_export(dsn, log):
     restored = log.restored(11)
     log.trade(2)
-    export(dsn, *log.store(1, len(log.entries)))
+    export(dsn, *log.store(1, len(log.entries)), "--partial")
     assert_exported(dsn, restored, "--after-restore")
 
 
@@ -315,7 +315,9 @@ def test_missing_days(dsn, log, start):
     last = len(log.entries)
     log.start_day(20260303, "2026-03-03 00:00:00")
     log.trade(3)
-    assert "missing or incomplete" in export(dsn, *log.store(first, last))
+    with_gap = log.store(first, last)
+    assert "add --partial" in export(dsn, *with_gap, code=1)
+    assert "missing or incomplete" in export(dsn, *with_gap, "--partial")
     log.trade(4)
     whole = log.store()
     export(dsn, *whole)

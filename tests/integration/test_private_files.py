@@ -43,7 +43,7 @@ def open_up(folder: Path) -> None:
             path.chmod(0o755 if path.is_dir() else 0o644)
 
 
-def test_every_way_of_starting_leaves_only_private_files(tmp_path):
+def test_every_way_of_starting_leaves_only_private_files(tmp_path, monkeypatch):
     data, outputs = tmp_path / "data", tmp_path / "outputs"
     data.mkdir(mode=0o755)
     outputs.mkdir(mode=0o700)
@@ -80,6 +80,7 @@ def test_every_way_of_starting_leaves_only_private_files(tmp_path):
         finally:
             service.terminate()
 
+    monkeypatch.setattr("oms.local.host.bind_error", lambda _host, _port: None)
     make(tmp_path / "site")
     assert open_to_others(tmp_path / "site") == []
     open_up(tmp_path / "site/n1")

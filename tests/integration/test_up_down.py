@@ -1,10 +1,12 @@
 """A venue that stays: `oms up`, orders, `oms down`, `oms up`: everything is still there."""
 
+import contextlib
 import fcntl
 import json
 import os
 import signal
 import socket
+import sqlite3
 import subprocess
 import sys
 import time
@@ -18,6 +20,8 @@ from oms.client.blocking import Client
 from oms.client.orders import OrderState
 from oms.datadir.ports import free_ports
 from oms.datadir.processes import Processes
+from oms.history import damage_mark
+from oms.history.store import tables_of
 from oms.local.venue import LocalVenue, VenueError
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch
@@ -301,3 +305,19 @@ def test_a_venue_that_exists_gets_a_gateway_for_fix():
             client = FixClient(address, GUEST, password)
             assert client.log_on((b"141", b"Y"))[b"35"] == b"A"
             client.close()
+
+
+def test_health_fails_on_an_altered_reporting_database_until_it_is_rebuilt(data):
+    here = ("--data", str(data))
+    oms("up", *here, "--nodes", "1")
+    oms("report", "check", *here)
+    oms("down", "history", *here)
+    with contextlib.closing(sqlite3.connect(tables_of(data))) as db, db:
+        db.execute("UPDATE accounts SET account = 'OTHER' WHERE account_id = 1")
+    oms("up", *here)
+    while not damage_mark.exists(tables_of(data)):
+        time.sleep(0.05)
+    assert "database is damaged" in oms("cluster", "health", *here, expect=4).stdout
+    oms("report", "rebuild", *here)
+    assert "database is damaged" not in oms_here("cluster", "health", *here, environment={}).stdout
+    oms("report", "fills", *here)

@@ -26,7 +26,7 @@ def compare(life):
     period = {"from": record.days[0], "to": record.days[-1]}
     for name in _COLUMNS:
         pages = life.clients[ADMINISTRATOR].pages(
-            f"/v1/reports/{name}", **period, min_seq=seq, limit=300
+            f"/v1/reports/{name}", **period, min_seq=seq, limit=300, partial="true"
         )
         missing = _missing_days([one.split("/") for one in pages[0]["missing_days"]], life)
         _compare_report(name, [row for page in pages for row in page["rows"]], missing, record)
@@ -57,7 +57,7 @@ def _compare_account(client, account, record):
 def _compare_operators_report(life, name):
     days = life.record.days
     done = oms_here(
-        *("report", name, "--from", days[0], "--to", days[-1], "--format", "json"),
+        *("report", name, "--from", days[0], "--to", days[-1], "--format", "json", "--partial"),
         environment={"OMS_DATA": str(life.site.operator)},
     )
     assert done.returncode == 0, done.stderr
@@ -127,7 +127,9 @@ def _daily_bars(record):
 def _compare_statement(life, account, day, missing):
     if day in missing:
         day = life.record.days[-1]
-    rows = life.clients[account].get("/v1/reports/statement", date=day, limit=10_000)["rows"]
+    rows = life.clients[account].get(
+        "/v1/reports/statement", date=day, limit=10_000, partial="true"
+    )["rows"]
     (cash,) = (Decimal(row["balance"]) for row in rows if row["what"] == "CLOSING")
     shares = {row["symbol"]: Decimal(row["position"]) for row in rows if row["what"] == "POSITION"}
     shares = {symbol: position for symbol, position in shares.items() if position}

@@ -39,8 +39,9 @@ def live(root, seed, days, node_count=3, *, has_tiny_tables=False):
                 make_room(life)
             step(life)
             compare(life)
-        life.site.operate("report", "check")
-        life.site.on_host("h1", "report", "check")
+        partial = ["--partial"] if life.may_be_missing else []
+        life.site.operate("report", "check", *partial)
+        life.site.on_host("h1", "report", "check", *partial)
     assert any("log_archived" in log.read_text() for log in root.glob("n*.log"))
     print(f"reports have named {len(life.named_missing)} expired days as missing")
     return life.record

@@ -70,6 +70,9 @@ class PageWanted(NoParameters, frozen=True, kw_only=True):
         ]
         | None
     ) = None
+    partial: Annotated[
+        bool, Meta(description="Accept a page that lacks the days in `missing_days`.")
+    ] = False
     limit: Annotated[int, Meta(ge=1, le=PAGE_ROWS_MAX)] = PAGE_ROWS
     cursor: Annotated[str, Meta(min_length=1, max_length=1_024)] | None = None
 

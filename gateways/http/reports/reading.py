@@ -60,6 +60,7 @@ class PageRead(NamedTuple):
     log_index: int
     event_seq: int
     missing: list[MissingDays]
+    has_gap: bool  # No update of the database will add one of the missing days.
 
 
 class Reader:
@@ -119,16 +120,19 @@ def _read_page(db: sqlite3.Connection, directory: Directory, request: PageReques
     lines = _csv_lines(report, page) if request.is_csv else json_objects(report, page)
     following = None if page.next is None else Cursor(request.mark, first, last, page.next).text()
     missing = reports.missing(db, report, wanted)
+    has_gap = bool(missing)
     if request.present is not None:
         missing += unstored_days(db, report, request.wanted.to_date, request.present)
     if request.is_csv:
-        return PageRead(b"".join(lines), len(lines) - 1, following, log_index, event_seq, missing)
+        return PageRead(
+            b"".join(lines), len(lines) - 1, following, log_index, event_seq, missing, has_gap
+        )
     body = _encode({
         "rows": msgspec.Raw(b"[%s]" % b",".join(lines)), "next": following,
         "log_index": str(log_index), "seq": str(event_seq),
         "missing_days": [days.interval() for days in missing],
     })  # fmt: skip
-    return PageRead(body, len(lines), following, log_index, event_seq, missing)
+    return PageRead(body, len(lines), following, log_index, event_seq, missing, has_gap)
 
 
 def _position(db: sqlite3.Connection, directory: Directory) -> tuple[int, int]:

@@ -81,6 +81,8 @@ def _route(name: str, report: Report, reader: Reader) -> Route:
             require_role(call.asker, *roles)
         request = _page_request(call, name, report)
         page = await _read_page(call, reader, request)
+        if page.missing and not call.expect(contract.PageWanted).partial:
+            raise _incomplete(call, page)
         if report is TICKET and not page.row_count and request.cursor is None:
             order = request.wanted.client_order_id
             text = f"order {order!r} does not exist, or the user may not read it"
@@ -94,6 +96,13 @@ def _route(name: str, report: Report, reader: Reader) -> Route:
         parameters=contract.parameters_type(name, report), problems=_PROBLEMS, roles=roles,
         text_types=(_CSV,),
     )  # fmt: skip
+
+
+def _incomplete(call: Call, page: PageRead) -> Refusal:
+    text = f"{page.missing[0].sentence()}; to accept an incomplete report, add partial=true"
+    if page.has_gap or call.venue.past_days.is_turned_off():
+        return Refusal("NOT_OFFERED", text)
+    return Refusal("NOT_YET", f"the reporting database is behind, so {text}", retry_after_s=1)
 
 
 async def _read_page(call: Call, reader: Reader, request: PageRequest) -> PageRead:

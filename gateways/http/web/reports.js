@@ -42,7 +42,7 @@ $("reports").onsubmit = async (event) => {
   $("download").disabled = true;
   put($("downloaded"), "Reading the report…", "soft");
   try {
-    const {file, missing} = await readAll(name, new URLSearchParams([...given, ["format", "csv"], ["limit", PAGE_ROWS]]));
+    const {file, missing} = await readAll(name, new URLSearchParams([...given, ["format", "csv"], ["limit", PAGE_ROWS], ["partial", $("partialReport").checked]]));
     const link = make("a", "", {href: URL.createObjectURL(file), download: `${[name, ...given.map(([, value]) => value)].join("-")}.csv`});
     link.click();
     setTimeout(URL.revokeObjectURL, 60000, link.href);

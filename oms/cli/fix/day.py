@@ -68,7 +68,7 @@ class Day:
         self._session_id = session.session_id
         self._names = DirectoryIndex(directory)
         self._scales = dict(self._names.scales)
-        self._rescaled: list[Rescaled] = rescalings(folder, file.base + 1)
+        self._rescaled: list[Rescaled] = rescalings(folder, file.base + 1, self.faults)
         first_seq = self._file.base + 1
         self._speaker = Speaker(session, self._names, parties, logons, self._read, first_seq)
         # Carried events can be older than the file, so their scales come from the directory.

@@ -131,7 +131,7 @@ def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Fo
             read=_READ,
         )
     source = best_day_file(data, node, date)
-    folder, directory, day, path, is_torn = source
+    folder, directory, day, path, *_ = source
     session = find_session(directory, name)
     usual = assumed or FixVersion(session.version)
     parties = Parties(
@@ -154,8 +154,7 @@ def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Fo
         )
         if not found.has_day:
             raise source.no_day()
-        if is_torn:
-            found.faults.append(source.torn_text)
+        found.faults += source.faults
         printer = _Printer(parties, form)
         for message in found.messages(
             wanted.from_number, has_client=form in {Form.TEXT, Form.JSON}

@@ -8,7 +8,6 @@ from oms.admin.follower_reads import FollowerReads
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.bounds import EVENT_BYTES
 from oms.cli.progress import progress
-from oms.cli.texts import say
 from oms.errors import StorageError
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
@@ -88,9 +87,12 @@ def kept_directory(folder: NodeFolder) -> views.Directory:
     return engine.directory()
 
 
-def rescalings(folder: NodeFolder, from_event_seq: int) -> list[Rescaled]:
-    """Changes of decimals, with the former ones, which only a replay has. Raises: SettingsError."""
-    wanted = _find_rescalings(folder, from_event_seq)
+def rescalings(folder: NodeFolder, from_event_seq: int, faults: list[str]) -> list[Rescaled]:
+    """Changes of decimals, with the former ones, which only a replay has. Raises: SettingsError.
+
+    A fault is appended to `faults` if missing events can hide a change.
+    """
+    wanted = _find_rescalings(folder, from_event_seq, faults)
     if not wanted:
         return []
     engine = make_engine(folder.engine)
@@ -124,7 +126,9 @@ def rescalings(folder: NodeFolder, from_event_seq: int) -> list[Rescaled]:
     return found
 
 
-def _find_rescalings(folder: NodeFolder, from_event_seq: int) -> list[tuple[int, int]]:
+def _find_rescalings(
+    folder: NodeFolder, from_event_seq: int, faults: list[str]
+) -> list[tuple[int, int]]:
     events = AllEvents(folder.events)
     found: list[tuple[int, int]] = []
     try:
@@ -139,8 +143,8 @@ def _find_rescalings(folder: NodeFolder, from_event_seq: int) -> list[tuple[int,
             at += len(kinds)
         if lost or at <= events.event_seq:
             last = (lost or at) - 1
-            say(
-                f"{folder.node_id}: some events after event {last} are missing; prices are"
+            faults.append(
+                f"some events after event {last} are missing; prices are"
                 " correct unless those events changed an instrument's decimal places"
             )
     finally:

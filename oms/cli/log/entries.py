@@ -15,6 +15,7 @@ from oms.cli.log.node_choice import open_best_log
 from oms.cli.node_folders import chosen_nodes
 from oms.cli.options import Folder, JsonLines, NodeOfLog
 from oms.cli.progress import progress
+from oms.cli.report.places import doubt
 from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
@@ -153,9 +154,7 @@ def export(
     node: NodeOfLog = None,
     from_index: Annotated[
         int | None,
-        typer.Option(
-            "--from", min=1, help="The first log index (default: the first that the node has)."
-        ),
+        typer.Option("--from", min=1, help="The first log index (default: the start of the log)."),
     ] = None,
     to_index: Annotated[
         int | None,
@@ -165,6 +164,12 @@ def export(
         bool,
         typer.Option(
             "--raw", help="Write the binary batches, including password hashes, instead of JSON."
+        ),
+    ] = False,
+    partial: Annotated[
+        bool,
+        typer.Option(
+            "--partial", help="Export what the node has, even if its log lacks days or is damaged."
         ),
     ] = False,
 ) -> None:
@@ -185,14 +190,18 @@ def export(
             raise _refused(
                 why, "choose a range within the log; `oms log inspect` prints the last index"
             )
+        if from_index is None and first > 1:
+            why = f"{folder.node_id} lacks the entries before {first:,}"
+            doubt(why, "move the archived days back, or add --from", is_partial=partial)
+        if to_index is None and reader.damage is not None:
+            why = f"{folder.node_id}: {reader.damage}"
+            doubt(why, f"choose another --node, or add --to {last}", is_partial=partial)
         with _open_new_file(out) as file:
             for entry in reader.entries(first, last):
                 if not raw:
                     file.write(_encode(entry_line(entry, has_records=True)) + b"\n")
                 elif entry.is_ours:
                     file.write(numbered(entry.log_index, entry.batch))
-        if to_index is None and reader.damage is not None:
-            raise _failed(f"{folder.node_id}: exported up to {last}; {reader.damage}")
     say(f"{folder.node_id}: exported entries {first:,} to {last:,}")
 
 

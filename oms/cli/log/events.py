@@ -85,10 +85,11 @@ def events_verb(
 def events(data: Path, node: str | None, wanted: EventFilter, form: Form) -> int:
     """Returns 1 when some of them are not in the node's files (yet). Raises: SettingsError."""
     found = best_day_file(data, node, trading_date(wanted.day) if wanted.day else 0)
-    folder, directory, day, path, is_torn = found
+    folder, directory, day, path, *_ = found
+    faults = found.faults
     file = EventFile.open(path)
     try:
-        lines = _Lines(file, directory, wanted, rescalings(folder, file.base + 1))
+        lines = _Lines(file, directory, wanted, rescalings(folder, file.base + 1, faults))
         put = _printer(form)
         count = 0
         for line in lines.of(day, is_all=found.is_archived):
@@ -97,13 +98,10 @@ def events(data: Path, node: str | None, wanted: EventFilter, form: Form) -> int
     finally:
         file.close()
     if lines.missing:
-        say(
-            f"{folder.node_id}: {lines.missing:,} events are still missing on this node; try"
-            " another --node"
-        )
-        return 1
-    if is_torn:
-        say(f"{folder.node_id}: {found.torn_text}")
+        faults = [f"{lines.missing:,} events are still missing on this node; try another --node"]
+    for fault in faults:
+        say(f"{folder.node_id}: {fault}")
+    if faults:
         return 1
     if not lines.has_day:
         raise found.no_day()

@@ -36,14 +36,21 @@ class DayFile(NamedTuple):
     day: int
     path: Path
     is_torn: bool = False
+    behind: int = 0  # Another node has so many further events.
 
     @property
     def is_archived(self) -> bool:
         return self.path != self.folder.events
 
     @property
-    def torn_text(self) -> str:
-        return f"the archived events of {date_text(self.day)} are incomplete; try another --node"
+    def faults(self) -> list[str]:
+        """The reasons why the file lacks some of the day's events."""
+        found = []
+        if self.is_torn:
+            found.append(f"the archived events of {date_text(self.day)} are incomplete")
+        if self.behind:
+            found.append(f"the node is {self.behind:,} events behind")
+        return [f"{text}; try another --node" for text in found]
 
     def no_day(self) -> SettingsError:
         days = sorted(int(path.parent.name) for path in archived(self.folder.path))
@@ -127,7 +134,7 @@ def best_day_file(data: Path, node_id: str | None, day: int) -> DayFile:
         damaged_seq = max(damaged_seq, _last_event(found.path))
         found = _fullest_day_file(data, folders, found.day)
     if damaged_seq and (missing := damaged_seq - _last_event(found.path)) > 0:
-        say(f"{found.folder.node_id} is {missing:,} events behind the damaged node")
+        return found._replace(behind=max(found.behind, missing))
     return found
 
 
@@ -136,12 +143,12 @@ def _fullest_day_file(data: Path, folders: list[NodeFolder], day: int) -> DayFil
     if ended is not None:
         folder, path, is_torn = ended
         return DayFile(folder, directory_of(data, folder), day, path, is_torn)
-    folder = _most_current(data, folders)
+    folder, behind = _most_current(data, folders)
     directory = directory_of(data, folder)
     day = day or directory.trading_date
     if (ended := _best_archived(folders, day)) is not None:  # The day has just been archived.
         return DayFile(ended[0], directory, day, *ended[1:])
-    found = DayFile(folder, directory, day, folder.events)
+    found = DayFile(folder, directory, day, folder.events, behind=behind)
     if not folder.events.exists():
         raise found.no_day()
     return found
@@ -163,18 +170,15 @@ def _best_archived(folders: list[NodeFolder], day: int) -> tuple[NodeFolder, Pat
     return (*files[0], True) if files else None
 
 
-def _most_current(data: Path, folders: list[NodeFolder]) -> NodeFolder:
-    """Wait until a node has written every event that a running node has now."""
+def _most_current(data: Path, folders: list[NodeFolder]) -> tuple[NodeFolder, int]:
+    """Wait until a node has written every event of a running node. Count those that it lacks."""
     newest = max((one.event_seq for one in running_statuses(data)), default=0)
     deadline = time.monotonic() + WRITTEN_S
     while True:
         ends = [min(_last_event(folder.events), newest or sys.maxsize) for folder in folders]
         folder, missing = folders[ends.index(max(ends))], newest - max(ends)
-        if missing <= 0:
-            return folder
-        if time.monotonic() > deadline:
-            say(f"{folder.node_id} is {missing:,} events behind; try another --node")
-            return folder
+        if missing <= 0 or time.monotonic() > deadline:
+            return folder, max(0, missing)
         time.sleep(_POLL_S)
 
 

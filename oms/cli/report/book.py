@@ -14,7 +14,7 @@ from oms.cli.dates import trading_date
 from oms.cli.report.command import ReportCommand
 from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
 from oms.cli.report.output import FORMS, output
-from oms.cli.report.places import Data, File, ReportPaths, no_day, warn_of, wrong
+from oms.cli.report.places import Data, File, Partial, ReportPaths, no_day, warn_of, wrong
 from oms.cli.report.reports import Day, Form, Out, form_for
 from oms.cli.report.tables import description_of, entries_with_progress, log_of, log_progress
 from oms.cli.texts import say
@@ -49,6 +49,8 @@ def book(
     date: Day = None,
     form: Form = None,
     out: Out = None,
+    *,
+    partial: Partial = False,
 ) -> None:
     """Report an instrument's spread and depth through a day.
 
@@ -67,7 +69,7 @@ def book(
             for side in ("bid", "ask") for what in ("", "_quantity")]  # fmt: skip
     names = ["bid", "ask", "spread", "bid_depth", "ask_depth", *each]
     asked = Report({"time": Holds.TIME} | dict.fromkeys(names, Holds.AMOUNT), "", frozenset(each))
-    with output(out) as target, log_of(ReportPaths(data, None, file)) as log:
+    with output(out) as target, log_of(ReportPaths(data, None, file, partial)) as log:
         engine = Engine()
         with interruptible(NOTHING_WRITTEN), log_progress("replay", log) as on_progress:
             entries = entries_with_progress(log, on_progress)

@@ -1,6 +1,6 @@
 """The class of every `oms report` command, which notices options that would have no effect."""
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from typer.core import TyperCommand
 
@@ -8,8 +8,6 @@ from oms.cli.texts import say
 
 if TYPE_CHECKING:  # Typer has its own copy of Click.
     from typer._click.core import Context
-
-_FILTERS: Final = ("--date", "--from", "--to", "--account", "--symbol")
 
 
 class ReportCommand(TyperCommand):
@@ -19,9 +17,6 @@ class ReportCommand(TyperCommand):
         _, _, parameters = self.make_parser(ctx).parse_args(list(args))
         typed = [name for parameter in parameters for name in parameter.opts]
         remaining = super().parse_args(ctx, args)
-        for name in _FILTERS:
-            if typed.count(name) > 1:
-                say(f"only the last {name} is used; run one report for each value")
         if "--file" in typed and "--data" in typed:
             say("--data is ignored as the source of the log, because --file is given")
         return remaining

@@ -11,7 +11,16 @@ from oms.cli.dates import trading_date
 from oms.cli.report.command import ReportCommand
 from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
 from oms.cli.report.output import output
-from oms.cli.report.places import Data, File, ReportPaths, no_day, refuse_scaled, warn_of, wrong
+from oms.cli.report.places import (
+    Data,
+    File,
+    Partial,
+    ReportPaths,
+    no_day,
+    refuse_scaled,
+    warn_of,
+    wrong,
+)
 from oms.cli.report.reports import Day
 from oms.cli.report.tables import description_of, entries_with_progress, log_of, log_progress
 from oms.history.gaps import MissingDays
@@ -27,14 +36,14 @@ app = typer.Typer()
 @app.command(cls=ReportCommand)
 def itch(
     out: Annotated[Path, typer.Option(help="The file to write. It must not exist.")],
-    data: Data = None, file: File = None, date: Day = None,
+    data: Data = None, file: File = None, date: Day = None, *, partial: Partial = False,
 ) -> None:  # fmt: skip
     """Export a day's orders and trades as an ITCH 5.0 file.
 
     Example: oms report itch --out day.itch
     """
     with output(out) as target:
-        write_day(target.buffer, ReportPaths(data, None, file), date)
+        write_day(target.buffer, ReportPaths(data, None, file, partial), date)
 
 
 def write_day(target: BinaryIO, places: ReportPaths, date: str | None) -> None:

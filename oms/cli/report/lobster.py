@@ -12,7 +12,7 @@ from sortedcontainers import SortedDict
 from oms.cli.report.command import ReportCommand
 from oms.cli.report.itch import write_day
 from oms.cli.report.output import output
-from oms.cli.report.places import Data, File, ReportPaths
+from oms.cli.report.places import Data, File, Partial, ReportPaths
 from oms.cli.report.reports import Day
 from oms.replay import itch
 from oms.replay.lobster import NS, Kind, Messages
@@ -38,6 +38,8 @@ def lobster(
     data: Data = None,
     file: File = None,
     date: Day = None,
+    *,
+    partial: Partial = False,
 ) -> None:
     """Export an instrument's day as a pair of LOBSTER files.
 
@@ -46,7 +48,7 @@ def lobster(
     Example: oms report lobster --symbol ALDER --out alder
     """
     with tempfile.TemporaryFile() as day:
-        write_day(day, ReportPaths(data, None, file), date)
+        write_day(day, ReportPaths(data, None, file, partial), date)
         day.seek(0)
         # The times of a venue's day begin again at 0 after 78 hours, which is not damage.
         (read,) = itch.read(day, str(file or data), [symbol], lambda: None, checks_times=False)

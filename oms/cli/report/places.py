@@ -10,8 +10,8 @@ from oms.admin.suggestions import there_are
 from oms.cli.options import VENUE
 from oms.cli.texts import say
 from oms.config import SettingsError
-from oms.errors import InvalidArgument
-from oms.history import gaps
+from oms.errors import InvalidArgument, StorageError
+from oms.history import damage_mark, gaps
 from oms.history.gaps import MissingDays
 from oms.history.log_header import Description
 from oms.history.safe_text import date_text
@@ -35,6 +35,13 @@ File = Annotated[
         help="Read this file from `Market.save` or `oms log export --raw`, not a venue's log.",
     ),
 ]
+Partial = Annotated[
+    bool,
+    typer.Option(
+        "--partial",
+        help="Accept a result that may be incomplete, because nodes or trading days are missing.",
+    ),
+]
 
 
 class ReportPaths(NamedTuple):
@@ -43,6 +50,7 @@ class ReportPaths(NamedTuple):
     data: Path | None
     store: Path | None
     file: Path | None
+    is_partial: bool = False  # The user accepts a result that may be incomplete.
 
 
 def path_of(places: ReportPaths) -> Path:
@@ -66,6 +74,32 @@ def wrong(why: str, do: str, kind: type[SettingsError] = InvalidArgument) -> Set
 def warn_of(missing: Iterable[MissingDays]) -> None:
     for days in missing:
         say(f"warning: {days.sentence()}; see {gaps.READ}")
+
+
+def require_days(missing: Iterable[MissingDays], *, is_partial: bool) -> None:
+    """Raises: StorageError, unless no day is missing or the user accepts a partial result."""
+    for days in missing:
+        do = "choose other dates, or move the archived days back and run `oms report rebuild`"
+        doubt(days.sentence(), do, is_partial=is_partial)
+
+
+def doubt(why: str, do: str, *, is_partial: bool) -> None:
+    """Warn of a partial result that the user has accepted. Otherwise, raises: StorageError."""
+    if not is_partial:
+        raise StorageError(
+            what="the result may be incomplete",
+            why=why,
+            do=f"{do}; to accept an incomplete result, add --partial",
+            read=gaps.READ,
+        )
+    say(f"warning: {why}, so the result may be incomplete")
+
+
+def refuse_damaged(database: Path) -> None:
+    """Raises: StorageError if the daily check has found damage."""
+    if damage_mark.exists(database):
+        why = f"the reporting database is damaged: {damage_mark.WHY}"
+        raise wrong(why, damage_mark.REMEDY, StorageError)
 
 
 def refuse_scaled(description: Description) -> None:

@@ -13,7 +13,7 @@ import typer
 from oms.cli.metrics_address import check_metrics_address
 from oms.cli.progress import progress
 from oms.cli.report.interrupts import exiting_at_signal
-from oms.cli.report.places import Data, ReportPaths, Where, path_of, warn_of
+from oms.cli.report.places import Data, Partial, ReportPaths, Where, path_of, warn_of
 from oms.cli.texts import say
 from oms.errors import InvalidArgument, InvalidConfiguration
 from oms.history.postgres.errors import cannot_export
@@ -61,6 +61,7 @@ def export(
             " free port on 127.0.0.1).",
         ),
     ] = None,
+    partial: Partial = False,
 ) -> None:
     """Copy fills, busts and cash movements to PostgreSQL.
 
@@ -82,15 +83,17 @@ def export(
     if follow:
         hangup.ignore_unless_in_terminal()
     require_driver()
-    places = ReportPaths(data, store, None)
+    places = ReportPaths(data, store, None, partial)
     path = path_of(places)
     with contextlib.closing(Connection(to)) as connection:
         if follow:
-            keep_copying(path, connection, data, metrics, accepts_restore=after_restore)
+            keep_copying(
+                path, connection, data, metrics, accepts_restore=after_restore, is_partial=partial
+            )
         if data is not None or is_older(path):
             for_reading(places).close()
         with exiting_at_signal(lambda: say("interrupted; the next run resumes the export")):
-            _copy_once(path, connection, accepts_restore=after_restore)
+            _copy_once(path, connection, accepts_restore=after_restore, is_partial=partial)
 
 
 def require_driver() -> None:
@@ -105,17 +108,21 @@ def require_driver() -> None:
         ) from error
 
 
-def _copy_once(path: Path, connection: Connection, *, accepts_restore: bool) -> None:
+def _copy_once(
+    path: Path, connection: Connection, *, accepts_restore: bool, is_partial: bool
+) -> None:
     """Copy at least what the reporting database contains at the start."""
     fills = busts = movements = end_index = 0
     with progress("export", "entries") as on_progress:
         while True:
-            step = copy_batch(path, connection, accepts_restore=accepts_restore)
+            step = copy_batch(
+                path, connection, accepts_restore=accepts_restore, is_partial=is_partial
+            )
+            warn_of(step.missing)
             end_index = end_index or step.source_index
             fills += step.fills
             busts += step.busts
             movements += step.movements
-            warn_of(step.missing)
             if step.lost is not None:
                 accepts_restore = False
                 print(

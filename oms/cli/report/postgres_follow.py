@@ -40,6 +40,7 @@ def keep_copying(
     metrics: str | None,
     *,
     accepts_restore: bool,
+    is_partial: bool = False,
 ) -> NoReturn:
     """Copy until SIGINT or SIGTERM. Raises: QuorateError if an operator must act."""
     log = CountedLog("export", sys.stderr, role="process")
@@ -59,7 +60,9 @@ def keep_copying(
         while True:
             began_s = time.monotonic()
             try:
-                step = copy_batch(path, connection, accepts_restore=accepts_restore)
+                step = copy_batch(
+                    path, connection, accepts_restore=accepts_restore, is_partial=is_partial
+                )
             except (Unavailable, NotPermitted) as error:
                 # pg_restore grants the privileges only after it has completed the tables.
                 if isinstance(error, NotPermitted) and not awaits_schema:

@@ -18,11 +18,14 @@ from oms.cli.report.output import FORMS, TABLE_ROWS_MAX, Rows, output
 from oms.cli.report.places import (
     Data,
     File,
+    Partial,
     ReportPaths,
     Where,
+    doubt,
     path_of,
+    refuse_damaged,
     refuse_scaled,
-    warn_of,
+    require_days,
     wrong,
 )
 from oms.cli.report.selection import Filters, catalog_of, covered_dates, period_note, selection
@@ -94,6 +97,7 @@ class Asked(NamedTuple):
     symbol: Symbol = None
     form: Form = None
     out: Out = None
+    partial: Partial = False
 
 
 def _add(name: str, *lacks: str) -> None:
@@ -101,7 +105,7 @@ def _add(name: str, *lacks: str) -> None:
     report = REPORTS[name]
     lacks += tuple(option for option in ("account", "symbol") if option not in report.filters)
 
-    def verb(**given: str | Path | None) -> None:
+    def verb(**given: str | Path | bool | None) -> None:
         _write_report(name, Asked(**given))  # type: ignore[arg-type]  # Typer has converted them
 
     options = inspect.signature(Asked).parameters.values()
@@ -118,7 +122,7 @@ for _name in REPORTS:
 def order(
     name: Annotated[str, typer.Argument(help="The order ID or the client order ID.")],
     data: Data = None, store: Where = None, file: File = None, form: Form = None,
-    out: Out = None,
+    out: Out = None, *, partial: Partial = False,
 ) -> None:  # fmt: skip
     """Show the complete history of one order.
 
@@ -127,21 +131,24 @@ def order(
 
     Example: oms report order 4711
     """
-    _write_report("order", Asked(data, store, file, form=form, out=out), name)
+    _write_report("order", Asked(data, store, file, form=form, out=out, partial=partial), name)
 
 
 @app.command(cls=ReportCommand)
-def check(data: Data = None, store: Where = None, file: File = None) -> None:
+def check(
+    data: Data = None, store: Where = None, file: File = None, *, partial: Partial = False
+) -> None:
     """Check that the reporting database is intact and reconciles.
 
     If a check fails, the command prints where, and exits with code 1.
     """
-    places, is_right = ReportPaths(data, store, file), True
+    places, is_right = ReportPaths(data, store, file, partial), True
     try:
         tables = _current_tables(places)
     except (sqlite3.DatabaseError, DamagedStateError):  # The check names the damaged tables.
         tables = Store(path_of(places), is_read_only=True)
     with tables.last_read():
+        tables.db.execute("BEGIN")  # The rows and their checksums must be of the same moment.
         for name in (AS_WRITTEN, *CHECKS):
             found = (
                 damaged(tables.db) if name == AS_WRITTEN else faults(tables.db, name, FAULTS_SHOWN)
@@ -149,13 +156,14 @@ def check(data: Data = None, store: Where = None, file: File = None) -> None:
             print(f"{'no ' if found else 'yes'}  {name}{': ' if found else ''}{', '.join(found)}")
             is_right = is_right and not found
         if is_right:
-            warn_of(missing_days(tables.db))
+            require_days(missing_days(tables.db), is_partial=partial)
     if not is_right:
         raise typer.Exit(1)
 
 
 def _write_report(name: str, asked: Asked, order: str = "") -> None:
-    form, places = form_for(asked.form, asked.out), ReportPaths(asked.data, asked.store, asked.file)
+    form = form_for(asked.form, asked.out)
+    places = ReportPaths(asked.data, asked.store, asked.file, asked.partial)
     filters = Filters(asked.date, asked.from_, asked.to, asked.account, asked.symbol)
     if name in EXPORTED and form == "parquet" and asked.out and asked.file and not asked.store:
         from oms.cli.report.export import export_parquet
@@ -168,11 +176,14 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
         return
     with output(asked.out) as file, _open_tables(places, name) as store:
         if places.data is None and places.file is None:
-            _say_if_incomplete(store)
+            _require_complete(store, is_partial=asked.partial)
         table: list[tuple[Value, ...]] = []
         with spooled_output(), store.last_read():
             store.db.execute("BEGIN")  # All queries of the report read the same moment.
-            with _selected_rows(store.db, name, filters, order) as (report, found):
+            with _selected_rows(store.db, name, filters, order, is_partial=asked.partial) as (
+                report,
+                found,
+            ):
                 if form == "table":  # A table depends on the terminal, so it is not spooled.
                     table += islice(found, TABLE_ROWS_MAX + 1)
                 else:
@@ -183,7 +194,7 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
 
 @contextlib.contextmanager
 def _selected_rows(
-    db: sqlite3.Connection, name: str, filters: Filters, order: str
+    db: sqlite3.Connection, name: str, filters: Filters, order: str, *, is_partial: bool
 ) -> Iterator[tuple[Report, Rows]]:
     description = stored_description(db)
     if name == "admin":
@@ -191,7 +202,7 @@ def _selected_rows(
     report = described(REPORTS[name], description)
     catalog = catalog_of(db, REPORTS[name])
     wanted = order_selection(order) if name == "order" else selection(catalog, name, filters)
-    warn_of(missing(db, REPORTS[name], wanted))
+    require_days(missing(db, REPORTS[name], wanted), is_partial=is_partial)
     with contextlib.closing(rows(db, report, wanted)) as found:
         first = next(found, None)
         if first is None and name == "order":
@@ -201,7 +212,7 @@ def _selected_rows(
         yield report, chain(() if first is None else (first,), found)
 
 
-def _say_if_incomplete(store: Store) -> None:
+def _require_complete(store: Store, *, is_partial: bool) -> None:
     """Every complete update ends by storing the current balances."""
     reached = store.progress()
     if reached is not None and store.balanced_index >= reached.log_index:
@@ -210,10 +221,8 @@ def _say_if_incomplete(store: Store) -> None:
     if reached is not None:
         day = f" on {date_text(reached.trading_date)}" if reached.trading_date else ""
         end = f"ends at log index {reached.log_index:,}{day}"
-    say(
-        f"the reporting database {end}, and its last update is not complete;"
-        " add --data DIR or --file LOG to complete it"
-    )
+    why = f"the reporting database {end}, and its last update is not complete"
+    doubt(why, "add --data DIR or --file LOG to complete it", is_partial=is_partial)
 
 
 def form_for(form: str | None, out: Path | None) -> str:
@@ -246,6 +255,7 @@ def form_for(form: str | None, out: Path | None) -> str:
 def _open_tables(places: ReportPaths, name: str) -> Iterator[Store]:
     try:
         with contextlib.closing(_current_tables(places, name)) as store:
+            refuse_damaged(store.path)
             yield store
     except sqlite3.DatabaseError as error:
         do = "find the damaged tables with `oms report check`, or run `oms report rebuild`"

@@ -8,6 +8,7 @@ server that hangs would then keep SQLite from truncating its journal.
 from pathlib import Path
 from typing import NamedTuple
 
+from oms.errors import StorageError
 from oms.history.gaps import MissingDays
 from oms.history.postgres import target
 from oms.history.postgres.connection import Connection
@@ -31,8 +32,13 @@ class Step(NamedTuple):
     lost: Lost | None = None  # It is set if this step has accepted a restore.
 
 
-def copy_batch(path: Path, connection: Connection, *, accepts_restore: bool = False) -> Step:
-    """Copy the next batch, or accept a restore. Raises: QuorateError."""
+def copy_batch(
+    path: Path, connection: Connection, *, accepts_restore: bool = False, is_partial: bool = False
+) -> Step:
+    """Copy the next batch, or accept a restore. Missing days require `is_partial`.
+
+    Raises: QuorateError.
+    """
     position = target.read_position(connection)
     with open_source(path) as source:
         lineage = source.lineage
@@ -47,6 +53,10 @@ def copy_batch(path: Path, connection: Connection, *, accepts_restore: bool = Fa
     if kept_index is not None:
         lost = target.rewind(connection, position, lineage, kept_index)
         return step._replace(log_index=kept_index, lost=lost)
+    missing = tuple(MissingDays(gap.from_date, gap.to_date) for gap in batch.gaps)
+    if missing and not is_partial:
+        do = "move the archived days back and run `oms report rebuild`, or add --partial"
+        raise cannot_export(missing[0].sentence(), do, StorageError)
     if not target.append(connection, position, lineage, batch, movement_date):
         return step
     return step._replace(
@@ -55,7 +65,7 @@ def copy_batch(path: Path, connection: Connection, *, accepts_restore: bool = Fa
         fills=batch.fills.row_count,
         busts=batch.busts.row_count,
         movements=batch.movements.row_count,
-        missing=tuple(MissingDays(gap.from_date, gap.to_date) for gap in batch.gaps),
+        missing=missing,
     )
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from oms.errors import StorageError
+from oms.history import damage_mark
 from oms.history.described import changes_rows, stored_description
 from oms.history.postgres.errors import Unavailable, cannot_export
 from oms.history.postgres.lineage import Gap, Lineage, Restore
@@ -147,6 +148,9 @@ def open_source(path: Path) -> Iterator[Source]:
 
 
 def _check_format(db: sqlite3.Connection, layout: int, path: Path) -> None:
+    if damage_mark.exists(path):
+        why = f"{path} is damaged: {damage_mark.WHY}"
+        raise cannot_export(why, damage_mark.REMEDY, Unavailable)
     if layout > LAYOUT:
         why = f"{path} was written by a newer release of Quorate"
         raise cannot_export(why, "run the export with that release", StorageError)

@@ -231,9 +231,10 @@ def test_what_happened_before_the_command_is_waited_for(
     running = [SimpleNamespace(event_seq=last)]
     monkeypatch.setattr(node_choice, "running_statuses", lambda _data: running)
     monkeypatch.setattr(node_choice, "WRITTEN_S", 0.0)
-    before = fills(two_days, capsys, EventFilter())
-    assert log_events.events(two_days.path, None, EventFilter(), Form.TEXT) == 0
-    assert f"n1 is {behind} events behind" in capsys.readouterr().err
+    assert log_events.events(two_days.path, None, EventFilter(), Form.JSON) == 1
+    printed = capsys.readouterr()
+    before = printed.out.splitlines()
+    assert f"n1: the node is {behind} events behind" in printed.err
     monkeypatch.setattr(node_choice, "WRITTEN_S", 60.0)
     monkeypatch.setattr(node_choice.time, "sleep", lambda _s: two_days.events.write_bytes(whole))
     assert len(fills(two_days, capsys, EventFilter())) > len(before)
@@ -254,19 +255,19 @@ def test_days_that_could_not_be_archived_are_told_apart(
 def test_a_day_between_that_was_moved_away_is_said_to_lack(
     two_days: NodeFolder, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Changes in the missing events are unknown, so a warning is printed."""
+    """Changes in the missing events are unknown, so the command fails."""
     two_days.events.write_bytes(two_days.events.read_bytes()[5 * 128 :])
-    assert log_events.events(two_days.path, None, EventFilter(str(TODAY)), Form.TEXT) == 0
+    assert log_events.events(two_days.path, None, EventFilter(str(TODAY)), Form.TEXT) == 1
     assert "are missing; prices are correct unless" in capsys.readouterr().err
 
 
 def test_decimals_are_looked_for_in_the_log_only_where_they_changed(two_days: NodeFolder) -> None:
     """From the day after the change on, nothing is replayed. Old days may be packed."""
-    (change,) = rescalings(two_days, 1)
+    (change,) = rescalings(two_days, 1, [])
     list(pack_in_steps(two_days.path / "archive" / str(TODAY) / "events.log", width=128))
-    assert rescalings(two_days, 1) == [change]
+    assert rescalings(two_days, 1, []) == [change]
     assert (change.instrument_id, change.scale_before) == (1, 0)
-    assert rescalings(two_days, change.event_seq + 1) == []
+    assert rescalings(two_days, change.event_seq + 1, []) == []
 
 
 @pytest.mark.parametrize("text", ["=1+1", "+1", "-1", "@SUM(A1)", "\t=1", "\r=1", "\x1b[2J"])

@@ -1,4 +1,4 @@
-"""A report mentions an option that would not have its effect."""
+"""An option that would not have its effect is rejected or mentioned."""
 
 import pytest
 from typer.testing import CliRunner
@@ -28,15 +28,30 @@ def report(*words, env=None):
         ("market", "--date", "2026-03-03", "2026-03-02"),
     ],
 )
-def test_a_repeated_filter_is_mentioned(log, command, option, first, last):
-    """Released programs can override an earlier value in this way."""
-    once = report(command, "--file", log, "--store", log.parent / "store", option, last)
-    twice = report(
-        command, "--file", log, "--store", log.parent / "store", option, first, option, last
-    )
-    assert (twice.exit_code, twice.stdout) == (0, once.stdout)
-    assert f"only the last {option} is used" in twice.stderr
-    assert "only the last" not in once.stderr
+def test_a_repeated_filter_is_rejected(log, command, option, first, last):
+    words = command, "--file", log, "--store", log.parent / "store", option, first
+    assert report(*words).exit_code == 0
+    twice = report(*words, option, last)
+    assert (twice.exit_code, twice.stdout) == (2, "")
+    assert f"The option {option} can be given only once" in twice.stderr
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "status --data a --data b",
+        "status --data a --cluster b",
+        "up --data a --pin --no-pin",
+        "admin set-risk --data a --account A --max-open-orders 1 --max-open-orders=2",
+        "admin show account A --data a --data b",
+        "log events --data a --account A --account B",
+    ],
+)
+def test_every_command_rejects_a_repeated_option(line, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    done = CliRunner().invoke(app, line.split(), catch_exceptions=False)
+    assert done.exit_code == 2
+    assert "can be given only once" in done.stderr
 
 
 def test_only_an_explicit_data_option_is_mentioned_beside_a_file(log, tmp_path):

@@ -19,6 +19,7 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.http.reports import reading
 from oms.gateways.http.reports.cursors import Cursor, read_cursor
 from oms.gateways.http.reports.outdated import Present, unstored_days
+from oms.history import damage_mark
 from oms.history.following import follow, open_projector
 from oms.history.reports import REPORTS
 from oms.history.store import Store
@@ -136,6 +137,7 @@ def test_a_trade_shows_only_the_readable_side_and_a_removed_role_shows_nothing(r
             (row,) = await it.rows(user, "trades")
             assert [row[name] for name in names] == expected
         as_owner(it.venue, (ac.Grant, it.user_ids["AUDIT"], 0, 0))
+        it.write()
         assert await it.rows("AUDIT", "trades") == []
 
     reporting(scenario)
@@ -347,9 +349,9 @@ def test_a_day_after_a_database_that_is_turned_off_is_not_reported_as_empty(repo
         it.api.server._service.venue.past_days.is_turned_off = lambda: True
         date = it.venue.engine.directory().trading_date
         it.venue.new_day()
-        assert len(await it.rows("AUDIT", f"trades?date={date}")) == 1
-        assert len(await it.rows("AUDIT", "trades")) == 1
-        assert await it.rows("AUDIT", f"processes?date={date + 1}") == []
+        assert len(await it.rows("AUDIT", f"trades?date={date}&partial=true")) == 1
+        assert len(await it.rows("AUDIT", "trades?partial=true")) == 1
+        assert await it.rows("AUDIT", f"processes?date={date + 1}&partial=true") == []
         for period in (f"date={date + 1}", f"from={date}", f"from={date}&to=2099-01-01"):
             rejection = (await it.get("AUDIT", f"trades?{period}")).body
             assert rejection["code"] == "NOT_OFFERED"
@@ -363,7 +365,11 @@ def test_a_day_after_a_database_that_is_turned_off_is_not_reported_as_empty(repo
 def test_a_database_that_is_turned_off_names_the_days_that_have_gone_on(reporting):
     async def scenario(it):
         async def missing(query):
-            days = (await it.get("AUDIT", query)).body["missing_days"]
+            asked = f"{query}{'&' if '?' in query else '?'}partial=true"
+            days = (await it.get("AUDIT", asked)).body["missing_days"]
+            assert (await it.get("AUDIT", query)).body.get("code") == (
+                "NOT_OFFERED" if days else None
+            )
             return [one.replace("-", "") for one in days]
 
         it.api.server._service.venue.past_days.is_turned_off = lambda: True
@@ -374,7 +380,10 @@ def test_a_database_that_is_turned_off_names_the_days_that_have_gone_on(reportin
         it.api.new_day()
         for query in ("trades", f"fills?date={date}", "order?order=1", "statement?account=A1"):
             assert await missing(query) == [f"{date}/{date + 1}"]
-        assert "quorate-missing-days" in (await it.get("AUDIT", "trades?format=csv")).headers
+        assert (
+            "quorate-missing-days"
+            in (await it.get("AUDIT", "trades?format=csv&partial=true")).headers
+        )
         assert "missing or incomplete" in (await it.get("AUDIT", "order?order=99")).body["detail"]
         it.write()
         assert await missing("trades") == []
@@ -413,7 +422,9 @@ def test_every_report_is_marked_while_the_database_lacks_earlier_events(reportin
         await it.trade()
         for is_behind in (True, False):
             for name in REPORTS:
-                path = f"{name}?{queries.get(name, '')}format="
+                path = f"{name}?{queries.get(name, '')}partial=true&format="
+                strict = await it.get("AUDIT", f"{name}?{queries.get(name, '')}limit=9")
+                assert strict.body.get("code") == ("NOT_YET" if is_behind else None), name
                 page, text = [await it.get("AUDIT", path + one) for one in ("json", "csv")]
                 assert bool(page.body["missing_days"]) == is_behind, name
                 assert ("quorate-missing-days" in text.headers) == is_behind, name
@@ -425,7 +436,9 @@ def test_every_report_is_marked_while_the_database_lacks_earlier_events(reportin
 def test_later_pages_are_marked_once_a_wait_has_failed(reporting):
     async def scenario(it):
         async def after(page):
-            return (await it.get("AUDIT", f"trades?limit=1&cursor={page['next']}")).body
+            return (
+                await it.get("AUDIT", f"trades?limit=1&partial=true&cursor={page['next']}")
+            ).body
 
         await it.use("AUDIT")
         await it.trade()
@@ -461,7 +474,7 @@ def test_a_database_that_is_behind_states_its_position_and_honors_min_seq(report
     async def scenario(it: Reporting) -> None:
         written = it.venue.log_index
         await it.trade()
-        assert (await it.get("AUDIT", "trades")).body["log_index"] == str(written)
+        assert (await it.get("AUDIT", "trades?partial=true")).body["log_index"] == str(written)
         path = f"trades?min_seq={it.venue.engine.event_seq}"
         assert (await it.get("AUDIT", path)).body["code"] == "NOT_YET"
         it.write()
@@ -542,6 +555,16 @@ def test_a_rejected_request_keeps_the_name_that_it_proposed(reporting) -> None:
     reporting(scenario)
 
 
+def test_a_database_with_known_damage_is_not_served(reporting):
+    async def scenario(it):
+        damage_mark.write(it.path)
+        refusal = (await it.get("U1", "fills?partial=true")).body
+        assert refusal["code"] == "UNAVAILABLE"
+        assert "checksums" in refusal["detail"]
+
+    reporting(scenario)
+
+
 def test_pages_name_the_missing_days(reporting) -> None:
     async def scenario(it: Reporting) -> None:
         assert (await it.get("U1", "fills")).body["missing_days"] == []
@@ -553,11 +576,12 @@ def test_pages_name_the_missing_days(reporting) -> None:
         read = log_without(it.venue.entries, 1, lost)
         with closing(Store(it.path)) as store:
             follow(open_projector(store, f"{CLUSTER_ID:016x}", read), read, lambda _: None)
-        page = (await it.get("U1", "fills")).body
+        assert (await it.get("U1", "fills")).body["code"] == "NOT_OFFERED"
+        page = (await it.get("U1", "fills?partial=true")).body
         (fill,) = page["rows"]
         assert fill["client_order_id"] == "rests"
         assert page["missing_days"] == [f"../{fill['trading_date']}"]
-        as_csv = await it.get("U1", "fills?format=csv")
+        as_csv = await it.get("U1", "fills?format=csv&partial=true")
         assert [as_csv.headers["quorate-missing-days"]] == page["missing_days"]
         assert "missing or incomplete" in (await it.get("U1", "order?order=1")).body["detail"]
 

@@ -22,7 +22,10 @@ def test_orders_that_have_ended_since_the_database_stopped(reporting):  # noqa: 
 
         await it.use("U1")
         date = it.venue.engine.directory().trading_date
-        dated, report = f"orders?account=A1&trading_date={date}", f"reports/orders?date={date}"
+        dated, report = (
+            f"orders?account=A1&trading_date={date}",
+            f"reports/orders?date={date}&partial=true",
+        )
         stored = await enter("stored")
         it.api.new_day()
         it.write()
@@ -64,7 +67,7 @@ def test_orders_that_have_ended_since_the_database_stopped(reporting):  # noqa: 
 def test_a_bust_after_the_close_marks_what_it_changes(reporting, is_next_day_open):  # noqa: F811
     async def scenario(it):
         async def read_day():
-            paths = {name: f"reports/{name}?date={date}" for name in reports}
+            paths = {name: f"reports/{name}?date={date}&partial=true" for name in reports}
             paths["statement"] += "&account=A1"
             paths["executions"] = f"executions?account=A1&trading_date={date}"
             found = {}

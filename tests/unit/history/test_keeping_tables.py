@@ -131,18 +131,19 @@ def test_what_one_program_has_left_undone_another_one_does(
 
 
 def test_current_balances_without_a_state_are_a_complete_update(tmp_path, days, monkeypatch):
-    def note():
-        return CliRunner().invoke(app, ["report", "fills", "--store", str(tmp_path)]).stderr
+    def report(*options):
+        return CliRunner().invoke(app, ["report", "fills", "--store", str(tmp_path), *options])
 
     monkeypatch.setattr(stored_state, "SMALL_STATE_BYTES", 0)
     with closing(Keeper(tmp_path / FILE, CLUSTER_ID, days.read)) as keeper:
         keeper.turn(lambda: 0.0)
         days.order("EAST", BUY, 10, "9.00")
         keeper.turn(lambda: 0.0)
-        assert "its last update is not complete" in note()
+        assert "its last update is not complete" in str(report().exception)
+        assert "its last update is not complete" in report("--partial").stderr
         keeper.turn(lambda: 10.0)
     assert rows(tmp_path, "state_rows")[0][1] < len(days.entries)
-    assert note() == ""
+    assert (report().exit_code, report().stderr) == (0, "")
     assert "no " not in said("check", "--store", tmp_path)
 
 

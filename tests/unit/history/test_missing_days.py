@@ -76,12 +76,24 @@ def test_reports_start_from_a_snapshot(days: ThreeDays) -> None:
     ]  # fmt: skip
     columns = "entered ordered filled open average_price"
     assert days.rows("orders --account NRTH", columns) == [",10,5,5,"]
-    assert days.rows("order 1", "what open") == ["GAP,6", "RESTATED,6", "EXECUTED,5"]
+    assert days.rows("order 1 --partial", "what open") == ["GAP,6", "RESTATED,6", "EXECUTED,5"]
     assert "account NRTH" in days.rows("admin --account NRTH", "description")[0]
-    assert days.run("check").exit_code == 0
+    assert days.run("check --partial").exit_code == 0
     for report in ("fills", "orders", "trades", "market", "admin", "statement --account STH"):
         assert "missing" not in days.run(report).stderr
-        assert "up to 2026-03-03 are missing" in days.run(f"{report} --from 2026-03-03").stderr
+        assert (
+            "up to 2026-03-03 are missing"
+            in days.run(f"{report} --from 2026-03-03 --partial").stderr
+        )
+
+
+def test_a_report_or_check_with_missing_days_fails_and_writes_no_file(days: ThreeDays) -> None:
+    out = days.folder / "fills.csv"
+    for words in ("check", "order 1", f"fills --from 2026-03-03 --out {out}"):
+        done = days.run(words)
+        assert done.exit_code == 1
+        assert "add --partial" in str(done.exception)
+    assert not out.exists()
 
 
 def test_reports_continue_after_a_gap(days: ThreeDays) -> None:
@@ -90,10 +102,12 @@ def test_reports_continue_after_a_gap(days: ThreeDays) -> None:
         "STAYS,PARTIALLY_FILLED,5,0", "ENDS,UNKNOWN,0,",
     ]  # fmt: skip
     last_stored = engine_after(days.entries[: days.first_end]).event_seq
-    assert days.rows("order ENDS", "what event")[-1] == f"GAP,{last_stored + 1}"
-    assert "GAP,-39" in days.rows("statement --account NRTH --date 2026-03-03", "what amount")
+    assert days.rows("order ENDS --partial", "what event")[-1] == f"GAP,{last_stored + 1}"
+    assert "GAP,-39" in days.rows(
+        "statement --account NRTH --date 2026-03-03 --partial", "what amount"
+    )
     assert "missing" not in days.run("fills --date 2026-03-02").stderr
-    assert "day 2026-03-03 is missing" in days.run("fills --from 2026-03-02").stderr
+    assert "day 2026-03-03 is missing" in days.run("fills --from 2026-03-02 --partial").stderr
 
 
 @pytest.mark.parametrize("is_whole", [True, False])

@@ -84,7 +84,7 @@ def test_a_command_that_must_write_names_the_file_system(disk, tmp_path):
 
 
 def test_a_change_during_the_read_is_an_error(original, disk, tmp_path, monkeypatch):
-    def change(*_):
+    def change(*_, **__):
         disk.remount("rw")
         with closing(sqlite3.connect(disk.path / FILE)) as db, db:
             db.execute("INSERT INTO process_log VALUES ('n1', 'f', random(), 1, '', '', '')")
@@ -92,7 +92,7 @@ def test_a_change_during_the_read_is_an_error(original, disk, tmp_path, monkeypa
 
     original.shorten_journal()
     copy(original, disk)
-    monkeypatch.setattr(reports, "warn_of", change)
+    monkeypatch.setattr(reports, "require_days", change)
     with pytest.raises(StorageError, match="changed it while"):
         report("fills", disk.path, "--out", tmp_path / "fills.csv")
     assert not (tmp_path / "fills.csv").exists()

@@ -3,7 +3,7 @@ once.
 """
 
 from collections.abc import Iterator
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -236,7 +236,10 @@ def test_a_missing_disk_that_may_have_committed_more_is_named(
     monkeypatch.setattr(source, "open_folder", lambda _: venue)
     monkeypatch.setattr(source, "chosen_nodes", lambda _, name: [folders[name]])
     opened({})
-    with log_of(ReportPaths(tmp_path, None, None)) as log:
+    refusal = pytest.raises(StorageError, match="add --partial") if named else nullcontext()
+    with refusal, log_of(ReportPaths(tmp_path, None, None)) as log:
+        assert list(log.entries(1))
+    with log_of(ReportPaths(tmp_path, None, None, is_partial=True)) as log:
         assert list(log.entries(1))
     expected = f"warning: the log of {named} is missing or incomplete" if named else ""
     assert capsys.readouterr().err.partition(",")[0] == expected
