@@ -317,7 +317,7 @@ def test_health_fails_on_an_altered_reporting_database_until_it_is_rebuilt(data)
     oms("up", *here)
     while not damage_mark.exists(tables_of(data)):
         time.sleep(0.05)
-    assert "database is damaged" in oms("cluster", "health", *here, expect=4).stdout
+    assert "database is damaged" in oms("cluster", "health", *here, expect=4).stderr
     oms("report", "rebuild", *here)
-    assert "database is damaged" not in oms_here("cluster", "health", *here, environment={}).stdout
+    assert "database is damaged" not in oms_here("cluster", "health", *here, environment={}).stderr
     oms("report", "fills", *here)
