@@ -12,12 +12,16 @@ from types import SimpleNamespace
 import pytest
 
 from oms.cli import up
+from oms.cli.replay import parse_target
 from oms.client import AsyncClient, Client, ClientError
+from oms.replay import runner
+from oms.replay.flow import build
 from tests.support.certificates import make_certificate
 from tests.support.fault_clients import CLIENTS, Person
 from tests.support.fix_engine import STRICT, Engine, fetched, settings
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD, PRICES
+from tests.unit.replay.recordings import parsed
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(480)]
 
@@ -75,6 +79,11 @@ def test_ouch_by_tls(venue, encrypted):
             assert (await order.outcome(timeout=60)).leaves_qty == 3
 
     asyncio.run(trade())
+    # The symbol is unknown, so that the shared book stays as it is. The flow spans many records.
+    lines = "\n".join(f"1.{number:09d},1,{number},100,5850000,1" for number in range(1, 2_001))
+    flows = [build(parsed(lines), symbol="UNLISTED", firms=[""])]
+    target = parse_target("{}:{}".format(*gateway.at), ["GUEST"], [PASSWORD], [], tls=gateway.file)
+    assert sum(runner.run(flows, target.logins, gateway.at).reject_reasons.values()) == 2_000
     strangers = ssl.create_default_context()
     with pytest.raises(ClientError, match="certificate verify failed"):
         Client.connect(gateway.at, "GUEST", PASSWORD, tls=strangers, timeout_s=2)

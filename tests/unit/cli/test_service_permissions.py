@@ -74,7 +74,8 @@ def rejection(command, data, systemd):
 def up_with(data, listen, *, keeps_history=None):
     up._up(
         data, None, 3, listen, past_hours=0, keeps_history=keeps_history, administers=False,
-        sample=None, past_paths=(), pins=None, has_robots=False, symbols=(),
+        sample=None, past_paths=(), pins=None, has_robots=False, symbols=(), is_private=False,
+        is_restored=False,
     )  # fmt: skip
 
 

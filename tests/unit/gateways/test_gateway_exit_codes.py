@@ -17,6 +17,7 @@ from oms.datadir.gateway_kinds import KINDS
 from oms.gateways import process
 from oms.gateways.binary.main import Gateway
 from oms.link.directory import DirectoryIndex
+from oms.messages.rule_versions import RULES_SERVED
 from oms.messages.views import Directory
 from oms.runtime.process_log import Log
 from oms.service.exit_codes import exit_code
@@ -49,7 +50,9 @@ def test_a_port_that_is_taken_may_become_free(tmp_path: Path) -> None:
     async def live(address: str) -> None:
         gateway = Gateway(GatewaySettings("g1", "1", address, [], str(tmp_path)), Log("g1", said))
         gateway.directory_changed(
-            DirectoryIndex(Directory(1, 1, 20261221, 0, True, [], [], [], []))
+            DirectoryIndex(
+                Directory(1, 1, 20261221, 0, True, [], [], [], [], rule_version=RULES_SERVED)
+            )
         )
         await gateway.run()
 

@@ -30,7 +30,7 @@ def test_a_program_of_several_tasks_makes_the_same_log_again():
     """Its clients are connected to the market, whatever address they name."""
 
     async def trade(user, side):
-        async with await AsyncClient.connect("anywhere:1", user, "any") as client:
+        async with await AsyncClient.connect("anywhere:1", user, "any", tls=False) as client:
             for _ in range(20):
                 await client.enter("ALDER", side, 10, "108.00").wait(timeout=0.01)
             client.cancel_all()

@@ -26,7 +26,8 @@ class Hosts(Site):
     """Nothing runs. A process responds, and a name resolves, while the host's directory exists."""
 
     def __init__(self, root, gateways):
-        self.root, self.operator, self.silent = root, root / "site/operator", set()
+        super().__init__(root, [])
+        self.silent = set()
         make(root / "site", ("n1=host1", "n2=host2", "n3=host3"), gateways)
         cluster = read_cluster(self.operator)
         allow_administration(root / "site", cluster, [one for one in cluster.hosts if one == "h1"])
