@@ -81,7 +81,7 @@ def test_ouch_by_tls(venue, encrypted):
     asyncio.run(trade())
     # The symbol is unknown, so that the shared book stays as it is. The flow spans many records.
     lines = "\n".join(f"1.{number:09d},1,{number},100,5850000,1" for number in range(1, 2_001))
-    flows = [build(parsed(lines), symbol="UNLISTED", firms=[""])]
+    flows = build(parsed(lines), symbol="UNLISTED", firms=[""])
     target = parse_target("{}:{}".format(*gateway.at), ["GUEST"], [PASSWORD], [], tls=gateway.file)
     assert sum(runner.run(flows, target.logins, gateway.at).reject_reasons.values()) == 2_000
     strangers = ssl.create_default_context()
