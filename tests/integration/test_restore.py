@@ -26,6 +26,7 @@ from oms.messages.commands import Login
 from oms.messages.enums import Phase, Protocol
 from oms.messages.rule_versions import RULES_SERVED
 from oms.replication.journal_reader import no_progress
+from oms.timetable.first_schedule import schedule_files
 from oms.transport import keys
 from oms.wire import soupbin
 from oms.wire.fix_values import write_time
@@ -177,6 +178,8 @@ def test_a_restored_venue_is_halted_and_has_no_credential_of_the_backup(tmp_path
         assert api_status(lost, api_key) == 200
         refused = oms_here("admin", "reopen", "--data", str(lost.folder.path), environment={})
         assert "not restored from a backup" in refused.stderr
+        for name, content in schedule_files(CONFIG, is_test=False).items():
+            (lost.folder.path / name).write_bytes(content)
         run("backup", str(backup), "--data", str(lost.folder.path))
         before, secret = directory(lost), (lost.keys / "api-keys.1").read_bytes()
     printed = run("up", "--from", str(backup), "--data", str(data))
@@ -203,7 +206,9 @@ def test_a_restored_venue_is_halted_and_has_no_credential_of_the_backup(tmp_path
         venue.kill("n1")
         venue.restart("n1")
         record = (data / "reopen.toml").read_bytes()
+        assert "is suspended" in admin(venue, "timetable", "show")
         admin(venue, "reopen")
+        assert "is suspended" not in admin(venue, "timetable", "show")
         assert phases(venue) == ["CONTINUOUS", "HALTED", "CLOSING_AUCTION", "HALTED"]
         admin(venue, "phase", symbols[0], "HALTED")
         assert "nothing was changed" in admin(venue, "reopen")

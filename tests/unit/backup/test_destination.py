@@ -144,6 +144,7 @@ def test_a_read_only_backup_gives_a_venue_that_can_be_written(stopped, out, tmp_
 
 @pytest.mark.parametrize("has_several_hosts", [False, True])
 def test_an_added_timetable_is_used_or_refused(stopped, out, tmp_path, has_several_hosts):
+    (stopped.folder.path / "timetable.toml").unlink()
     kept = msgspec.structs.replace(stopped.back_up(out), has_several_hosts=has_several_hosts)
     backup, new = verify(out, no_progress)._replace(kept=kept), tmp_path / "new"
     (out / "venue").mkdir()
