@@ -64,7 +64,7 @@ def _rest_line(address: tuple[str, int], user: UserConfig) -> Line:
 
 SETTLE_S: Final = 0.05  # The gateways finish the previous turn's events in this time.
 PATTERNS: Final = (Pattern(1, 1, 150), Pattern(50, 1, 20), Pattern(4, 250, 750))
-TLS_PATTERNS: Final = (Pattern(1, 1, 200), Pattern(4, 250, 2_500))
+TLS_PATTERNS: Final = (Pattern(1, 1, 40), Pattern(4, 250, 1_500))
 GATEWAYS: Final = {
     "ouch": Gateway("g1", OuchLine),
     "fix": Gateway("f1", FixLine),

@@ -131,6 +131,7 @@ BENCHMARKS: Final = {
     "distance": [Command("bench_distance.py --rounds 2 --seconds 3")],
     "pinning": [Command("bench_pin.py --rounds 6")],
     "protocols": [Command("bench_protocols.py", modules=("grpc",))],
+    "tls": [Command("bench_protocols.py --tls --rounds 30", modules=("grpc",))],
     "cancels": [Command("bench_cancels.py --rounds 1", has_target=True)],
     "api-orders": [Command("bench_api_orders.py", modules=("grpc", "requests"))],
     "log": [Command("bench_raft.py --engine")],
