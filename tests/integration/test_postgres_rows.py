@@ -335,9 +335,9 @@ def test_a_gap_between_two_days_gets_the_date_of_the_next(dsn, log):
     log.end_day()
     log.deposit(5)
     gap = len(log.entries), len(log.entries)
-    export(dsn, *log.store(*gap))
+    export(dsn, *log.store(*gap), "--partial")
     log.start_day(20260303, "2026-03-03 00:00:00")
-    place = log.store(*gap)
+    place = *log.store(*gap), "--partial"
     export(dsn, *place)
     assert_equals_reports(dsn, ACCOUNTS, *place)
 

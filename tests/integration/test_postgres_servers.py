@@ -184,7 +184,7 @@ def test_a_correction_has_the_usual_time_limit(dsn, log, monkeypatch, cause, sta
         holder.execute("SELECT pg_advisory_lock(1)")
         while not query(dsn, IS_STALLED):  # A busy host can reach the limit earlier.
             with pytest.raises(Unavailable, match=r"did not respond within 0\.3 s"):
-                copy_batch(path, connected, accepts_restore=True)
+                copy_batch(path, connected, accepts_restore=True, is_partial=True)
 
 
 def test_the_time_limit_restarts_with_each_statement(dsn, monkeypatch):

@@ -58,7 +58,10 @@ def test_inspect_and_export_begin_where_the_log_does(
 ) -> None:
     """Asked for an earlier entry, both name the range that is kept."""
     out = tmp_path / "log.jsonl"
-    entries.export(folder.path, out=out)
+    with pytest.raises(SettingsError, match="add --partial"):
+        entries.export(folder.path, out=out)
+    assert not out.exists()
+    entries.export(folder.path, out=out, partial=True)
     lines = [json.loads(line) for line in out.read_text().splitlines()]
     assert lines[0]["log_index"] == BASE + 1
     with pytest.raises(SettingsError, match=f"contains the entries from index {BASE + 1} to"):

@@ -98,7 +98,9 @@ REST_FIELDS = {
     "POST /v1/orders/cancel": ACCOUNT,
     "PATCH /v1/orders/{order_id}": _CHANGE,
     "PATCH /v1/orders/by-client-order-id": _CHANGE,
-    "GET /v1/reports/order": {"order": "1"},
+    # No process keeps the reporting database up to date.
+    **{route: {"partial": "true"} for route in REST_RULES if route.startswith("GET /v1/reports/")},
+    "GET /v1/reports/order": {"order": "1", "partial": "true"},
     "GET /v1/admin/payout": OAK,
     "POST /v1/test/provoke": {"user": "U1", "fault": "late"},
     "POST /v1/test/kill": {"process": "n1"},

@@ -124,9 +124,11 @@ def test_a_report_without_a_log_says_where_an_incomplete_database_ends(log, tmp_
     interrupt(signal.SIGINT, "fills", "--file", log, "--store", tmp_path)
     with contextlib.closing(sqlite3.connect(tmp_path / FILE)) as db:
         (log_index,) = db.execute("SELECT log_index FROM progress").fetchone()
-    done = report("fills", "--store", tmp_path)
+    done = report("fills", "--store", tmp_path, "--partial")
     assert done.exit_code == 0
-    assert done.stderr.startswith(f"the reporting database ends at log index {log_index} on 2026-")
+    assert done.stderr.startswith(
+        f"warning: the reporting database ends at log index {log_index} on 2026-"
+    )
     assert report("fills", "--file", log, "--store", tmp_path).stderr == ""
     assert report("fills", "--store", tmp_path).stderr == ""
 
