@@ -157,8 +157,6 @@ def up(
         ),
     ] = None,
     keeps_credentials: KeepsCredentials = False,
-    # Every restore halts the market. The manual of release 0.39.0 gives this option.
-    _halted: Annotated[bool, typer.Option("--halted", hidden=True)] = False,
     projector: Annotated[
         bool | None,
         typer.Option(

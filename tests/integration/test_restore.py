@@ -294,7 +294,7 @@ def test_a_backup_of_0_28_0_is_restored_and_left_unchanged(tmp_path):
         released.oms(old, tmp_path, "down")
     before = {path: path.read_bytes() for path in files_below(backup)}
     data = str(tmp_path / "restored")
-    run("up", "--from", str(backup), "--data", data, "--halted")
+    run("up", "--from", str(backup), "--data", data)
     with LocalVenue.open(data) as venue:
         assert {one.phase for one in directory(venue).instruments} == {Phase.HALTED}
         run("admin", "reopen", "--data", data)

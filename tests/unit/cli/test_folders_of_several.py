@@ -25,7 +25,9 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Path:
     out = tmp_path_factory.mktemp("several") / "site"
     *first, door = free_ports(4, in_a_row=PORTS_OF_NODE)
     nodes = [parse(f"n{at}=127.0.0.1:{port}") for at, port in enumerate(first, 1)]
-    make_site(out, VenueConfig([], [], [], []), nodes, [parse(f"g1=127.0.0.1:{door}")])
+    make_site(
+        out, VenueConfig([], [], [], [], timetable="manual"), nodes, [parse(f"g1=127.0.0.1:{door}")]
+    )
     return out
 
 

@@ -12,9 +12,12 @@ from oms.cli import gateway_add, gateway_remove, up, up_service
 from oms.cli.admin import timetable
 from oms.cli.cluster import keys, resize, restart, script
 from oms.config import SettingsError
+from oms.datadir.processes import Release
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue
 from oms.local.venue_layout import VenueLayout
+from oms.messages.rule_versions import RULES_KNOWN
+from oms.runtime.release import installed_version
 
 HISTORY_UNIT = "quorate-history.service"
 
@@ -54,6 +57,8 @@ def systemd(monkeypatch):
     monkeypatch.setattr(up_service, "_run_command", run)
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
     monkeypatch.setattr(VenueLayout, "pids", lambda venue: dict.fromkeys(venue.names, 1))
+    release = Release(installed_version(), RULES_KNOWN)
+    monkeypatch.setattr(VenueLayout, "recorded_release", lambda *_: release)
     monkeypatch.setattr(LocalVenue, "stop", lambda *_, **__: pytest.fail("a process was signaled"))
     return fake
 
