@@ -14,7 +14,7 @@ from oms.backup.checking import Verified
 from oms.backup.kept import READ_RESTORE, SETTINGS, VENUE, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
 from oms.backup.node_settings import settings_for
-from oms.backup.selection import ADMINISTERS, SUSPENSION_FILE, TIMETABLE_FILE, has_schedule
+from oms.backup.selection import ADMINISTERS, SUSPENSION_FILE, TIMETABLE_FILE
 from oms.config import GatewaySettings, load, plain_path
 from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
 from oms.datadir.folder import (
@@ -121,7 +121,7 @@ def operators_files(backup: Verified, restored: Restored) -> dict[str, str]:
     record = reopening.Reopening(
         trading_date=restored.before.trading_date,
         last_entry_ns=restored.last_entry_ns,
-        resumes_schedule=has_schedule(stored) and SUSPENSION_FILE not in stored,
+        resumes_schedule=SUSPENSION_FILE not in stored,
         instruments=reopening.former_phases(restored.before),
     )
     files = {reopening.FILE: to_toml(record)}
@@ -143,8 +143,7 @@ def api_secrets_for(
 def venue_files(backup: Verified) -> tuple[dict[str, bytes], dict[str, bytes]]:
     """The files for the data directory, and the stored secrets of API keys, each by its name."""
     files = _stored_files(backup)
-    if has_schedule(files):  # The schedule would open the market again.
-        files[SUSPENSION_FILE] = b""
+    files[SUSPENSION_FILE] = b""  # Any schedule, even a later one, would open the market again.
     api_keys = {name: files.pop(name) for name in list(files) if name.startswith(keys.API_KEYS)}
     return files, api_keys
 

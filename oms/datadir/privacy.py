@@ -1,9 +1,9 @@
 """Closes a data directory to other users, whatever has created its files.
 
 Called when a directory is formatted, before each start of a process, and for each backup. Only
-permissions of the group and of others are removed, and only from this user's own files. Symbolic
-links are followed only to the reporting database. For the one exception, see
-docs/reports.md, Give other users access.
+permissions of the group and of others are removed, and only from this user's own files. Root acts
+for the directory's owner, who must still be able to read root's files. Symbolic links are followed
+only to the reporting database. For the one exception, see docs/reports.md, Give other users access.
 """
 
 import contextlib
@@ -16,6 +16,7 @@ from typing import Final
 _KEYS: Final = "keys"
 _HISTORY: Final = "history"
 _DATABASE: Final = "history.sqlite"
+_DATABASE_SUFFIXES: Final = ("", "-wal", "-shm", "-journal")
 
 
 def make_private(data: Path) -> None:
@@ -24,23 +25,24 @@ def make_private(data: Path) -> None:
     history = data / _HISTORY
     is_shared = _group_of(history) not in {None, _group_of(data / _KEYS)}
     of_readers = stat.S_IRWXG if is_shared else 0
-    _restrict(data, stat.S_IXGRP & of_readers)
+    owner = os.geteuid() or data.stat().st_uid
+    _restrict(data, owner, stat.S_IXGRP & of_readers)
     for parent, directories, files in data.walk():
         for path in (parent / name for name in directories + files):
-            _restrict(path, of_readers if path.is_relative_to(history) else 0)
+            _restrict(path, owner, of_readers if path.is_relative_to(history) else 0)
         if parent == data and _KEYS in directories:
             directories.remove(_KEYS)
     database = (history / _DATABASE).resolve()
-    for path in database.parent.glob(f"{database.name}*"):
-        _restrict(path, of_readers)
+    for suffix in _DATABASE_SUFFIXES:
+        _restrict(database.with_name(database.name + suffix), owner, of_readers)
 
 
-def _restrict(path: Path, kept: int) -> None:
+def _restrict(path: Path, owner: int, kept: int) -> None:
     # Running processes remove files, and some file systems have no permissions.
     with contextlib.suppress(OSError):
         found = path.lstat()
         removed = found.st_mode & (stat.S_IRWXG | stat.S_IRWXO) & ~kept
-        if removed and found.st_uid == os.geteuid() and not stat.S_ISLNK(found.st_mode):
+        if removed and found.st_uid == owner and not stat.S_ISLNK(found.st_mode):
             path.chmod(stat.S_IMODE(found.st_mode) & ~removed)
 
 

@@ -50,8 +50,8 @@ def taken(issued: Path, data: Path) -> Iterator[str]:
             descriptor = os.open(data, os.O_RDONLY | os.O_DIRECTORY)
             stack.callback(os.close, descriptor)
             fcntl.flock(descriptor, fcntl.LOCK_EX)
-            make_private(data)
             reason = _take(issued, data, cluster)
+            make_private(data)  # A directory that was refused must keep its permissions.
         except OSError as error:
             do = "let this user read the first directory and write the second"
             raise StorageError(

@@ -13,11 +13,11 @@ from oms.admin.genesis import ADMIN_SESSION_ID
 from oms.admin.requests import Asks
 from oms.admin.session import AdminSession
 from oms.messages import link, views
-from oms.messages.admin_commands import AdminCommand, EndDay, SetPhase
+from oms.messages.admin_commands import AdminCommand, EndDay, SetPhase, StartDay
 from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import Event, unpack_stream
 from oms.runtime.process_log import Log
-from oms.timetable.kept_phases import KeptPhases
+from oms.timetable.kept_phases import KeptPhases, lasting_phases
 from oms.timetable.timetable import Given, Timetable, VenueDay, missing
 
 
@@ -77,10 +77,9 @@ def keep(
             return wanted.at_ns
         for command in commands:
             if timetable.keeps_phases and isinstance(command, EndDay):
-                start = (
-                    wanted if wanted.phase is not None else next(timetable.coming(session.login_ns))
-                )
-                kept.save(directory, start.trading_date)
+                kept.save(lasting_phases(directory), timetable.next_date(session.login_ns))
+            elif timetable.keeps_phases and isinstance(command, StartDay):
+                kept.postpone(last_date=directory.trading_date, next_date=command.trading_date)
             event = session.execute(command)
             phase = Phase(command.phase).name if isinstance(command, SetPhase) else None
             say.info(

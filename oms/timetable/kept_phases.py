@@ -18,24 +18,43 @@ class _Content(msgspec.Struct, frozen=True):
     phases: dict[int, Phase]
 
 
+def lasting_phase(phase: int, *, is_timed: bool) -> Phase:
+    """Return the phase, or the one that follows if it is an auction that ends by itself."""
+    if not is_timed:
+        return Phase(phase)
+    return Phase.CLOSED if phase == Phase.CLOSING_AUCTION else Phase.CONTINUOUS
+
+
+def lasting_phases(directory: Directory) -> dict[int, Phase]:
+    return {
+        one.instrument_id: lasting_phase(one.phase, is_timed=one.has_auction_end)
+        for one in directory.instruments
+    }
+
+
 class KeptPhases:
     """The file `timetable.phases`, beside the schedule."""
 
     def __init__(self, schedule: Path) -> None:
         self._path = schedule.with_suffix(".phases")
 
-    def save(self, directory: Directory, trading_date: int) -> None:
-        """An auction that would end by itself counts as continuous trading. Raises: OSError."""
-        phases = {
-            one.instrument_id: Phase.CONTINUOUS if one.has_auction_end else Phase(one.phase)
-            for one in directory.instruments
-        }
+    def save(self, phases: dict[int, Phase], trading_date: int) -> None:
+        """Raises: OSError."""
         write_whole(self._path, msgspec.json.encode(_Content(trading_date, phases)))
+
+    def postpone(self, *, last_date: int, next_date: int) -> None:
+        """Give the next day the phases of a day that an outage has skipped. Raises: OSError."""
+        found = self._read()
+        if last_date < found.trading_date != next_date:
+            self.save(found.phases, next_date)
 
     def load(self, trading_date: int) -> dict[int, Phase]:
         """Return the phases for this day by instrument ID, or none."""
-        try:
-            found = msgspec.json.decode(self._path.read_bytes(), type=_Content)
-        except FileNotFoundError, msgspec.DecodeError:
-            return {}
+        found = self._read()
         return found.phases if found.trading_date == trading_date else {}
+
+    def _read(self) -> _Content:
+        try:
+            return msgspec.json.decode(self._path.read_bytes(), type=_Content)
+        except FileNotFoundError, msgspec.DecodeError:
+            return _Content(0, {})

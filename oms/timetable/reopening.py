@@ -14,6 +14,7 @@ from oms.admin.instruments import UNSIGNED
 from oms.messages.admin_commands import SetPhase
 from oms.messages.enums import CommandKind, Phase
 from oms.messages.views import Directory, InstrumentView
+from oms.timetable.kept_phases import lasting_phase, lasting_phases
 from oms.timetable.timetable import Change, VenueDay
 
 FILE: Final = "reopen.toml"
@@ -67,6 +68,22 @@ def still_halted(reopening: Reopening, directory: Directory, day: VenueDay) -> l
 def returning_commands(instruments: list[FormerPhase]) -> list[SetPhase]:
     """An instrument that was halted gets a command too, so that the schedule leaves it halted."""
     return [SetPhase(*UNSIGNED, one.instrument_id, one.phase, one.call_ns) for one in instruments]
+
+
+def is_day_over(directory: Directory, latest: Change | None) -> bool:
+    """Whether the schedule has passed the end of the restored day, which must not trade again."""
+    if latest is None or not directory.is_day_open:
+        return False
+    date = directory.trading_date
+    return latest.trading_date > date or (latest.trading_date == date and latest.phase is None)
+
+
+def next_days_phases(directory: Directory, instruments: list[FormerPhase]) -> dict[int, Phase]:
+    """Return the phases that a schedule with UNCHANGED keeps, as if there had been no restore."""
+    return lasting_phases(directory) | {
+        one.instrument_id: lasting_phase(one.phase, is_timed=bool(one.call_ns or one.has_lost_end))
+        for one in instruments
+    }
 
 
 def overdue_commands(

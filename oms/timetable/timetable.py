@@ -95,6 +95,13 @@ class Timetable:
                 if change.at_ns > now_ns:
                     yield change
 
+    def next_date(self, now_ns: int) -> int:
+        """The trading date that is due, or else the one that starts next."""
+        latest = self.latest(now_ns)
+        if latest is not None and latest.phase is not None:
+            return latest.trading_date
+        return next(self.coming(now_ns)).trading_date
+
     def coming_for(self, now_ns: int, trading_date: int, *, is_day_open: bool) -> Iterator[Change]:
         """The coming changes, without those of the days that a venue has already ended."""
         first_date = _first_unended_date(trading_date, is_day_open=is_day_open)

@@ -104,3 +104,14 @@ def test_a_start_keeps_the_access_of_the_group_that_reads_the_database(tmp_path)
         "n1": 0o700, "n1/events.log": 0o600, "n1/link": 0o777,
     }  # fmt: skip
     assert stat.S_IMODE(elsewhere.stat().st_mode) == 0o644
+
+
+def test_the_neighbors_of_a_linked_database_keep_their_permissions(tmp_path):
+    database, neighbor = tmp_path / "q", tmp_path / "quotes.csv"
+    for path in database, neighbor:
+        path.touch()
+        path.chmod(0o644)
+    (tmp_path / "venue/history").mkdir(parents=True)
+    (tmp_path / "venue/history/history.sqlite").symlink_to(database)
+    make_private(tmp_path / "venue")
+    assert [path.stat().st_mode & 0o777 for path in (database, neighbor)] == [0o600, 0o644]

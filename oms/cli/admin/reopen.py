@@ -12,6 +12,7 @@ from typing import Final
 import typer
 
 from oms.admin import halt_notes
+from oms.admin.instruments import UNSIGNED
 from oms.admin.session import AdminSession
 from oms.cli.admin import timetable
 from oms.cli.admin.administrator import administrator
@@ -19,13 +20,15 @@ from oms.cli.options import Data
 from oms.config import load
 from oms.errors import CommandRejected, VenueUnavailable
 from oms.local.venue import LocalVenue
+from oms.messages.admin_commands import EndDay
 from oms.messages.enums import Phase
 from oms.messages.views import Directory, InstrumentView
 from oms.timetable import reopening
 from oms.timetable.keeper import LookAgain, read_venue_day
+from oms.timetable.kept_phases import KeptPhases
 from oms.timetable.reopening import FormerPhase, Reopening
 from oms.timetable.timetable import Timetable
-from oms.timetable.timetable_file import read_timetable
+from oms.timetable.timetable_file import read_timetable, suspension
 
 _READ: Final = "docs/backup.md, Restore a backup"
 
@@ -38,7 +41,8 @@ def reopen(data: Data) -> None:
 
     Each instrument returns to the phase that it had in the backup, unless you have set its phase
     since the restore. The trading schedule resumes, unless it was suspended in the backup, and its
-    overdue changes are applied immediately. A repeated command changes nothing.
+    overdue changes are applied immediately. If the schedule has passed the end of the backup's day,
+    that day ends without further trading. A repeated command changes nothing.
 
     Example: oms admin reopen
     """
@@ -52,15 +56,17 @@ def reopen(data: Data) -> None:
             timetable.require_process(venue, "the market was not reopened")
             schedule = read_timetable(venue.timetable, venue.folder.venue.time_zone)
     with administrator(data) as session:
-        returned = _return_phases(session, record, schedule)
+        returned = _return_phases(session, record, schedule, KeptPhases(venue.timetable))
         _print_phases(session.directory(None, linearizable=True), returned)
     if schedule is not None:
         timetable.resume(data)
+    elif record.resumes_schedule:
+        suspension(venue.timetable).unlink(missing_ok=True)
     file.unlink()
 
 
 def _return_phases(
-    session: AdminSession, record: Reopening, schedule: Timetable | None
+    session: AdminSession, record: Reopening, schedule: Timetable | None, kept: KeptPhases
 ) -> list[FormerPhase]:
     now_ns = session.log_time_ns()  # Its login voids the commands of an interrupted run.
     directory = session.directory(None, linearizable=True)
@@ -73,6 +79,12 @@ def _return_phases(
             do="run the command again",
             read=_READ,
         ) from error
+    if schedule is not None and reopening.is_day_over(directory, schedule.latest(now_ns)):
+        if schedule.keeps_phases:
+            kept.save(reopening.next_days_phases(directory, halted), schedule.next_date(now_ns))
+        session.execute(EndDay(*UNSIGNED))
+        print("the backup's trading day is over, so it was ended; the schedule starts the next one")
+        return []
     session.execute_independent(reopening.returning_commands(halted))
     if schedule is not None:
         overdue = reopening.overdue_commands(record, halted, schedule.latest(now_ns))

@@ -14,6 +14,7 @@ from oms.cli.up_robots import read_settings
 from oms.config import RobotsConfig, SettingsError, load
 from oms.datadir.folder import to_toml
 from oms.datadir.saved_passwords import NEW_PASSWORDS_FILE, passwords_text
+from oms.lab import Market
 from oms.messages.enums import Phase
 from oms.replication.journal_reader import no_progress
 from oms.timetable import reopening
@@ -84,3 +85,20 @@ def test_simulated_traders_use_the_passwords_that_a_restore_has_set(tmp_path):
     (tmp_path / NEW_PASSWORDS_FILE).write_text(passwords_text({first.name: "NEW"}))
     renewed = msgspec.structs.replace(first, password="NEW")
     assert read_settings(settings).users == [renewed, *others]
+
+
+@pytest.mark.parametrize(
+    ("latest", "is_over"),
+    [
+        (None, False),
+        (Change(1, DATE - 1, None), False),
+        (Change(1, DATE, Phase.CLOSING_AUCTION), False),
+        (Change(1, DATE, None), True),
+        (Change(1, DATE + 1, Phase.CONTINUOUS, keeps_phases=True), True),
+    ],
+)
+def test_a_day_that_is_over_is_not_opened_again(latest, is_over):
+    directory = msgspec.structs.replace(Market().administrator.directory(), trading_date=DATE)
+    assert reopening.is_day_over(directory, latest) == is_over
+    phases = reopening.next_days_phases(directory, FORMER)
+    assert (phases[1], phases[2]) == (Phase.CONTINUOUS, Phase.HALTED)

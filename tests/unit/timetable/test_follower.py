@@ -416,9 +416,11 @@ def test_a_production_venue_changes_its_day_at_midnight_and_keeps_its_phases(
 
         with mock.patch.object(venue, "submit", dying), pytest.raises(Died):
             venue.follower.turn()
+    if dies_after == 1:  # The day has ended, and the process returns two days later.
+        venue.now_ns = at(2026, 9, 24, 7, zone="UTC")
     venue.another().turn()
-    directory = venue.engine.directory()
-    assert (directory.trading_date, directory.is_day_open) == (20260922, True)
+    directory, date = venue.engine.directory(), 20260924 if dies_after == 1 else 20260922
+    assert (directory.trading_date, directory.is_day_open) == (date, True)
     assert phases_of(venue) == before
 
     venue.by_hand(SetPhase(*NOBODY, ONE, Phase.HALTED))
@@ -444,3 +446,11 @@ def test_an_invalid_schedule_in_the_configuration_is_rejected() -> None:
     day = {"09:00": "UNCHANGED", "10:00": "CONTINUOUS", "17:00": "END"}
     with pytest.raises(SettingsError, match="timetable: a schedule with UNCHANGED"):
         schedule_files(replace(demo_config(1), timetable={"day": day}), is_test=False)
+
+
+def test_midnight_does_not_open_an_instrument_whose_closing_auction_runs(tmp_path: Path) -> None:
+    venue = Venue(tmp_path, MIDNIGHT)
+    venue.by_hand(SetPhase(*NOBODY, TWO, Phase.CLOSING_AUCTION, 86_400 * 10**9))
+    venue.now_ns = at(2026, 9, 22, 0, zone="UTC")
+    venue.follower.turn()
+    assert phases_of(venue)[:2] == [Phase.CONTINUOUS, Phase.CLOSED]
