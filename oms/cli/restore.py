@@ -190,4 +190,5 @@ def _describe_halt(restored: Restored, home: Path, *, has_schedule: bool) -> Non
         print("the trading schedule is suspended")
     else:
         print("the backup has no trading schedule; `oms admin timetable set` installs one")
+    print("repeat what came after the backup, such as cancels and the disabling of users")
     print(f"to resume trading: oms admin reopen --data {shlex.quote(str(home))}")

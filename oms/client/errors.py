@@ -112,7 +112,8 @@ def no_login(timeout: float, addresses: Sequence[tuple[str, int]], why: str) -> 
     why = why or "the gateway did not respond"
     return ConnectionLost(
         f"could not log in at {places} within {timeout} s: {why}; `oms status` shows the addresses "
-        "of the OUCH gateways, and one that listens beyond loopback requires the argument `tls`"
+        "of the OUCH gateways, and the argument `tls` must match the gateway: the venue's ca.pem if"
+        " it has a certificate, and otherwise False"
     )
 
 

@@ -40,7 +40,13 @@ def read_trust(tls: Trust) -> ssl.SSLContext | None:
         return tls
     if not tls:
         return None
-    return ssl.create_default_context(cafile=None if tls is True else fspath(tls))
+    if tls is True:
+        return ssl.create_default_context()
+    try:
+        return ssl.create_default_context(cafile=fspath(tls))
+    except OSError as error:
+        error.filename = fspath(tls)  # The error of `ssl` does not name the file.
+        raise
 
 
 class Line(Protocol):

@@ -28,6 +28,7 @@ from tests.support import exported, postgres, released
 from tests.support.certificates import make_certificate
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch, url_of
+from tests.support.oms_command import oms_here
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(600)]
 
@@ -180,6 +181,24 @@ def test_a_running_reader_of_the_log_finds_nodes_whose_addresses_have_changed(si
                 return next(log.entries(1))
 
         assert b"ALDER" in until(first_entry, "the log")[1]
+
+
+def test_the_files_of_a_node_that_is_behind_do_not_pass_as_complete(site, tmp_path):
+    def export(name):
+        words = "log", "export", "--out", tmp_path / f"{name}.jsonl", "--data", site.directory(name)
+        return oms_here(*map(str, words), environment={})
+
+    site.stop("n3")
+    try:
+        site.operate("admin", "deposit", "ANNA", 1)
+        events = oms_here("log", "events", "--data", str(site.directory("n3")), environment={})
+        for done in export("n3"), events:
+            assert (done.returncode, " behind" in done.stderr) == (1, True), done.stderr
+        assert not (tmp_path / "n3.jsonl").exists()
+        assert export("n1").returncode == 0
+    finally:
+        site.start("n3")
+        site.wait_until_healthy()
 
 
 def test_the_choice_of_no_history_is_saved(tmp_path):

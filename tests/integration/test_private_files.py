@@ -112,6 +112,7 @@ def test_the_neighbors_of_a_linked_database_keep_their_permissions(tmp_path):
         path.touch()
         path.chmod(0o644)
     (tmp_path / "venue/history").mkdir(parents=True)
+    (tmp_path / "venue/keys").mkdir()
     (tmp_path / "venue/history/history.sqlite").symlink_to(database)
     make_private(tmp_path / "venue")
     assert [path.stat().st_mode & 0o777 for path in (database, neighbor)] == [0o600, 0o644]

@@ -1,6 +1,7 @@
 """Reads a node's log, and the names for its numbers, also of a stopped venue."""
 
 import time
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -8,6 +9,8 @@ from oms.admin.follower_reads import FollowerReads
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.bounds import EVENT_BYTES
 from oms.cli.progress import progress
+from oms.datadir.cluster_file import read_cluster
+from oms.datadir.folder import is_of_several
 from oms.errors import StorageError
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
@@ -19,6 +22,7 @@ from oms.node.event_file import ARCHIVE, AllEvents
 from oms.node.log_replay import LogReplay
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import JournalReader
+from oms.transport import keys
 
 ANSWER_S: Final = 1.0
 RECORDS: Final = 8_192  # read at once
@@ -54,13 +58,30 @@ def directory_of(data: Path, folder: NodeFolder) -> views.Directory:
 
 
 def running_statuses(data: Path) -> list[link.Status]:
-    """The statuses of the nodes that respond; empty without the administrator's key."""
+    """The statuses of the nodes that respond, also of those on other hosts."""
     venue = LocalVenue.open(data)
-    if not venue.folder.may_ask:
-        return []
-    with NodeRequests(venue.nodes, venue.keys) as requests:
-        answers = requests.ask_all(link.GetStatus(), link.Status, ANSWER_S, venue.asked()).values()
+    with log_requests(venue) as requests:
+        asked = None if is_of_several(data) else venue.asked()
+        answers = requests.ask_all(link.GetStatus(), link.Status, ANSWER_S, asked).values()
     return [status for status in answers if status is not None]
+
+
+def log_requests(venue: LocalVenue) -> NodeRequests:
+    """Return connections to all nodes, with a key of this directory that can read the log."""
+    folder = venue.folder
+    if not is_of_several(folder.path):
+        return NodeRequests(venue.nodes, venue.keys)
+    key: str = keys.Role.ADMIN
+    if not folder.may_ask:
+        own = folder.venue
+        key = keys.Role.GATEWAY if own.gateways else keys.node_name(own.nodes[0].node_id)
+    return NodeRequests(read_cluster(folder.path).addresses, venue.keys, key)
+
+
+def is_unconfirmed(data: Path, statuses: Sequence[link.Status]) -> bool:
+    """Whether other hosts may have later entries, because no leader reports the log's end."""
+    has_others = is_of_several(data) and len(read_cluster(data).nodes) > 1
+    return has_others and not any(status.role == "leader" for status in statuses)
 
 
 def kept_directory(folder: NodeFolder) -> views.Directory:

@@ -11,7 +11,7 @@ import typer
 
 from oms.cli.log.archive_ends import ArchiveEnds
 from oms.cli.log.directory import open_log
-from oms.cli.log.node_choice import open_best_log
+from oms.cli.log.node_choice import log_end, open_best_log
 from oms.cli.node_folders import chosen_nodes
 from oms.cli.options import Folder, JsonLines, NodeOfLog
 from oms.cli.progress import progress
@@ -179,6 +179,7 @@ def export(
 
     Example: oms log export --out log.jsonl
     """
+    end = log_end(data)
     folder, reader = open_best_log(data, node, from_index)
     with reader:
         first = reader.first_index if from_index is None else from_index
@@ -196,6 +197,9 @@ def export(
         if to_index is None and reader.damage is not None:
             why = f"{folder.node_id}: {reader.damage}"
             doubt(why, f"choose another --node, or add --to {last}", is_partial=partial)
+        if to_index is None and (why := end.why_later_than(last)):
+            do = f"use another node, or add --to {last}"
+            doubt(f"{folder.node_id}: {why}", do, is_partial=partial)
         with _open_new_file(out) as file:
             for entry in reader.entries(first, last):
                 if not raw:

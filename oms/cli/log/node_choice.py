@@ -11,13 +11,13 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from oms.cli.log.changed_events import has_changed
-from oms.cli.log.directory import directory_of, open_log, running_statuses
+from oms.cli.log.directory import directory_of, is_unconfirmed, open_log, running_statuses
 from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.errors import InvalidArgument, StorageError
 from oms.history.safe_text import date_text
-from oms.messages import views
+from oms.messages import link, views
 from oms.node.event_file import EventFile, archived
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import JournalReader
@@ -26,6 +26,7 @@ from oms.replication.journal_reader import JournalReader
 # printed.
 WRITTEN_S: Final = 2.0
 _POLL_S: Final = 0.02
+_UNCONFIRMED: Final = "no leader responds, so other hosts may have later entries"
 
 
 class DayFile(NamedTuple):
@@ -37,6 +38,7 @@ class DayFile(NamedTuple):
     path: Path
     is_torn: bool = False
     behind: int = 0  # Another node has so many further events.
+    is_unconfirmed: bool = False  # Other hosts may have further events.
 
     @property
     def is_archived(self) -> bool:
@@ -50,7 +52,8 @@ class DayFile(NamedTuple):
             found.append(f"the archived events of {date_text(self.day)} are incomplete")
         if self.behind:
             found.append(f"the node is {self.behind:,} events behind")
-        return [f"{text}; try another --node" for text in found]
+        faults = [f"{text}; try another --node" for text in found]
+        return [*faults, _UNCONFIRMED] if self.is_unconfirmed else faults
 
     def no_day(self) -> SettingsError:
         days = sorted(int(path.parent.name) for path in archived(self.folder.path))
@@ -69,6 +72,25 @@ def _candidates(data: Path, node_id: str | None) -> list[NodeFolder]:
 
 
 # ---- the log
+
+
+class LogEnd(NamedTuple):
+    """What the running nodes report about the end of the log."""
+
+    applied_index: int
+    is_unconfirmed: bool
+
+    def why_later_than(self, index: int) -> str:
+        """Return why the log may continue after this entry, or an empty string."""
+        if self.applied_index > index:
+            return f"the node is {self.applied_index - index:,} entries behind"
+        return _UNCONFIRMED if self.is_unconfirmed else ""
+
+
+def log_end(data: Path) -> LogEnd:
+    statuses = running_statuses(data)
+    applied_index = max((status.applied_index for status in statuses), default=0)
+    return LogEnd(applied_index, is_unconfirmed(data, statuses))
 
 
 def open_best_log(
@@ -143,12 +165,15 @@ def _fullest_day_file(data: Path, folders: list[NodeFolder], day: int) -> DayFil
     if ended is not None:
         folder, path, is_torn = ended
         return DayFile(folder, directory_of(data, folder), day, path, is_torn)
-    folder, behind = _most_current(data, folders)
+    statuses = running_statuses(data)
+    folder, behind = _most_current(statuses, folders)
     directory = directory_of(data, folder)
     day = day or directory.trading_date
     if (ended := _best_archived(folders, day)) is not None:  # The day has just been archived.
         return DayFile(ended[0], directory, day, *ended[1:])
-    found = DayFile(folder, directory, day, folder.events, behind=behind)
+    found = DayFile(folder, directory, day, folder.events)._replace(
+        behind=behind, is_unconfirmed=is_unconfirmed(data, statuses)
+    )
     if not folder.events.exists():
         raise found.no_day()
     return found
@@ -170,9 +195,9 @@ def _best_archived(folders: list[NodeFolder], day: int) -> tuple[NodeFolder, Pat
     return (*files[0], True) if files else None
 
 
-def _most_current(data: Path, folders: list[NodeFolder]) -> tuple[NodeFolder, int]:
+def _most_current(statuses: list[link.Status], folders: list[NodeFolder]) -> tuple[NodeFolder, int]:
     """Wait until a node has written every event of a running node. Count those that it lacks."""
-    newest = max((one.event_seq for one in running_statuses(data)), default=0)
+    newest = max((one.event_seq for one in statuses), default=0)
     deadline = time.monotonic() + WRITTEN_S
     while True:
         ends = [min(_last_event(folder.events), newest or sys.maxsize) for folder in folders]
