@@ -25,6 +25,8 @@ import numpy as np
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from msgspec.structs import replace
+
 from oms.admin.samples import replay_config
 from oms.backup.followed import read_end
 from oms.backup.kept import files_below, read_backup
@@ -157,7 +159,9 @@ def measure_size(
 ) -> Figures:
     config = replay_config(account_count=order_flow.ACCOUNTS, session_count=order_flow.SESSIONS + 2)
     backup = folder / "backup"
-    with LocalVenue.format(folder / "venue", config, node_count=1) as venue:
+    with LocalVenue.format(
+        folder / "venue", replace(config, timetable="manual"), node_count=1
+    ) as venue:
         with closing(Writer(venue)) as writer:
             for number in range(1, days + 1):
                 if number > 1:

@@ -23,6 +23,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 import numpy as np
+from msgspec.structs import replace
 
 from oms.bounds import ELECTION_TIMEOUT_MS
 
@@ -157,7 +158,9 @@ def old_days(commands: int, entry_commands: int) -> Figures:
     synthetic.EXECUTED_SHARE = EXECUTED_SHARE  # type: ignore[misc]  # a trade takes the most room
     with (
         tempfile.TemporaryDirectory() as folder,
-        LocalVenue.format(Path(folder) / "venue", config, node_count=1) as venue,
+        LocalVenue.format(
+            Path(folder) / "venue", replace(config, timetable="manual"), node_count=1
+        ) as venue,
     ):
         prepare(venue, commands, entry_commands)
         venue.start()

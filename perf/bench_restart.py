@@ -32,6 +32,8 @@ import numpy as np
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
+from msgspec.structs import replace
+
 from oms.admin.samples import replay_config
 from oms.client.errors import ClientError
 from oms.config import VenueConfig
@@ -231,7 +233,7 @@ def main() -> int:
     try:
         with (
             tempfile.TemporaryDirectory() as folder,
-            LocalVenue.format(Path(folder) / "venue", config) as venue,
+            LocalVenue.format(Path(folder) / "venue", replace(config, timetable="manual")) as venue,
         ):
             if options.entry_commands:
                 progress(f"writing {options.commands} commands into each node's journal")

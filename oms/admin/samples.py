@@ -204,6 +204,7 @@ def replay_config(
             new_login(f"REP{number:02d}", "REPLAY", firms) for number in range(1, session_count + 1)
         ],
         capacity=msgspec.structs.replace(SMALL, users_max=256, sessions_max=256),
+        timetable="manual",  # The day is that of the recording.
         # These accounts cannot lack cash, and orders without collateral take the fast path.
         risk=RiskConfig(AccountLimitsConfig(short_collateral=False)),
     )

@@ -14,6 +14,8 @@ from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Final
 
+import msgspec
+
 from oms.chaos import networks
 from oms.chaos.disk.fuse import why_not
 from oms.chaos.forgetful_disk import ForgetfulDisk
@@ -159,6 +161,7 @@ def arena(
     with ExitStack() as stack:
         router = None if why_no_networks else stack.enter_context(closing(networks.Router()))
         relays = stack.enter_context(closing(Relays()))
+        config = msgspec.structs.replace(config, timetable="manual")  # The faults change the days.
         venue = LocalVenue.format(
             folder, config, node_count=node_count, gateway_count=GATEWAYS, others=OTHER_GATEWAYS
         )

@@ -13,6 +13,7 @@ from typing import Self
 
 import msgspec
 import zmq
+from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES, GATEWAY_HEARTBEAT_NS
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
@@ -43,7 +44,7 @@ def node_venue(folder, config=CONFIG, *, node_module="", is_test=False):
     """Three formatted nodes without gateways, not started; nothing runs afterwards."""
     venue = LocalVenue.format(
         folder / "venue",
-        config,
+        replace(config, timetable="manual"),
         gateway_count=0,
         is_test=is_test,
         election_timeout_ms=TEST_ELECTION_TIMEOUT_MS,

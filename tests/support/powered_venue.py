@@ -8,6 +8,8 @@ from collections.abc import Sequence
 from contextlib import ExitStack, closing, contextmanager
 from typing import Final
 
+from msgspec.structs import replace
+
 from oms.chaos.disk.file_system import DiskAnswer
 from oms.chaos.forgetful_disk import ForgetfulDisk
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
@@ -54,7 +56,9 @@ class PoweredVenue:
 def powered_venue(folder, config, *, node_module=""):
     """A running venue in `folder`."""
     venue = LocalVenue.format(
-        folder / "venue", config, election_timeout_ms=TEST_ELECTION_TIMEOUT_MS
+        folder / "venue",
+        replace(config, timetable="manual"),
+        election_timeout_ms=TEST_ELECTION_TIMEOUT_MS,
     )
     venue.node_module = node_module
     with ExitStack() as disks:

@@ -7,6 +7,7 @@ import signal
 import time
 
 import msgspec
+from msgspec.structs import replace
 
 from oms.cli.cluster.health import Criteria, look
 from oms.client.blocking import Client
@@ -162,7 +163,12 @@ class TroubledVenue:
 @contextlib.contextmanager
 def troubled_venue(folder, *, has_relays=False, config=CONFIG, **options):
     """Yield a venue that has accepted an order. `options` are those of `LocalVenue.format`."""
-    with Relays() as relays, LocalVenue.format(folder / "venue", config, **options) as venue:
+    with (
+        Relays() as relays,
+        LocalVenue.format(
+            folder / "venue", replace(config, timetable="manual"), **options
+        ) as venue,
+    ):
         venue.node_module = troubles.MODULE
         troubled = TroubledVenue(venue, relays)
         if has_relays:
