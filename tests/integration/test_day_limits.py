@@ -41,4 +41,4 @@ def test_a_trip_is_shown_with_its_figures(venue, venue_client, venue_admin, caps
 
     venue.reset()
     day = json.loads(venue_admin("show", "account", "GST", "--json"))["day_limits"]
-    assert not any(day.values())
+    assert [name for name, value in day.items() if value] == ["day_loss_from_close"]

@@ -46,6 +46,6 @@ def test_the_examples_lead_to_the_same_events(
     monkeypatch.setattr(
         "oms.client.FeedReader", lambda _nodes, _keys, *what, **how: market.feed(*what, **how)
     )
-    names = {"addresses": "lab:1", "password": "ANY", "nodes": [], "keys": ""}
+    names = {"addresses": "127.0.0.1:1", "password": "ANY", "nodes": [], "keys": ""}
     assert events_after(market.client("MAKE1"), market.client, names) == real
     assert len(real) > 10

@@ -21,7 +21,7 @@ from oms.runtime.topology import parse_cpus
 from tests.support.oms_command import oms_here
 
 ALLOWED = os.sched_getaffinity(0)
-EMPTY = VenueConfig([], [], [], [])
+EMPTY = VenueConfig([], [], [], [], timetable="manual")
 
 
 def siblings(cpu):

@@ -36,7 +36,7 @@ def test_a_node_that_lost_its_journal_refuses_and_is_replaced(venue):
         assert "the journal of n1 is missing" in done.stdout
         refused = venue.terminal.run("oms cluster replace n1 n4")
         assert refused.returncode == 1
-        assert re.search("the venue is running: history, g1, .*, n2, n3", refused.stdout)
+        assert re.search("the venue is running: timetable, history, g1, .*, n2, n3", refused.stdout)
 
         venue.terminal.follow("Replace a node")
     assert nodes(venue) == ["n4", "n2", "n3"]

@@ -49,7 +49,7 @@ def data(tmp_path):
     path = tmp_path / "venue"
     yield path
     if path.exists():
-        names = ["history", "g1", "f1", "h1", "r1", "n1", "n2", "n3"]
+        names = ["timetable", "history", "g1", "f1", "h1", "r1", "n1", "n2", "n3"]
         Processes(path / "run", path / "logs").stop(names, 5)
 
 

@@ -18,7 +18,6 @@ from pathlib import Path
 from typing import Final
 
 import msgspec
-from msgspec.structs import replace
 
 from oms.admin.genesis import OWN_ACCOUNT, add_user
 from oms.admin.samples import random_password
@@ -150,7 +149,7 @@ def acceptance_venue() -> Iterator[tuple[LocalVenue, int]]:
     with guarded_folder() as folder:
         venue = LocalVenue.format(
             folder / "venue",
-            replace(_config(), timetable="manual"),
+            msgspec.structs.replace(_config(), timetable="manual"),
             node_count=1,
             others=("fix",),
             is_test=True,

@@ -7,7 +7,6 @@ import signal
 import time
 
 import msgspec
-from msgspec.structs import replace
 
 from oms.cli.cluster.health import Criteria, look
 from oms.client.blocking import Client
@@ -166,7 +165,7 @@ def troubled_venue(folder, *, has_relays=False, config=CONFIG, **options):
     with (
         Relays() as relays,
         LocalVenue.format(
-            folder / "venue", replace(config, timetable="manual"), **options
+            folder / "venue", msgspec.structs.replace(config, timetable="manual"), **options
         ) as venue,
     ):
         venue.node_module = troubles.MODULE

@@ -77,7 +77,7 @@ def test_json_has_every_kind_of_violation(tmp_path: Path) -> None:
     done = CliRunner().invoke(app, ["check", str(tmp_path), str(log), "--json"])
     verdict = json.loads(done.stdout)
     assert {kind.value: verdict[kind.value] for kind in Kind} == dict.fromkeys(map(str, Kind), 0)
-    assert (verdict["operations"], verdict["acknowledged"], verdict["commands"]) == (3, 2, 27)
+    assert (verdict["operations"], verdict["acknowledged"], verdict["commands"]) == (3, 2, 31)
 
 
 def test_a_violation_is_exit_code_1_and_is_told(tmp_path: Path) -> None:

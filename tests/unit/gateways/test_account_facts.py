@@ -3,7 +3,9 @@
 from decimal import Decimal
 
 import pytest
+from msgspec.structs import astuple
 
+from oms.admin.limits_and_fees import set_collateral
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api import past_days
 from oms.gateways.api.day_trades import DayTrades
@@ -128,6 +130,7 @@ def test_the_margins_are_the_full_values_of_the_positions():
     async def scenario(served):
         bot = await without_shares(served)
         bot.market.administer(ac.SetLimits, ACCOUNT_ID, 1_000, 1 << 40, 1_000, 1_000)
+        bot.market.administer(ac.SetRisk, *astuple(set_collateral(ACCOUNT_ID, is_on=False))[4:])
         await fill(bot, "buy", 10, 100)
         await bot.enter("buy", 2, 90)
         account = await bot.get("/account")

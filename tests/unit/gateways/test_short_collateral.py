@@ -30,8 +30,9 @@ async def with_10_000(served, *, has_collateral=True):
     bot.market.administer(ac.DepositCash, ACCOUNT_ID, 10_000 * 10_000 - cash)
     bot.market.administer(ac.SetLimits, ACCOUNT_ID, 10_000, 10**12, 10_000, 10_000)
     bot.market.administer(ac.SetLastPrice, ELM, 100 * 10_000)
-    if has_collateral:
-        require_collateral(bot)
+    bot.market.administer(
+        ac.SetRisk, *astuple(set_collateral(ACCOUNT_ID, is_on=has_collateral))[4:]
+    )
     return bot
 
 
