@@ -213,6 +213,7 @@ def test_a_day_ends_and_the_next_begins(venue):
 def test_every_command_in_the_running_text_succeeds(venue, tmp_path):
     """A command that is only named, without its required arguments, must have a help page."""
     venue.trade()
+    assert venue.terminal.run("oms admin cancel --account GST").returncode == 0
     schedule = tmp_path / "week.toml"
     schedule.write_text(TOML_BLOCK.search(page("trading-days"))[1])
     words = {

@@ -178,6 +178,7 @@ def test_an_earlier_release_is_refused_until_it_is_stopped_and_its_data_opens(re
         check_old_release_is_barred(upgrade)
         assert upgrade.holdings() == holdings
         change_long_lived_orders(upgrade, before, expects_news=version == 12)
+        upgrade.oms(NEW, "cluster", "restart", "history")
         check_log_and_reports(upgrade)
         upgrade.oms(NEW, "down", "history")
         assert "raised" not in upgrade.oms(NEW, "up")
