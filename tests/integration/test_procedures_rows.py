@@ -41,13 +41,16 @@ STOPPING = {"oms down", "oms down n2", "oms down --now"}
 def test_every_command_of_the_text_does_what_it_should(tmp_path):
     """A command that is named without its required arguments must have a help page."""
     commands = in_text("\n".join(read_page(f"{name}.md") for name in PAGES), "oms")
+    days = tmp_path / "days.toml"
+    days.write_text(re.search(r"```toml\n(.+?)```", read_page("upgrade-steps.md"), re.DOTALL)[1])
     with operated_venue(tmp_path) as venue:
         for command in commands:
             if command in ELSEWHERE:
                 test, said = ELSEWHERE[command]
                 assert said in (ROOT / "tests" / test).read_text(encoding="utf-8")
                 continue
-            done = venue.terminal.run(command)
+            line = command.replace("--account NAME", "--account GST")
+            done = venue.terminal.run(line.replace("timetable set FILE", f"timetable set {days}"))
             if done.returncode == 2 and re.fullmatch(r"[a-z -]+", command):
                 done = venue.terminal.run(f"{command} --help")
             assert done.returncode == 0, f"$ {command}\n{done.stdout}"

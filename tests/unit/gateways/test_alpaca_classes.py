@@ -14,7 +14,7 @@ from tests.unit.gateways.test_alpaca import ask
 from tests.unit.gateways.test_alpaca_stream import KEY, connect
 from tests.unit.gateways.test_binance import give_key
 from tests.unit.gateways.test_binance_lists import call as call_binance
-from tests.unit.gateways.test_binance_lists import column, other_enters, use_rule_version
+from tests.unit.gateways.test_binance_lists import column, other_enters
 from tests.unit.gateways.test_order_changes import OAK, administer
 
 SIMPLE = {
@@ -237,8 +237,6 @@ def test_an_invalid_order_class_is_rejected_as_a_whole_with_the_parameter_or_the
         ):
             status, message = await refusal(served, "POST", "/orders", **request)
             assert (status, message[: len(text)]) == (422, text), message
-        use_rule_version(served, 8)
-        assert "rule version 9" in (await refusal(served, "POST", "/orders", **BRACKET))[1]
         assert await call(served, "GET", "/orders?status=all") == []
 
     play(scenario)

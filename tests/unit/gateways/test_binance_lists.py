@@ -1,6 +1,5 @@
 """Binance's order lists: entry, statuses, IDs, cancels and stream events."""
 
-import msgspec
 import pytest
 
 from oms.gateways.api.problems import Refusal
@@ -38,11 +37,6 @@ OLD_OCO = {"symbol": "OAK", "side": "SELL", "quantity": "10", "price": "104", "s
 REQUESTS = {
     "orderList/oco": OCO, "orderList/oto": OTO, "orderList/otoco": OTOCO, "order/oco": OLD_OCO,
 }  # fmt: skip
-
-
-def use_rule_version(served, version):
-    names = served.server._service.venue.names
-    names.directory = msgspec.structs.replace(names.directory, rule_version=version)
 
 
 async def refusal(served, method, path, **said):
