@@ -7,8 +7,8 @@ OUCH, FIX and REST gateways give them.
 
 from dataclasses import dataclass
 from random import Random
-from unittest.mock import patch
 
+import pytest
 from msgspec.structs import replace
 
 from oms._core.engine import Engine
@@ -30,6 +30,7 @@ from oms.messages.enums import (
 from oms.messages.order import Orders, OrderState
 from oms.messages.records import RULES_KNOWN
 from oms.messages.terms import asked_by
+from tests.support.older_rules import begin_with_rules
 from tests.unit.history.days_by_hand import BUY, MEMBERS, SELL, DaysByHand, ns
 
 STYLES = (
@@ -60,7 +61,8 @@ class ClientFlow(DaysByHand):
         self._engine, self._orders, self._sent = Engine(), Orders({}), []
         self._last_order, self._last_prices = None, {}
         self._match_id, self._day = 0, 2
-        with patch("oms.admin.genesis.RULE_VERSION", rule_version):
+        with pytest.MonkeyPatch.context() as monkeypatch:
+            begin_with_rules(monkeypatch, rule_version)
             super().__init__("2026-03-02T09:00:00", maker="0.1", taker="0.2")
 
     def say(self, command):

@@ -99,7 +99,7 @@ def _looser(command: ac.AdminCommand, now: AccountView) -> Iterator[Cause]:
             if position.instrument_id == command.instrument_id:
                 for name in controls.restriction_names(position.restriction & ~command.restriction):
                     field = name.replace("-", "_")
-                    yield Cause(field, f"{field} is set now, and must be included")
+                    yield Cause(field, f"{field} is set now, and only an administrator can lift it")
 
 
 def _looser_day_limits(command: ac.SetDayLimits, now: AccountView) -> Iterator[Cause]:

@@ -162,7 +162,7 @@ def test_there_is_room_for_more_client_order_ids(venue: FakeVenue) -> None:
     """Their number can be raised, not lowered."""
     assert "capacity is 2,000,000" in admin("capacity", "--client-order-ids", "2000000")
     assert "below the current capacity" in refused("capacity", "--client-order-ids", "1999999")
-    assert len(venue.submitted) == 4  # with two logins
+    assert len(venue.submitted) == 2  # The login, and the first command.
 
 
 def test_a_session_changes_and_keeps_what_is_not_named(venue: FakeVenue) -> None:

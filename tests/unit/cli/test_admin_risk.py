@@ -51,9 +51,9 @@ def test_arguments_that_mean_nothing_are_refused_before_anything_is_sent(venue) 
     assert "name does not match the scope" in refused("kill", "account")
     assert "name does not match the scope" in refused("kill", "venue", "NRTH")
     assert "not a valid scope" in refused("unkill", "session", "NRTH")
-    assert "either a restriction or --lift" in refused("restrict", "ALDER")
+    assert "a restriction or --lift is required" in refused("restrict", "ALDER")
     assert "exactly one of --account and --user" in refused("set-risk", "--max-open-orders", "1")
-    assert "not a valid self-trade prevention mode" in refused("self-trade", "NRTH", "all")
+    assert "not a valid self-trade prevention mode" in refused("self-trade", "GST", "all")
     assert venue.submitted == []
 
 

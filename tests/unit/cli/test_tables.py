@@ -18,6 +18,8 @@ from oms.datadir.processes import Release
 from oms.local.releases import UNREPORTED
 from oms.local.venue import LocalVenue
 from oms.messages import link
+from oms.messages.rule_versions import RULES_KNOWN
+from oms.runtime.release import installed_version
 
 WIDTH = 80
 
@@ -44,6 +46,8 @@ def status(node_id: str, role: str) -> link.Status:
         room="reserve",
         base_index=123_000_000,
         outputs_missing=123_456_789,
+        release=installed_version(),
+        rules_known=RULES_KNOWN,
     )
 
 
@@ -64,6 +68,10 @@ class Venue:
     def pids(self) -> dict[str, int | None]:
         """The process ids; n3 does not run."""
         return {"n1": 4_194_304, "n2": 4_194_303, "n3": None, "g1": 4_194_302}
+
+    def recorded_release(self, _name: str) -> Release:
+        """Every process runs this release."""
+        return Release(installed_version(), RULES_KNOWN)
 
     def asked(self) -> list[str]:
         """The nodes that run."""

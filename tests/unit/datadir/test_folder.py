@@ -161,8 +161,8 @@ def test_a_directory_with_a_configuration_file_is_not_taken_for_another_release(
 def test_other_format_version_is_refused(folder: DataFolder) -> None:
     """A newer program's folder must not be read with this one's eyes."""
     path = folder.path / VENUE_FILE
-    path.write_text(path.read_text().replace("format_version = 1", "format_version = 2"))
-    assert "version 2" in refusal(folder.path)
+    path.write_text(path.read_text().replace("format_version = 2", "format_version = 3"))
+    assert "version 3" in refusal(folder.path)
 
 
 def test_node_folder_of_another_cluster_is_refused(folder: DataFolder, tmp_path: Path) -> None:

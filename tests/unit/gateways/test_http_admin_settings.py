@@ -33,7 +33,7 @@ def test_settings_are_read_back():
         assert settings["tick_tables"] == {"T": ["0:0.01", "10:0.05"]}
         defaults = settings["account_defaults"]
         assert (defaults["max_order_qty"], defaults["max_day_fills"]) == ("5", "6")
-        assert (defaults["long_limit"], defaults["max_order_value"]) == (None, None)
+        assert (defaults["long_limit"], defaults["max_order_value"]) == (None, "1000000000")
         assert settings["session_defaults"]["max_open_orders"] == "4"
         assert (oak["tick_table"], oak["lot_size"], oak["price_collar_ticks"]) == ("T", "10", "30")
         user = next(one for one in directory["users"] if one["user"] == "U1")
@@ -44,7 +44,7 @@ def test_settings_are_read_back():
         (limits,) = (await world.get("AUDI", "limits?account=A1")).body["limits"]
         assert (limits["fee_schedule"], limits["max_order_qty"]) == (1, "5")
         assert "max-order-qty" in limits["follows"]
-        assert "long-limit" not in limits["follows"]
+        assert "long-limit" in limits["follows"]
         for_officer = (await world.get("RITA", "directory")).body["settings"]
         assert for_officer["fee_schedules"] == [fees | {"to": None}]
         part = (await world.get("AUDI", "directory?user=u1&symbol=OAK")).body
@@ -91,7 +91,7 @@ FOR_THE_OFFICER = [
     ("set-limits", A1 | {"long_limit": 51}, "long_limit", "its present 50"),
     ("set-risk", A1 | {"max_exposure": "0"}, "max_exposure", "its present 900.5"),
     ("set-risk", A1 | {"long_limit": 1, "max_day_loss": "8"}, "max_day_loss", "its present 7"),
-    ("set-risk", A1 | {"day_loss_from_close": True}, "day_loss_from_close", "an administrator"),
+    ("set-risk", A1 | {"day_loss_from_close": False}, "day_loss_from_close", "an administrator"),
     ("set-risk", A1 | {"order_rate": 101}, "order_rate", "its present 100"),
     ("set-risk", A1 | {"order_rate": 100}, "order_rate", "already 100"),
     ("set-risk", A1 | {"rate_window_ms": 1}, "rate_window_ms", "its present 60000"),
@@ -99,7 +99,7 @@ FOR_THE_OFFICER = [
     ("set-risk", A1 | {"duplicate_window_ms": 1}, "duplicate_window_ms", "its present 20"),
     ("set-risk", A1 | {"short_sale": True}, "short_sale", "is false now"),
     ("set-risk", A1 | {"follow": "order_rate"}, "follow", "set the value itself"),
-    ("restrict", A1 | {"symbol": "OAK", "no_buy": True}, "no_short", "is set now"),
+    ("restrict", A1 | {"symbol": "OAK", "lift": True}, "no_short", "is set now"),
     ("set-self-trade", A1 | {"mode": "oldest"}, "mode", "while it is none"),
     ("set-risk", {"user": "U1", "order_rate": 5}, "account", "give `account`"),
     ("cancel", {"user": "U1"}, "account", "give `account`"),
@@ -121,7 +121,7 @@ def test_a_risk_officer_learns_the_field_and_its_present_value():
         await apply(world, "set-self-trade", **A1, mode="newest")
         for operation, body, field, text in FOR_THE_OFFICER:
             refused = await world.post("RITA", operation, **body)
-            assert refused.status == 403, refused
+            assert refused.status == 403, body
             assert text in refused.body["detail"], body
             assert refused.body["errors"][0]["pointer"] == f"/{field}"
         assert (await world.post("RITA", "set-risk", **A1, order_rate=50)).status == 200

@@ -157,7 +157,7 @@ def test_the_index_of_an_order_book_file_is_not_a_level(tmp_path):
 
 def test_symbols_in_an_unknown_encoding_stay_distinct(tmp_path):
     text = both("symbol", keys=("é", "è")).reset_index(0).to_csv(index=False)
-    with pytest.raises(SettingsError, match=r"the symbols in the file are: \\xe8, \\xe9"):
+    with pytest.raises(SettingsError, match="the symbols in the file are: è, é"):
         read(written(tmp_path, "day.csv", text.encode("latin-1")))
 
 

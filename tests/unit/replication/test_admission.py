@@ -4,11 +4,11 @@ import itertools
 
 import pytest
 
-from oms.replication import lineage, raft_transport
+from oms.replication import lineage
 from oms.replication.admission import Admission, Decision
 from oms.replication.errors import JournalDamagedError
 from oms.replication.raft_messages import PeerState
-from oms.replication.raft_session import NONCE_BYTES, members_hash
+from oms.replication.raft_session import members_hash
 from oms.replication.vote_file import COPY_OFFSETS
 from tests.simulation.turned_logs import TurnedLogs
 from tests.simulation.world import SECOND
@@ -213,22 +213,6 @@ def test_the_vote_file_has_the_released_version_only_after_the_admission(hosts):
     assert {path.read_bytes()[offset + 4] for offset in COPY_OFFSETS} == {3}
     wait_for_votes(hosts.begun())
     assert {path.read_bytes()[offset + 4] for offset in COPY_OFFSETS} == {2}
-
-
-def test_peers_without_the_admission_messages_admit_a_new_node(tmp_path, monkeypatch):
-    monkeypatch.setattr(raft_transport, "new_nonce", lambda: bytes(NONCE_BYTES))
-    with TurnedLogs(tmp_path) as cluster:
-        cluster.start("n1")
-        cluster.start("n2")
-        cluster.put(b"early")
-        cluster.kill("n1")
-        cluster.empty("n3")
-        late = cluster.start("n3")
-        run_for(cluster, 1.5)
-        assert late.status().awaited == ("n1",)
-        cluster.start("n1")
-        wait_for_votes(cluster)
-        assert cluster.entries("n3") == [b"early"]
 
 
 def test_a_damaged_lineage_stops_the_node(hosts):

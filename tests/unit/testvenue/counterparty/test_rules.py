@@ -121,7 +121,7 @@ def test_a_step_waits_until_it_is_possible(caplog):
         lambda: desk.admin.set_phase("ACME", "HALTED"),
         ahead.cancel,
         lambda: desk.admin.set_phase("ACME", "CONTINUOUS"),
-        lambda: desk.admin.set_bands("ACME"),
+        lambda: desk.admin.set_bands("ACME", static=0),
     ):
         desk.market.sleep(1)
         assert fills_of(order) == fills_of(second) == []
