@@ -125,7 +125,7 @@ def read_backup(path: Path) -> Backup:
 
 @lru_cache(maxsize=1)
 def _parse(text: str) -> Mapping[str, object]:
-    """One backup reads the file several times, and an old venue's file lists thousands of files."""
+    """A backup reads the file several times, and an old venue's file lists thousands of files."""
     return parse_toml(text)
 
 

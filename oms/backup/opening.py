@@ -133,7 +133,7 @@ def operators_files(backup: Verified, restored: Restored) -> dict[str, str]:
 def api_secrets_for(
     stored: dict[str, bytes], restored: Restored, options: RestoreOptions, *, has_http: bool
 ) -> dict[str, bytes]:
-    """Whoever has the backup's secrets could derive those of new API keys from them."""
+    """A reader of the backup could otherwise derive the secrets of new API keys."""
     users = restored.before.users
     if not options.keeps_credentials:
         return api_secrets.next_secret(stored, users) if stored or has_http else {}

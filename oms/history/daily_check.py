@@ -22,9 +22,13 @@ RETRY_S: Final = 60.0
 STEP_ROWS: Final = 128
 # These codes show that the check could not run, and say nothing about the data.
 _OBSTACLES: Final = (
-    sqlite3.SQLITE_BUSY, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR,
-    sqlite3.SQLITE_PROTOCOL, sqlite3.SQLITE_READONLY,
-)  # fmt: skip
+    sqlite3.SQLITE_BUSY,
+    sqlite3.SQLITE_CANTOPEN,
+    sqlite3.SQLITE_FULL,
+    sqlite3.SQLITE_IOERR,
+    sqlite3.SQLITE_PROTOCOL,
+    sqlite3.SQLITE_READONLY,
+)
 _PRIMARY_CODE: Final = 0xFF
 
 

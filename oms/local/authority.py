@@ -23,7 +23,7 @@ from oms.errors import StorageError
 from oms.runtime.atomic_files import write_whole
 
 TRUSTED_FILE: Final = "ca.pem"  # Clients trust this certificate.
-_SIGNER_FILE: Final = "keys/tls-authority.pem"  # It has the private key and the same certificate.
+_SIGNER_FILE: Final = "keys/tls-authority.pem"  # The authority's private key and certificate.
 NAMES_FILE: Final = "certificate-names.txt"  # Every certificate also has these names.
 _LOOPBACK: Final = ("localhost", "127.0.0.1", "::1")  # These serve tunnels and published ports.
 _CLOCK_SKEW: Final = dt.timedelta(days=1)
@@ -115,10 +115,16 @@ def _builder(
     is_authority, now = issuer is None, dt.datetime.now(dt.UTC)
     subject = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
     usage = x509.KeyUsage(
-        digital_signature=True, content_commitment=False, key_encipherment=False,
-        data_encipherment=False, key_agreement=False, key_cert_sign=is_authority,
-        crl_sign=is_authority, encipher_only=False, decipher_only=False,
-    )  # fmt: skip
+        digital_signature=True,
+        content_commitment=False,
+        key_encipherment=False,
+        data_encipherment=False,
+        key_agreement=False,
+        key_cert_sign=is_authority,
+        crl_sign=is_authority,
+        encipher_only=False,
+        decipher_only=False,
+    )
     constraints = x509.BasicConstraints(ca=is_authority, path_length=0 if is_authority else None)
     return (
         x509.CertificateBuilder()

@@ -22,7 +22,7 @@ from oms.runtime.atomic_files import write_whole
 from oms.transport import keys
 from oms.transport.published_keys import FORMER, PublicKey
 
-STAGED: Final = "new-gateways"  # It is in the operator's directory.
+STAGED: Final = "new-gateways"  # The path is relative to the operator's directory.
 SHARED_SECRET: Final = keys.secret_file(keys.Role.GATEWAY)
 
 

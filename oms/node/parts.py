@@ -66,5 +66,5 @@ class NodeParts:
     say: Log
     genesis_entries: int  # entries of a genesis that must be applied first; 0 after a snapshot
     signaled: Callable[[], frozenset[str]] = frozenset  # Processes that a test has stopped.
-    bar_earlier_releases: Callable[[], None] = lambda: None  # It raises OSError.
+    bar_earlier_releases: Callable[[], None] = lambda: None  # The call can raise OSError.
     status_phase_ns: int = 0  # It keeps the nodes of one host from doing periodic work together.

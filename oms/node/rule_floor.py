@@ -19,7 +19,8 @@ from oms.messages.views import Directory
 from oms.node.parts import NodeParts
 from oms.node.peer import Peer, recent_statuses
 
-OWNER_SESSION: Final = RowSelection(session_ids=(1,), also=Also.OWNERS)  # That of `oms admin`.
+# `oms admin` uses this session.
+OWNER_SESSION: Final = RowSelection(session_ids=(1,), also=Also.OWNERS)
 
 
 class RuleFloor:

@@ -33,9 +33,13 @@ class SessionStream:
     """A login and its flow."""
 
     def __init__(
-        self, address: tuple[str, int], user: str, password: str, flow: Flow,
+        self,
+        address: tuple[str, int],
+        user: str,
+        password: str,
+        flow: Flow,
         tls: ssl.SSLContext | None = None,
-    ) -> None:  # fmt: skip
+    ) -> None:
         self.flow = flow
         self.tally = Tally(flow, 1)
         self.marks: list[tuple[int, int]] = []  # number of messages written before each time

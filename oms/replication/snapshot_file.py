@@ -142,7 +142,7 @@ def check(path: Path) -> Snapshot:
 
 @dataclass(frozen=True, slots=True)
 class _Header:
-    snapshot: Snapshot  # It has no state.
+    snapshot: Snapshot  # The engine's state is left out.
     body: bytes
     state_bytes: int
     state_crc: int

@@ -68,7 +68,7 @@ def reopen(data: Data) -> None:
 def _return_phases(
     session: AdminSession, record: Reopening, schedule: Timetable | None, kept: KeptPhases
 ) -> list[FormerPhase]:
-    now_ns = session.log_time_ns()  # Its login voids the commands of an interrupted run.
+    now_ns = session.log_time_ns()  # The login voids the commands of an interrupted run.
     directory = session.directory(None, linearizable=True)
     try:
         halted = reopening.still_halted(record, directory, read_venue_day(session, directory))

@@ -27,7 +27,7 @@ from oms.local.venue import LocalVenue
 from oms.runtime.addresses import split_address
 from oms.runtime.atomic_files import write_whole
 
-_STAGED: Final = "new-certificates"  # It is in the operator's directory.
+_STAGED: Final = "new-certificates"  # The path is relative to the operator's directory.
 _NOTHING: Final = "no certificate was issued"
 _HOST_NAME: Final = re.compile(r"[\w-]{1,63}(\.[\w-]{1,63})*", re.ASCII)
 
