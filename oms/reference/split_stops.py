@@ -8,6 +8,8 @@ nothing. Rounding each price by itself would lose the relations between them, so
 * From rule version 10 on, a stop price that the market has reached is rounded the other way, so
   that it stays reached.
 * A limit that rounding would put on the wrong side of the stop price becomes equal to it.
+* From rule version 15 on, a buy order that protects a position and lacks the cash for a higher
+  limit has both prices rounded down, so that it stays open.
 """
 
 from typing import NamedTuple
@@ -66,24 +68,38 @@ def leaves_after(venue: Venue, its: Split, order: Order) -> int:
 
 
 def _rounded(venue: Venue, its: Split, order: Order, qty: int) -> int:
-    """Convert a quantity to whole lots, or to the whole shares that it protects if those are more.
+    """Convert a quantity to whole lots, or to the whole shares that it protects if more."""
+    protected = min(qty, _protectable(venue, order))
+    return max(its.shares(qty), min(protected * its.new // its.old, ORDER_QTY_MAX))
 
-    A stop order, or a leg without an entry order, protects the position that it would reduce.
-    """
+
+def _protectable(venue: Venue, order: Order) -> int:
+    """Return the position that a stop order, or a leg without an entry order, would reduce."""
     is_protective = order.ord_type in STOP_TYPES or order.link.is_leg
     if (
         not is_protective
         or _entry_of(venue, order)
         or venue.numbers.rule_version < RULES_SPLIT_COVER
     ):
-        return its.shares(qty)
+        return 0
     held = venue.position(order.account_id, order.instrument_id).qty
-    protected = min(qty, max(-held if order.side == Side.BUY else held, 0))
-    return max(its.shares(qty), min(protected * its.new // its.old, ORDER_QTY_MAX))
+    return max(-held if order.side == Side.BUY else held, 0)
 
 
 def _entry_of(venue: Venue, order: Order) -> Order | None:
     return venue.link_of(order).entry if order.link.is_leg else None
+
+
+def affordable(venue: Venue, its: Split, order: Order, prices: StopPrices) -> StopPrices:
+    """Return the prices, lowered if a protective order lacks the cash for their limit."""
+    if not prices.are_valid() or not _protectable(venue, order):
+        return prices
+    balance = venue.balance(order.account_id, order.instrument_id)
+    if added_hold(venue, its, order, prices) <= max(balance.cash - balance.hold, 0):
+        return prices
+    limit = min(prices.limit, its.price_of(order.price, is_down=True))
+    is_if_touched = order.trigger == Trigger.IF_TOUCHED
+    return StopPrices(prices.stop if is_if_touched else min(prices.stop, limit), limit)
 
 
 def added_hold(venue: Venue, its: Split, order: Order, prices: StopPrices) -> int:

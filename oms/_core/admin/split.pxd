@@ -11,7 +11,9 @@ from oms._core.admin.scale_admin cimport is_shut, position_of
 from oms._core.admin.split_ratio cimport (
     Split, is_in_range, price_in, price_up_in, shares_in, shown_in, valid_in,
 )
-from oms._core.admin.split_stops cimport StopPrices, added_hold, leaves_after, stop_prices_in
+from oms._core.admin.split_stops cimport (
+    StopPrices, added_hold, leaves_after, make_affordable, stop_prices_in,
+)
 from oms._core.books.calls cimport Call
 from oms._core.books.link_table cimport link_of
 from oms._core.books.order_pool cimport (
@@ -244,10 +246,11 @@ cdef inline void price_stops(
             and is_stop(state.triggers.stops[slot].ord_type)
         ):
             continue
+        balance = balance_of(state, order)
         prices = stop_prices_in(state, its, slot)
+        make_affordable(state, its, slot, &prices, balance.cash - balance.hold)
         is_valid = is_in_range(prices.stop) and is_in_range(prices.limit)
         added = added_hold(state, its, slot, prices.limit) if is_valid else 0
-        balance = balance_of(state, order)
         if not is_valid or (added and added > balance.cash - balance.hold):
             take_away(state, slot, CANCELED_SPLIT, 0)
             continue

@@ -4,7 +4,7 @@ split.pxd calls this file from rule version 9 on, while the market still has its
 changes no state. oms/reference/split_stops.py has the rule.
 """
 
-from oms._core.admin.split_ratio cimport Split, shares_in, valid_in
+from oms._core.admin.split_ratio cimport Split, is_in_range, shares_in, valid_in
 from oms._core.books.link_table cimport Link, entry_slot, is_leg, link_of
 from oms._core.books.order_pool cimport FeeTerms, ORDER_HAS_FEES, ORDER_STOP, Order
 from oms._core.books.triggers cimport Stop, waits_for_rise
@@ -78,21 +78,23 @@ cdef inline uint32_t leaves_after(
 cdef inline uint32_t rounded_for(
     const State* state, const Split* its, uint32_t slot, uint32_t qty
 ) noexcept nogil:
-    """Convert a quantity to whole lots, or to the whole shares that it protects if those are more.
+    """Convert a quantity to whole lots, or to the whole shares that it protects if more."""
+    cdef int64_t protected_qty = min(<int64_t>qty, protectable(state, slot))
+    protected_qty = min(protected_qty * its.new_shares // its.old_shares, <int64_t>ORDER_QTY_MAX)
+    return max(shares_in(its, qty), <uint32_t>protected_qty)
 
-    A stop order, or a leg without an entry order, protects the position that it would reduce.
-    """
+
+cdef inline int64_t protectable(const State* state, uint32_t slot) noexcept nogil:
+    """Return the position that a stop order, or a leg without an entry order, would reduce."""
     cdef const Order* order = &state.pool.orders[slot]
     cdef bint is_protective = is_leg(&state.links, &state.pool, order) or (
         order.flags & ORDER_STOP != 0 and is_stop(state.triggers.stops[slot].ord_type)
     )
-    cdef int64_t held, protected_qty
+    cdef int64_t held
     if not is_protective or entry_of(state, slot) or state.numbers.rule_version < RULES_SPLIT_COVER:
-        return shares_in(its, qty)
+        return 0
     held = state.positions.positions[order.position].qty
-    protected_qty = min(<int64_t>qty, max(-held if order.side == SIDE_BUY else held, 0))
-    protected_qty = min(protected_qty * its.new_shares // its.old_shares, <int64_t>ORDER_QTY_MAX)
-    return max(shares_in(its, qty), <uint32_t>protected_qty)
+    return max(-held if order.side == SIDE_BUY else held, 0)
 
 
 cdef inline uint32_t entry_of(const State* state, uint32_t slot) noexcept nogil:
@@ -128,3 +130,16 @@ cdef inline int64_t added_hold(
     if order.flags & ORDER_HAS_FEES:
         added += fee_at_most(fees.maker_rate, fees.taker_rate, value, fees.carry) - fees.held
     return max(added, 0)
+
+
+cdef inline void make_affordable(
+    const State* state, const Split* its, uint32_t slot, StopPrices* prices, int64_t free_cash
+) noexcept nogil:
+    """Lower the prices if a protective order lacks the cash for their limit."""
+    if not (is_in_range(prices.stop) and is_in_range(prices.limit) and protectable(state, slot)):
+        return
+    if added_hold(state, its, slot, prices.limit) <= max(free_cash, 0):
+        return
+    prices.limit = min(prices.limit, valid_in(state, its, state.pool.orders[slot].price, True))
+    if state.triggers.stops[slot].trigger != TRIGGER_IF_TOUCHED:
+        prices.stop = min(prices.stop, prices.limit)
