@@ -32,7 +32,6 @@ class RuleFloor:
         self._started_ns = parts.clock.now_ns()
         self._has_barred = False
         self._is_reached = False
-        self._proposed_from = 0  # The rule version from which this node has proposed the raise.
         self._logged_obstacle = ""
 
     def run(self, now_ns: int, *, is_leading: bool) -> None:
@@ -57,9 +56,8 @@ class RuleFloor:
         directory = parts.replica.engine.directory_part(OWNER_SESSION)
         if directory.rule_version >= RULES_SERVED:
             self._is_reached = True
-            if self._proposed_from:
-                parts.status.loop_state.rules_raised_from = self._proposed_from
-                parts.say.warning("rules_raised", old=self._proposed_from, new=RULES_SERVED)
+            if old := parts.status.loop_state.rules_proposed_from:
+                parts.say.warning("rules_raised", old=old, new=RULES_SERVED)
             return
         followers = recent_statuses(self._peers, now_ns)
         if len(followers) < len(self._peers) // 2:  # The majority's releases are not known yet.
@@ -70,7 +68,7 @@ class RuleFloor:
                 self._logged_obstacle = reason
                 parts.say.error("rules_not_raised", reason=reason)
             return
-        self._proposed_from = directory.rule_version
+        parts.status.loop_state.rules_proposed_from = directory.rule_version
         parts.sequencer.offer(raising_commands(directory, parts.clock.log_ns()))
 
 

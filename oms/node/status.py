@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from oms.messages import link
+from oms.messages.directory_parts import SETTINGS
 from oms.messages.records import RULES_KNOWN
 from oms.node.archive_fetch import ArchiveFetch
 from oms.node.clock_watch import ClockWatch
@@ -35,7 +36,7 @@ class LoopState:
     is_fenced: bool = False
     order_gateways: int = 0
     wake_delay_ns: int = 0
-    rules_raised_from: int = 0
+    rules_proposed_from: int = 0  # The rule version from which this node has proposed the raise.
 
 
 class Seen(NamedTuple):
@@ -142,10 +143,16 @@ class StatusReader:
             founders=log.founders if log.role == "leader" else (),
             damaged_event_seq=self._damaged_event_seq(),
             wake_delay_ns=loop_state.wake_delay_ns,
-            rules_raised_from=loop_state.rules_raised_from,
+            rules_raised_from=self._rules_raised_from() if is_sound else 0,
         )
         self.seen = Seen(status, monotonic_ns, engine.open_orders)
         return status
+
+    def _rules_raised_from(self) -> int:
+        """The engine is asked, because a gateway listens as soon as the raise is applied."""
+        old = self.loop_state.rules_proposed_from
+        is_raised = old and self.engine.directory_part(SETTINGS).rule_version > old
+        return old if is_raised else 0
 
     def _damaged_event_seq(self) -> int:
         """The previous day's last event stands for damage anywhere in that day's file."""
