@@ -2,7 +2,7 @@
 
 Called when a directory is formatted, before each start of a process, and for each backup. Only
 permissions of the group and of others are removed, and only from this user's own files. Root acts
-for the directory's owner, who must still be able to read root's files. Symbolic links are followed
+for the directory's owner, and keeps root's files readable by that user. Symbolic links are followed
 only to the reporting database. For the one exception, see docs/reports.md, Give other users access.
 """
 

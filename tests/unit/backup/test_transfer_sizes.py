@@ -110,7 +110,7 @@ def test_a_report_receives_the_journal_once(node, tmp_path, monkeypatch, is_comp
     folder = SimpleNamespace(venue=SimpleNamespace(cluster_id="7"))
     venue = SimpleNamespace(folder=folder, nodes=["n1"], keys=None)
     monkeypatch.setattr(source.LocalVenue, "open", lambda _: venue)
-    monkeypatch.setattr(source, "NodeRequests", lambda *_: node)
+    monkeypatch.setattr(source, "log_requests", lambda _: node)
     log = source.VenueLog(tmp_path, is_live=True)
     node.set_nodes = lambda _: None
     log._is_of_several, log._last = True, link.Entry(MISSED - 1, batch_at(MISSED - 1))

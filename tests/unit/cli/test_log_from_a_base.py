@@ -36,6 +36,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> NodeFolder:
     journal.sync()
     journal.close()
     monkeypatch.setattr(node_choice, "present_nodes", lambda _data: [made.folder])
+    monkeypatch.setattr(node_choice, "running_statuses", lambda _data: [])
     for module in (entries, snapshot):
         monkeypatch.setattr(module, "chosen_nodes", lambda _data, _node: [made.folder])
     return made.folder

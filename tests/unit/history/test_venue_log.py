@@ -81,7 +81,7 @@ def opened(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
             venue = SimpleNamespace(folder=folder, nodes=names, keys=None, asked=names.copy)
             nodes = Nodes(applied, silent_after)
             monkeypatch.setattr(source.LocalVenue, "open", lambda _: venue)
-            monkeypatch.setattr(source, "NodeRequests", lambda *_: nodes)
+            monkeypatch.setattr(source, "log_requests", lambda _: nodes)
             return stack.enter_context(closing(VenueLog(tmp_path)))
 
         yield open_log
