@@ -135,7 +135,7 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
 
         Raises:
             LoginRejected: The venue rejected the user name, password or sequence number.
-            ConnectionLost: No login succeeded within `timeout_s`.
+            ConnectionLost: No login succeeded within `timeout_s`, or no certificate is trusted.
             ValueError: An address, the user name or the password has an invalid format, or an
                 address requires `tls`.
             OSError: The PEM file cannot be read.
@@ -341,7 +341,7 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
                 return f"{gateway} closed the connection immediately"
             give_up_early(connection, has_others=len(self._addresses) > 1)
         except (OSError, TimeoutError) as error:
-            return f"cannot connect to {address[0]}:{address[1]}: {error}"
+            return self._not_connected(address, error)
         self._wire = wire
         self.session.connected(self._now_ns())
         self._flush()

@@ -117,6 +117,14 @@ def no_login(timeout: float, addresses: Sequence[tuple[str, int]], why: str) -> 
     )
 
 
+def none_verified(reasons: Sequence[str]) -> ConnectionLost:
+    return ConnectionLost(
+        f"no gateway has a certificate that can be verified: {'; '.join(reasons)}; the argument"
+        " `tls` must be the venue's current ca.pem, and each address must be a host name that its"
+        " certificate contains"
+    )
+
+
 def no_answer(user_ref_num: int, timeout: float | None) -> OrderStatusUnknown:
     why = f"no response within {timeout} s; call order.outcome() again to keep waiting"
     return OrderStatusUnknown(user_ref_num, why)

@@ -1,6 +1,7 @@
 """Requests and events, which `Client` and `AsyncClient` share; each carries the bytes its way."""
 
 import logging
+import ssl
 from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable, Sequence
@@ -10,7 +11,7 @@ from oms.bounds import CLIENT_EVENTS_MAX, CLIENT_SILENT_NS
 from oms.client.addresses import Address, read_addresses
 from oms.client.amendments import Changes
 from oms.client.argument_checks import check_strictly
-from oms.client.errors import ClientError, ConnectionLost, EventsOverrun, LoginShared
+from oms.client.errors import ClientError, ConnectionLost, EventsOverrun, LoginShared, none_verified
 from oms.client.links import ENTRY_NAME, Link, OrderRequest, bracket_legs, link_requests
 from oms.client.orders import AnyEvent, Order
 from oms.client.prices import Price
@@ -45,6 +46,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
         self._reconnect = reconnect
         self._retrying = Retrying(len(self._addresses))
         self._why_lost = ""  # why the last connection ended, or could not be made
+        self._unverified: list[str] = []  # The certificate errors of the latest attempts in a row.
         self._events: deque[AnyEvent] = deque()
         self._lost_events = 0
         self._has_warned_of_legs = False
@@ -349,11 +351,23 @@ class Requesting(ABC, Generic[_Order, _Link]):
         """Whether the client is logged in. Otherwise, requests wait until it has reconnected."""
         return self.session.state is SessionState.LIVE
 
+    def _not_connected(self, address: tuple[str, int], error: OSError) -> str:
+        """Note that an attempt to connect has failed, and return the reason for `_lost`."""
+        reason = f"cannot connect to {address[0]}:{address[1]}: {error}"
+        if isinstance(error, ssl.SSLCertVerificationError):
+            self._unverified.append(reason)
+        return reason
+
     def _lost(self, reason: str, now_ns: int) -> int:
         """The connection is lost. Returns the pause before the next attempt, if any."""
         delay_ns = self._retrying.lost(now_ns)
+        # A client that has been logged in may have open orders, so it waits for a renewal.
+        if reason not in self._unverified or self._retrying.has_been_live:
+            self._unverified.clear()
         if not self._reconnect:
             self._fail(ConnectionLost(reason), reason)
+        elif len(self._unverified) == len(self._addresses):
+            self._fail(none_verified(self._unverified), reason)
         elif self._retrying.is_thrown_out:
             self._fail(LoginShared(self.session.user), SHARED)
         return delay_ns

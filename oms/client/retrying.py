@@ -23,12 +23,14 @@ class Retrying:
         """The client tries every address within CLIENT_RETRY_MAX_NS, however many are down."""
         self._delay_max_ns = max(CLIENT_RETRY_MIN_NS, CLIENT_RETRY_MAX_NS // address_count)
         self.is_thrown_out = False  # for good: another client uses the login
+        self.has_been_live = False
         self._takeovers = 0  # in a row, each followed by an early loss of the login
         self._delay_ns = CLIENT_RETRY_MIN_NS
         self._live_since_ns = 0  # when this connection's login succeeded; 0: it has not
 
     def went_live(self, now_ns: int, *, is_taken_over: bool) -> None:
         """A login succeeded. `is_taken_over`: another client was logged in since the last one."""
+        self.has_been_live = True
         self._live_since_ns = now_ns
         self._takeovers = self._takeovers + 1 if is_taken_over else 0
 

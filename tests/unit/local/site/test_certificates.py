@@ -2,14 +2,16 @@
 
 import asyncio
 import io
+import socketserver
 import ssl
-from contextlib import suppress
+import threading
+from contextlib import contextmanager, suppress
 
 import pytest
 from msgspec.structs import replace
 
 from oms.cli import host_work, up
-from oms.client import AsyncClient, Client
+from oms.client import AsyncClient, Client, ConnectionLost, LoginRejected
 from oms.client.outside import require_protection
 from oms.config import GatewaySettings, SettingsError
 from oms.datadir.cluster_file import read_cluster
@@ -22,6 +24,7 @@ from oms.local.new_venue import format_folder
 from oms.local.site import another_gateway
 from oms.runtime.process_log import Log
 from tests.hosts.loopback_site import Site, oms
+from tests.support.certificates import certificate_in, make_certificate
 from tests.support.oms_command import oms_here
 from tests.support.procedures import ROOT
 from tests.unit.local.site.folders import CONFIG, make
@@ -172,6 +175,42 @@ def test_an_upgrade_refuses_until_the_operator_has_chosen(tmp_path, remedy):
     oms(*remedy.split(), *data)
     assert "usable" in oms("cluster", "restart", "--check", *data)
     assert replace(load_gateway(folder, "g1"), metrics=before.metrics) == before
+
+
+@contextmanager
+def handshaking(file):
+    """Yield the address of a server that presents a new certificate, and rejects every login."""
+    make_certificate(file)
+    context = certificate_in(file).context
+
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self):
+            with suppress(OSError), context.wrap_socket(self.request, server_side=True) as line:
+                line.recv(1_000)
+                line.sendall(b"\0\2JA")  # SoupBinTCP's Login Rejected
+                line.recv(1_000)
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        try:
+            yield server.server_address
+        finally:
+            server.shutdown()
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_a_client_stops_only_if_no_certificate_can_be_verified(tmp_path, is_async):
+    def connect(*addresses, tls):
+        if is_async:
+            return asyncio.run(AsyncClient.connect(addresses, "A", "WORD", tls=tls, timeout_s=5))
+        return Client.connect(addresses, "A", "WORD", tls=tls, timeout_s=5)
+
+    make_certificate(tmp_path / "other.pem")
+    with handshaking(tmp_path / "1.pem") as first, handshaking(tmp_path / "2.pem") as second:
+        with pytest.raises(ConnectionLost, match=rf"can be verified.*:{first[1]}.*:{second[1]}"):
+            connect(first, second, tls=tmp_path / "other.pem")
+        with pytest.raises(LoginRejected):  # The login has reached the second server.
+            connect(first, first, second, tls=tmp_path / "2.pem")
 
 
 def test_clients_refuse_before_they_connect():
