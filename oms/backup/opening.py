@@ -14,7 +14,7 @@ from oms.backup.checking import Verified
 from oms.backup.kept import READ_RESTORE, SETTINGS, VENUE, files_below
 from oms.backup.node_restore import Restored, RestoreOptions, copy_node, restore_node, retired_names
 from oms.backup.node_settings import settings_for
-from oms.backup.selection import ADMINISTERS, SUSPENSION_FILE, TIMETABLE_FILE
+from oms.backup.selection import ADMINISTERS, SCHEDULE_FILES, SUSPENSION_FILE, TIMETABLE_FILE
 from oms.config import GatewaySettings, load, plain_path
 from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, HostedNode
 from oms.datadir.folder import (
@@ -118,10 +118,12 @@ def _can_listen(gateway: GatewayAddress) -> bool:
 def operators_files(backup: Verified, restored: Restored) -> dict[str, str]:
     """The record for `oms admin reopen` and the new passwords, each by its file's name."""
     stored = _stored_files(backup)
+    is_unknown = backup.kept.has_several_hosts and TIMETABLE_FILE not in stored
     record = reopening.Reopening(
         trading_date=restored.before.trading_date,
         last_entry_ns=restored.last_entry_ns,
-        resumes_schedule=SUSPENSION_FILE not in stored,
+        resumes_schedule=is_unknown or SUSPENSION_FILE not in stored,
+        is_schedule_unknown=is_unknown,
         instruments=reopening.former_phases(restored.before),
     )
     files = {reopening.FILE: to_toml(record)}
@@ -153,8 +155,11 @@ def _stored_files(backup: Verified) -> dict[str, bytes]:
     kept = backup.kept
     files = {path.name: path.read_bytes() for path in kept.files_in(backup.path, VENUE)}
     files.pop(LOGINS_FILE, None)  # Releases before 0.35.0 copied this file.
+    if kept.has_several_hosts and (backup.path / VENUE / TIMETABLE_FILE).is_file():
+        # The generation has at most a gateway's copies, which can be outdated.
+        files = {name: data for name, data in files.items() if name not in SCHEDULE_FILES}
     for path in files_below(backup.path / VENUE) if kept.generation else ():
-        is_known = path.name == TIMETABLE_FILE or path.name.startswith(keys.API_KEYS)
+        is_known = path.name in SCHEDULE_FILES or path.name.startswith(keys.API_KEYS)
         if not is_known or path.parent != backup.path / VENUE:
             continue
         data = path.read_bytes()

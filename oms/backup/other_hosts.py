@@ -30,11 +30,8 @@ def lacking_files(out: Path, kept: Backup, directory: views.Directory | None) ->
             f"warning: the backup lacks {', '.join(secrets) or f'{API_KEYS}*'}, which API keys"
             f" require after a restore that keeps them; copy keys/{API_KEYS}* {remedy}"
         )
-    if TIMETABLE_FILE not in names:
-        yield (
-            "warning: the backup has no trading schedule; if the venue has one, copy"
-            f" {TIMETABLE_FILE} {remedy}"
-        )
+    if doubt := schedule_doubt(out, kept):
+        yield f"warning: {doubt}; if the venue has a schedule, copy timetable.* {remedy}"
     stored = {path.stem for path in kept.files_in(out, SETTINGS)}
     if nodes := [name for name in kept.nodes if name not in stored]:
         yield (
@@ -46,6 +43,15 @@ def lacking_files(out: Path, kept: Backup, directory: views.Directory | None) ->
             f"warning: the backup lacks the gateway settings of {', '.join(gateways)}, including"
             " TLS; keep your own copy of each gateway.toml, certificate and private key"
         )
+
+
+def schedule_doubt(out: Path, kept: Backup) -> str:
+    """Return why the venue's trading schedule may differ from the backup's, or an empty text."""
+    if not kept.has_several_hosts or (out / VENUE / TIMETABLE_FILE).is_file():
+        return ""
+    if any(path.name == TIMETABLE_FILE for path in kept.files_in(out, VENUE)):
+        return "the backup has only a gateway's copy of the trading schedule, which can be outdated"
+    return "the backup lacks the operator's trading schedule"
 
 
 def _users_in_snapshot(out: Path, kept: Backup) -> list[views.UserView]:

@@ -19,14 +19,13 @@ from oms.transport import keys
 ROBOTS_FILE: Final = f"{ROBOTS}.toml"
 TIMETABLE_FILE: Final = f"{TIMETABLE}.toml"
 SUSPENSION_FILE: Final = f"{TIMETABLE}.suspended"
+SCHEDULE_FILES: Final = (TIMETABLE_FILE, SUSPENSION_FILE, f"{TIMETABLE}.phases")
 ADMINISTERS: Final = ".administers"  # An empty file in `settings/` marks such a gateway.
 ROBOTS_OMITTED: Final = f"{ROBOTS}.omitted"  # This empty file in `settings/` replaces ROBOTS_FILE.
 _NEEDED: Final = (
     "genesis.bin",
     FIX_FILE,
-    TIMETABLE_FILE,
-    SUSPENSION_FILE,
-    f"{TIMETABLE}.phases",
+    *SCHEDULE_FILES,
     f"{HISTORY}.toml",
     f"{HISTORY}.off",
     f"{HISTORY}.on-demand",

@@ -15,6 +15,7 @@ from oms.backup.kept import READ_RESTORE, SETTINGS
 from oms.backup.node_restore import Restored, RestoreOptions
 from oms.backup.node_settings import settings_for
 from oms.backup.opening import open_backup, venue_files
+from oms.backup.other_hosts import schedule_doubt
 from oms.backup.rebuilding import EventsMissing
 from oms.backup.to_hosts import restore_to_hosts
 from oms.cli.admin.reopen import print_by_phase
@@ -167,7 +168,10 @@ def _describe(backup: Verified, options: RestoreOptions, restored: Restored, hom
         print("no password or key of the backup works; users need new API, Ed25519 and feed keys")
         if restored.passwords:
             print(f"the users' new passwords are in {home / NEW_PASSWORDS_FILE}")
-    _describe_halt(restored, home, has_schedule=selection.has_schedule(files))
+    _describe_halt(restored)
+    _describe_schedule(backup, has_schedule=selection.has_schedule(files))
+    print("repeat what came after the backup, such as cancels and the disabling of users")
+    print(f"to resume trading: oms admin reopen --data {shlex.quote(str(home))}")
 
 
 def _describe_kept_credentials(restored: Restored, api_keys: Collection[str]) -> None:
@@ -179,16 +183,23 @@ def _describe_kept_credentials(restored: Restored, api_keys: Collection[str]) ->
         )
 
 
-def _describe_halt(restored: Restored, home: Path, *, has_schedule: bool) -> None:
+def _describe_halt(restored: Restored) -> None:
     listed = [one for one in restored.before.instruments if not one.is_delisted]
     if all(one.phase == Phase.CLOSED for one in listed):
         print("the market is closed, as it was in the backup")
     else:
         print("the market is halted. The phases in the backup were:")
         print_by_phase(listed)
+
+
+def _describe_schedule(backup: Verified, *, has_schedule: bool) -> None:
+    if doubt := schedule_doubt(backup.path, backup.kept):
+        otherwise = "" if has_schedule else ", or reopen with --manual-days if the venue had none"
+        print(
+            f"warning: {doubt}; before you reopen the market, install the operator's"
+            f" timetable.toml with `oms admin timetable set`{otherwise}"
+        )
+    elif not has_schedule:
+        print("the backup has no trading schedule; `oms admin timetable set` installs one")
     if has_schedule:
         print("the trading schedule is suspended")
-    else:
-        print("the backup has no trading schedule; `oms admin timetable set` installs one")
-    print("repeat what came after the backup, such as cancels and the disabling of users")
-    print(f"to resume trading: oms admin reopen --data {shlex.quote(str(home))}")

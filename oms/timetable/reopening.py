@@ -35,6 +35,7 @@ class Reopening(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     trading_date: int
     last_entry_ns: int  # The time of the backup's last entry.
     resumes_schedule: bool  # The schedule was suspended by the restore, and not before it.
+    is_schedule_unknown: bool = False  # The backup is of a host that lacks the operator's schedule.
     instruments: list[FormerPhase] = []  # A restore leaves the closed instruments as they are.
 
 

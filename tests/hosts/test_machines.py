@@ -51,6 +51,7 @@ class Machines:
             r"\n##+ ", (ROOT / "docs" / page).read_text("utf-8").partition(f"# {title}\n")[2]
         )[0]
         chapter = chapter.replace(" --out site", f" {options} --out site")
+        chapter = chapter.replace("$ oms admin reopen", "$ oms admin reopen --manual-days")
         for block in console_blocks(chapter):
             _, *pieces = _LINE.split(block)
             lines = list(zip(pieces[::3], pieces[1::3], pieces[2::3], strict=True))

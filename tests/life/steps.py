@@ -225,7 +225,7 @@ class Life:
             directory.rename(lost / directory.name)
         site.create("--from", backup, "--keep-credentials")
         self._start_all_hosts()
-        site.operate("admin", "reopen")
+        site.operate("admin", "reopen", "--manual-days")
         self.record, self._backup = copy.deepcopy(record), None
         self._note_expired_days()
         self.may_be_missing = set(self.record.expired)

@@ -7,7 +7,7 @@ an interrupted run is completed by the next one.
 import contextlib
 from collections import defaultdict
 from pathlib import Path
-from typing import Final
+from typing import Annotated, Final
 
 import typer
 
@@ -36,7 +36,18 @@ app = typer.Typer()
 
 
 @app.command()
-def reopen(data: Data) -> None:
+def reopen(
+    data: Data,
+    *,
+    has_manual_days: Annotated[
+        bool,
+        typer.Option(
+            "--manual-days",
+            help="Confirm that the venue has no trading schedule. A backup of a venue on several"
+            " hosts does not show that.",
+        ),
+    ] = False,
+) -> None:
     """Open the market of a venue that was restored from a backup.
 
     Each instrument returns to the phase that it had in the backup, unless you have set its phase
@@ -52,6 +63,7 @@ def reopen(data: Data) -> None:
             _report_nothing_to_do(data, file)
             return
         record, schedule = load(file, Reopening), None
+        _require_right_schedule(record, venue.timetable, has_manual_days=has_manual_days)
         if record.resumes_schedule and venue.timetable.exists():
             timetable.require_process(venue, "the market was not reopened")
             schedule = read_timetable(venue.timetable, venue.folder.venue.time_zone)
@@ -63,6 +75,26 @@ def reopen(data: Data) -> None:
     elif record.resumes_schedule:
         suspension(venue.timetable).unlink(missing_ok=True)
     file.unlink()
+
+
+def _require_right_schedule(record: Reopening, schedule: Path, *, has_manual_days: bool) -> None:
+    """Without its schedule, a venue would trade in the phases of a day that may be over."""
+    if has_manual_days and schedule.exists():
+        raise CommandRejected(
+            what="the market was not reopened",
+            why=f"the venue has a trading schedule in {schedule}",
+            do="leave out --manual-days",
+            read=_READ,
+        )
+    if record.is_schedule_unknown and not (has_manual_days or schedule.exists()):
+        raise CommandRejected(
+            what="the market was not reopened",
+            why="the backup lacks the operator's trading schedule, so days and phases would not"
+            " change",
+            do="run `oms admin timetable set FILE` with timetable.toml from the former operator's"
+            " directory, or add --manual-days if the venue had no schedule",
+            read="docs/reference/restores.md, Reopening the market",
+        )
 
 
 def _return_phases(

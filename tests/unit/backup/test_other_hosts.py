@@ -5,10 +5,13 @@ from contextlib import closing
 from types import SimpleNamespace
 
 import pytest
+from msgspec.structs import replace
 
 from oms.admin.samples import demo_config
 from oms.backup.kept import read_backup
 from oms.backup.other_hosts import lacking_files
+from oms.config import load
+from oms.datadir.folder import to_toml
 from oms.datadir.ports import free_ports
 from oms.local import api_secrets
 from oms.local.site import Placed, make_site
@@ -16,6 +19,7 @@ from oms.messages.enums import CredentialKind
 from oms.node.genesis import load_entries
 from oms.replication.journal import DiskJournal
 from oms.replication.journal_reader import OWN_TYPE
+from oms.timetable.reopening import Reopening
 from tests.unit.backup.test_recovery import init_from, run
 
 
@@ -44,13 +48,17 @@ def test_the_files_of_other_hosts_are_named_and_the_secret_is_replaced(out, tmp_
     verified = run("backup", "--verify", out, "--partial")
     for text in (made, verified):
         assert f"copy keys/api-keys.* from the operator's directory into {out}/venue\n" in text
-        assert "has no trading schedule" in text
+        assert "lacks the operator's trading schedule" in text
         assert "node settings of n2, n3;" in text
         assert "gateway settings of h1, g1, including TLS" in text
     assert f"oms cluster init --from {out} --node n1=HOST --node n2=HOST" in made
     assert verified.endswith("the backup is restorable, but may be incomplete\n")
 
-    init_from(out, new, *(f"--gateway={name}=localhost:{ports[name]}" for name in ("h1", "g1")))
+    places = (f"--gateway={name}=localhost:{ports[name]}" for name in ("h1", "g1"))
+    assert "warning: the backup lacks the operator's trading" in init_from(out, new, *places)
+    refused = run("admin", "reopen", "--data", new / "operator", code=1)
+    assert "oms admin timetable set" in refused
+    assert "--manual-days" in refused
     secrets = {path.parts[-3]: path.read_bytes() for path in new.glob("*/keys/api-keys.1")}
     assert secrets == dict.fromkeys(("operator", "h1"), secrets["operator"])
     formatted = run("gateway", "format", "h1", "g1", "--data", new / "h1")
@@ -61,6 +69,29 @@ def test_the_files_of_other_hosts_are_named_and_the_secret_is_replaced(out, tmp_
     assert "operator's directory" not in run("backup", "--verify", out, "--partial")
     rotated = SimpleNamespace(users=users_with(1, 2))
     assert "lacks api-keys.2, which" in next(lacking_files(out, read_backup(out), rotated))
+
+
+@pytest.mark.parametrize("is_suspended", [False, True])
+def test_the_operators_schedule_replaces_a_gateways_copy(stopped, out, tmp_path, is_suspended):
+    (stopped.folder.path / "timetable.toml").write_text("# an outdated copy")
+    if not is_suspended:
+        (stopped.folder.path / "timetable.suspended").touch()
+    kept = replace(stopped.back_up(out), has_several_hosts=True).with_checksum()
+    (out / "backup.toml").write_text(to_toml(kept))
+    assert "a gateway's copy" in init_from(out, tmp_path / "outdated")
+    assert "a gateway's copy" in run("backup", "--verify", out)
+
+    (out / "venue").mkdir()
+    for suffix in ("toml", "phases", *["suspended"] * is_suspended):
+        (out / f"venue/timetable.{suffix}").write_text("# the operator's")
+    assert "a gateway's copy" not in init_from(out, tmp_path / "site")
+    home = tmp_path / "site/operator"
+    for name in ("timetable.toml", "timetable.phases"):
+        assert (home / name).read_text() == "# the operator's"
+    assert load(home / "reopen.toml", Reopening).resumes_schedule != is_suspended
+    assert "has a trading schedule" in run(
+        "admin", "reopen", "--manual-days", "--data", home, code=1
+    )
 
 
 @pytest.mark.parametrize(
