@@ -1,4 +1,4 @@
-"""Shows other processes that `history` is running, but cannot update the reporting database.
+"""Shows other processes that `history` runs, but cannot update or verify the reporting database.
 
 The usual cause is a full disk, so the signal writes nothing. It is a lock on the process's settings
 file, which the system releases when the process ends. Gateways and the health check read it.

@@ -2,7 +2,8 @@
 
 The check runs after each start, after the file has been replaced, and then once a day. It has its
 own read-only connection, takes no lock, and reads each table in one transaction. A difference is
-recorded in a file beside the database (`damage_mark.py`).
+recorded in a file beside the database (`damage_mark.py`). `is_overdue` shows that no
+result is available when one should be.
 """
 
 import contextlib
@@ -19,6 +20,8 @@ from oms.runtime.process_log import Log
 
 PERIOD_S: Final = 24 * 3_600.0
 RETRY_S: Final = 60.0
+ATTEMPTS: Final = 2  # The check is overdue after this many failures in a row.
+GRACE_S: Final = 12 * 3_600.0  # The check is also overdue if it ends this long after it was due.
 STEP_ROWS: Final = 128
 # These codes show that the check could not run, and say nothing about the data.
 _OBSTACLES: Final = (
@@ -41,8 +44,15 @@ class DailyCheck:
         self._now_s = now_s
         self._pacer = Pacer()
         self._due_s = 0.0
+        self._overdue_s = now_s() + GRACE_S
+        self._failures = 0
         self._inode = 0  # This identifies the file of the last or the present check.
         self._steps: Generator[None] | None = None
+
+    @property
+    def is_overdue(self) -> bool:
+        """Whether the check keeps failing, or has not ended in time."""
+        return self._failures >= ATTEMPTS or self._now_s() >= self._overdue_s
 
     def work_until(self, end_s: float) -> None:
         """Continue the check if it is due, and return at that time or at the check's end."""
@@ -59,11 +69,13 @@ class DailyCheck:
                 if self._now_s() >= end_s:
                     return
             self._due_s = self._now_s() + PERIOD_S
+            self._overdue_s, self._failures = self._due_s + GRACE_S, 0
         except FileNotFoundError:  # The first update creates the database.
             self._inode = 0
         except (OSError, sqlite3.Error) as error:
             self._log.warning("checksums_not_verified", reason=str(error))
             self._due_s = self._now_s() + RETRY_S
+            self._failures += 1
         self.close()
 
     def close(self) -> None:

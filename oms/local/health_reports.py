@@ -14,7 +14,7 @@ from oms.messages.link import Gateways
 
 LOCAL_FAILURE: Final = Finding(
     HISTORY,
-    "cannot update the reporting database",
+    "cannot update or verify the reporting database",
     f"check the free disk space on this host, and read the log of `{HISTORY}`",
 )
 LOCAL_DAMAGE: Final = Finding(
@@ -28,7 +28,8 @@ def reporting_findings(running: Collection[str], lists: Iterable[Gateways]) -> l
     return [
         Finding(
             name,
-            f"its process `{HISTORY}` cannot update the reporting database, or it is damaged",
+            f"its process `{HISTORY}` cannot update or verify the reporting database, or it is"
+            " damaged",
             f"check the free disk space on the host of {name}, and read the log of {name}",
         )
         for name in running

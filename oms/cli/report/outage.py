@@ -39,6 +39,8 @@ class Outage:
         self._log = log
         self._failures = 0
         self._reason = ""
+        self._is_failing = False
+        self._is_check_overdue = False
 
     def cannot_write(self, reason: str) -> float:
         if reason != self._reason:
@@ -56,10 +58,27 @@ class Outage:
     def end(self) -> None:
         if self._failures:
             self._failures, self._reason = 0, ""
-            self._signal.clear()
+            self._is_failing = False
+            self._update_signal()
             self._log.info("resumed")
+
+    def note_check(self, *, is_overdue: bool) -> None:
+        """Signal a failure for as long as the daily check of the checksums is overdue."""
+        if is_overdue != self._is_check_overdue:
+            self._is_check_overdue = is_overdue
+            self._update_signal()
+            if is_overdue:
+                hint = "see docs/reference/health.md, A failing reporting process"
+                self._log.error("checksums_overdue", hint=hint)
 
     def _count(self, reason: str, attempts: int) -> None:
         self._failures, self._reason = self._failures + 1, reason
         if self._failures >= attempts:
+            self._is_failing = True
+            self._update_signal()
+
+    def _update_signal(self) -> None:
+        if self._is_failing or self._is_check_overdue:
             self._signal.set()
+        else:
+            self._signal.clear()

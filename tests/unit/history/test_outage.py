@@ -65,6 +65,21 @@ def test_the_process_signals_a_full_disk_and_then_resumes(keep, tmp_path, monkey
         assert db.execute("SELECT count(*) FROM fill_rows").fetchone() == (2,)
 
 
+def test_the_process_signals_an_overdue_check_although_it_can_write(keep, tmp_path, monkeypatch):
+    signals, check = [], Mock(is_overdue=False)
+
+    def sleep(_):
+        signals.append(is_signaled(tmp_path))
+        check.is_overdue = len(signals) < 3
+        if len(signals) == 4:
+            raise SystemExit
+
+    monkeypatch.setattr(report_keeper, "DailyCheck", Mock(return_value=check))
+    with pytest.raises(SystemExit):
+        keep(Mock(), sleep)
+    assert signals == [False, True, True, False]
+
+
 def test_a_damaged_database_still_ends_the_process(keep, tmp_path):
     tables_of(tmp_path).parent.mkdir()
     tables_of(tmp_path).write_text("This is not a database." * 100)
