@@ -23,6 +23,7 @@ from oms.backup.salvage import Salvage
 from oms.config import SettingsError
 from oms.datadir.folder import DataFolder, is_of_several, venue_of_several
 from oms.errors import StorageError
+from oms.node import copied_days
 from oms.node.event_file import ARCHIVE
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import OnProgress
@@ -103,6 +104,8 @@ def _write_generation(
     if agreed is not None:  # The salvage of an offline backup has checked its archive.
         unchecked = generation.copied_archive if earlier else files_below(copy.path / ARCHIVE)
         check_archive(copy, unchecked, earlier, on_progress)
+        if changed := copied_days.first_changed(unchecked, LocalFiles(node.path)):
+            raise ArchiveDamaged(f"{changed} differs from the checksum that the node has saved")
     if previous is not None:
         _refuse_lost_events(destination.path, previous, copy, on_progress)
     generation.copy_settings_and_venue(folder)

@@ -14,7 +14,7 @@ from typing import Final
 
 from oms.backup.remote_files import RemoteFiles, skips_of
 from oms.bounds import JOURNAL_SEGMENT_BYTES
-from oms.node import skip_orders
+from oms.node import copied_days, skip_orders
 from oms.node.event_file import ARCHIVE, EVENTS, EventFile
 from oms.node.stored_files import SNAPSHOT
 from oms.replication import snapshot_file
@@ -89,8 +89,8 @@ def fill_events(node: Path, source: RemoteFiles, day: str, events_base: int) -> 
         with contextlib.closing(EventFile.open(staging / name)) as file:
             if file.event_seq > events_base:
                 return
-            if not file.is_whole_day(node):
-                raise IncompleteDay(f"{source}/{directory}/{name} is incomplete")
+            if not copied_days.accept(file, node, source):
+                raise IncompleteDay(f"{source}/{directory}/{name} is incomplete or damaged")
         _publish(staging / name, node / directory / name)
 
 

@@ -26,6 +26,7 @@ from oms.local.past_log import NO_OP, ROOM_S
 from oms.messages import views
 from oms.messages.link import Entry
 from oms.messages.packing import pack_batch
+from oms.node import copied_days
 from oms.node.engine import Engine, make_engine
 from oms.node.event_file import ARCHIVE, EVENTS
 from oms.node.snapshot_shelf import NodeFolder
@@ -111,6 +112,7 @@ def restore_node(
             journal.sync()
             state.finish()
         last_index = journal.last_index
+    copied_days.record_all(node.path)
     return Restored(
         log_index=log_index,
         term=term + 1,
@@ -203,6 +205,7 @@ def copy_node(first: NodeFolder, other: NodeFolder, term: int) -> None:
         may_share = source.is_relative_to(first.path / ARCHIVE) and source.name != EVENTS
         if not (may_share and _link_file(source, target)):
             _copy_file(source, target)
+    copied_days.record_all(other.path)
     _set_owner(other)
     write_vote(other, term)
 

@@ -23,6 +23,7 @@ from oms.datadir.folder import JOURNAL, to_toml
 from oms.datadir.restored_files import ORIGIN, RESTORED, list_in, node_in
 from oms.errors import StorageError
 from oms.local.process_folders import is_node_made
+from oms.node import copied_days
 from oms.replication.vote_file import VoteFile
 from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.transport import keys
@@ -89,6 +90,7 @@ def install_node(host: Path, settings: NodeSettings) -> None:
     for path in set(node.rglob("*")) - {node / file.path for file in listed.files}:
         if path.is_file():  # An earlier restore has left this file.
             path.unlink()
+    copied_days.record_all(node)
     vote_path, cluster_id = node / JOURNAL / "vote", int(settings.cluster_id, 16)
     VoteFile.create(vote_path, cluster_id, needs_admission=True)
     with closing(VoteFile(vote_path, cluster_id)) as vote:

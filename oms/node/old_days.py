@@ -15,18 +15,21 @@ from pathlib import Path
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
-from oms.node.damaged_days import DamagedDays
-from oms.node.event_file import EVENTS
+from oms.node.damaged_days import MARK, DamagedDays, events_of
+from oms.node.event_file import EVENTS, EventFile
 from oms.node.old_snapshots import compress_snapshots
 from oms.node.stored_files import FILE_OF_A_DAY, SNAPSHOT
 from oms.replication.journal_archive import SEGMENTS
-from oms.replication.packed_file import pack_in_steps
+from oms.replication.packed_file import PACKED, pack_in_steps
 from oms.replication.segment_maker import sync_folder
 from oms.replication.stored_log import DAY, EXCERPT
 from oms.runtime import affinity
 from oms.runtime.process_log import Log
 
 REST: Final = 4  # The thread sleeps this many times as long as the last step took.
+DAYS_REREAD: Final = 4  # Each run verifies this many compressed days again.
+# This file in the node's directory names the compressed day that was verified last.
+LAST_REREAD: Final = "archive_verified"
 _MAKING: Final = ".making"
 
 
@@ -46,6 +49,7 @@ class OldDays:
         self._thread: threading.Thread | None = None
         self.compresses_snapshots = False  # The previous release cannot read that form.
         self.damaged = DamagedDays()
+        self.damaged.load_marks(archived_days(archive))
 
     def keep_snapshot(self, snapshot: Path, day: Path) -> None:
         """Link the state at a day's end into its directory, so that later days can be replayed."""
@@ -79,16 +83,18 @@ class OldDays:
             began_s = time.monotonic()
 
     def steps(self) -> Generator[None, None, None]:
-        """Remove and compress the old days, and yield after each operation on the disk."""
+        """Remove, compress and verify the old days, and yield after each operation on the disk."""
         days = archived_days(self._archive)
         gone = days[: -self._kept] if self._kept else []
         for before, day in pairwise(days):
             yield from self._link_start(day, before=before)
+        compressed = [day for day in days[len(gone) :] if (day / (EVENTS + PACKED)).exists()]
         try:
-            for path in self.damaged.changed():
-                yield from self._verify(path)
+            for day in self.damaged.changed():
+                yield from self._verify(day)
             for day in gone:
                 yield from self._remove(day)
+            yield from self._reread(compressed)
             for day in days[len(gone) : -1]:
                 yield from self._pack(day)
             if self.compresses_snapshots:
@@ -115,7 +121,7 @@ class OldDays:
             raise OSError(f"{day} is a symbolic link and is not removed")
         others: list[str] = []
         for path in sorted(day.iterdir()):
-            if FILE_OF_A_DAY.fullmatch(path.name.removesuffix(_MAKING)):
+            if path.name == MARK or FILE_OF_A_DAY.fullmatch(path.name.removesuffix(_MAKING)):
                 path.unlink()
                 yield
             else:
@@ -131,20 +137,44 @@ class OldDays:
         yield
         self._say.info("day_removed", day=day.name, archive_days=self._kept)
 
-    def _verify(self, events: Path) -> Iterator[None]:
-        yield from self.damaged.verify(events, self._archive.parent)
-        if events in self.damaged:
+    def _reread(self, days: list[Path]) -> Iterator[None]:
+        """Verify the next compressed days in turn, and each one that readers would pass over.
+
+        The turn moves toward older days, so it ends although every day adds a new one.
+        """
+        cursor, last = self._archive.parent / LAST_REREAD, ""
+        with contextlib.suppress(OSError, UnicodeError):
+            last = cursor.read_text("ascii")
+        turn = sorted(days, key=lambda day: (day.name < last, day.name), reverse=True)
+        for number, day in enumerate(turn):
+            if number < DAYS_REREAD or not _has_first_event(day):
+                yield from self._verify(day)
+            if number < DAYS_REREAD < len(days):
+                with contextlib.suppress(OSError):  # The same days are then verified again.
+                    cursor.write_text(day.name, "ascii")
+            yield
+
+    def _verify(self, day: Path) -> Iterator[None]:
+        yield from self.damaged.verify(day)
+        if day in self.damaged:
             hint = "see docs/trouble.md, The event log of a node is lost or damaged"
-            self._say.error("events_damaged", reason=f"{events} is damaged", hint=hint)
+            self._say.error("events_damaged", reason=f"{events_of(day)} is damaged", hint=hint)
 
     def _pack(self, day: Path) -> Iterator[None]:
-        yield from self._verify(day / EVENTS)
-        plain = [(path, EVENT_BYTES) for path in day.glob(EVENTS) if path not in self.damaged]
+        if (day / EVENTS).exists():
+            yield from self._verify(day)
+        plain = [(path, EVENT_BYTES) for path in day.glob(EVENTS) if day not in self.damaged]
         plain += [(path, 1) for path in sorted(day.glob(SEGMENTS))]
         for path, width in plain:
             yield from pack_in_steps(path, width=width)
         if plain:
             self._say.info("day_packed", day=day.name, files=len(plain))
+
+
+def _has_first_event(day: Path) -> bool:
+    with contextlib.suppress(OSError), contextlib.closing(EventFile.open(day / EVENTS)) as file:
+        return file.event_seq > file.base
+    return False
 
 
 def _needed_by_next_day(day: Path) -> list[str]:

@@ -1,7 +1,8 @@
 """Names the files that hold a node's history, and serves them to other hosts in small pieces.
 
 Backups copy exactly these files. Queries calls `answer` on the loop's thread, so one request lists
-one directory or reads one piece. No other file is ever listed or read.
+one directory or reads one piece. The only other file that is listed or read has the days'
+checksums, with which the receiver verifies its copy.
 """
 
 import os
@@ -10,6 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.messages import link
+from oms.node import day_checksum
 from oms.replication.stored_log import DAY, EXCERPT, SEGMENT, LocalFiles, days_of, read_header
 
 PIECE_BYTES: Final = 64 << 10
@@ -29,6 +31,11 @@ _FILE: Final = re.compile(
 def is_stored(name: str) -> bool:
     """Whether a path, relative to a node's directory, is that of a file with history."""
     return _FILE.fullmatch(name) is not None
+
+
+def _is_served(name: str) -> bool:
+    """Backups omit the checksums, because a restore may end earlier and give a day new events."""
+    return is_stored(name) or name == day_checksum.FILE_NAME
 
 
 def node_files(node: Path) -> list[Path]:
@@ -54,8 +61,8 @@ def answer(
             return link.StoredNames(days_of(files))
         prefix = f"{request.directory}/".removeprefix("./")
         names = files.names(request.directory)
-        return link.StoredNames([name for name in names if is_stored(prefix + name)])
-    if not is_stored(request.name):
+        return link.StoredNames([name for name in names if _is_served(prefix + name)])
+    if not _is_served(request.name):
         raise ValueError(f"{request.name!r} is not a file of the node's history")
     if request.is_header:
         return link.StoredPiece(read_header(node / request.name))

@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import zlib
 from collections import deque
 
 import pytest
@@ -13,6 +14,8 @@ from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
+from oms.messages.enums import EventKind
+from oms.node import day_checksum
 from oms.replication import snapshot_file
 from oms.replication.journal_reader import OWN_TYPE, no_progress
 from oms.replication.packed_file import pack_in_steps
@@ -113,6 +116,33 @@ def test_events_that_the_archived_log_does_not_give_are_refused(stopped, out, tm
     flip(stopped.node().events, 40 * EVENT_BYTES + 72)
     with pytest.raises(SettingsError, match=r"events\.log"):
         stopped.copy(out, end)
+
+
+def archive_events(stopped, out):
+    """Give the node a day whose entries it lacks, so that no replay can check the events."""
+    day = archive_a_day(stopped, out)
+    for segment in list(day.iterdir()):
+        segment.unlink()
+    events = bytes([EventKind.DAY_ENDED]) + stopped.node().events.read_bytes()[1:EVENT_BYTES]
+    (day / "events.log").write_bytes(events)
+    day_checksum.save(stopped.node().path, base=0, event_seq=1, crc=zlib.crc32(events))
+    return day / "events.log"
+
+
+def test_events_that_differ_from_the_nodes_checksum_are_refused(stopped, out, tmp_path):
+    path = archive_events(stopped, tmp_path / "other")
+    end = stopped.agreed()
+    flip(path, 8 * 72)
+    with pytest.raises(SettingsError, match=f"{path} differs from the checksum"):
+        stopped.copy(out, end)
+
+
+def test_every_restored_node_has_the_checksums_of_its_days(stopped, out, tmp_path):
+    archive_events(stopped, tmp_path / "other")
+    stopped.back_up(out)
+    open_backup(verify(out, no_progress), tmp_path / "new", RestoreOptions(), no_progress)
+    saved = day_checksum.load_all(stopped.node().path)
+    assert [day_checksum.load_all(tmp_path / "new" / name) for name in ("n1", "n2")] == [saved] * 2
 
 
 def test_missing_days_are_recorded(stopped, out, tmp_path):

@@ -2,10 +2,13 @@
 
 import io
 import os
+from types import SimpleNamespace
 
 import msgspec
 import pytest
 
+from oms.backup.filling import IncompleteDay, fill_events
+from oms.backup.remote_files import RemoteFiles
 from oms.bounds import EVENT_BYTES
 from oms.local.health_disks import damage_findings
 from oms.messages import link
@@ -14,6 +17,7 @@ from oms.messages.commands import Login
 from oms.node.account_feed import AccountFeed
 from oms.node.damage_log import LOG_EVERY_NS, DamageLog
 from oms.node.event_index import EventIndex
+from oms.node.old_days import OldDays
 from oms.node.previous_day import RECHECK_NS
 from oms.node.rejections import CannotAnswer, EventsDamaged
 from oms.runtime.process_log import Log
@@ -194,6 +198,40 @@ def test_a_damaged_day_is_never_compressed_and_is_reported_until_replaced(
     assert one.status.status().damaged_event_seq == 0
     assert not path.exists()
     assert one.queries._read(1, len(content) // EVENT_BYTES) == content
+
+
+def fetch_day(one, path, node):
+    requests = SimpleNamespace(ask=lambda _name, request, *_: one.queries.stored(request))
+    fill_events(node, RemoteFiles(requests, "n1"), path.parent.name, one.event_log.base)
+    return node / path.relative_to(one.event_log.folder)
+
+
+def change_a_price(path):
+    overwrite(path, 0, with_other_price(path.read_bytes()[:EVENT_BYTES]))
+
+
+def test_a_fetch_rejects_damage_that_its_source_has_not_noticed(one, two_days, tmp_path_factory):
+    (_, path, _), node = two_days, tmp_path_factory.mktemp("n2")
+    change_a_price(path)
+    with pytest.raises(IncompleteDay):
+        fetch_day(one, path, node)
+    assert list(node.rglob("events.*")) == []
+
+
+@pytest.mark.parametrize("source_has_checksum", [True, False])
+def test_a_fetched_day_is_not_compressed_after_later_damage(
+    one, two_days, tmp_path_factory, source_has_checksum
+):
+    (venue, path, _), node = two_days, tmp_path_factory.mktemp("n2")
+    if not source_has_checksum:
+        (venue.folder / "previous_day.crc").unlink()
+    fetched = fetch_day(one, path, node)
+    assert fetched.read_bytes() == path.read_bytes()
+    change_a_price(fetched)
+    (node / "archive/20261124").mkdir()
+    old_days = OldDays(node / "archive", 0, Log("n2", io.StringIO()))
+    list(old_days.steps())
+    assert (old_days.damaged.event_seq, list(node.rglob("events.*"))) == (1, [fetched])
 
 
 def test_a_previous_day_that_lacks_only_events_after_its_end_has_not_expired(one):

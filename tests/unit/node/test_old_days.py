@@ -8,7 +8,8 @@ import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.node.event_file import AllEvents, EventFile, archived, read_archived
-from oms.node.old_days import OldDays, archived_days
+from oms.node.old_days import DAYS_REREAD, OldDays, archived_days
+from oms.node.rejections import EventsDamaged
 from oms.replication import snapshot_file
 from oms.replication.snapshot_file import Snapshot, SnapshotDamaged
 from oms.runtime.process_log import Log
@@ -61,6 +62,50 @@ def test_all_but_the_newest_day_are_packed_and_read_as_before(tmp_path: Path) ->
     assert read_archived(tmp_path, 3 * RECORDS + 1, 1) == b""
     assert AllEvents(tmp_path / "events.log").read(1, 3 * RECORDS) == everything
     assert tidied(tmp_path) == "", "nothing is left to do"
+
+
+def started(folder: Path) -> OldDays:
+    return OldDays(folder / "archive", 0, Log("n1", io.StringIO()))
+
+
+def test_each_compressed_day_is_verified_in_its_turn(tmp_path: Path) -> None:
+    count = DAYS_REREAD + 2
+    a_node(tmp_path, count + 1)
+    list(started(tmp_path).steps())
+    for path in tmp_path.glob("archive/*/events.log.packed"):
+        flip(path, 8 * (path.stat().st_size - 100))
+        with pytest.raises(EventsDamaged):
+            (file := EventFile.open(path)).read_checked(file.base + 1, RECORDS)
+        file.close()
+    for expected in (DAYS_REREAD, count):
+        list((old_days := started(tmp_path)).steps())
+        days = archived_days(tmp_path / "archive")
+        assert sum(day in old_days.damaged for day in days) == expected
+
+
+@pytest.mark.parametrize("offset", [20, -1], ids=["first piece", "tail"])
+@pytest.mark.parametrize("is_replaced", [True, False], ids=["replaced", "expired"])
+def test_a_damaged_compressed_day_is_reported_by_every_process_until_it_is_gone(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, offset: int, *, is_replaced: bool
+) -> None:
+    monkeypatch.setattr("oms.node.old_days.DAYS_REREAD", 0)  # The day need not wait for its turn.
+    a_node(tmp_path, 2)
+    list(started(tmp_path).steps())
+    (path,) = tmp_path.glob("archive/*/events.log.packed")
+    intact = path.read_bytes()
+    flip(path, 8 * (offset % len(intact)))
+    assert f"{path} is damaged" in tidied(tmp_path)
+    old_days = started(tmp_path)
+    assert old_days.damaged.event_seq
+    list(old_days.steps())
+    assert old_days.damaged.event_seq
+    if is_replaced:
+        path.with_name("copy").write_bytes(intact)
+        path.with_name("copy").replace(path)
+    else:
+        assert "day_removed" in tidied(tmp_path, kept=1)
+    list(old_days.steps())
+    assert (old_days.damaged.event_seq, started(tmp_path).damaged.event_seq) == (0, 0)
 
 
 def with_snapshots(folder: Path, days: int) -> list[Snapshot]:
