@@ -62,8 +62,8 @@ def verify(backup: Path, on_progress: OnProgress) -> Verified:
             raise damaged(backup, f"{VENUE}/{_GENESIS} is missing")
         else:
             check_archive(node, files_below(node.path / ARCHIVE), None, on_progress)
-        replay = _replay(node, kept.log_index, kept.digest, on_progress, None)
         with closing(AllEvents(node.events)) as events:
+            replay = _replay(node, events, (kept.log_index, kept.digest), on_progress, None)
             if events.event_seq < replay.report.event_seq and _needs_events(replay, node):
                 raise damaged(backup, f"{node.events.relative_to(backup)} is incomplete")
         for view in snapshot_shelf.load_all(node)[0]:
@@ -147,7 +147,7 @@ def complete(copy: NodeFolder, log_index: int, digest: str, on_progress: OnProgr
             if last > events.event_seq:
                 file.write(records[(events.event_seq - last) * EVENT_BYTES :])
 
-        replay = _replay(copy, log_index, digest, on_progress, write_missing)
+        replay = _replay(copy, events, (log_index, digest), on_progress, write_missing)
     if (snapshot := replay.snapshot(copy.cluster_id)) is not None:
         copy.snapshots.mkdir(mode=0o700, exist_ok=True)
         snapshot_file.write(copy.snapshots, snapshot, time.sleep)
@@ -155,13 +155,14 @@ def complete(copy: NodeFolder, log_index: int, digest: str, on_progress: OnProgr
 
 def _replay(
     copy: NodeFolder,
-    log_index: int,
-    digest: str,
+    events: AllEvents,
+    end: tuple[int, str],
     on_progress: OnProgress,
     on_events: Callable[[bytes], None] | None,
 ) -> LogReplay:
-    """Replay the journal up to `log_index`, where the state must have `digest`."""
-    with closing(AllEvents(copy.events)) as events, open_journal(copy) as reader:
+    """Replay the journal up to the log index in `end`, where the state must have its digest."""
+    log_index, digest = end
+    with open_journal(copy) as reader:
         if reader.last_index < log_index:
             found = reader.damage or f"the log ends at index {reader.last_index:,}"
             raise CopyDiffers(f"{copy.journal} does not reach log index {log_index:,}: {found}")

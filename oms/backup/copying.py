@@ -96,10 +96,12 @@ def _write_generation(
     else:
         generation, end = _copy_node(node, agreed, destination, on_progress), agreed
     copy = _copy_of(node, destination)
-    earlier = None
+    log, earlier = _log_of(copy), None
     if previous is not None:
-        _refuse_unless_continued(destination.path, previous, copy, end.log_index)
-        generation.copied_archive += _keep_earlier_entries(destination.path, previous, copy)
+        _refuse_unless_continued(destination.path, previous, copy, log, end.log_index)
+        if log.gaps:
+            generation.copied_archive += _keep_earlier_entries(destination.path, previous, copy)
+            log = _log_of(copy)
         earlier = previous.node(destination.path) if previous.generation else None
     if agreed is not None:  # The salvage of an offline backup has checked its archive.
         unchecked = generation.copied_archive if earlier else files_below(copy.path / ARCHIVE)
@@ -111,7 +113,6 @@ def _write_generation(
     generation.copy_settings_and_venue(folder)
     has_several_hosts = is_of_several(folder.path)
     venue = venue_of_several(folder.path) if has_several_hosts else folder.venue
-    log = _log_of(copy)
     last = log.last_batch(end.log_index)
     return Backup(
         format_version=FORMAT_VERSION,
@@ -138,8 +139,6 @@ def _log_of(node: NodeFolder) -> StoredLog:
 
 def _keep_earlier_entries(out: Path, old: Backup, copy: NodeFolder) -> list[Path]:
     """Take over the entries that only the earlier backup has, and return the new files."""
-    if not _log_of(copy).gaps:
-        return []
     for file in old.files:
         if not (old.content(out) / file.path).exists() and SEGMENT.search(file.path):
             raise damaged(out, f"{file.path} is missing")
@@ -228,7 +227,9 @@ def _copy_stopped_node(
     return generation, end
 
 
-def _refuse_unless_continued(out: Path, old: Backup, new: NodeFolder, log_index: int) -> None:
+def _refuse_unless_continued(
+    out: Path, old: Backup, new: NodeFolder, log: StoredLog, log_index: int
+) -> None:
     """The new copy must continue the history of the old backup.
 
     Each batch has a timestamp in nanoseconds, so two histories never have the same one.
@@ -243,7 +244,7 @@ def _refuse_unless_continued(out: Path, old: Backup, new: NodeFolder, log_index:
     old_last_ns = end.last_entry_ns
     if not old.generation and (old_last := _log_of(old.node(out)).last_batch(end.log_index)):
         old_last_ns = time_of_batch(old_last.batch)
-    same = _log_of(new).last_batch(end.log_index)
+    same = log.last_batch(end.log_index)
     if same is None:
         why = f"{new.node_id} no longer has log index {end.log_index:,}, where that backup ends"
         raise _not_made(out, why, _OTHER_NODE)

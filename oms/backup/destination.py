@@ -24,9 +24,10 @@ from oms.backup.kept import (
     VENUE,
     Backup,
     read_backup,
+    toml_of,
 )
 from oms.config import SettingsError
-from oms.datadir.folder import OF_THE_STORAGE, to_toml
+from oms.datadir.folder import OF_THE_STORAGE
 from oms.datadir.privacy import make_private
 from oms.errors import StorageError
 from oms.replication.journal_archive import make_folder
@@ -48,11 +49,11 @@ class Destination:
 
     def switch_to(self, new: Backup) -> None:
         """Make the next generation current. Its files must have been synced."""
-        directories = [path for path in self.next_content.rglob("*") if path.is_dir()]
-        for directory in (*directories, self.next_content, self.next_content.parent):
+        directories = [parent for parent, _, _ in self.next_content.walk(top_down=False)]
+        for directory in (*directories, self.next_content.parent):
             sync_folder(directory)
         make_private(self.path)
-        write_whole(self.path / FILE, to_toml(new))
+        write_whole(self.path / FILE, toml_of(new))
         if self.current is not None and not self.current.generation:
             self._retire_format_1(new)
         if new.has_several_hosts:
@@ -150,7 +151,7 @@ def mark_as_followed(backup: Path, kept: Backup) -> None:
     """From now on the backup counts as damaged if its followed entries are missing."""
     if not kept.is_followed:
         marked = msgspec.structs.replace(kept, is_followed=True).with_checksum()
-        write_whole(backup / FILE, to_toml(marked))
+        write_whole(backup / FILE, toml_of(marked))
 
 
 def _refuse_overlap(out: Path, data: Path, node: Path) -> None:

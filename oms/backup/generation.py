@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 from typing import Final
 
-from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, KeptFile, damaged, files_below, sha256_of
+from oms.backup.kept import NODE, SETTINGS, VENUE, Backup, KeptFile, damaged, names_below, sha256_of
 from oms.backup.selection import ADMINISTERS, ROBOTS_FILE, ROBOTS_OMITTED, shared_files
 from oms.backup.twins import Twins
 from oms.config import GatewaySettings, NodeSettings, load
@@ -46,9 +46,9 @@ class Generation:
 
     def copy_node(self, node: Path, *, may_link: bool) -> None:
         """Snapshots and events are copied before the journal, so that the journal covers them."""
-        sources = node_files(node)
-        for source in sorted(sources, key=lambda path: path.is_relative_to(node / "journal")):
-            name = f"{NODE}/{source.relative_to(node)}"
+        depth = len(node.parts)
+        for source in sorted(node_files(node), key=lambda path: path.parts[depth] == "journal"):
+            name = "/".join((NODE, *source.parts[depth:]))
             stat = source.stat()
             self._source_mtimes_ns[name] = stat.st_mtime_ns
             old = self._previous.get(name)
@@ -91,7 +91,7 @@ class Generation:
     def keep_earlier_days(self, *, has_same_segments: bool) -> None:
         """Days that the node lacks stay in the backup. Two nodes' segments cannot be mixed."""
         for name, old in self._previous.items():
-            if SEGMENT.search(name) and not has_same_segments:
+            if name in self._source_mtimes_ns or (SEGMENT.search(name) and not has_same_segments):
                 continue
             forms = (name.removesuffix(PACKED), name.removesuffix(PACKED) + PACKED)
             if name.startswith(_ARCHIVED) and not any(
@@ -125,8 +125,8 @@ class Generation:
 
     def sync_and_list(self) -> list[KeptFile]:
         files = []
-        for path in files_below(self._content):
-            name = str(path.relative_to(self._content))
+        for name in names_below(self._content):
+            path = self._content / name
             if name not in self._linked_sha256:
                 with path.open("rb") as file:
                     os.fsync(file.fileno())
@@ -179,9 +179,7 @@ def archived_days(kept: Backup, backup: Path) -> list[str]:
 
 def _files_of(kept: Backup, content: Path) -> dict[str, KeptFile]:
     """Format 1 lists no files. They have no checksum here, and never count as unchanged."""
-    files = kept.files or [
-        KeptFile(str(path.relative_to(content)), -1, "", 0) for path in files_below(content / NODE)
-    ]
+    files = kept.files or [KeptFile(name, -1, "", 0) for name in names_below(content, f"{NODE}/")]
     return {file.path: file for file in files if is_stored(file.path.removeprefix(f"{NODE}/"))}
 
 

@@ -14,8 +14,10 @@ A new generation is written beside the current one. Replacing `backup.toml` make
 """
 
 import hashlib
-from collections.abc import Mapping
+import os
+from collections.abc import Iterator, Mapping
 from functools import lru_cache
+from operator import attrgetter
 from pathlib import Path
 from typing import Final
 
@@ -23,7 +25,7 @@ import msgspec
 
 from oms.config import SettingsError, read_utf8
 from oms.config.toml_files import parse_toml
-from oms.datadir.folder import GatewayAddress
+from oms.datadir.folder import GatewayAddress, to_toml
 from oms.errors import InvalidArgument, StorageError
 from oms.node.snapshot_shelf import NodeFolder
 from oms.runtime.atomic_files import STAGED_SUFFIX
@@ -81,9 +83,10 @@ class Backup(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return NodeFolder(path, self.node_id, int(self.cluster_id, 16), "core")
 
     def unlisted_files(self, backup: Path) -> list[Path]:
-        listed = {self.content(backup) / file.path for file in self.files}
-        listed |= {self.content(backup) / FOLLOWED / name for name in _FOLLOWED_FILES}
-        return [path for path in files_below(self.content(backup)) if path not in listed]
+        listed = {file.path for file in self.files}
+        listed |= {f"{FOLLOWED}/{name}" for name in _FOLLOWED_FILES}
+        content = self.content(backup)
+        return [content / name for name in names_below(content) if name not in listed]
 
     def files_in(self, backup: Path, part: str) -> list[Path]:
         """The backup's own files below `node/`, `settings/` or `venue/`."""
@@ -95,6 +98,21 @@ class Backup(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def with_checksum(self) -> "Backup":
         fields = msgspec.json.encode(msgspec.structs.replace(self, checksum=""))
         return msgspec.structs.replace(self, checksum=hashlib.sha256(fields).hexdigest())
+
+
+def toml_of(kept: Backup) -> str:
+    """Return the text of `backup.toml`. `to_toml` is too slow for thousands of files."""
+    tables = (
+        f"\n[[files]]\npath = {_quoted(file.path)}\nsize = {file.size}\n"
+        f'sha256 = "{file.sha256}"\nsource_mtime_ns = {file.source_mtime_ns}\n'
+        for file in kept.files
+    )
+    return to_toml(msgspec.structs.replace(kept, files=[])) + "".join(tables)
+
+
+def _quoted(text: str) -> str:
+    """A JSON string is valid TOML, except that TOML forbids the character DEL."""
+    return msgspec.json.encode(text).decode().replace("\x7f", "\\u007f")
 
 
 def read_backup(path: Path) -> Backup:
@@ -155,5 +173,17 @@ def sha256_of(path: Path) -> str:
 
 def files_below(directory: Path) -> list[Path]:
     """Hidden files, such as those that file managers add, are not part of a backup."""
-    found = (path for path in directory.rglob("*") if not path.name.startswith("."))
-    return sorted(path for path in found if path.is_file())
+    return [directory / name for name in names_below(directory)]
+
+
+def names_below(directory: Path, prefix: str = "") -> Iterator[str]:
+    """Yield the relative names of `files_below` in order, without the cost of a Path for each."""
+    try:
+        entries = sorted(os.scandir(f"{directory}/{prefix}"), key=attrgetter("name"))
+    except (FileNotFoundError, NotADirectoryError, PermissionError):
+        return
+    for entry in entries:
+        if entry.is_dir(follow_symlinks=False):
+            yield from names_below(directory, f"{prefix}{entry.name}/")
+        elif not entry.name.startswith(".") and os.path.isfile(entry):  # noqa: PTH113
+            yield prefix + entry.name

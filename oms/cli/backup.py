@@ -194,7 +194,8 @@ def _copy_running(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Back
     folders = {one.node_id: one for one in nodes}
     # Files can be shared with the earlier backup only if they come from the same node.
     same = read_backup(out).node_id if (out / FILE).exists() else None
-    status = current_status(venue, {one.node_id: rank_of(one, same) for one in nodes})
+    ranks = {one.node_id: rank_of(one, same) if len(nodes) > 1 else () for one in nodes}
+    status = current_status(venue, ranks)
     end = Agreed(status.applied_index, status.digest, log_time_ns(status))
     with (
         ThreadPoolExecutor(1, initializer=os.nice, initargs=(NICE,)) as aside,

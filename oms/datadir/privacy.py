@@ -29,7 +29,8 @@ def make_private(data: Path) -> None:
     _restrict(data, owner, stat.S_IXGRP & of_readers)
     for parent, directories, files in data.walk():
         for path in (parent / name for name in directories + files):
-            _restrict(path, owner, of_readers if path.is_relative_to(history) else 0)
+            is_for_readers = is_shared and path.is_relative_to(history)
+            _restrict(path, owner, of_readers if is_for_readers else 0)
         if parent == data and _KEYS in directories:
             directories.remove(_KEYS)
     database = (history / _DATABASE).resolve()

@@ -8,6 +8,7 @@ joined only if they agree on the term where they meet. By Raft's log matching pr
 that is joined to a committed entry is then committed too.
 """
 
+import os
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -308,9 +309,10 @@ def _list(files: Files) -> tuple[dict[int, str], list[Extent]]:
         names += [f"archive/{day}/{name}" for name in files.names(f"archive/{day}")]
     segments, excerpts = {}, []
     for name in names:
-        if match := SEGMENT.fullmatch(Path(name).name):
+        file = name.rpartition("/")[2]
+        if match := SEGMENT.fullmatch(file):
             segments[int(match[1])] = name
-        elif match := EXCERPT.fullmatch(Path(name).name):
+        elif match := EXCERPT.fullmatch(file):
             excerpts.append(Extent(name, *map(int, match.groups())))
     # If two archived days have the same excerpt, the later day's comes first, because that day is
     # kept longer.
@@ -328,7 +330,7 @@ class LocalFiles:
 
     def names(self, directory: str) -> list[str]:
         try:
-            return sorted(path.name for path in (self._node / directory).iterdir())
+            return sorted(os.listdir(f"{self._node}/{directory}"))  # noqa: PTH208 - Paths are slow.
         except FileNotFoundError, NotADirectoryError:
             return []
 

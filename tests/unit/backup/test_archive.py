@@ -5,11 +5,12 @@ import shutil
 import zlib
 from collections import deque
 
+import msgspec
 import pytest
 
 from oms.backup import generation
 from oms.backup.checking import verify
-from oms.backup.kept import sha256_of
+from oms.backup.kept import KeptFile, read_backup, sha256_of, toml_of
 from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
 from oms.bounds import EVENT_BYTES
@@ -108,6 +109,16 @@ def test_a_repeated_backup_reads_an_archived_file_only_if_it_has_changed(stopped
     flip(oldest_segment(copy / "archive/20260102"), 700)
     kept = stopped.back_up(out)
     assert verify(out, no_progress).kept == kept
+
+
+def test_the_list_of_files_is_ordered_and_can_have_any_name(stopped, out):
+    kept = stopped.back_up(out)
+    found = sorted(path for path in kept.content(out).rglob("*") if path.is_file())
+    assert [kept.content(out) / file.path for file in kept.files] == found
+    odd = KeptFile('venue/"\\\x7f\n\u00e9.pem', 1, "0", 2)
+    kept = msgspec.structs.replace(kept, files=[*kept.files, odd]).with_checksum()
+    (out / "backup.toml").write_text(toml_of(kept), "utf-8")
+    assert read_backup(out) == kept
 
 
 def test_events_that_the_archived_log_does_not_give_are_refused(stopped, out, tmp_path):
