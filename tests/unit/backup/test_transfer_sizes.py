@@ -43,6 +43,8 @@ def new_journal(node):
 
 
 class CountingNode:
+    node_ids = ("n1",)
+
     def __init__(self, path):
         self.path, self.sent_bytes = path, 0
         with new_journal(path) as journal:
