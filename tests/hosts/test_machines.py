@@ -142,9 +142,10 @@ def type_lines(machine: HostMachine, lines: list[tuple[str, str, str]]) -> None:
             assert is_as_shown(printed, said), (machine.name, command, said)
 
 
-def write_config(path: Path, config: VenueConfig) -> None:
-    """As an operator has it."""
-    lines = [f"participants = {json.dumps(config.participants)}", "timetable = 'manual'"]
+def write_config(path: Path, config: VenueConfig, *, is_released: bool = False) -> None:
+    """As an operator has it. Release 0.39.0 has manual days, and no key for them."""
+    lines = [f"participants = {json.dumps(config.participants)}"]
+    lines += [] if is_released else ["timetable = 'manual'"]
     lines.append("[capacity]")
     lines += _fields(config.capacity)
     for kind in ("instruments", "accounts", "users"):

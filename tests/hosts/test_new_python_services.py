@@ -89,7 +89,7 @@ def test_the_services_of_one_host_move_and_return(
             assert output.endswith("exit code 0\n"), f"{command}\n{output}{machine.words()}"
             return output
 
-        write_config(root / "srv/venue.toml", chaos_config(1))
+        write_config(root / "srv/venue.toml", chaos_config(1), is_released=True)
         listen = f"--listen 127.0.0.1:{OUCH_PORT} --fix-listen 127.0.0.1:{FIX_PORT}"
         run(OLD, f"oms up --config venue.toml {listen} && oms install-systemd --now")
         run(OLD, f"oms install-systemd {EXPORT} --now && oms cluster health --exit-when-healthy")
@@ -131,7 +131,7 @@ def test_the_services_of_several_hosts_move_and_return(
             return [one for machine in (operator, *hosts) for one in environments(machine)]
 
         select(OLD)
-        write_config(operator.root / "srv/venue.toml", chaos_config(1))
+        write_config(operator.root / "srv/venue.toml", chaos_config(1), is_released=True)
         # The election timeout is long, because five machines share the cores of one.
         change = f"sed -i '1i election_timeout_ms = 2000' {DATA}/n?/node.toml"
         operator.typed_after["sh site/deploy.sh"] = " && ".join(

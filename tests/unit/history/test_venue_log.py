@@ -31,6 +31,7 @@ class Nodes:
 
     def __init__(self, applied: dict[str, int], silent_after: dict[str, int]) -> None:
         self.applied, self.left = applied, silent_after
+        self.node_ids = list(applied)
         self.busy = 0  # how many status requests stay unanswered
         self.leader = "n1"
         self.asked: list[str] = []
