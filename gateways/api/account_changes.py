@@ -27,6 +27,7 @@ _WITHOUT_EFFECT: Final = frozenset((
     CommandKind.ADD_USER, CommandKind.OPEN_SESSION, CommandKind.GRANT, CommandKind.SET_PHASE,
     CommandKind.ADMIN_MASS_CANCEL, LaterKind.SET_USER, LaterKind.SET_CREDENTIAL,
     LaterKind.SET_SESSION, LaterKind.SET_LAST_PRICE, LaterKind.ADMIN_CANCEL_ORDER,
+    LaterKind.SET_ISIN,
 ))  # fmt: skip
 _SUBJECT_AND_COMMAND: Final = pick("order_id", "qty")
 _ID_BYTES: Final = 4

@@ -337,6 +337,7 @@ class Instrument(msgspec.Struct, frozen=True, kw_only=True):
     bid_price: str | None = None
     ask_price: str | None = None
     is_delisted: bool = False
+    isin: str | None = None
 
 
 class Instruments(msgspec.Struct, frozen=True):

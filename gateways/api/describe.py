@@ -283,7 +283,7 @@ def instrument(view: InstrumentView, names: Names, top: tuple[int, int]) -> c.In
         lot_size=write_decimal(view.lot_size, quantity_scale),
         currency=names.currencies.get(view.currency_id, ""), price_digits=scale,
         qty_digits=quantity_scale, bid_price=price(top[0]), ask_price=price(top[1]),
-        is_delisted=view.is_delisted,
+        is_delisted=view.is_delisted, isin=view.isin or None,
     )  # fmt: skip
 
 

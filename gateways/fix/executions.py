@@ -3,11 +3,11 @@
 Called by `reports.py`. Pure. `oms/wire/fix_reports.pyx` writes most reports, this twin all.
 """
 
-from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
 from oms.gateways.fix import reasons
+from oms.gateways.fix.listing import SecurityIds, reported_id
 from oms.gateways.fix.order_sums import sums_at
 from oms.gateways.fix.order_terms import TermsWriter, terms_at, terms_of
 from oms.gateways.fix.parties import as_sent, list_id_in, read_security_id, reported_parties
@@ -33,8 +33,6 @@ from oms.messages.scale_marks import marked_scales, marked_scales_at
 from oms.messages.words import MONEY_DIGITS
 from oms.wire.fix import Field
 from oms.wire.fix_values import write_decimal, write_time
-
-SecurityIds = Mapping[bytes, tuple[bytes, bytes]]  # FIX 48 and 22 by unpadded symbol
 
 NO_SECURITY_IDS: Final[SecurityIds] = MappingProxyType({})
 NOTHING_KNOWN: Final = b"NONE"  # FIX 37 where no order was found
@@ -250,8 +248,10 @@ class ExecutionWriter:
         fields.append((b"55", b"[N/A]" if symbol is None else symbol.rstrip(b" ")))
         if sent := read_security_id(echo, self._version):
             fields += sent
-        elif symbol is not None and symbol.rstrip(b" ") in self._security_ids:
-            value, source = self._security_ids[symbol.rstrip(b" ")]
+        elif symbol and (
+            listed := reported_id(symbol.rstrip(b" "), self.names.isins, self._security_ids)
+        ):
+            value, source = listed
             fields += [(b"48", value), (b"22", source)]
         code = b"%d" % side if side else _UNDISCLOSED
         if side >= ord("A"):  # the order was refused because of it

@@ -11,6 +11,7 @@ from typing import ClassVar
 from oms.config import GatewaySettings
 from oms.config.fix_file import has_wire_log, read_fix_settings, with_fix_settings
 from oms.datadir.wire_log import SUFFIX
+from oms.gateways.fix.listing import Listing
 from oms.gateways.fix.wire_log import LoggedConnection, WireLog
 from oms.gateways.process import GatewayProcess
 from oms.gateways.tcp.listener import MakeSession, TcpListener
@@ -29,7 +30,13 @@ class FixProcess(GatewayProcess):
 
     def __init__(self, settings: GatewaySettings, log: Log) -> None:
         self.fix = read_fix_settings(Path(settings.keys).parent)
+        self._listing = Listing(self.fix)
+        self._conflicts: list[str] = []
         super().__init__(with_fix_settings(settings, self.fix), log)
+
+    def directory_changed(self, directory: DirectoryIndex) -> None:
+        super().directory_changed(directory)
+        self._log_conflicts(directory)
 
     def tcp_listener(self, make_session: MakeSession, directory: DirectoryIndex) -> TcpListener:
         """Create the listener, whose connections log their messages only if the wire log is on."""
@@ -39,3 +46,12 @@ class FixProcess(GatewayProcess):
             wire_log = WireLog(data / "logs" / f"{self.settings.name}{SUFFIX}", self.log)
             listener.make_connection = functools.partial(self.logged_type, wire_log=wire_log)
         return listener
+
+    def _log_conflicts(self, directory: DirectoryIndex) -> None:
+        """Warn once about each ISIN in `fix.toml` that contradicts the directory."""
+        conflicts = list(self._listing.with_isins(directory.isins).conflicts())
+        for conflict in conflicts:
+            if conflict not in self._conflicts:
+                hint = "remove the ISIN from security_ids in fix.toml"
+                self.log.warning("isin_conflict", reason=conflict, hint=hint)
+        self._conflicts = conflicts

@@ -9,6 +9,7 @@ from functools import lru_cache
 from struct import iter_unpack
 from typing import Final
 
+from oms.config.fix import ISIN_SOURCE
 from oms.gateways.fix.listing import Listing
 from oms.gateways.fix.versions import FIXT
 from oms.gateways.fix_md.market import Instrument, Levels
@@ -39,6 +40,7 @@ _STATUSES: Final = {  # SecurityTradingStatus (326)
     Phase.CANCEL_ONLY: b"2",
     Phase.CLOSED: _NOT_AVAILABLE,
 }
+_ISIN: Final = ISIN_SOURCE.encode()
 
 
 class Bodies:
@@ -147,6 +149,8 @@ class Bodies:
 
     def _names(self, instrument: Instrument) -> list[Field]:
         symbol = instrument.symbol.encode()
+        if instrument.view.isin:
+            return [(b"55", symbol), (b"48", instrument.view.isin.encode()), (b"22", _ISIN)]
         security_id = self._security_ids.get(symbol)
         if security_id is None:
             return [(b"55", symbol)]

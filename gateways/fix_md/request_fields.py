@@ -109,7 +109,8 @@ class RequestFields:
             return None if symbol == NO_SYMBOL else symbol.decode("latin-1")
         if symbol == NO_SYMBOL:
             return self._symbol_of(security_id, source or _EXCHANGE_SYMBOL)
-        listed = (one.value for one in self._listing.ids_of(symbol) if source in {None, one.source})
+        ids = self._listing.with_isins(self._market.isins).ids_of(symbol)
+        listed = (one.value for one in ids if source in {None, one.source})
         if security_id != symbol and security_id not in listed:
             raise self._unknown(b"48", security_id, "does not identify the Symbol (55)")
         return symbol.decode("latin-1")
@@ -117,7 +118,8 @@ class RequestFields:
     def _symbol_of(self, security_id: bytes, source: bytes) -> str:
         if source == _EXCHANGE_SYMBOL:
             return security_id.decode("latin-1")
-        symbol = self._listing.symbol_of(value=security_id, source=source)
+        listing = self._listing.with_isins(self._market.isins)
+        symbol = listing.symbol_of(value=security_id, source=source)
         if symbol is None:
             text = f"is unknown for source {source.decode('latin-1')}"
             raise self._unknown(b"48", security_id, text)

@@ -147,6 +147,7 @@ cdef object _instrument_view(State* state, uint32_t instrument_id):
         volatility_auction_ns=call.pause_ns,
         has_auction_end=timer_due(&state.calls.timers, instrument_id) != 0 or call.stage != 0,
         band_bps=(call.static_bps, call.dynamic_bps),
+        isin=_text_of(state.isins[instrument_id].words, ISIN_BYTES),
     )
 
 

@@ -115,8 +115,8 @@ class Administrator(Performer):
                 the user's name, or a numbered name such as NOR2 if that account exists).
             participant: The participant's name or number (default: the user's name).
             cash: The initial cash, in the venue's first currency.
-            shares: The initial number of shares by symbol, for up to 20 instruments. Their cost is
-                the last price, or else the reference price.
+            shares: The initial number of shares by symbol. Their cost is the last price, or else
+                the reference price.
             short_limit: The maximum short position in each instrument (0: no short position), in
                 shares. If an instrument has fractional quantities, the limit counts its smallest
                 unit instead.
@@ -1068,6 +1068,7 @@ class Administrator(Performer):
         price_collar_ticks: int | None = None,
         market_collar_bps: int | None = None,
         market_collar_ticks: int | None = None,
+        isin: str | None = None,
         phase: Literal[
             "PRE_OPEN", "OPENING_AUCTION", "CONTINUOUS", "VOLATILITY_AUCTION", "CLOSING_AUCTION",
             "HALTED", "CANCEL_ONLY", "CLOSED",
@@ -1093,6 +1094,8 @@ class Administrator(Performer):
                 price (new instrument: 500).
             market_collar_ticks: The collar for market orders in ticks, instead of
                 market_collar_bps.
+            isin: The ISIN, which no other listed instrument may have. An empty string means none
+                (new instrument: none).
             phase: The initial phase (default: the phase of most other instruments, or CLOSED
                 between trading days).
             currency: The currency code (default: the venue's first currency).
@@ -1110,6 +1113,7 @@ class Administrator(Performer):
             "price_collar_ticks": price_collar_ticks,
             "market_collar_bps": market_collar_bps,
             "market_collar_ticks": market_collar_ticks,
+            "isin": isin,
             "phase": phase,
             "currency": currency,
             "decimals": decimals,
@@ -1127,8 +1131,9 @@ class Administrator(Performer):
         price_collar_ticks: int | None = None,
         market_collar_bps: int | None = None,
         market_collar_ticks: int | None = None,
+        isin: str | None = None,
     ) -> Result:
-        """Change an instrument's tick size, lot size or collars.
+        """Change an instrument's tick size, lot size, collars or ISIN.
 
         This command also sets the reference price. Omitted options keep their values, and open
         orders are not affected. tick_size replaces the instrument's tick table. A collar in basis
@@ -1150,6 +1155,8 @@ class Administrator(Performer):
                 price (new instrument: 500).
             market_collar_ticks: The collar for market orders in ticks, instead of
                 market_collar_bps.
+            isin: The ISIN, which no other listed instrument may have. An empty string means none
+                (new instrument: none).
 
         Returns:
             The `Result`.
@@ -1163,6 +1170,7 @@ class Administrator(Performer):
             "price_collar_ticks": price_collar_ticks,
             "market_collar_bps": market_collar_bps,
             "market_collar_ticks": market_collar_ticks,
+            "isin": isin,
         }
         return self._perform(SetInstrument, values)
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 
 from oms.admin.instruments import UNSIGNED, known
 from oms.config import UserConfig, VenueConfig
-from oms.config.fix import FixSessionConfig
+from oms.config.fix import ISIN_SOURCE, FixSessionConfig
 from oms.messages import admin_commands as ac
 from oms.messages.enums import FixVersion, Protocol, SessionOption, SessionSetting
 from oms.messages.fix_versions import VERSION_NAMES, parse_version
@@ -45,9 +45,15 @@ def fix_sessions(
 
 
 def check_security_ids(config: VenueConfig) -> None:
-    symbols = {instrument.symbol: 0 for instrument in config.instruments}
-    for symbol in config.fix.security_ids:
-        known(symbols, symbol, "fix, security_ids")
+    isins = {instrument.symbol: instrument.isin for instrument in config.instruments}
+    owners = {isin: symbol for symbol, isin in isins.items() if isin}
+    for symbol, by_source in config.fix.security_ids.items():
+        own, listed = known(isins, symbol, "fix, security_ids"), by_source.get(ISIN_SOURCE)
+        if listed and listed != own and (own or listed in owners):
+            raise ValueError(
+                f"fix, security_ids, {symbol}: {listed} contradicts the key isin of instrument"
+                f" {symbol if own else owners[listed]}; remove the ISIN from security_ids"
+            )
 
 
 def _default_account(config: VenueConfig, session: FixSessionConfig, user: UserConfig) -> int:

@@ -20,7 +20,7 @@ from oms.admin import reserved_account
 from oms.admin.default_limits import configured_sizes
 from oms.admin.fix_sessions import check_security_ids, fix_sessions
 from oms.admin.holdings import deposits
-from oms.admin.instruments import UNSIGNED, add_instrument, ascii_name, known, tick_tables
+from oms.admin.instruments import UNSIGNED, add_instrument, ascii_name, isins, known, tick_tables
 from oms.admin.limits_and_fees import (
     day_limits,
     default_limits,
@@ -282,6 +282,7 @@ def _commands_after_genesis(config: VenueConfig, now_ns: int, hashed: Hashed) ->
         *_user_commands(config.users, participants, account_ids, hashed),
         ac.StartDay(*UNSIGNED, trading_date=trading_date, midnight_ns=midnight_ns),
         *instruments.values(),
+        *isins(config.instruments, symbols),
         *tick_tables(config.tick_tables, config.instruments, symbols),
         *deposits(config, account_ids, currencies, instruments),
         *default_limits(config.risk),

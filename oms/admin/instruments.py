@@ -18,6 +18,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.decimals import SCALE, price_text, quantity_text, to_price, to_quantity, to_units
 from oms.messages.enums import Phase
+from oms.messages.isin import check_isin
 
 UNSIGNED: Final = (0, 0, 0, 0)  # session, epoch, client_seq, not_after: a genesis command has none
 MARKET_COLLAR_BPS: Final = 500  # the default
@@ -58,6 +59,18 @@ def add_instrument(
     )
 
 
+def isins(instruments: list[InstrumentConfig], symbols: Mapping[str, int]) -> list[ac.SetIsin]:
+    """SET_ISIN of every instrument that has an ISIN. Raises: ValueError."""
+    owners: dict[str, str] = {}
+    for one in instruments:
+        if one.isin:
+            what = f"instrument {one.symbol}, isin"
+            check_isin(one.isin, what)
+            if owners.setdefault(one.isin, one.symbol) != one.symbol:
+                raise ValueError(f"{what}: {one.isin} is already the ISIN of {owners[one.isin]}")
+    return [ac.SetIsin(*UNSIGNED, symbols[owner], isin.encode()) for isin, owner in owners.items()]
+
+
 def tick_tables(
     tables: list[TickTableConfig], instruments: list[InstrumentConfig], symbols: Mapping[str, int]
 ) -> list[c.Command]:
@@ -92,7 +105,7 @@ def tick_tables(
 
 
 def set_table(number: int, name: str, texts: list[str]) -> list[ac.SetTicks]:
-    """One or two commands for the rows, PRICE:TICK, ascending from 0. Raises: ValueError."""
+    """The commands for the rows, PRICE:TICK, ascending from 0. Raises: ValueError."""
     what = f"tick table {name}"
     rows = [_tick_row(text, what) for text in texts]
     if not 0 < len(rows) <= TICK_ROWS_MAX:

@@ -69,6 +69,7 @@ _FIELDS: Final = {  # more about a wrong value than the field's name
     "firm": _TAKEN,
     "name": _TAKEN,
     "code": "must be three capital letters that are not already in use",
+    "isin": "must be a valid ISIN, with the right check digit",
     "lot_size": "must be above 0",
     "tick_size": (
         "must be above 0 and at most the maximum price, and cannot be changed by this command"
@@ -349,6 +350,8 @@ def _other_complaints(
             yield f"{symbol} was delisted, so it stays closed and has no shares"
     elif isinstance(command, ac.AdminCancelOrder) and reason is RejectReason.ORDER_NOT_CANCELABLE:
         yield f"there is no open order {command.order_id}; it may have been filled or canceled"
+    elif isinstance(command, ac.SetIsin) and reason is RejectReason.DUPLICATE_ID:
+        yield f"another listed instrument has the ISIN {command.isin.decode()}"
     elif isinstance(command, ac.SetSession) and reason is RejectReason.DUPLICATE_ID:
         name = command.name.decode("latin-1").strip(_BLANKS)
         yield f"another session of this protocol is already named {name}"

@@ -13,6 +13,7 @@ import msgspec
 
 FILE_NAME: Final = "fix.toml"
 DEFAULT_COMP_ID: Final = "QUORATE"
+ISIN_SOURCE: Final = "4"  # This is the SecurityIDSource (22) of an ISIN.
 USER_TAGS_FROM: Final = 5000  # A venue and its clients may agree on these tags.
 FIELD_TYPES: Final = (
     "AMT", "BOOLEAN", "CHAR", "FLOAT", "INT", "MULTIPLEVALUESTRING", "PRICE", "QTY", "STRING",
@@ -95,7 +96,7 @@ class FixConfig(_FixKeys, frozen=True, forbid_unknown_fields=True, kw_only=True)
         comp_id: The venue's CompID, which clients send as TargetCompID (56).
         exchanges: The values that are accepted in ExDestination (100) and SecurityExchange (207).
         security_ids: The SecurityID (48) values of instruments, by symbol and then by
-            SecurityIDSource (22). Reports carry an instrument's first ID.
+            SecurityIDSource (22). Reports carry an instrument's own ISIN, or else its first ID.
         fields: The user-defined fields, by tag. Each is a name, a type and optionally the allowed
             values, such as "Urgency CHAR A B".
         tls: Whether clients must connect with TLS.

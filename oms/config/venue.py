@@ -60,6 +60,7 @@ class InstrumentConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             CLOSING_AUCTION, HALTED, CANCEL_ONLY or CLOSED.
         currency: The code of the currency in which the instrument is traded and settled. An empty
             string selects the main currency.
+        isin: The instrument's ISIN, which no other instrument may have. An empty string means none.
     """
 
     symbol: Annotated[str, Meta(min_length=1, max_length=8)]
@@ -74,6 +75,7 @@ class InstrumentConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     market_collar_ticks: Natural = 0
     phase: str = "CONTINUOUS"
     currency: str = ""
+    isin: str = ""
 
 
 class TickTableConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

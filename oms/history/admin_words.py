@@ -31,7 +31,7 @@ _VERBS: Final = {
     "SET_CREDENTIAL": "set a credential", "SET_SESSION": "change a session",
     "FORGET_NAMES": "forget client order IDs", "RESTORE": "restore the venue from a backup",
     "PAY_DIVIDEND": "pay a dividend", "DELIST": "delist an instrument",
-    "RELIST": "list an instrument again",
+    "RELIST": "list an instrument again", "SET_ISIN": "set an ISIN",
 }  # fmt: skip
 _ORDER: Final = """
 SELECT account_id FROM (

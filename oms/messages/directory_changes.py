@@ -74,6 +74,7 @@ ROWS: Final[dict[int, Rows]] = {
     L.PAY_DIVIDEND: Rows.INSTRUMENT,
     L.DELIST: Rows.INSTRUMENT,
     L.RELIST: Rows.INSTRUMENT,
+    L.SET_ISIN: Rows.INSTRUMENT,
     L.RESTORE: Rows.ALL,
 }
 

@@ -131,6 +131,7 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     has_auction_end: bool = False  # The present auction has an end time, or is ending.
     # The static and the dynamic band in basis points. Release 0.39.0 does not report them.
     band_bps: tuple[int, int] | None = None
+    isin: str = ""  # It is empty if the instrument has no ISIN.
 
     def __eq__(self, other: object) -> bool:
         """Compare only the present state, so that an instrument equals itself after a reset."""

@@ -15,6 +15,7 @@ from oms.messages.enums import EventKind, LaterKind, Phase
 from oms.messages.reasons import CancelReason, RejectReason
 from oms.reference import (
     dividend_orders,
+    isins,
     ledger,
     links,
     payment_keys,
@@ -57,6 +58,8 @@ def relist(venue: Venue, record: bytes) -> Answer:
     if instrument is None:
         return RejectReason.UNKNOWN_ID, instrument_id
     instrument.is_delisted = False
+    if isins.is_taken(venue, instrument.isin, instrument_id):
+        instrument.isin = b""
     return RejectReason.NONE, instrument_id
 
 

@@ -312,6 +312,7 @@ def instrument_words(i: Instrument) -> Iterator[int]:
         yield from (i.quantity_scale, i.scaled_match_id)
     for change in i.earlier_scales:
         yield from change
+    yield from words_of(i.isin)
     if i.new_shares != i.old_shares:
         yield i.new_shares << 32 | i.old_shares
     if i.is_delisted or i.dividend_count:

@@ -9,10 +9,17 @@ change, and also if it only reduces.
 
 from itertools import pairwise
 
-from oms.bounds import PRICE_MAX, TICK_ROWS_MAX, TICK_ROWS_SENT_MAX, TICK_TABLES_MAX
+from oms.bounds import (
+    PRICE_MAX,
+    TICK_ROWS_BEFORE_15_MAX,
+    TICK_ROWS_MAX,
+    TICK_ROWS_SENT_MAX,
+    TICK_TABLES_MAX,
+)
 from oms.messages import records
 from oms.messages.enums import CommandKind
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_LONG_TICK_TABLES
 from oms.reference.instrument import Instrument, TickRow, TickTable
 from oms.reference.state import Answer, Venue, check_id
 
@@ -73,7 +80,9 @@ def set_ticks(venue: Venue, record: bytes) -> Answer:
     rows = [TickRow(*row) for row in zip(flat[0::2], flat[1::2], strict=True)]
     rows = known[:first_row] + rows[:row_count]
     others = [table for table in venue.tick_tables if table not in before]
-    is_count_good = 1 <= row_count <= TICK_ROWS_SENT_MAX and first_row + row_count <= TICK_ROWS_MAX
+    may_be_long = venue.numbers.rule_version >= RULES_LONG_TICK_TABLES
+    rows_max = TICK_ROWS_MAX if may_be_long else TICK_ROWS_BEFORE_15_MAX
+    is_count_good = 1 <= row_count <= TICK_ROWS_SENT_MAX and first_row + row_count <= rows_max
     if venue.refuses(
         tick_size=tick_size, first_row=first_row > len(known), row_count=not is_count_good,
         name=not name.strip(b" \0") or any(table.name == name for table in others),

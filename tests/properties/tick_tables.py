@@ -6,7 +6,7 @@ Called by the generator's makers. Promises: deterministic in the given random so
 from math import lcm
 from random import Random
 
-from oms.bounds import PRICE_MAX, TICK_ROWS_MAX, TICK_ROWS_SENT_MAX, TICK_TABLES_MAX
+from oms.bounds import PRICE_MAX, TICK_ROWS_BEFORE_15_MAX, TICK_ROWS_SENT_MAX, TICK_TABLES_MAX
 from oms.messages import admin_commands as ac
 from oms.reference import ticks
 from oms.reference.instrument import Instrument
@@ -39,7 +39,7 @@ def set_ticks(rng: Random, venue: Venue, sign: tuple[int, int, int, int]) -> ac.
     some = rng.choice(venue.instruments) if venue.instruments else None
     near = (some.reference() if some else 0) or 10_000
     known = len(venue.tick_tables[table - 1].rows) if 0 < table <= len(venue.tick_tables) else 0
-    first = rng.choice((0, 0, 0, known, rng.randint(0, TICK_ROWS_MAX)))
+    first = rng.choice((0, 0, 0, known, rng.randint(0, TICK_ROWS_BEFORE_15_MAX)))
     name = rng.choice((b"T%d" % table, b"T%d" % table, b"T%d" % table, b"T1", b" "))
     return ac.SetTicks(*sign, table, 0, 0, name, first, _rows(rng, near, first))
 

@@ -14,6 +14,7 @@ _RESTORE = "It is written only into a restored log, and every reader then starts
 EXEMPT = {
     "LaterKind.RESTORE": _RESTORE,
     "LaterKind.SET_USER_STATUS": "It changes no order, and disconnects the readers of its user.",
+    "LaterKind.SET_ISIN": "It changes no order, position or balance.",
     "EventKind.RESTORED": _RESTORE,
     "EventKind.SEQUENCE_RESET": "It only restarts the numbers of a session that has no reader.",
     "EventKind.LOGON_REJECTED": "It only records a failed FIX Logon, and changes no order.",

@@ -21,7 +21,7 @@ RAW_TYPES: dict[str, type[c.Command]] = {
         ac.AddCurrency, ac.SetScales, ac.SetRules, c.Named, c.SessionMessage,
         ac.SetUser, ac.SetCredential, ac.SetSession, ac.SetCapacity, ac.SetLastPrice,
         ac.ForgetNames, ac.SplitShares, ac.SetDayLimits, c.NewLink, c.Act, ac.AdminCancelOrder,
-        ac.SetUserStatus, ac.PayDividend, ac.Delist, ac.Relist,
+        ac.SetUserStatus, ac.PayDividend, ac.Delist, ac.Relist, ac.SetIsin,
     )
 }  # fmt: skip
 WITHIN_NAMED: dict[str, type[msgspec.Struct]] = {

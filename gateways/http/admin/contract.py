@@ -112,6 +112,7 @@ class DirectoryInstrument(msgspec.Struct, frozen=True, kw_only=True):
     market_collar_ticks: str | None
     split_ratio: str
     is_delisted: bool
+    isin: str | None
 
 
 class FeeSchedule(msgspec.Struct, frozen=True, kw_only=True):

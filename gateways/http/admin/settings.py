@@ -92,6 +92,7 @@ def of_instrument(view: views.InstrumentView, names: Names) -> a.DirectoryInstru
         market_collar_ticks=unless_0(view.market_collar_ticks),
         split_ratio=f"{view.new_shares}:{view.old_shares}",
         is_delisted=view.is_delisted,
+        isin=view.isin or None,
     )
 
 

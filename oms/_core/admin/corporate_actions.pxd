@@ -8,6 +8,7 @@ from libc.string cimport memset
 
 from oms._core.admin.dividend_orders cimport Dividend, lower_orders
 from oms._core.admin.order_list cimport Listed, list_orders
+from oms._core.admin.isins cimport forget_taken_isin
 from oms._core.admin.payment_keys cimport (
     answer_repeat, are_keys_lasting, keyed_add, keyed_find, lacks_key_room,
 )
@@ -83,6 +84,7 @@ cdef inline uint8_t apply_relist(State* state, const CorporateRecord* record) no
     if not has_instrument(state, record.instrument_id):
         return REJECT_UNKNOWN_ID
     state.instruments[record.instrument_id].is_delisted = 0
+    forget_taken_isin(state, record.instrument_id)
     return REJECT_NONE
 
 

@@ -39,6 +39,12 @@ cdef inline void settle_grid(State* state, uint32_t instrument_id) noexcept nogi
         instrument.plain_tick = tick
 
 
+cdef inline uint32_t tick_rows_max(const State* state) noexcept nogil:
+    if state.numbers.rule_version >= RULES_LONG_TICK_TABLES:
+        return TICK_ROWS_MAX
+    return TICK_ROWS_BEFORE_15_MAX
+
+
 cdef inline bint are_rows_good(const TickTable* table) noexcept nogil:
     """Check that rows ascend from 0, each from a price valid by its tick and the one before."""
     cdef const TickRow* row
@@ -77,7 +83,7 @@ cdef inline uint8_t apply_set_ticks(State* state, const TicksRecord* record) noe
         return bad(state, &record.first_row)
     if (
         record.row_count == 0 or record.row_count > TICK_ROWS_SENT_MAX
-        or <uint32_t>record.first_row + record.row_count > TICK_ROWS_MAX
+        or <uint32_t>record.first_row + record.row_count > tick_rows_max(state)
     ):
         return bad(state, &record.row_count)
     if is_blank(&record.name, 1):

@@ -148,6 +148,8 @@ cdef inline void hash_instrument(Hash* hash_, const State* state, uint32_t i) no
     if instrument.quantity_scale or instrument.scaled_match_id:
         each(take, hash_, instrument.quantity_scale, instrument.scaled_match_id)
     hash_earlier_scales(hash_, &state.earlier_scales[i])
+    if state.isins[i].words[0]:
+        each(take, hash_, state.isins[i].words[0], state.isins[i].words[1])
     if instrument.is_split:
         take(hash_, <uint64_t>instrument.new_shares << 32 | instrument.old_shares)
     if instrument.is_delisted or instrument.dividend_count:

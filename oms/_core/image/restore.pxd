@@ -8,7 +8,7 @@ from libc.string cimport memset
 
 from oms._core.admin.admin cimport fill_capacities, has_rules, is_within
 from oms._core.admin.capacities cimport are_capacities_good
-from oms._core.admin.tick_admin cimport are_rows_good, settle_grid
+from oms._core.admin.tick_admin cimport settle_grid
 from oms._core.checks.breach cimport BREACH_OF_LIMIT, BREACH_OF_LIMIT_AGAIN, BREACH_OF_TRIP
 from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport set_gates
@@ -18,6 +18,7 @@ from oms._core.image.day_basis_image cimport read_day_basis
 from oms._core.image.movements_image cimport read_movements
 from oms._core.image.officer_image cimport read_officers
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_money, get_up_to
+from oms._core.image.reference_data_image cimport read_isins, read_tick_tables
 from oms._core.image.restore_calls cimport read_calls, read_moving
 from oms._core.image.restore_money cimport (
     read_currencies, read_fees, read_keyed, read_limits, read_trades,
@@ -46,9 +47,7 @@ from oms._core.state.sessions cimport (
 from oms._core.state.state cimport (
     Capacities, Numbers, State, acts_count, grant_of, positions_with_restrictions, state_open,
 )
-from oms._core.state.state_parts cimport (
-    ActOutcome, CancelTask, TASKS_MAX, TASK_BYTES_BEFORE_7, TickTable,
-)
+from oms._core.state.state_parts cimport ActOutcome, CancelTask, TASKS_MAX, TASK_BYTES_BEFORE_7
 from oms._core.trading.mass_cancel cimport is_scope
 from oms._core.trading.restate cimport restart_restating
 
@@ -176,6 +175,8 @@ cdef inline bint read_snapshot(
         read_valuations(state, &reader)
     if reader.is_sound and state.numbers.rule_version >= RULES_REQUIRED_FIELDS:
         state.rules_14_since_ns = <int64_t>get_up_to(&reader, state.numbers.last_timestamp)
+    if reader.is_sound and state.numbers.rule_version >= RULES_ISIN:
+        read_isins(state, &reader)
     if reader.is_sound:
         read_sale_prices(state, &reader)
     if not reader.is_sound or reader.at != reader.count:
@@ -243,19 +244,6 @@ cdef inline bint are_numbers_good(
         and numbers.user_count <= capacities.users_max
         and numbers.session_count <= capacities.sessions_max
     )
-
-
-cdef inline void read_tick_tables(State* state, Reader* reader) noexcept nogil:
-    cdef const TickTable* table
-    cdef uint32_t i
-    state.tick_table_count = <uint32_t>get_up_to(reader, TICK_TABLES_MAX)
-    get_block(reader, &state.tick_tables[1], state.tick_table_count * sizeof(TickTable))
-    for i in range(1, state.tick_table_count + 1):
-        table = &state.tick_tables[i]
-        expect(reader, 1 <= table.row_count <= TICK_ROWS_MAX)
-        if not reader.is_sound or not are_rows_good(table):
-            reader.is_sound = False
-            state.tick_table_count = 0
 
 
 cdef inline uint32_t get_collar(Reader* reader) noexcept nogil:

@@ -23,6 +23,7 @@ from oms._core.image.collateral_image cimport write_sale_prices
 from oms._core.image.day_basis_image cimport write_day_basis
 from oms._core.image.movements_image cimport write_movements
 from oms._core.image.officer_image cimport write_officers
+from oms._core.image.reference_data_image cimport write_isins, write_tick_tables
 from oms._core.image.scales_image cimport write_earlier_scales
 from oms._core.image.snapshot_busts cimport write_positions_before
 from oms._core.image.snapshot_identities cimport write_identities
@@ -44,8 +45,7 @@ from oms._core.state.state cimport (
     Capacities, Numbers, State, acts_count, grant_of, keyed_count, ring_of,
 )
 from oms._core.state.state_parts cimport (
-    ActOutcome, CancelTask, Currency, FeeSchedule, History, KeyedPosting, MOVING_BYTES, TickTable,
-    TradeRecord,
+    ActOutcome, CancelTask, Currency, FeeSchedule, History, KeyedPosting, MOVING_BYTES, TradeRecord,
 )
 from oms._core.state.trades cimport first_trade, trade_find
 
@@ -138,6 +138,8 @@ cdef inline void write_snapshot(Writer* writer, const State* state) noexcept nog
             write_valuations(writer, state)
         if state.numbers.rule_version >= RULES_REQUIRED_FIELDS:
             put(writer, <uint64_t>state.rules_14_since_ns)
+        if state.numbers.rule_version >= RULES_ISIN:
+            write_isins(writer, state)
         write_sale_prices(writer, state)
     writer.words[2] = writer.count
     writer.words[3] = checksum(writer.words, writer.count)
@@ -154,8 +156,7 @@ cdef inline void write_directory(Writer* writer, const State* state) noexcept no
     """Write instruments, participants, accounts, users and grants."""
     cdef const Instrument* instrument
     cdef uint32_t i, account, currency
-    put(writer, state.tick_table_count)
-    put_block(writer, &state.tick_tables[1], state.tick_table_count * sizeof(TickTable))
+    write_tick_tables(writer, state)
     for i in range(1, state.numbers.instrument_count + 1):
         instrument = &state.instruments[i]
         each(

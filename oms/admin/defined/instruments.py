@@ -19,13 +19,14 @@ from oms.admin.missing_protections import SAMPLE_SIZE, instrument_notes
 from oms.admin.names import BLANKS, price_of, quantity_of
 from oms.admin.new_names import check_new_name
 from oms.admin.operation import About, Definition, Facts, Operation, Plan, Result, Step, one_step
-from oms.bounds import PRICE_MAX
+from oms.bounds import PRICE_MAX, TICK_ROWS_BEFORE_15_MAX
 from oms.config import InstrumentConfig
 from oms.messages import admin_commands as ac
 from oms.messages.decimals import SCALE
 from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.enums import Phase
-from oms.messages.rule_versions import RULES_SET_PRICE_COMMAND
+from oms.messages.isin import check_isin
+from oms.messages.rule_versions import RULES_ISIN, RULES_LONG_TICK_TABLES, RULES_SET_PRICE_COMMAND
 from oms.messages.views import Directory
 
 _GROUP: Final = "Instruments"
@@ -88,11 +89,18 @@ Decimals = Annotated[
         le=SCALE,
     ),
 ]
+Isin = Annotated[
+    str,
+    described(
+        "The ISIN, which no other listed instrument may have. An empty string means none (new"
+        " instrument: none)."
+    ),
+]
 TableName = Annotated[str, described("The tick table's name, up to 8 characters.")]
 
 
 class _Parameters(Definition, frozen=True, kw_only=True):
-    """The trading parameters of an instrument. None means that one was not given."""
+    """The parameters of an instrument. None means that one was not given."""
 
     reference_price: ReferencePrice | None = None
     tick_size: TickSize | None = None
@@ -101,6 +109,7 @@ class _Parameters(Definition, frozen=True, kw_only=True):
     price_collar_ticks: PriceCollarTicks | None = None
     market_collar_bps: MarketCollarBps | None = None
     market_collar_ticks: MarketCollarTicks | None = None
+    isin: Isin | None = None
 
 
 class InstrumentAdded(Result, frozen=True, kw_only=True):
@@ -139,7 +148,7 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
     decimals: Decimals = 0
 
     def wanted(self) -> RowSelection | None:
-        if self.phase is None:
+        if self.phase is None or self.isin:
             return RowSelection(also=Also.ALL_INSTRUMENTS)
         named = super().wanted()
         return named and replace(named, instrument_ids=tuple(range(1, SAMPLE_SIZE + 1)))
@@ -178,10 +187,25 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
         if phase is Phase.CONTINUOUS:
             is_open = directory.is_day_open
             state = "trading is open" if is_open else "trading opens when a trading day starts"
-        return Plan(
-            [Step([command], f"added instrument {number} {self.symbol}: {state}")],
-            InstrumentAdded(instrument_id=number, notes=notes),
-        )
+        steps = [Step([command], f"added instrument {number} {self.symbol}: {state}")]
+        if self.isin:
+            steps.append(_isin_step(facts, number, symbol=self.symbol, isin=self.isin))
+        return Plan(steps, InstrumentAdded(instrument_id=number, notes=notes))
+
+
+def _isin_step(facts: Facts, instrument_id: int, *, symbol: str, isin: str) -> Step:
+    """Check an ISIN before any command is sent. The directory must have all instruments."""
+    facts.names.require_rules(RULES_ISIN)
+    if not isin:
+        return Step([ac.SetIsin(*UNSIGNED, instrument_id, b"")], f"{symbol} has no ISIN")
+    with usable("invalid ISIN", "isin"):
+        check_isin(isin, "isin")
+    for other in facts.directory.instruments:
+        if other.isin == isin and other.instrument_id != instrument_id and not other.is_delisted:
+            why = f"{isin} is already the ISIN of {other.symbol.strip(BLANKS)}"
+            raise wrong("invalid ISIN", why, "isin")
+    command = ac.SetIsin(*UNSIGNED, instrument_id, isin.encode())
+    return Step([command], f"{symbol} has the ISIN {isin}")
 
 
 def _given(text: str | None, default: str) -> str:
@@ -202,7 +226,7 @@ def _unit_notes(symbol: str, decimals: int) -> tuple[str, ...]:
 
 
 class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
-    """Change an instrument's tick size, lot size or collars.
+    """Change an instrument's tick size, lot size, collars or ISIN.
 
     This command also sets the reference price. Omitted options keep their values, and open
     orders are not affected. --tick-size replaces the instrument's tick table. A collar in basis
@@ -217,11 +241,18 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
 
     symbol: Symbol
 
+    def wanted(self) -> RowSelection | None:
+        return RowSelection(also=Also.ALL_INSTRUMENTS) if self.isin else super().wanted()
+
     def plan(self, facts: Facts) -> Plan[Result]:
         if self == SetInstrument(symbol=self.symbol):
             raise nothing_named(self)
         now = facts.names.instrument(self.symbol)
         steps = []
+        if self.isin is not None:
+            if now.is_delisted:
+                raise wrong("cannot change the ISIN", f"{self.symbol} was delisted", "isin")
+            steps.append(_isin_step(facts, now.instrument_id, symbol=self.symbol, isin=self.isin))
         if self.tick_size is not None:
             tick = price_of(self.tick_size, now, "tick_size")
             # The engine would take 0 for no change, and remove the tick table.
@@ -230,7 +261,7 @@ class SetInstrument(_Parameters, Operation[Result], frozen=True, kw_only=True):
                 raise wrong("invalid tick size", why, "tick_size")
             sentence = f"{self.symbol} has a tick size of {self.tick_size}"
             steps.append(Step([ac.SetTicks(*UNSIGNED, 0, now.instrument_id, tick)], sentence))
-        if self == SetInstrument(symbol=self.symbol, tick_size=self.tick_size):
+        if self == SetInstrument(symbol=self.symbol, tick_size=self.tick_size, isin=self.isin):
             return Plan(steps, Result())
         price_bps, price_ticks = _collar(
             (self.price_collar_bps, self.price_collar_ticks),
@@ -366,6 +397,8 @@ class SetTickTable(Operation[Result], frozen=True, kw_only=True):
             set_table(number, self.name, ["0:1"])
         with usable("invalid tick table", "rows"):
             commands = set_table(number, self.name, self.rows)
+        if len(self.rows) > TICK_ROWS_BEFORE_15_MAX:
+            facts.names.require_rules(RULES_LONG_TICK_TABLES)
         steps = []
         for command in commands:
             so_far = ", ".join(self.rows[: command.first_row + len(command.rows)])

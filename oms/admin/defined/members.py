@@ -1,7 +1,7 @@
 """The operations that add participants, accounts and traders."""
 
 from collections.abc import Iterable, Sequence
-from typing import Annotated, Final
+from typing import Annotated
 
 import msgspec
 from msgspec import Meta
@@ -39,8 +39,6 @@ from oms.messages.decimals import quantity_text, to_money, to_text
 from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.enums import RiskField, RiskScope
 from oms.messages.rule_versions import RULES_SHORT_COLLATERAL
-
-_SYMBOLS_MAX: Final = 20  # With the other commands of a trader, they fit into one act.
 
 Cash = Annotated[
     str, described("The initial cash, in the venue's first currency.", is_decimal=True)
@@ -261,8 +259,8 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
     shares: Annotated[
         dict[str, str],
         described(
-            f"The initial number of shares by symbol, for up to {_SYMBOLS_MAX} instruments. Their"
-            " cost is the last price, or else the reference price.",
+            "The initial number of shares by symbol. Their cost is the last price, or else the"
+            " reference price.",
             is_decimal=True,
         ),
     ] = msgspec.field(default_factory=dict)
@@ -345,9 +343,6 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
         return firm
 
     def _share_steps(self, facts: Facts, account: views.FirmView) -> list[Step]:
-        if len(self.shares) > _SYMBOLS_MAX:
-            why = f"at most {_SYMBOLS_MAX} are allowed; deposit the other shares afterwards"
-            raise wrong("too many instruments", why, "shares")
         steps = []
         for symbol, text in self.shares.items():
             with of_item(symbol):

@@ -40,7 +40,9 @@ class CellReader:
 
     def value(self, column: str, text: str) -> object:
         """Return the value of a cell that is not empty. Raises: ValueError, InvalidField."""
-        if len(text) > _CELL_LENGTH_MAX:
+        # A list of holdings can have any length, so the limit applies to each of its parts.
+        parts = text.split("=") if column == "shares" else [text]
+        if max(map(len, parts)) > _CELL_LENGTH_MAX:
             raise ValueError(f"the cell has more than {_CELL_LENGTH_MAX:,} characters")
         readers = {
             "name": _name,

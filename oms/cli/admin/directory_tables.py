@@ -31,11 +31,12 @@ def currency_names(found: views.Directory) -> dict[int, str]:
 
 def _instruments(found: views.Directory) -> Table:
     state = "open" if found.is_day_open else "closed"
+    has_isins = any(item.isin for item in found.instruments)
     made = table(
         f"day {found.trading_date}, {state}; log index {found.applied_index}",
         (
             "instrument", "phase", "last", "reference", "tick", "lot", "collar", "market collar",
-            "in",
+            "in", *(["ISIN"] if has_isins else []),
         ),
     )  # fmt: skip
     codes = currency_names(found)
@@ -51,6 +52,7 @@ def _instruments(found: views.Directory) -> Table:
             _collar_text(item.price_collar_bps, item.price_collar_ticks),
             _collar_text(item.market_collar_bps, item.market_collar_ticks),
             codes[item.currency_id],
+            *([item.isin] if has_isins else []),
         )
     return made
 

@@ -62,8 +62,8 @@ CENTS = TickTableConfig(name="CENTS", rows=["0:0.01"])
         ([TickTableConfig("A", ["0"])], "'0' is not a valid row"),
         ([TickTableConfig("A", ["0:0"])], "must have a tick above 0"),
         ([TickTableConfig("A", ["0:0.03", "1:0.05"])], "a multiple of the previous tick"),
-        ([TickTableConfig("A", [])], "must have 1 to 18 rows, not 0"),
-        ([TickTableConfig("A", [*LONG, "9999:1"])], "rows, not 19"),
+        ([TickTableConfig("A", [])], "must have 1 to 32 rows, not 0"),
+        ([TickTableConfig("A", [*LONG, "9999:1"])], "rows, not 33"),
         ([CENTS] * (TICK_TABLES_MAX + 1), "65 tables exceed the maximum of 64"),
     ],
 )

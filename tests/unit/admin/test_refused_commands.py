@@ -52,6 +52,7 @@ CASES = [
     (ac.SetBands(*U, 1, 0, 0, -1), "seconds"),
     (ac.SetTicks(*U, 0, 1, PRICE_MAX + 1), "tick_size"),
     (ac.SetLastPrice(*U, 1, -1), "price"),
+    (ac.SetIsin(*U, 1, b"DE0007164601"), "isin"),
     (ac.SetScales(*U, 1, 2, 2), "instrument_id"),
     (ac.SplitShares(*U, 1, 0, 1), "ratio"),
     (ac.AddCurrency(*U, 2, b"EUR", 0), "rate"),

@@ -10,7 +10,7 @@ from oms.admin import AdminRejected
 from oms.admin.importing import password_file
 from oms.admin.requests import NoAnswer
 from oms.admin.samples import coins_config, demo_config
-from oms.config import CapacityConfig
+from oms.config import CapacityConfig, InstrumentConfig
 from oms.errors import InvalidArgument, QuorateError
 from oms.lab import Market
 from oms.messages.commands import Logout
@@ -43,7 +43,7 @@ THREE = (
 STEPS_OF_THREE = 1 + 13 + 11 + 8  # These are the login and the commands of each row.
 
 
-def interrupt(venue, folder, *, after):
+def interrupt(venue, folder, *, after, content=THREE):
     """End an import when the venue has applied a command, before the response arrives."""
 
     def end(_venue, _record):
@@ -51,7 +51,7 @@ def interrupt(venue, folder, *, after):
 
     venue.faults = [lambda _, record: record] * (after - 1) + [end]
     with pytest.raises(KeyboardInterrupt):
-        venue.run(folder, THREE)
+        venue.run(folder, content)
 
 
 def errors(venue, folder, content, **options):
@@ -274,6 +274,22 @@ def test_a_new_venue_holds_a_thousand_traders(config, tmp_path):
     before = len(venue.engine.directory().sessions)
     venue.run(tmp_path, "name,shares\n" + "".join(f"TRA{n:03},{shares}\n" for n in range(1_000)))
     assert len(venue.engine.directory().sessions) == before + 3_000
+
+
+@pytest.mark.parametrize("step", [30, 290, 590])
+def test_any_number_of_holdings_is_deposited_once_despite_an_interruption(step, tmp_path):
+    quantities = {f"SHARE{number}": number for number in range(1, 301)}
+    listed = [InstrumentConfig(symbol, reference_price="10") for symbol in quantities]
+    config = demo_config(1)
+    config = replace(config, instruments=[*config.instruments, *listed])
+    venue = ImportVenue(config, instruments_max=400)
+    shares = " ".join(f"{symbol}={quantity}" for symbol, quantity in quantities.items())
+    content = f"name,shares\nNORA,{shares}\nOLAF,{shares}\n"
+    interrupt(venue, tmp_path, after=step, content=content)
+    venue.run(tmp_path, content)
+    for account in ("NORA", "OLAF"):
+        positions = venue.admin.account(account).positions
+        assert sorted(one.qty for one in positions) == [*quantities.values()]
 
 
 def test_the_passwords_are_private_and_stay_text(tmp_path, monkeypatch):

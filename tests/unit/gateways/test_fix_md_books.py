@@ -279,6 +279,16 @@ def test_the_security_list_in_both_versions(rig):
     assert rig.client("FIX.4.2").one("x", "320=l|559=4")["373"] == "11"
 
 
+def test_an_isin_identifies_its_instrument_as_soon_as_it_is_set(rig):
+    client, isin = rig.client(), "DE0007164600"
+    request = f"324=a|263=0|55=[N/A]|48={isin}|22=4"
+    assert client.one("e", request).get("55") != "ELM"
+    rig.admin.set_instrument("ELM", isin=isin)
+    client.read()
+    status = client.one("e", request)
+    assert (status["55"], status["48"], status["22"]) == ("ELM", isin, "4")
+
+
 def test_a_new_instrument_is_listed_and_can_be_subscribed_to(rig, monkeypatch):
     monkeypatch.setattr(bodies, "INSTRUMENTS_PER_LIST", 3)
     client = rig.client()

@@ -1,13 +1,19 @@
-"""ExecutionReports have the SecurityID (48) and SecurityIDSource (22) of the configuration."""
+"""ExecutionReports have the SecurityID (48) and SecurityIDSource (22) of their instrument."""
 
 import dataclasses
+import itertools
 
 import pytest
 
 from oms.config.fix import FixSettings
+from oms.gateways.fix.listing import Listing
 from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.session import Session
+from oms.lab import Market
+from oms.messages.admin_commands import SetIsin
+from oms.messages.commands import Login
 from oms.messages.enums import SessionOption
+from oms.messages.isin_index import Isins
 from tests.unit.gateways.fix_agreement import agree
 from tests.unit.gateways.fix_line import FIX, VENUE
 from tests.unit.gateways.served_venue import play
@@ -16,6 +22,7 @@ from tests.unit.gateways.test_fix_fixt import log_on
 from tests.unit.gateways.test_fix_lists import TIME, VERSIONS, Trader
 
 ISIN = "US0000000001"
+SAP, BAYER = "DE0007164600", "DE000BAY0017"
 ORDER = f"21=1|54=1|38=100|{TIME}"
 
 
@@ -104,3 +111,57 @@ def test_the_identifier_that_an_order_has_sent_is_reported_once_and_outlasts_the
         assert await resent_at_another_gateway(served, me) == [told(first)]
 
     play(scenario, gateways.protocol)
+
+
+async def set_isin(served, me, isin):
+    """Set the ISIN of OAK, and wait until the gateway has the changed directory."""
+    venue = served.venue
+    venue.apply([Login(1, venue.log_index, 1)])
+    epoch = venue.engine.directory().sessions[0].conn_epoch
+    venue.apply([SetIsin(1, epoch, 1, 1 << 62, 1, isin.encode())])
+    me.send("35=1|112=set")
+    await me.expect("35=0 112=set")
+
+
+@VERSIONS
+def test_the_instruments_own_isin_replaces_the_configured_one_within_a_session(version):
+    async def scenario(served):
+        me = await Trader.log_on(served, version)
+        numbers = itertools.count()
+
+        async def check(*, valid, invalid):
+            for _ in range(3):  # The compiled paths take over after the first message of a shape.
+                for names, response in (
+                    ("55=OAK", f"150=0 48={valid} 22=4"),
+                    (f"55=[N/A]|48={valid}|22=4", f"150=0 55=OAK 48={valid} 22=4"),
+                    ("55=[N/A]|48=1|22=1", "150=0 55=OAK 48=1 22=1"),
+                    (f"55=[N/A]|48={invalid}|22=4", "150=8 103=1"),
+                    (f"55=OAK|48={invalid}|22=4", "150=8 103=1"),
+                ):
+                    me.send(f"35=D|11=o{next(numbers)}|{names}|40=2|44=9|{ORDER}")
+                    await me.expect(response)
+
+        await check(valid=ISIN, invalid=SAP)
+        await set_isin(served, me, SAP)
+        await check(valid=SAP, invalid=ISIN)
+        await set_isin(served, me, BAYER)
+        await check(valid=BAYER, invalid=SAP)
+
+    play(scenario, Gateways({"OAK": {"4": ISIN, "1": "1"}}).protocol)
+
+
+def test_only_a_configured_isin_that_contradicts_the_directory_is_a_conflict():
+    admin = Market().administrator
+    admin.set_instrument("OAK", isin=SAP)
+    admin.set_instrument("ELM", isin=BAYER)
+    isins = Isins(admin.directory().instruments)
+
+    def conflicts(**listed):
+        settings = FixSettings(security_ids={symbol: {"4": one} for symbol, one in listed.items()})
+        return list(Listing(settings).with_isins(isins).conflicts())
+
+    assert conflicts(OAK=SAP, ALDER=ISIN) == []
+    assert conflicts(OAK=ISIN, ALDER=BAYER) == [
+        f"fix.toml lists the ISIN {ISIN} for OAK, but the instrument's ISIN {SAP} applies",
+        f"fix.toml lists the ISIN {BAYER} for ALDER, but that ISIN identifies ELM",
+    ]

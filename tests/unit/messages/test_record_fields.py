@@ -27,6 +27,7 @@ BYTES = {
     "ref_msg_type",
     "text",
     "verifier",
+    "isin",
 }
 
 

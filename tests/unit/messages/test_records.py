@@ -105,6 +105,7 @@ SAMPLES: dict[CommandKind | LaterKind, c.Command] = {
     LaterKind.PAY_DIVIDEND: ac.PayDividend(*SIGN, 0x21222324, 0x31323334, 0x4142434445464748),
     LaterKind.DELIST: ac.Delist(*SIGN, 0x21222324, 0x31323334, 0x4142434445464748),
     LaterKind.RELIST: ac.Relist(*SIGN, 0x21222324),
+    LaterKind.SET_ISIN: ac.SetIsin(*SIGN, 0x21222324, b"DE0007164600"),
     LaterKind.ACT: c.Act(*SIGN, (), 0x21222324, 0x31323334, 0x41424344, -5, 6),
     CommandKind.SET_SELF_TRADE: ac.SetSelfTrade(*SIGN, 9, 0x21222324, 4),
     CommandKind.ADMIN_MASS_CANCEL: ac.AdminMassCancel(

@@ -282,6 +282,20 @@ def test_splits_and_decimal_places_are_undone(changes):
     assert (totals.shares_issued, totals.cash_issued) == (totals.shares_total, totals.cash_total)
 
 
+def test_isins_that_were_exchanged_or_added_are_undone():
+    sap, bayer, apple = b"DE0007164600", b"DE000BAY0017", b"US0378331005"
+    commands = [ac.SetIsin(*UNSIGNED, 1, sap), ac.SetIsin(*UNSIGNED, 2, bayer)]
+    venue = EngineVenue()
+    administrator = reset.AdminSession(venue)
+    for number, isin in ((1, bayer), (2, sap), (3, apple)):
+        administrator.execute(ac.SetIsin(*UNSIGNED, number, isin))
+    beginning = msgspec.msgpack.decode(reset.encode_beginning(commands), type=reset.Beginning)
+    for command in reset.differences(beginning, venue.engine.directory(), []):
+        if isinstance(command, ac.SetIsin):
+            administrator.execute(command)
+    assert [one.isin.encode() for one in venue.engine.directory().instruments] == [sap, bayer, b""]
+
+
 def test_the_split_of_an_added_instrument_is_undone():
     venue = EngineVenue()
     administrator = reset.AdminSession(venue)
