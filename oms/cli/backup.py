@@ -8,6 +8,7 @@ from typing import Annotated, Final
 
 import typer
 
+from oms.admin.trading_day import zone
 from oms.backup.checking import verify
 from oms.backup.copying import Agreed, copy_venue
 from oms.backup.destination import SET_ASIDE, held_for_reading
@@ -22,7 +23,7 @@ from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.progress import progress
 from oms.datadir.saved_passwords import LOGINS_FILE
 from oms.errors import InvalidArgument, StorageError
-from oms.history.safe_text import utc_text
+from oms.history.safe_text import local_text
 from oms.local.venue import LocalVenue
 from oms.messages.link import log_time_ns
 from oms.node.snapshot_shelf import NodeFolder, stopped
@@ -225,7 +226,7 @@ def _copy_stopped(venue: LocalVenue, nodes: list[NodeFolder], out: Path) -> Back
 
 def describe(out: Path, kept: Backup, end: End) -> list[str]:
     """Print what a backup contains, and return the reasons why its history may be incomplete."""
-    last_entry = utc_text(end.last_entry_ns or end.timestamp_ns)
+    last_entry = local_text(end.last_entry_ns or end.timestamp_ns, zone(kept.time_zone))
     print(
         f"{out}: {kept.node_id} up to log index {end.log_index:,} of {last_entry}, "
         f"digest {end.digest}"

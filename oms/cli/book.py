@@ -5,11 +5,14 @@ import json
 import shlex
 import sys
 import time
+from datetime import tzinfo
+from pathlib import Path
 from typing import Annotated, Final
 
 import typer
 
 from oms.admin.names import Names
+from oms.admin.trading_day import zone
 from oms.admin.wanted import rows_named_by
 from oms.cli.admin.administrator import administrator
 from oms.cli.options import Data, JsonLines
@@ -17,9 +20,9 @@ from oms.client.errors import ClientError
 from oms.client.market_data import Book, MarketData, Records
 from oms.config import SettingsError
 from oms.errors import VenueUnavailable
+from oms.history.safe_text import local_text
 from oms.local.venue import LocalVenue
 from oms.messages.decimals import SCALE, fixed_text, price_text, quantity_text
-from oms.messages.words import NS_PER_S
 
 TRADES_SHOWN: Final = 8
 PICTURE_S: Final = 0.1  # between two updates in a terminal
@@ -47,12 +50,9 @@ def book(
 
     Example: oms book ALDER
     """
-    with administrator(data) as session:
-        scale = session.with_directory(
-            rows_named_by(None, symbols=[symbol]),
-            lambda directory: Names(directory).instrument(symbol).quantity_scale,
-        )
-    venue, picture = LocalVenue.open(data), _as_json if as_json else _ladder
+    scale, midnight_ns = _scale_and_midnight(data, symbol)
+    venue = LocalVenue.open(data)
+    there, trade_count = zone(venue.folder.venue.time_zone), 0
     publishers = venue.addresses_of("itch")
     if not publishers:
         why = "the venue has no ITCH gateway"
@@ -66,7 +66,14 @@ def book(
             MarketData.connect(publishers, venue.keys, [symbol]) as market,
         ):
             while True:
-                text = picture(market[symbol], levels, scale)
+                shown = market[symbol]
+                if len(shown.trades) < trade_count:  # A new trading day has begun.
+                    scale, midnight_ns = _scale_and_midnight(data, symbol)
+                trade_count = len(shown.trades)
+                if as_json:
+                    text = _as_json(shown, levels, scale)
+                else:
+                    text = _ladder(shown, levels, scale, midnight_ns, there)
                 state = (
                     ""
                     if market.is_current
@@ -87,13 +94,22 @@ def book(
         ) from error
 
 
+def _scale_and_midnight(data: Path, symbol: str) -> tuple[int, int]:
+    """The decimals of the instrument's quantities, and the instant from which ITCH counts times."""
+    with administrator(data) as session:
+        return session.with_directory(
+            rows_named_by(None, symbols=[symbol]),
+            lambda found: (Names(found).instrument(symbol).quantity_scale, found.midnight_ns),
+        )
+
+
 def _no_books(why: str, do: str) -> SettingsError:
     return VenueUnavailable(
         what="cannot receive the venue's market data", why=why, do=do, read=_READ
     )
 
 
-def _ladder(book: Book, levels: int, scale: int) -> str:
+def _ladder(book: Book, levels: int, scale: int, midnight_ns: int, there: tzinfo) -> str:
     """A text with the asks above the bids, and the last trades below."""
     last, low, high = (price_text(price, scale) if price else "-" for price in book.prices)
     volume = quantity_text(book.volume, scale)
@@ -106,8 +122,7 @@ def _ladder(book: Book, levels: int, scale: int) -> str:
                 f"{'':19}{row}{shown:>12}{orders:>8}" if blank else f"{orders:>7}{shown:>12}{row}"
             )
     for _, time_ns, _, price, qty, side in book.trades[: -TRADES_SHOWN - 1 : -1].tolist():
-        seconds, rest = divmod(time_ns, NS_PER_S)
-        at = f"{seconds // 3600:02}:{seconds // 60 % 60:02}:{seconds % 60:02}.{rest // 10**6:03}"
+        at = local_text(midnight_ns + time_ns, there)
         what = f"{quantity_text(qty, scale)} at {price_text(price, scale)}"
         kind = "BUST" if qty < 0 else side.decode() or "AUCTION"
         lines.append(f"{at}  {kind:<4}  {what}")

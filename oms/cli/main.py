@@ -45,7 +45,7 @@ _SECTIONS: Final = {
         ("book", "book", "Show an instrument's live order book and latest trades."),
         ("report", "report.verbs", "Report fills, orders, trades and account statements."),
         ("why", "past", "Explain why an order was rejected or not filled."),
-        ("at", "past", "Show the venue's state at a time on its latest trading day."),
+        ("at", "past", "Show the venue's state at a time of a trading day."),
         ("fix", "fix.verbs", "Inspect the messages of FIX sessions."),
         ("log", "log.verbs", "Inspect, verify and export a node's log."),
     ),

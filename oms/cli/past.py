@@ -1,10 +1,11 @@
 """`oms at` and `oms why`: replay a venue's log in this process to answer questions about it."""
 
-from typing import Annotated
+from typing import Annotated, Final
 
 import typer
 
 from oms.cli.admin.show import SCALED_COMMANDS, shown_in
+from oms.cli.dates import trading_date
 from oms.cli.past_account import print_account
 from oms.cli.report.places import Data, File, Partial, ReportPaths
 from oms.cli.report.tables import log_of
@@ -17,6 +18,10 @@ from oms.history.safe_text import plain
 from oms.lab.past_market import PastMarket
 from oms.lab.why.explain import explain
 from oms.lab.why.log import SavedLog
+from oms.lab.why.timeline import PHASES
+from oms.messages.enums import Phase
+
+SYMBOLS_MAX: Final = 10  # that are named for each phase
 
 app = typer.Typer()
 
@@ -28,18 +33,23 @@ def at(
         list[str], typer.Argument(help="An `oms admin` command, such as `show account GST`.")
     ],
     data: Data = None, file: File = None,
+    date: Annotated[
+        str | None,
+        typer.Option(help="The trading date, such as 2026-12-22 (default: the last trading day)."),
+    ] = None,
 ) -> None:  # fmt: skip
-    """Show the venue's state at a time on its latest trading day.
+    """Show the venue's state at a time of a trading day.
 
-    Replays the log in memory up to that time, and runs an `oms admin` command on the result. The
-    venue and the log are not changed.
+    Replays the log in memory up to that time in the venue's time zone, and runs an `oms admin`
+    command on the result. The venue and the log are not changed.
 
     Example: oms at 10:15 show account GST
     """
     path = file or data
     if path is None:
         raise _usage("no log was specified", "add --data DIR or --file FILE, or set OMS_DATA")
-    market = PastMarket(path, time)
+    market = PastMarket(path, time, trading_date(date) if date else 0)
+    _describe_moment(market)
     description = market.log_description()
     if description.units is not None:
         _check_scaled_command(words, description.units)
@@ -55,6 +65,17 @@ def at(
     if contracts.terms and words[:2] not in (["show", "book"], ["show", "orders"]):
         say("any money below is price times quantity, without the terms of the backtest")
     print(text, end="")
+
+
+def _describe_moment(market: PastMarket) -> None:
+    """Name the date and the zone, and the instruments that were not in continuous trading."""
+    say(f"the state at {market.moment_text()}")
+    instruments = market.instrument_views()
+    for phase, text in PHASES.items():
+        symbols = [one.symbol.strip("\0 ") for one in instruments if one.phase == phase]
+        if symbols and phase != Phase.CONTINUOUS:
+            more = f" and {len(symbols) - SYMBOLS_MAX:,} more" if symbols[SYMBOLS_MAX:] else ""
+            say(plain(f"{text}: {', '.join(symbols[:SYMBOLS_MAX])}{more}"))
 
 
 def _check_scaled_command(words: list[str], units: ScaledUnits) -> None:
@@ -73,12 +94,21 @@ def why(
         list[str],
         typer.Argument(help="An order ID, or a user and a client order ID or UserRefNum."),
     ],
-    data: Data = None, file: File = None, *, partial: Partial = False,
+    data: Data = None, file: File = None,
+    date: Annotated[
+        str | None,
+        typer.Option(
+            help="The trading date on which the order was entered, such as 2026-12-22 (default:"
+            " that of the latest order with this ID)."
+        ),
+    ] = None,
+    *, partial: Partial = False,
 ) -> None:  # fmt: skip
     """Explain why an order was rejected or not filled.
 
-    Prints the reject reason, or the order's queue position over time and the fills that it would
-    have had at other prices. The venue and the log are not changed.
+    Prints the reject reason, or the order's queue position over time, the halts and auctions during
+    its life, and the fills that it would have had at other prices. The venue and the log are not
+    changed.
 
     Example: oms why GUEST 17
     """
@@ -90,13 +120,14 @@ def why(
     if data is None and file is None:
         raise _usage("no log was specified", "add --data DIR or --file FILE, or set OMS_DATA")
     name, user = order[-1], "".join(order[:-1])
+    day = trading_date(date) if date else 0
     if file is not None and file.is_file():
         saved = SavedLog(file)
-        told = explain(saved, name, user, saved.description)
+        told = explain(saved, name, user, saved.description, day)
     else:
         with log_of(ReportPaths(data, None, file, partial)) as log:
             time_zone = "UTC" if data is None else open_folder(data).venue.time_zone
-            told = explain(log.entries, name, user, Description(time_zone))
+            told = explain(log.entries, name, user, Description(time_zone), day)
     print("\n".join(map(plain, str(told).splitlines())))
 
 

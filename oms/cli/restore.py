@@ -7,6 +7,7 @@ from pathlib import Path
 
 import typer
 
+from oms.admin.trading_day import zone
 from oms.backup import selection
 from oms.backup.changes import changes_on_hosts, changes_on_one_host
 from oms.backup.checking import Verified, verify
@@ -26,7 +27,7 @@ from oms.datadir.cluster_file import ClusterFile
 from oms.datadir.folder import UNFINISHED_FILE, refuse_content
 from oms.datadir.saved_passwords import NEW_PASSWORDS_FILE
 from oms.errors import StorageError
-from oms.history.safe_text import utc_text
+from oms.history.safe_text import local_text
 from oms.lab.past import moment_of
 from oms.local import api_secrets, pinning
 from oms.local.site import OPERATOR, Placed, checked_places
@@ -146,7 +147,8 @@ def _restoring(*, leftover: Path | None) -> Iterator[OnProgress]:
 
 def _state_text(backup: Verified, options: RestoreOptions) -> str:
     end_ns = backup.end.timestamp_ns if options.until_ns is None else options.until_ns
-    return f"cluster {backup.kept.cluster_id} as it was at {utc_text(end_ns)}"
+    when = local_text(end_ns, zone(backup.kept.time_zone))
+    return f"cluster {backup.kept.cluster_id} as it was at {when}"
 
 
 def _describe(backup: Verified, options: RestoreOptions, restored: Restored, home: Path) -> None:

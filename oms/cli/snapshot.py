@@ -1,6 +1,6 @@
 """`oms snapshot`: shows, checks, makes and restores the states from which nodes start."""
 
-from datetime import UTC, datetime
+from datetime import tzinfo
 from pathlib import Path
 from typing import Annotated, Final
 
@@ -8,6 +8,7 @@ import msgspec
 import typer
 
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
+from oms.cli.line_times import venue_zone
 from oms.cli.log.directory import open_log
 from oms.cli.node_folders import chosen_nodes
 from oms.cli.options import Data, Folder, JsonLines
@@ -16,6 +17,7 @@ from oms.cli.tables import print_tables, table
 from oms.cli.up_service import services_files
 from oms.config import SettingsError
 from oms.errors import CommandRejected, OutcomeUnknown
+from oms.history.safe_text import local_text
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.node import skip_orders, snapshot_shelf
@@ -49,7 +51,7 @@ def list_snapshots(data: Folder, *, node: Node = None, as_json: JsonLines = Fals
     views = [
         view for folder in chosen_nodes(data, node) for view in snapshot_shelf.load_all(folder)[0]
     ]
-    _show(views, as_json=as_json)
+    _show(views, venue_zone(data), as_json=as_json)
 
 
 @app.command()
@@ -84,7 +86,7 @@ def verify(
                 if view.fault or not found
                 else msgspec.structs.replace(view, fault="; ".join(found))
             )
-    _show(checked, as_json=as_json)
+    _show(checked, venue_zone(data), as_json=as_json)
 
 
 @app.command()
@@ -194,30 +196,29 @@ def _choose_node(requests: NodeRequests, node: str | None) -> str:
     return statuses[0].node_id
 
 
-def _show(views: list[SnapshotView], *, as_json: bool) -> None:
+def _show(views: list[SnapshotView], there: tzinfo, *, as_json: bool) -> None:
     """Print the snapshots; exit code 1 when one is damaged."""
     if as_json:
         for view in views:
             print(_encode(view).decode())
     else:
-        _print_views(views)
+        _print_views(views, there)
     if any(view.fault for view in views):
         raise typer.Exit(1)
 
 
-def _print_views(views: list[SnapshotView]) -> None:
+def _print_views(views: list[SnapshotView], there: tzinfo) -> None:
     made = table(
         "", ("node", "valid", "file", "log index", "event_seq", "written", "size", "digest"), left=3
     )
     for view in views:
-        written = datetime.fromtimestamp(view.written_ns // 1_000_000_000, UTC)
         made.add_row(
             view.node_id,
             "no" if view.fault else "yes",
             view.file,
             str(view.log_index),
             str(view.event_seq),
-            f"{written:%Y-%m-%d %H:%M:%SZ}",
+            local_text(view.written_ns, there),
             f"{view.file_bytes / 1e6:,.1f} MB",
             view.digest,
         )

@@ -3,7 +3,7 @@
 The command line and the REST API use the same functions, so both show the same values. Pure.
 """
 
-from datetime import UTC, datetime
+from datetime import UTC, datetime, tzinfo
 from functools import lru_cache
 from typing import Final
 
@@ -30,6 +30,20 @@ def date_text(date: int) -> str:
 def utc_text(timestamp_ns: int) -> str:
     seconds, rest = divmod(timestamp_ns, 1_000_000_000)
     return f"{_second_text(seconds)}.{rest:09d}Z"
+
+
+def local_text(timestamp_ns: int, zone: tzinfo) -> str:
+    """For example "2026-12-22 10:15:03.250 Europe/Berlin"."""
+    seconds, rest = divmod(timestamp_ns, 1_000_000_000)
+    moment = datetime.fromtimestamp(seconds, zone).replace(microsecond=rest // 1_000)
+    return f"{moment:%Y-%m-%d} {time_of_day(moment)} {zone}"
+
+
+def time_of_day(moment: datetime) -> str:
+    """The time with milliseconds. In an hour that the clock repeats, the UTC offset follows."""
+    text = moment.time().isoformat("milliseconds")
+    is_repeated = moment.replace(fold=0).utcoffset() != moment.replace(fold=1).utcoffset()
+    return f"{text}{moment:%:z}" if is_repeated else text
 
 
 @lru_cache(maxsize=64)

@@ -29,6 +29,12 @@ class DayClock:
             half_ns = _DAY_NS // 2
             self._zone, self._shift_ns = UTC, (half_ns - midnight_ns) % _DAY_NS - half_ns
 
+    @property
+    def name(self) -> str:
+        """The zone, or else the fixed offset, such as "UTC+01:00"."""
+        offset = timedelta(seconds=self._shift_ns // NS)
+        return str(timezone(offset) if self._shift_ns else self._zone)
+
     def reading(self, time_ns: int) -> datetime:
         """The date and time that the clock shows, in whole seconds."""
         return datetime.fromtimestamp((time_ns + self._shift_ns) // NS, self._zone)
@@ -47,8 +53,16 @@ class DayClock:
         """For example "2024-05-01 10:15:00 America/New_York". Milliseconds appear unless 0."""
         has_milliseconds = (time_ns + self._shift_ns) % NS >= NS // 1_000
         text = self.text(time_ns, decimals=3 * has_milliseconds)
-        name = timezone(timedelta(seconds=self._shift_ns // NS)) if self._shift_ns else self._zone
-        return f"{self.reading(time_ns):%Y-%m-%d} {text} {name}"
+        return f"{self.reading(time_ns):%Y-%m-%d} {text} {self.name}"
+
+    def date_text(self, time_ns: int) -> str:
+        """For example "2024-05-01 (America/New_York)"."""
+        return f"{self.reading(time_ns):%Y-%m-%d} ({self.name})"
+
+    def end_of_date_ns(self, time_ns: int) -> int:
+        """The last instant at which the clock shows the same date."""
+        midnight = self.reading(time_ns).replace(hour=0, minute=0, second=0) + timedelta(days=1)
+        return _instant_ns(midnight) - self._shift_ns - 1
 
     def period_text(self, first_ns: int, last_ns: int) -> str:
         """For example "from 23:59:59 to 00:15:00 on the next day"."""

@@ -427,7 +427,7 @@ class Market(FaultInjection):
         Args:
             order: An order that a blocking client returned, an order ID, or a client order ID. If
                 `user` is given, it is that user's client order ID or UserRefNum. If several orders
-                match, the latest is explained.
+                match, the latest is explained, and the printed text lists the others.
             user: The user who entered the order.
 
         Returns:

@@ -6,6 +6,7 @@ reached soon. If that file is missing, or belongs to another log, it is made aga
 """
 
 import mmap
+import re
 from collections import deque
 from collections.abc import Iterator
 from contextlib import suppress
@@ -17,19 +18,24 @@ from typing import Final
 import msgspec
 
 from oms._core.engine import Engine, Tape
+from oms.admin.suggestions import there_are
 from oms.admin.trading_day import zone
 from oms.backup import followed
 from oms.backup.kept import FILE, damaged, read_backup
+from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
 from oms.datadir.folder import load_node, open_folder
 from oms.errors import InvalidArgument, StorageError
 from oms.history.log_files import LogFile, numbered
 from oms.history.log_header import MAGIC, Description, has_header, unreadable
+from oms.history.safe_text import date_text
 from oms.lab.broker import broker_for
 from oms.lab.day_clock import DayClock
 from oms.lab.events import Events
 from oms.lab.moments import Moment
 from oms.lab.venue import Venue
+from oms.messages.enums import EventKind
+from oms.messages.event_records import unpack_event
 from oms.messages.records import BATCH_MARKER, BATCH_VERSION
 from oms.node.event_file import ARCHIVE
 from oms.replication.journal_reader import JournalReader
@@ -39,6 +45,10 @@ MOMENTS_MAX: Final = 16
 MOMENTS_BYTES_MAX: Final = 1 << 28  # of all snapshots of a log
 MOMENT_EVERY_BYTES: Final = 1 << 27  # between two snapshots; a shorter log has none
 FOREVER_NS: Final = 1 << 62
+_SEARCHED_BYTES: Final = 1 << 20  # of the log, whose events are in memory at once
+_DAY_EVENTS: Final = re.compile(
+    b"[%b]" % re.escape(bytes((EventKind.DAY_STARTED, EventKind.DAY_ENDED)))
+)
 
 
 class Moments(msgspec.Struct, frozen=True, array_like=True):
@@ -68,10 +78,35 @@ class Past:
         self._last = Engine(is_embedded=True)
         self._last.restore(self._moments[-1].state)
 
-    def moment_ns(self, at: str) -> int:
-        midnight_ns = self._last.directory().midnight_ns
-        between = self.first_ns, self._last.last_timestamp_ns
-        return moment_of(at, midnight_ns, between, time_zone=self.description.time_zone)
+    def moment_ns(self, at: str, date: int = 0) -> int:
+        """A time of day on a trading date, or on the last one. Raises: SettingsError."""
+        directory, time_zone = self._last.directory(), self.description.time_zone
+        midnight_ns, last_ns = directory.midnight_ns, self._last.last_timestamp_ns
+        if date not in (0, directory.trading_date):
+            midnight_ns, ended_ns = self._earlier_day(date)
+            evening_ns = DayClock(midnight_ns, time_zone).end_of_date_ns(midnight_ns)
+            last_ns = min(last_ns, max(ended_ns, evening_ns))
+        return moment_of(at, midnight_ns, (self.first_ns, last_ns), time_zone=time_zone)
+
+    def _earlier_day(self, date: int) -> tuple[int, int]:
+        """The midnight of a trading day, and the time of its end. Raises: SettingsError."""
+        engine, tape = Engine(is_embedded=True), Tape(self.data)
+        midnights = dict[int, int]()
+        while tape.at < len(self.data):
+            events, tape.end = bytearray(), tape.at + _SEARCHED_BYTES
+            engine.play(tape, FOREVER_NS, 0, None, events)
+            for found in _DAY_EVENTS.finditer(events[::EVENT_BYTES]):
+                event = unpack_event(bytes(events), found.start() * EVENT_BYTES)
+                if event.kind == EventKind.DAY_STARTED:
+                    midnights[event.order_id] = event.price
+                elif event.order_id == date:
+                    return midnights[date], event.timestamp_ns
+        raise InvalidArgument(
+            what=f"the log has no trading day {date_text(date)}",
+            why=there_are(map(date_text, midnights), date_text(date)),
+            do="choose another date",
+            read="docs/explaining-orders.md, Inspect a venue at an earlier time",
+        )
 
     def open(self, until_ns: int) -> tuple[Venue, Tape]:
         """The venue at that moment, and the rest of the log."""
@@ -151,7 +186,7 @@ def moment_of(
     period = wall.period_text(first_ns, max(first_ns, last_ns))
     if recorded_in:
         raise refusal(f"the recording has entries {period} ({recorded_in})")
-    raise refusal(f"the last day of this log has entries {period}")
+    raise refusal(f"on {wall.date_text(midnight_ns)}, the log has entries {period}")
 
 
 def is_log(path: Path) -> bool:
@@ -255,6 +290,6 @@ def _no_such_moment(at: object, why: str, *, is_recording: bool) -> SettingsErro
     return InvalidArgument(
         what=f"cannot open the log at the time {at!r}",
         why=why,
-        do="specify a time of day that is within the last day of the log",
+        do="specify a time of day that is within that trading day",
         read="docs/lab.md",
     )

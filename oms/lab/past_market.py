@@ -4,6 +4,7 @@ from pathlib import Path
 
 from oms.config import VenueConfig
 from oms.lab.backtest.own_events import fills_in
+from oms.lab.day_clock import DayClock
 from oms.lab.market import Market
 from oms.lab.past import FOREVER_NS, Past
 from oms.lab.tape import Rows
@@ -14,8 +15,8 @@ from oms.messages.views import InstrumentView
 class PastMarket(Market):
     """The `Market` that `Market.open` returns: a venue as it was at a given time of its log."""
 
-    def __init__(self, path: Path, at: str | None) -> None:
-        """`at`: a time of the log's last day. Raises: SettingsError."""
+    def __init__(self, path: Path, at: str | None, date: int = 0) -> None:
+        """`at`: a time of the trading day `date`, or of the last one. Raises: SettingsError."""
         past = Past(path)
         self._saved_description = past.description
         self.config = VenueConfig(
@@ -26,8 +27,17 @@ class PastMarket(Market):
             time_zone=past.description.time_zone,
         )
         self._latency = Latency()
-        venue, _ = past.open(FOREVER_NS if at is None else past.moment_ns(at))
+        self._until_ns = FOREVER_NS if at is None else past.moment_ns(at, date)
+        venue, _ = past.open(self._until_ns)
         self._use_venue(venue)
+
+    def moment_text(self) -> str:
+        """The date, time and zone that `at` has selected.
+
+        :meta private:
+        """
+        midnight_ns = self._venue.engine.directory().midnight_ns
+        return DayClock(midnight_ns, self.config.time_zone).dated_text(self._until_ns)
 
     def instrument_views(self) -> list[InstrumentView]:
         """The instruments of the venue.

@@ -18,6 +18,7 @@ from tests.support.shared_venue import PASSWORD
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 
+DATE = r"\d{4}-\d\d-\d\d"
 TIME = r"\d\d:\d\d:\d\d\.\d{3}"
 EVENT_NUMBER = r"(?<=\(event )[\d.]+"
 
@@ -37,7 +38,8 @@ def test_the_event_log(venue, venue_client, new_user):
     venue.wait_equal()
     printed = oms(venue, "log", "events", "--user", user)
     printed = printed.replace(user, "ANNA  ").replace(account, "HRB ")
-    assert_same_output(shown_text("docs/logs.md", "Events"), printed, rf"{TIME}|(?<=match )\d+")
+    varying = rf"{DATE}|{TIME}|(?<=match )\d+"
+    assert_same_output(shown_text("docs/logs.md", "Events"), printed, varying)
 
 
 def test_the_fix_log(venue, new_user):
@@ -124,7 +126,7 @@ def test_a_new_market_data_gateway_and_its_book(venue, venue_client):
             while not market["ALDER"].volume:
                 assert market.next(timeout=30) is not None
         arguments, shown = shown_command(page, "View a book in the terminal")
-        assert_same_output(shown, oms(venue, *arguments), TIME)
+        assert_same_output(shown, oms(venue, *arguments), f"{DATE}|{TIME}")
     finally:
         added = [one.name for one in venue.folder.venue.gateways if one not in before.gateways]
         venue.stop(names=added)

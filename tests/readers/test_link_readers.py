@@ -133,6 +133,7 @@ def test_why_explains_dormancy_and_the_release(stage):
     assert why(stage, 2)[3:] == [
         "released, because the link's entry has ended",
         "first in the queue",
+        "the instrument is in the closing auction",
     ]
     assert "released for the closing auction" in why(stage, 4)
 
@@ -178,8 +179,8 @@ def test_a_cancel_and_a_rejection_by_a_trip_are_explained(stage, tables):
     *_, cancel = rows_of(tables(), reports.TICKET, ALL_DAYS._replace(order_id=1))
     assert (cancel["what"], cancel["reason"]) == ("CANCELED", "SYSTEM")
     assert cancel["explanation"].startswith("the account has reached a daily limit")
-    *_, tripped, canceled, _rejected = map(text_line, log_lines(stage))
-    assert tripped.split()[2:] == ["tripped", "DAY_LIMIT", "fills", "1,", "limit", "1"]
+    *_, tripped, canceled, _rejected = (text_line(line, "") for line in log_lines(stage))
+    assert tripped.split()[1:] == ["tripped", "DAY_LIMIT", "fills", "1,", "limit", "1"]
     assert canceled.endswith("SYSTEM DAY_LIMIT")
 
 
@@ -189,7 +190,7 @@ def test_the_log_shows_links_and_the_new_commands(stage):
     assert [(line.link_id, line.link_role, line.dormant) for line in accepted] == [
         (1, "ENTRY", False), (1, "LEG", True), (1, "LEG", True),
     ]  # fmt: skip
-    assert text_line(accepted[1]).endswith("11.00 link 1 dormant")
+    assert text_line(accepted[1], "").endswith("11.00 link 1 dormant")
     *_, link, limits = (batch_commands(entry) for _, entry in stage.entries())
     assert [(one.kind, one.fields["user_ref_num"]) for one in link] == [
         ("LINK_MEMBER", 1), ("LINK_MEMBER", 2), ("NEW_LINK", 3),

@@ -88,7 +88,7 @@ def skip_trades(self, events):
 
 def overlook_fills(_end, why, _engine, events, offset):
     if events[offset] == EventKind.ORDER_EXECUTED:
-        why.lines[-1] = "", ""
+        why._timeline.lines[-1] = why._timeline.lines[-1]._replace(text="")
 
 
 def after_awaiting(original, spoil):

@@ -7,9 +7,9 @@ from typing import Final
 import msgspec
 
 from oms.cli.fix.names import MEANINGS
+from oms.cli.line_times import LineTimes
 from oms.history.safe_text import plain
 
-TIME_OF_DAY: Final = slice(11, 23)  # of a time in ISO 8601 format, to the millisecond
 _SOH: Final = "\x01"
 
 
@@ -55,11 +55,11 @@ def meaning(tag: str, value: str) -> str:
     return ", ".join(known[part] for part in value.split(" ") if part in known)
 
 
-def line_text(line: MessageLine, place: str = "") -> str:
+def line_text(line: MessageLine, times: LineTimes, place: str = "") -> str:
     fields = [
         f"{field.tag} {field.name}={field.value}{f' ({field.meaning})' if field.meaning else ''}"
         for field in line.fields
     ]
     way = "in " if line.by == "client" else "out"
-    head = f"{line.time[TIME_OF_DAY]} {place}{way} {line.number:>5} {line.name or line.type}"
+    head = f"{times.text(line.time)} {place}{way} {line.number:>5} {line.name or line.type}"
     return plain(f"{head}: {', '.join(fields)}" if fields else head)

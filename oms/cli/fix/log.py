@@ -1,6 +1,7 @@
 """`oms fix log`: prints a FIX session's messages of a day from a node's events and log."""
 
 import sys
+from datetime import UTC, tzinfo
 from pathlib import Path
 from typing import Annotated, Final
 
@@ -13,6 +14,7 @@ from oms.cli.fix.day import Day
 from oms.cli.fix.lines import FieldLine, Form, MessageLine, line_text, meaning, print_raw
 from oms.cli.fix.messages import SPOKEN, TIME_DIGITS, FixMessage, Logons, Parties, names_of_tags
 from oms.cli.fix.wire import print_wire_log
+from oms.cli.line_times import LineTimes, venue_zone
 from oms.cli.log.node_choice import best_day_file
 from oms.cli.options import Folder, NodeOfOutputs, with_options
 from oms.config.fix_file import read_fix_settings
@@ -100,9 +102,10 @@ def log_verb(
 ) -> None:
     """Print a FIX session's messages with tag and value names.
 
-    Each message is printed on one line, with its time in UTC. The venue's messages are exact,
-    except for SendingTime (52). The client's messages are reconstructed from the commands in the
-    log, so its heartbeats and ResendRequests are missing. --wire prints them too.
+    Each message is printed on one line, with its time in the venue's time zone. The venue's
+    messages are exact, except for SendingTime (52). The client's messages are reconstructed from
+    the commands in the log, so its heartbeats and ResendRequests are missing. --wire prints them
+    too.
 
     Example: oms fix log GUEST --day 2026-12-21
     """
@@ -116,10 +119,12 @@ def log_verb(
         return
     if session is None:
         raise typer.BadParameter("it is required without --wire", param_hint="SESSION")
-    raise typer.Exit(log(data, node, session, wanted, form))
+    raise typer.Exit(log(data, node, session, wanted, form, venue_zone(data)))
 
 
-def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Form) -> int:
+def log(
+    data: Path, node: str | None, name: str, wanted: MessageFilter, form: Form, there: tzinfo = UTC
+) -> int:
     """Returns 1 when some of the client's messages cannot be read. Raises: SettingsError."""
     date = trading_date(wanted.day) if wanted.day else 0
     assumed = parse_version(wanted.version or "")
@@ -155,7 +160,7 @@ def log(data: Path, node: str | None, name: str, wanted: MessageFilter, form: Fo
         if not found.has_day:
             raise source.no_day()
         found.faults += source.faults
-        printer = _Printer(parties, form)
+        printer = _Printer(parties, form, LineTimes(there))
         for message in found.messages(
             wanted.from_number, has_client=form in {Form.TEXT, Form.JSON}
         ):
@@ -201,10 +206,11 @@ def _comp_id(data: Path) -> str:
 class _Printer:
     """Prints messages. Texts of users have no effect in a terminal."""
 
-    def __init__(self, parties: Parties, form: Form) -> None:
+    def __init__(self, parties: Parties, form: Form, times: LineTimes) -> None:
         self.count = 0
         self._parties = parties
         self._form = form
+        self._times = times
         self._names = {text: names_of_tags(version) for text, version in SPOKEN.items()}
         self._encode = msgspec.json.Encoder().encode
 
@@ -214,7 +220,8 @@ class _Printer:
             print_raw(self._parties.encode(message), self._form)
             return
         line = self._line(message)
-        print(self._encode(line).decode() if self._form is Form.JSON else line_text(line))
+        is_json = self._form is Form.JSON
+        print(self._encode(line).decode() if is_json else line_text(line, self._times))
 
     def _line(self, message: FixMessage) -> MessageLine:
         kind = message.msg_type.decode("latin-1")

@@ -6,16 +6,9 @@ from typing import Final
 
 import msgspec
 
-from oms.cli.fix.lines import (
-    TIME_OF_DAY,
-    FieldLine,
-    Form,
-    MessageLine,
-    line_text,
-    meaning,
-    print_raw,
-)
+from oms.cli.fix.lines import FieldLine, Form, MessageLine, line_text, meaning, print_raw
 from oms.cli.fix.messages import SPOKEN, names_of_tags
+from oms.cli.line_times import LineTimes, venue_zone
 from oms.config.fix_file import has_wire_log, read_fix_settings
 from oms.datadir.folder import open_unchecked
 from oms.datadir.wire_log import SUFFIX, Entry, read_entries
@@ -58,12 +51,12 @@ def print_wire_log(data: Path, session: str | None, form: Form) -> None:
             read=_READ,
         )
     names = _Names({tag: words.partition(" ")[0] for tag, words in settings.fields.items()})
-    senders, count = set(), 0
+    senders, count, times = set(), 0, LineTimes(venue_zone(data))
     for entry in read_entries(files):
         senders.add(entry.sender)
         if session is None or entry.is_of(session):
             count += 1
-            _print(entry, names, form)
+            _print(entry, names, form, times)
     if not count:
         others = f" of {session}; it has {', '.join(sorted(senders))}" if senders else ""
         print(plain(f"the wire log has no messages{others}"), file=sys.stderr)
@@ -109,7 +102,7 @@ class _Names:
         )
 
 
-def _print(entry: Entry, names: _Names, form: Form) -> None:
+def _print(entry: Entry, names: _Names, form: Form, times: LineTimes) -> None:
     if form in {Form.RAW, Form.SOH}:
         if entry.is_message:
             print_raw(entry.data, form)
@@ -119,10 +112,10 @@ def _print(entry: Entry, names: _Names, form: Form) -> None:
     elif entry.event in {"in", "out"}:
         line = names.line(entry)
         body = [field for field in line.fields if field.tag not in _OF_THE_ENVELOPE]
-        print(line_text(msgspec.structs.replace(line, fields=body), _place(entry)))
+        print(line_text(msgspec.structs.replace(line, fields=body), times, _place(entry)))
     else:
         event_text = entry.event.replace("!", " garbled")
-        print(f"{entry.time[TIME_OF_DAY]} {_place(entry)}{event_text}: {entry.text}")
+        print(f"{times.text(entry.time)} {_place(entry)}{event_text}: {entry.text}")
 
 
 def _place(entry: Entry) -> str:

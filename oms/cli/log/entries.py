@@ -3,12 +3,14 @@
 import contextlib
 import sys
 from collections.abc import Iterator
+from datetime import tzinfo
 from pathlib import Path
 from typing import Annotated, BinaryIO
 
 import msgspec
 import typer
 
+from oms.cli.line_times import venue_zone
 from oms.cli.log.archive_ends import ArchiveEnds
 from oms.cli.log.directory import open_log
 from oms.cli.log.node_choice import log_end, open_best_log
@@ -20,7 +22,7 @@ from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.history.log_files import numbered
-from oms.history.safe_text import plain, utc_text
+from oms.history.safe_text import local_text, plain
 from oms.messages.record_fields import CommandText, batch_commands, batch_summary
 from oms.node import skip_orders, snapshot_shelf
 from oms.node.engine import make_engine
@@ -103,6 +105,7 @@ def inspect(
     if index is not None:
         from_index, count = index, 1
     has_records = records or as_json or index is not None
+    there = venue_zone(data)
     folder, reader = open_best_log(data, node, from_index)
     with reader:
         first = from_index or max(reader.first_index, reader.last_index - count + 1)
@@ -110,7 +113,7 @@ def inspect(
         try:
             for entry in reader.entries(first, first + count - 1):
                 line = entry_line(entry, has_records=has_records)
-                print(_encode(line).decode() if as_json else "\n".join(_entry_text(line)))
+                print(_encode(line).decode() if as_json else "\n".join(_entry_text(line, there)))
                 shown += 1
         except JournalDamagedError as error:
             raise _failed(f"{folder.node_id}: {error}") from error
@@ -311,7 +314,7 @@ def _verify_text(line: VerifyLine) -> Iterator[str]:
         yield f"    {item.part}, {item.place}: {item.text}"
 
 
-def _entry_text(line: EntryLine) -> Iterator[str]:
+def _entry_text(line: EntryLine, there: tzinfo) -> Iterator[str]:
     if line.kind != "batch":
         yield f"{line.log_index}  term {line.term}  {line.kind}"
         return
@@ -319,7 +322,7 @@ def _entry_text(line: EntryLine) -> Iterator[str]:
         yield f"{line.log_index}  term {line.term}  cannot be read: {line.fault}"
         return
     kinds = ", ".join(f"{count} {name}" for name, count in line.kinds.items()) or "no commands"
-    yield f"{line.log_index}  term {line.term}  {utc_text(line.timestamp_ns)}  {kinds}"
+    yield f"{line.log_index}  term {line.term}  {local_text(line.timestamp_ns, there)}  {kinds}"
     for number, command in enumerate(line.commands):
         fields = " ".join(f"{name}={value}" for name, value in command.fields.items())
         yield plain(f"    {number}  {command.kind}  {fields}")

@@ -63,7 +63,6 @@ _REASONS: Final[dict[int, Words]] = {
 _COMMANDS: Final = Words(CommandKind, LaterKind)
 _DORMANT: Final = int(EventFlag.DORMANT)
 _BLANKS: Final = "\0 "
-_TIME_OF_DAY: Final = slice(11, 23)  # of utc_text, to the millisecond
 _WRITTEN: Final = frozenset(("user", "account", "symbol", "client_order_id"))  # by somebody
 
 
@@ -183,7 +182,7 @@ def _with_amounts(line: EventLine, data: bytes, offset: int, scale: int) -> Even
     return msgspec.structs.replace(line, quantity=quantity, price=price, explanation=explanation)
 
 
-def text_line(line: EventLine) -> str:
+def text_line(line: EventLine, time_of_day: str) -> str:
     """The event as a line of 80 columns, if its numbers are not unusually long."""
     order = ""
     is_corporate = line.what in _CORPORATE_WORDS
@@ -205,7 +204,7 @@ def text_line(line: EventLine) -> str:
     if line.dormant:
         end = f"{end} dormant".lstrip()
     owner = f"{line.user:6} {line.account:4}"
-    return plain(f"{line.time[_TIME_OF_DAY]} {owner} {line.what:9} {order} {end}".rstrip())
+    return plain(f"{time_of_day} {owner} {line.what:9} {order} {end}".rstrip())
 
 
 def row(line: EventLine) -> list[object]:

@@ -4,6 +4,7 @@ import csv
 import sys
 from bisect import bisect_left
 from collections.abc import Callable, Iterator
+from datetime import UTC, tzinfo
 from enum import Enum
 from operator import ne
 from pathlib import Path
@@ -15,6 +16,7 @@ import typer
 from oms.admin.names import Names
 from oms.bounds import EVENT_BYTES
 from oms.cli.dates import trading_date
+from oms.cli.line_times import LineTimes, venue_zone
 from oms.cli.log.directory import RECORDS, Rescaled, rescalings
 from oms.cli.log.event_lines import FILLS, WORDS, EventLine, LogNames, event_line, row, text_line
 from oms.cli.log.node_choice import best_day_file
@@ -74,15 +76,18 @@ def events_verb(
 ) -> None:
     """Print a day's orders, fills, rejections and phase changes.
 
-    Times are in UTC. The command exits with code 1 if the node lacks some of the day's events.
+    Times are in the venue's time zone, and with --json or --csv in UTC. The command exits with code
+    1 if the node lacks some of the day's events.
 
     Example: oms log events --fills --account GST
     """
     form = Form.JSON if as_json else Form.CSV if as_csv else Form.TEXT
-    raise typer.Exit(events(data, node, wanted, form))
+    raise typer.Exit(events(data, node, wanted, form, venue_zone(data)))
 
 
-def events(data: Path, node: str | None, wanted: EventFilter, form: Form) -> int:
+def events(
+    data: Path, node: str | None, wanted: EventFilter, form: Form, there: tzinfo = UTC
+) -> int:
     """Returns 1 when some of them are not in the node's files (yet). Raises: SettingsError."""
     found = best_day_file(data, node, trading_date(wanted.day) if wanted.day else 0)
     folder, directory, day, path, *_ = found
@@ -90,7 +95,7 @@ def events(data: Path, node: str | None, wanted: EventFilter, form: Form) -> int
     file = EventFile.open(path)
     try:
         lines = _Lines(file, directory, wanted, rescalings(folder, file.base + 1, faults))
-        put = _printer(form)
+        put = _printer(form, LineTimes(there))
         count = 0
         for line in lines.of(day, is_all=found.is_archived):
             put(line)
@@ -178,7 +183,7 @@ class _Lines:
         return self._scales.get(instrument_id, 0)
 
 
-def _printer(form: Form) -> Callable[[EventLine], object]:
+def _printer(form: Form, times: LineTimes) -> Callable[[EventLine], object]:
     out = sys.stdout
     if form is Form.JSON:
         encode = msgspec.json.Encoder().encode
@@ -187,4 +192,4 @@ def _printer(form: Form) -> Callable[[EventLine], object]:
         write = csv.writer(out, lineterminator="\n").writerow
         write(EventLine.__struct_fields__)
         return lambda line: write(row(line))
-    return lambda line: out.write(f"{text_line(line)}\n")
+    return lambda line: out.write(f"{text_line(line, times.text(line.time))}\n")

@@ -14,7 +14,16 @@ from oms.cli.dates import trading_date
 from oms.cli.report.command import ReportCommand
 from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
 from oms.cli.report.output import FORMS, output
-from oms.cli.report.places import Data, File, Partial, ReportPaths, no_day, warn_of, wrong
+from oms.cli.report.places import (
+    Data,
+    File,
+    Partial,
+    ReportPaths,
+    in_venue_zone,
+    no_day,
+    warn_of,
+    wrong,
+)
 from oms.cli.report.reports import Day, Form, Out, form_for
 from oms.cli.report.tables import description_of, entries_with_progress, log_of, log_progress
 from oms.cli.texts import say
@@ -77,7 +86,8 @@ def book(
         every_ns = int(found[1]) * _UNITS_NS[found[2]]
         rows = _rows(engine, log.entries(begun + 1), instrument_id, every_ns, levels)
         rows = with_price_factor(asked, description_of(log), rows)
-        FORMS[form](target, described(asked, description_of(log)), rows)
+        report = described(asked, description_of(log))
+        FORMS[form](target, in_venue_zone(report, data, file) if form == "table" else report, rows)
 
 
 def _replay_to_day(

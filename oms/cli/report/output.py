@@ -81,7 +81,7 @@ def _print_table(_: TextIO, asked: Report, found: Rows) -> None:
     for row_cells in cells:
         made.add_row(*(row_cells[at] for at in used))
     print_tables(made)
-    if times and asked.time_zone != "UTC":
+    if times:
         say(f"the times are in {asked.time_zone}")
 
 

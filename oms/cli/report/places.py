@@ -10,10 +10,12 @@ from oms.admin.suggestions import there_are
 from oms.cli.options import VENUE
 from oms.cli.texts import say
 from oms.config import SettingsError
+from oms.datadir.folder import open_unchecked
 from oms.errors import InvalidArgument, StorageError
 from oms.history import damage_mark, gaps
 from oms.history.gaps import MissingDays
 from oms.history.log_header import Description
+from oms.history.reports import Report
 from oms.history.safe_text import date_text
 from oms.history.store import FILE, tables_of
 
@@ -65,6 +67,13 @@ def path_of(places: ReportPaths) -> Path:
         "no venue was specified",
         "add --data DIR, set OMS_DATA, or add --file FILE with --store DIR",
     )
+
+
+def in_venue_zone(report: Report, data: Path | None, file: Path | None) -> Report:
+    """The report with the zone of the venue whose log it reads. A log file has its own zone."""
+    if data is None or file is not None:
+        return report
+    return report._replace(time_zone=open_unchecked(data).venue.time_zone)
 
 
 def wrong(why: str, do: str, kind: type[SettingsError] = InvalidArgument) -> SettingsError:

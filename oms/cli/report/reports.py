@@ -22,6 +22,7 @@ from oms.cli.report.places import (
     ReportPaths,
     Where,
     doubt,
+    in_venue_zone,
     path_of,
     refuse_damaged,
     refuse_scaled,
@@ -189,7 +190,7 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
                 else:
                     FORMS[form](file if asked.out else sys.stdout, report, found)
         if form == "table":
-            FORMS[form](file, report, iter(table))
+            FORMS[form](file, in_venue_zone(report, asked.data, asked.file), iter(table))
 
 
 @contextlib.contextmanager

@@ -1,33 +1,34 @@
 """Explains why an order did not trade, or was refused, and what another price would have changed.
 
 Called by `Market.why` and `oms why`, with a venue's log. The log is played up to the order's entry.
-Then the order's life is played as it was, and once for each of a few other prices; as on recorded
-days, other orders never have more left than they had. A replace counts as a new entry, so the
-explanation is about the order's latest terms.
+Then the order's life is played as it was, and by `prices.py` with a few other prices. A replace
+counts as a new entry, so the explanation is about the order's latest terms. The order is followed
+by its order ID, because another order can take its UserRefNum on a later day.
 """
 
-from bisect import bisect_right
 from copy import copy
 from typing import Final
 
 import numpy as np
 
-from oms._core.engine import Engine, Tape
-from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
+from oms._core.engine import Engine
+from oms.bounds import EVENT_BYTES
 from oms.client.orders import cancel_text
 from oms.errors import InvalidArgument
 from oms.history.amount_texts import AmountTexts
 from oms.history.gaps import MissingDays
 from oms.history.log_header import Description, ScaledUnits
+from oms.history.safe_text import date_text
 from oms.lab.day_clock import DayClock
-from oms.lab.tape import Rows, fills_of, play_alone
+from oms.lab.tape import Rows
 from oms.lab.why import auctions as why_auctions
 from oms.lab.why import links as why_links
-from oms.lab.why.log import LIFE_BYTES_MAX, Entries, Log, Mask, Replay, StreamedLog
+from oms.lab.why import prices as why_prices
+from oms.lab.why.log import MATCHES_MAX, Entries, Found, Log, Mask, OrderQuery, Replay, StreamedLog
+from oms.lab.why.timeline import Line, Timeline
 from oms.messages import trails, words
-from oms.messages.enums import CommandKind, EventKind, OrdType, Phase, Policy, Side, Trigger
+from oms.messages.enums import EventFlag, EventKind, OrdType, Phase, Trigger
 from oms.messages.event_records import Event, pick, unpack_event
-from oms.messages.layouts import compiled
 from oms.messages.order import (
     BUSTED,
     CANCELED,
@@ -41,49 +42,41 @@ from oms.messages.order import (
 )
 from oms.messages.queue_places import quantity_ahead, stands_at
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
-from oms.messages.records import BATCH_HEADER, LAYOUTS
 from oms.messages.refusals import trip_text
 from oms.messages.sent_quantity import sent_quantity
 from oms.messages.trips import is_canceled_by_trip, trip_of
 from oms.messages.views import Directory
 
-TICKS: Final = (1, 2, 5, -1)  # better than the order's price
-LINES_MAX: Final = 20  # events that are listed
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
 _BLANKS: Final = "\0 "
 _AT_ONCE_NS: Final = 500_000  # shown as "immediately"
-_FOREVER_NS: Final = 1 << 62
+_HOUR_S: Final = 3_600
 _IOC_CANCELED: Final = f"canceled ({cancel_text(CancelReason.IOC_REMAINDER)})"  # It needs no time.
-_EVENT: Final = pick("kind", "session_id", "user_ref_num", "leaves_qty", "orig_user_ref_num")
+_EVENT: Final = pick("kind", "session_id", "order_id", "leaves_qty", "orig_user_ref_num")
 _CHANGES: Final = ENTERS | {EXECUTED, CANCELED, RESTATED}
 _DAY_STARTED: Final = int(EventKind.DAY_STARTED)
-_COMMAND: Final = LAYOUTS[CommandKind.NEW_ORDER]
-_NUMBERS: Final = compiled(_COMMAND, ("session_id", "user_ref_num"))
-_PRICE_AT: Final = _COMMAND["price"][0]
-_PRICE: Final = compiled(_COMMAND, ("price",), start=_PRICE_AT)
-_POLICY_AT: Final = _COMMAND["policy"][0]
-_POLICY: Final = compiled(_COMMAND, ("policy",), start=_POLICY_AT)
-_NAME_AT: Final = LAYOUTS[CommandKind.ORDER_NAME]["client_order_id"][0] - COMMAND_BYTES
-_ENTER: Final = (CommandKind.NEW_ORDER, CommandKind.REPLACE_ORDER, CommandKind.LINK_MEMBER)
-_ENTER_NAMED: Final = (
-    CommandKind.NAMED_NEW_ORDER,
-    CommandKind.NAMED_REPLACE_ORDER,
-    CommandKind.LINK_MEMBER,
-)
+_PHASE_CHANGED: Final = int(EventKind.PHASE_CHANGED)
+_PAUSES: Final[dict[int, str]] = {
+    Phase.VOLATILITY_AUCTION: ", where the price band has paused trading for a volatility auction",
+    Phase.HALTED: ", where the instrument is halted",
+}
 
 
 def explain(
-    log: Log | Entries, name: str, user: str = "", description: Description | None = None
-) -> Why:
+    log: Log | Entries, name: str, user: str = "", description: Description | None = None,
+    date: int = 0,
+) -> Why:  # fmt: skip
     """`name`: the venue's number of an order, or its client order id. Raises: SettingsError.
 
     `description` has the time zone, and the units of a recording that was scaled to fit the engine.
+    `date` is the trading date of the order's entry, or 0 for any date.
     """
-    log, user = StreamedLog(log) if callable(log) else log, user.upper()
-    found, directory = log.find(name, user)
-    if found is None:
+    log, query = StreamedLog(log) if callable(log) else log, OrderQuery(name, user.upper(), date)
+    matches, directory = log.find(query)
+    if not matches:
         missing = log.missing if isinstance(log, StreamedLog) else []
-        raise _no_such_order(name, user, directory, missing)
+        raise _no_such_order(query, directory, missing)
+    found = matches[0]
     order, replay = found.order, log.replay_from(found.time_ns)
     description = description or Description()
     why = Why(replay.engine, order, description.units, time_zone=description.time_zone)
@@ -95,15 +88,19 @@ def explain(
     elif order.is_over and order.order_qty <= order.traded:
         why.became = "ended by a replace whose total quantity was already filled"
     else:
-        why.follow_order(replay, directory)
+        why.follow_order(replay, offset, directory)
+    why.note_namesakes(matches[1:])
     return why
 
 
 def _no_such_order(
-    name: str, user: str, directory: Directory, missing: list[MissingDays]
+    query: OrderQuery, directory: Directory, missing: list[MissingDays]
 ) -> InvalidArgument:
+    name, user, date = query
     users = [one.name.strip(_BLANKS) for one in directory.users]
     why = "no order was entered with this order ID or client order ID"
+    if date:
+        why += f" on the trading day {date_text(date)}"
     if missing:
         why = f"the order's entry was not found, and {missing[-1].sentence()}"
     if user not in ("", *users):
@@ -111,7 +108,7 @@ def _no_such_order(
     return InvalidArgument(
         what=f"the log has no order {name}" + (f" of user {user}" if user else ""),
         why=why,
-        do="look up the order with `oms report orders`, or use the log of another day",
+        do="look up the order with `oms report orders`, or use the date or log of another day",
         read="docs/explaining-orders.md, Find out why an order was not filled",
     )
 
@@ -143,9 +140,6 @@ class Why:
 
     Attributes:
         became: The outcome, for example "not filled, still open at the end of the log".
-        lines: The details, as pairs of a label and a text. The label is a time of day for an event
-            in the order's life, or "at PRICE" for the result that the order would have had at
-            another limit price.
     """
 
     def __init__(
@@ -158,34 +152,46 @@ class Why:
     ) -> None:
         # The engine has the state immediately before the order's entry.
         self.became = ""
-        self.lines: list[tuple[str, str]] = []  # time of day or price, and the result
+        self._remarks: list[str] = []
         self._before, self._directory, self._order = engine.snapshot(), engine.directory(), order
         self._texts = AmountTexts.of(_quantity_scale(engine, order.instrument_id), units)
         self._clock = DayClock(self._directory.midnight_ns, time_zone)
+        self._timeline = Timeline(self._clock)
         self._terms = copy(order)  # Its prices follow a split or a dividend.
         self._is_adjusted = False
         self._fill_lines: dict[int, int] = {}  # the index of each fill's line, by match ID
         self._busted = 0
-        self._own = order.session_id, order.user_ref_num
         self._qty = self._left = order.leaves or order.order_qty
         self._sent_quantity = ""  # It is set if the log could not hold the order's quantity.
         self._ahead: int | None = -1
         self._is_dormant = False
         self._others = why_links.OtherOrders(order, self._quantity)
         self._collar = why_auctions.Collar(order, self._price)
-        self._level: set[tuple[int, int]] = set()  # the order, and those that can be ahead of it
+        # The session and UserRefNum of the order and of those that can be ahead of it, by order ID.
+        self._level: dict[int, tuple[int, int]] = {}
         if book := engine.book(order.instrument_id, 1):
             bid, ask = (
                 self._price(side[0].price) if side else "none" for side in (book.bids, book.asks)
             )
             self._add_line(order.created_ns, f"best bid {bid}, best ask {ask}")
+            phase = self._directory.instruments[order.instrument_id - 1].phase
+            if phase != Phase.CONTINUOUS:
+                self._timeline.add_phase(order.created_ns, phase)
 
     def __str__(self) -> str:
-        lines = [f"  {when:12}  {what}" for when, what in self.lines]
-        return "\n".join((f"{self.order}: {self.became}", *lines))
+        return "\n".join((f"{self.order}: {self.became}", *self._timeline.texts(), *self._remarks))
 
     def __repr__(self) -> str:
         return str(self)
+
+    @property
+    def lines(self) -> list[tuple[str, str]]:
+        """The details, as pairs of a label and a text.
+
+        The label is a time of day for an event in the order's life, or "at PRICE" for the result
+        that the order would have had at another limit price. The printed text adds the dates.
+        """
+        return [(line.label, line.text) for line in self._timeline.lines]
 
     @property
     def order(self) -> str:
@@ -218,74 +224,118 @@ class Why:
         return self._texts.quantity(quantity)
 
     def _add_line(self, time_ns: int, what: str) -> None:
-        self.lines.append((self._clock.text(time_ns, decimals=3), what))
+        self._timeline.add(time_ns, what)
 
-    def follow_order(self, replay: Replay, final: Directory) -> None:
+    def note_namesakes(self, earlier: list[Found]) -> None:
+        """List the earlier orders that have the same ID.
+
+        :meta private:
+        """
+        if not earlier:
+            return
+        self._remarks.append(
+            "Earlier orders have the same ID. Select one by its order ID, user or trading date:"
+        )
+        for order, time_ns, _ in earlier[: MATCHES_MAX - 2]:
+            name = f"order {order.order_id}" if order.order_id else "a rejected order"
+            self._remarks.append(f"  {name}, entered at {self._clock.dated_text(time_ns)}")
+        if len(earlier) == MATCHES_MAX - 1:
+            self._remarks.append("  and more")
+
+    def follow_order(self, replay: Replay, offset: int, final: Directory) -> None:
         """Follow the order from its entry, which `replay` has just applied, to its end or the
         log's. If it was not filled, try other prices.
 
-        `final` is the directory at the end of the log. A replay may skip the last entries if they
-        do not concern the order, so its engine does not have that state.
+        `offset` is that of the event that enters the order. `final` is the directory at the end of
+        the log. A replay may skip the last entries if they do not concern the order, so its engine
+        does not have that state.
 
         :meta private:
         """
         engine, order = replay.engine, self._order
-        is_open, end = True, "replaced"
-        while True:
-            events, touched = engine.events(), set[tuple[int, int]]()
-            for nth, (kind, session_id, number, left, before) in enumerate(
-                _EVENT.iter_unpack(events)
-            ):
-                self._others.note(events, nth * EVENT_BYTES)
-                if kind == BUSTED:
-                    self._note_bust(unpack_event(events, nth * EVENT_BYTES))
-                if kind == EventKind.AUCTION_TRADE:
-                    self._collar.note_auction(unpack_event(events, nth * EVENT_BYTES))
-                if kind not in _CHANGES:
-                    continue
-                touched |= {(session_id, number), (session_id, before)}
-                if (session_id, number) == self._own:
-                    is_open = left > 0
-                    end = self._note_event(engine, events, nth * EVENT_BYTES) or end
-                    if kind == RESTATED:
-                        self._note_restatement(events, nth * EVENT_BYTES)
-                elif kind == REPLACED and (session_id, before) == self._own:
-                    is_open = False
-            if not is_open:
-                break
-            if not self._is_dormant and (not self._level or self._level & touched):
-                self._note_place_in_queue(engine)
-            if not replay.advance(self._concern_order):
-                break
-        log = bytearray(replay.played())
+        end = self._note_entry(engine, offset)
+        while end is None and replay.advance(self._concern_order):
+            end = self._note_entry(engine)
+        is_open = end is None
+        life = why_prices.Life(order, self._others, self._before, replay.played(), is_open)
         took = _delay_text(engine.last_timestamp_ns - order.created_ns)
         traded = f"{self._quantity(self._qty - self._left)} filled"
         if is_open:
             end, took = f"still open{' and dormant' * self._is_dormant}", "at the end of the log"
-            if final.instruments[order.instrument_id - 1].phase == Phase.VOLATILITY_AUCTION:
-                took += ", where the price band has paused trading for a volatility auction"
+            took += _PAUSES.get(final.instruments[order.instrument_id - 1].phase, "")
         text = f"{traded if self._left < self._qty else 'not filled'}, {end}"
         self.became = text if end == _IOC_CANCELED else f"{text} {took}"
         self._find_later_busts(replay)
-        if len(self.lines) > LINES_MAX:
-            half, more = LINES_MAX // 2, len(self.lines) - LINES_MAX
-            self.lines[half:-half] = [("...", f"{more:,} more events")]
+        self._timeline.shorten()
         if not self._left:
             self.became = f"filled {took}"
         elif order.ord_type == OrdType.LIMIT and not self._is_adjusted and not order.link.is_leg:
-            self._try_other_prices(log)
+            self._timeline.lines += map(
+                self._price_line, why_prices.outcomes(life, self._directory)
+            )
         if self._busted:
             self.became += f"; {self._quantity(self._busted)} of the filled quantity busted"
 
+    def _note_entry(self, engine: Engine, entered_at: int = -1) -> str | None:
+        """Add the lines of the last log entry. Returns how the order ended, or None if it is open.
+
+        `entered_at` is the offset of the event that enters the order, if the entry has that event.
+        """
+        events, order = engine.events(), self._order
+        own_numbers = order.user_ref_num, 0  # An order of an earlier day can lose its number.
+        end, is_level_touched, may_be_replaced = None, not self._level, False
+        for nth, (kind, session_id, order_id, left, before) in enumerate(
+            _EVENT.iter_unpack(events)
+        ):
+            offset = nth * EVENT_BYTES
+            self._others.note(events, offset)
+            if kind == BUSTED:
+                self._note_bust(unpack_event(events, offset))
+            elif kind == EventKind.AUCTION_TRADE:
+                self._collar.note_auction(unpack_event(events, offset))
+            elif kind == _PHASE_CHANGED and end is None:
+                self._note_phase(unpack_event(events, offset))
+            if kind not in _CHANGES or offset < entered_at or end is not None:
+                continue
+            is_level_touched |= order_id in self._level
+            if kind == REPLACED and offset != entered_at:
+                is_level_touched |= (session_id, before) in self._level.values()
+                may_be_replaced |= session_id == order.session_id and before in own_numbers
+                if order_id == order.order_id:  # A reduction that keeps its place keeps the ID.
+                    end = "replaced"
+            elif order_id == order.order_id:
+                cancel = self._note_event(engine, events, offset)
+                if kind == RESTATED:
+                    self._note_restatement(events, offset)
+                end = None if left else cancel or "replaced"
+        if end is None and may_be_replaced and not self._is_live(engine):
+            end = "replaced"
+        if end is None and not self._is_dormant and (is_level_touched or not self._level):
+            self._note_place_in_queue(engine)
+        return end
+
+    def _is_live(self, engine: Engine) -> bool:
+        orders = engine.session_orders(self._order.session_id)
+        return any(one.order_id == self._order.order_id for one in orders)
+
+    def _note_phase(self, event: Event) -> None:
+        if event.instrument_id == self._order.instrument_id:
+            is_extended = bool(event.flags & EventFlag.EXTENDED)
+            self._timeline.add_phase(event.timestamp_ns, event.reason, is_extended=is_extended)
+
     def _concern_order(self, records: Rows) -> Mask:
         """Select the events that can add a line."""
-        kinds, sessions = records["kind"], records["session_id"].astype(np.uint64) << np.uint64(32)
-        watched = np.array([one << 32 | number for one, number in {self._own, *self._level}], "u8")
-        found = np.isin(sessions | records["user_ref_num"], watched)
-        found |= np.isin(sessions | records["orig_user_ref_num"], watched)
-        if self._order.link_bits:
-            found |= records["account_id"] == self._order.account_id
+        order, kinds = self._order, records["kind"].copy()
+        sessions = records["session_id"].astype(np.uint64) << np.uint64(32)
+        names = {(order.session_id, order.user_ref_num), (order.session_id, 0)}
+        watched = [one << 32 | number for one, number in (*names, *self._level.values())]
+        found = np.isin(sessions | records["orig_user_ref_num"], np.array(watched, "u8"))
+        found &= kinds == REPLACED
+        found |= np.isin(records["order_id"], [order.order_id, *self._level])
+        if order.link_bits:
+            found |= records["account_id"] == order.account_id
         found &= np.isin(kinds, list(_CHANGES))
+        found |= (kinds == _PHASE_CHANGED) & (records["instrument_id"] == order.instrument_id)
         found |= kinds == BUSTED
         return found
 
@@ -305,8 +355,8 @@ class Why:
         index = self._fill_lines.pop(event.match_id, None)
         if index is None:
             return
-        clock, text = self.lines[index]
-        self.lines[index] = clock, f"{text} (busted later)"
+        line = self._timeline.lines[index]
+        self._timeline.lines[index] = line._replace(text=f"{line.text} (busted later)")
         self._busted += event.qty
         fill = f"{self._quantity(event.qty)} at {self._price(event.price)}"
         self._add_line(event.timestamp_ns, f"the fill of {fill} was busted, and is not reopened")
@@ -319,7 +369,7 @@ class Why:
             self._add_line(event.timestamp_ns, why_links.dormancy_text(self._order))
         elif event.kind == EXECUTED:
             self._left -= event.qty
-            self._fill_lines[event.match_id] = len(self.lines)
+            self._fill_lines[event.match_id] = len(self._timeline.lines)
             text = f"filled {self._quantity(event.qty)} at {self._price(event.price)}"
             self._add_line(event.timestamp_ns, f"{text}, {self._quantity(self._left)} open")
         elif event.kind == CANCELED:
@@ -368,11 +418,11 @@ class Why:
             has_traded = self._left < self._qty
             self._left = event.leaves_qty
             self._qty = self._left + (event.done if has_traded else 0)
-            self._is_adjusted, self._ahead, self._level = True, -1, set()
+            self._is_adjusted, self._ahead, self._level = True, -1, {}
             change(self._terms, event, name, events, offset)
             self._add_line(event.timestamp_ns, f"adjusted for a stock split to {self.order}")
         elif event.reason == RestatedReason.DIVIDEND:
-            self._is_adjusted, self._ahead, self._level = True, -1, set()
+            self._is_adjusted, self._ahead, self._level = True, -1, {}
             change(self._terms, event, name, events, offset)
             self._add_line(event.timestamp_ns, f"lowered for a dividend to {self.order}")
         elif event.reason == RestatedReason.RELEASED:
@@ -393,13 +443,12 @@ class Why:
     def _note_place_in_queue(self, engine: Engine) -> None:
         sessions = [one.session_id for one in engine.directory().sessions if one.live_orders]
         found = [order for one in sessions for order in engine.session_orders(one)]
-        orders = {(one.session_id, one.user_ref_num): one for one in found}
-        mine = orders[self._own]
+        mine = next(one for one in found if one.order_id == self._order.order_id)
         self._collar.worst_price = mine.price
         ahead, place = quantity_ahead(mine, found), (mine.instrument_id, stands_at(mine))
         self._level = {
-            name
-            for name, one in orders.items()
+            one.order_id: (one.session_id, one.user_ref_num)
+            for one in found
             if (one.instrument_id, stands_at(one)) == place
             and (one is mine or mine.is_hidden or quantity_ahead(mine, [one]))
         }
@@ -409,65 +458,15 @@ class Why:
             text = "waiting for the stop price" if ahead is None else text
             self._add_line(engine.last_timestamp_ns, text)
 
-    def _try_other_prices(self, log: bytearray) -> None:
-        tape = Tape(bytes(log))
-        tape.end = min(tape.end, LIFE_BYTES_MAX)
-        alone = play_alone(self._before, tape)  # up to the end of the trading day
-        marks, own_numbers = alone.marks, [self._own[1], *self._others.numbers]
-        is_own = (marks["session_id"] == self._own[0]) & np.isin(marks["user_ref_num"], own_numbers)
-        others = marks[~is_own].view("u1")
-        for ticks in TICKS:
-            price = self._price_moved_by(ticks if self._order.side == Side.BUY else -ticks)
-            self._try_price(Tape(self._log_with_price(log[: alone.end], price), others), price)
-
-    def _try_price(self, tape: Tape, price: int) -> None:
-        """Play the same events with another price of the order."""
-        engine, events = Engine(is_embedded=True), bytearray()
-        engine.restore(self._before)
-        engine.play(tape, _FOREVER_NS, 0, None, events)
-        fills = fills_of(events)
-        mine = fills[self._is_own(fills)]
-        text = "would not fill"
-        if len(mine):
-            first = _delay_text(int(mine["timestamp_ns"][0]) - self._order.created_ns)
-            traded, qty = (self._quantity(int(mine["qty"].sum())), self._quantity(self._qty))
+    def _price_line(self, outcome: why_prices.Outcome) -> Line:
+        text = "would not fill" if outcome.is_accepted else "would be rejected"
+        if outcome.filled:
+            first = _delay_text(outcome.first_fill_ns - self._order.created_ns)
+            traded, qty = self._quantity(outcome.filled), self._quantity(self._qty)
             text = f"would fill {traded} of {qty}, starting {first}"
-        if tape.gave_way:
-            text += f" (displaces {self._quantity(tape.gave_way)} of other orders)"
-        self.lines.append((f"at {self._price(price)}", text))
-
-    def _is_own(self, rows: Rows) -> Mask:
-        found: Mask = rows["session_id"] == self._own[0]
-        found &= rows["user_ref_num"] == self._own[1]
-        return found
-
-    def _log_with_price(self, log: bytearray, price: int) -> bytes:
-        """The log with another price in its first entry, which enters the order."""
-        changed, name = log.copy(), self._order.client_order_id.encode() + b"\0"
-        end = BATCH_HEADER_BYTES + COMMAND_BYTES * BATCH_HEADER.unpack_from(log)[2]
-        for at in range(BATCH_HEADER_BYTES, end, COMMAND_BYTES):
-            if self._order.is_named:
-                is_own = log[at] in _ENTER_NAMED and log.startswith(name, at + _NAME_AT)
-            else:
-                is_own = log[at] in _ENTER and _NUMBERS.unpack_from(log, at) == self._own
-            if is_own:
-                _PRICE.pack_into(changed, at + _PRICE_AT, price)
-                (policy,) = _POLICY.unpack_from(log, at + _POLICY_AT)
-                _POLICY.pack_into(changed, at + _POLICY_AT, policy & ~Policy.SAME_PRICE.value)
-        return bytes(changed)
-
-    def _price_moved_by(self, ticks: int) -> int:
-        """The price moved by so many ticks, whose size depends on the price."""
-        price, instruments = self._order.price, self._directory.instruments
-        mine = next(one for one in instruments if one.instrument_id == self._order.instrument_id)
-        tables = self._directory.tick_tables
-        table = next((one for one in tables if one.table_id == mine.tick_table), None)
-        for _ in range(abs(ticks)):
-            tick = mine.tick_size
-            if table is not None:
-                tick = table.ticks[bisect_right(table.prices, price - (ticks < 0)) - 1]
-            price += tick if ticks > 0 else -tick
-        return price
+        if outcome.displaced:
+            text += f" (displaces {self._quantity(outcome.displaced)} of other orders)"
+        return Line(f"at {self._price(outcome.price)}", text)
 
 
 def _are_busts_or_new_days(records: Rows) -> Mask:
@@ -479,4 +478,7 @@ def _are_busts_or_new_days(records: Rows) -> Mask:
 def _delay_text(duration_ns: int) -> str:
     if duration_ns < _AT_ONCE_NS:
         return "immediately"
+    hours, rest_s = divmod(duration_ns // words.NS_PER_S, _HOUR_S)
+    if hours:
+        return f"after {hours:,} h {rest_s // 60} min"
     return f"after {duration_ns / words.NS_PER_S:,.3f}".rstrip("0").rstrip(".") + " s"

@@ -57,6 +57,7 @@ class OtherOrders:
 
     def __init__(self, order: OrderState, quantity_text: Callable[[int], str]) -> None:
         self.numbers: set[int] = set()  # their UserRefNums
+        self.order_ids: set[int] = set()
         self._link = order.link
         self._account_id, self._is_buy = order.account_id, order.side == Side.BUY
         self._quantity_text = quantity_text
@@ -69,6 +70,7 @@ class OtherOrders:
         elif (other := self._other_at(events, offset)) is not None:
             event = unpack_event(events, offset)
             self.numbers.add(event.user_ref_num)
+            self.order_ids.add(event.order_id)
             if text := self._effect(event):
                 self._cause = f"{_name(other, event)} {text}"
 

@@ -6,7 +6,9 @@ loop apply the entries that do not concern the order. `SavedLog` combines both f
 All must give the same explanation.
 """
 
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterator
+from itertools import islice
 from pathlib import Path
 from typing import Final, NamedTuple, Protocol
 
@@ -21,6 +23,7 @@ from oms.history.replaying import existing_entries
 from oms.lab.past import Past
 from oms.lab.venue import Venue
 from oms.messages.decimals import SCALE
+from oms.messages.directory_parts import SETTINGS
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of
 from oms.messages.order import ENTERS, OrderState, happened
@@ -34,6 +37,7 @@ Mask = npt.NDArray[np.bool_]
 Selector = Callable[[npt.NDArray[np.void]], Mask]  # selects among event records
 
 LIFE_BYTES_MAX: Final = 1 << 26  # so much of the log is played with other prices
+MATCHES_MAX: Final = 7  # of orders with the same ID that a search returns
 ENDING_BYTES_MAX: Final = 1 << 29  # of a file whose events are kept in memory
 _ENTRY_BYTES_MAX: Final = BATCH_HEADER_BYTES + BATCH_COMMANDS_MAX * COMMAND_BYTES
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
@@ -42,6 +46,23 @@ _DIGITS_MAX: Final = 18  # of a number
 _ROWS_MIN: Final = 1 << 8  # of events that are searched at once
 _ROWS_MAX: Final = 1 << 15
 _LEADING_MAX: Final = 6  # records that precede an event with its names and terms
+
+
+class OrderQuery(NamedTuple):
+    """The order that a person has named."""
+
+    name: str  # An order ID, a client order ID, or a user's UserRefNum.
+    user: str = ""
+    date: int = 0  # The trading date of the order's entry, or 0 for any date.
+
+    @property
+    def is_order_id(self) -> bool:
+        return bool(_number_in(self.name)) and not self.user
+
+    @property
+    def matches_max(self) -> int:
+        """All entries with one order ID are of the same order, so only the latest counts."""
+        return 1 if self.is_order_id else MATCHES_MAX
 
 
 class Found(NamedTuple):
@@ -70,8 +91,8 @@ class Replay(Protocol):
 class Log(Protocol):
     """A log in which orders can be found."""
 
-    def find(self, name: str, user: str) -> tuple[Found | None, Directory]:
-        """The latest order with this ID, and the directory at the end of the log."""
+    def find(self, query: OrderQuery) -> tuple[list[Found], Directory]:
+        """The latest orders with this ID, newest first, and the directory at the end of the log."""
 
     def replay_from(self, time_ns: int) -> Replay:
         """A replay whose next entry is the one of this time."""
@@ -87,14 +108,14 @@ def _number_in(name: str) -> int:
     return int(name) if name.isascii() and name.isdecimal() and len(name) <= _DIGITS_MAX else 0
 
 
-def _order_called(events: bytes, offset: int, name: str, user: str) -> OrderState | None:
+def _order_called(events: bytes, offset: int, query: OrderQuery) -> OrderState | None:
     """The order that the event enters, if it has this ID."""
     if events[offset] not in _ENTERED or _repeats_an_id(events, offset):
         return None
     order = happened(events, offset).order
     called = order.client_order_id, "" if order.is_named else str(order.user_ref_num)
-    is_order_id = _number_in(name) and not user
-    return order if name in ((str(order.order_id),) if is_order_id else called) else None
+    names = (str(order.order_id),) if query.is_order_id else called
+    return order if query.name in names else None
 
 
 def _repeats_an_id(events: bytes, offset: int) -> bool:
@@ -112,10 +133,11 @@ class StreamedLog:
         self.missing: list[MissingDays] = []  # The gaps that `find` has passed.
         self._indexes: dict[int, int] = {}  # of the entries with a matching order, by time
 
-    def find(self, name: str, user: str) -> tuple[Found | None, Directory]:
+    def find(self, query: OrderQuery) -> tuple[list[Found], Directory]:
         engine = Engine(is_embedded=True)
-        found, number = dict[int, Found](), _number_in(name)  # by session
-        written = [name.encode(), *([number.to_bytes(8, "little")[:4]] if number else [])]
+        found = defaultdict[int, deque[Found]](lambda: deque(maxlen=MATCHES_MAX))  # by session
+        number = _number_in(query.name)
+        written = [query.name.encode(), *([number.to_bytes(8, "little")[:4]] if number else [])]
         for log_index, entry in existing_entries(engine, self._entries, self.missing):
             before = engine.event_seq
             engine.apply(log_index, entry)
@@ -123,13 +145,15 @@ class StreamedLog:
             if not any(one in events for one in written):  # most entries are about other orders
                 continue
             for nth, offset in enumerate(range(0, len(events), EVENT_BYTES), before + 1):
-                if order := _order_called(events, offset, name, user):
-                    found[order.session_id] = Found(order, engine.last_timestamp_ns, nth)
+                order = _order_called(events, offset, query)
+                if order and query.date in (0, engine.directory_part(SETTINGS).trading_date):
+                    found[order.session_id].append(Found(order, engine.last_timestamp_ns, nth))
                     self._indexes[engine.last_timestamp_ns] = log_index
         directory = engine.directory()
         owners = owners_of(directory)
-        mine = [one for session_id, one in found.items() if user in ("", owners[session_id])]
-        return max(mine, key=lambda one: one.event_seq, default=None), directory
+        mine = [one for key in found if query.user in ("", owners[key]) for one in found[key]]
+        mine.sort(key=lambda one: one.event_seq, reverse=True)
+        return mine[: query.matches_max], directory
 
     def replay_from(self, time_ns: int) -> Replay:
         engine, first = Engine(is_embedded=True), self._indexes[time_ns]
@@ -168,21 +192,25 @@ class KeptLog:
         self._venue = venue
         self._skipped = skipped
 
-    def find(self, name: str, user: str) -> tuple[Found | None, Directory]:
+    def find(self, query: OrderQuery) -> tuple[list[Found], Directory]:
         directory = self._venue.engine.directory()
-        sessions = [one for one, owner in owners_of(directory).items() if user in ("", owner)]
+        owners = owners_of(directory)
+        sessions = [one for one, owner in owners.items() if query.user in ("", owner)]
+        return list(islice(self._matches(query, sessions), query.matches_max)), directory
+
+    def _matches(self, query: OrderQuery, sessions: list[int]) -> Iterator[Found]:
         # While this view exists, any other access to the events would copy all of them.
         records = self._venue.events.records()
-        for end in range(len(records), 0, -_ROWS_MAX):
-            start = max(end - _ROWS_MAX - _LEADING_MAX, 0)
-            rows = start + np.flatnonzero(_may_be_called(records[start:end], name, user))
-            for row in rows[np.isin(records["session_id"][rows], sessions)][::-1].tolist():
-                first = max(row - _LEADING_MAX, 0)
-                data = records[first : row + 1].view(np.uint8).tobytes()
-                if order := _order_called(data, len(data) - EVENT_BYTES, name, user):
-                    time_ns = int(records["timestamp_ns"][row])
-                    return Found(order, time_ns, self._skipped + row + 1), directory
-        return None, directory
+        first_row, end_row = _rows_of_day(records, query.date)
+        for end in range(end_row, first_row, -_ROWS_MAX):
+            start = max(end - _ROWS_MAX, first_row)
+            leading = max(start - _LEADING_MAX, 0)
+            rows = leading + np.flatnonzero(_may_be_called(records[leading:end], query))
+            rows = rows[(rows >= start) & np.isin(records["session_id"][rows], sessions)]
+            for row in rows[::-1].tolist():
+                data = records[max(row - _LEADING_MAX, 0) : row + 1].view(np.uint8).tobytes()
+                if order := _order_called(data, len(data) - EVENT_BYTES, query):
+                    yield Found(order, int(records["timestamp_ns"][row]), self._skipped + row + 1)
 
     def replay_from(self, time_ns: int) -> Replay:
         return _KeptReplay(self._venue, self._skipped, time_ns)
@@ -199,25 +227,39 @@ class SavedLog:
         self._path = path
         self.description = self._past.description
 
-    def find(self, name: str, user: str) -> tuple[Found | None, Directory]:
-        for venue, skipped in self._past.endings(ENDING_BYTES_MAX):
-            ending = KeptLog(venue, skipped)
-            found, directory = ending.find(name, user)
-            if found is not None or not skipped:
-                self._log = ending
-                return found, directory
+    def find(self, query: OrderQuery) -> tuple[list[Found], Directory]:
+        # Only a search of the whole log finds every order with a name, and the start of any day.
+        is_ending_enough = query.is_order_id and not query.date
+        if is_ending_enough or len(self._past.data) <= ENDING_BYTES_MAX:
+            for venue, skipped in self._past.endings(ENDING_BYTES_MAX):
+                if skipped and not is_ending_enough:
+                    continue
+                self._log = KeptLog(venue, skipped)
+                found, directory = self._log.find(query)
+                if found or not skipped:
+                    return found, directory
         self._log = StreamedLog(LogFile(self._path).entries)
-        return self._log.find(name, user)
+        return self._log.find(query)
 
     def replay_from(self, time_ns: int) -> Replay:
         return self._log.replay_from(time_ns)
 
 
-def _may_be_called(records: npt.NDArray[np.void], name: str, user: str) -> Mask:
+def _rows_of_day(records: npt.NDArray[np.void], date: int) -> tuple[int, int]:
+    """The first event of a trading day, and that of the next day. The date 0 selects all events."""
+    if not date:
+        return 0, len(records)
+    starts = np.flatnonzero(records["kind"] == EventKind.DAY_STARTED)
+    first, end = np.searchsorted(records["order_id"][starts], [date, date + 1])
+    rows = [*starts.tolist(), len(records)]
+    return rows[first], rows[end]
+
+
+def _may_be_called(records: npt.NDArray[np.void], query: OrderQuery) -> Mask:
     """Select all events for which `_order_called` can return an order, and few others."""
-    number, kinds = _number_in(name), records["kind"]
+    name, number, kinds = query.name, _number_in(query.name), records["kind"]
     found: Mask
-    if number and not user:
+    if query.is_order_id:
         found = records["order_id"] == number
     else:
         found = _begins_with(records, "cl_ord_id", name)

@@ -1,6 +1,7 @@
 """How `oms book` labels the latest trades."""
 
 from types import SimpleNamespace
+from zoneinfo import ZoneInfo
 
 import numpy as np
 
@@ -17,5 +18,7 @@ def test_a_bust_is_not_shown_as_an_auction():
         symbol="OAK", phase="CONTINUOUS", prices=(0, 0, 0), volume=5, asks=np.empty(0),
         bids=np.empty(0), trades=np.array(trades, dtype="i8,i8,i8,i8,i8,S4"),
     )  # fmt: skip
-    shown = [line.split()[1:3] for line in _ladder(book, 10, 0).splitlines()[2:]]
+    lines = _ladder(book, 10, 0, 0, ZoneInfo("Europe/Berlin")).splitlines()[2:]
+    assert all(line.startswith("1970-01-01 01:00:00.000 Europe/Berlin ") for line in lines)
+    shown = [line.split()[3:5] for line in lines]
     assert shown == [["BUST", "-20"], ["AUCTION", "5"], ["BUY", "20"]]

@@ -276,7 +276,7 @@ def test_users_text_stays_text(text: str) -> None:
     assert inert(text)[0] in "'\\"
     assert plain(text).isprintable()
     line = EventLine(1, "2026-12-21T10:00:00.000000000Z", "accepted", symbol=text, quantity="1")
-    assert text_line(line).isprintable()
+    assert text_line(line, "").isprintable()
     assert row(line)[5] == inert(text)
 
 

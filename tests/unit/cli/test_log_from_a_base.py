@@ -1,6 +1,7 @@
 """A log whose beginning is not kept: what `oms log` and `oms snapshot` do with it."""
 
 import json
+from datetime import UTC
 from pathlib import Path
 
 import pytest
@@ -39,6 +40,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> NodeFolder:
     monkeypatch.setattr(node_choice, "running_statuses", lambda _data: [])
     for module in (entries, snapshot):
         monkeypatch.setattr(module, "chosen_nodes", lambda _data, _node: [made.folder])
+        monkeypatch.setattr(module, "venue_zone", lambda _data: UTC)
     return made.folder
 
 

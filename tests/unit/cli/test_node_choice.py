@@ -4,6 +4,7 @@ import json
 import shutil
 import zlib
 from contextlib import closing
+from datetime import UTC
 from types import SimpleNamespace
 
 import pytest
@@ -70,6 +71,7 @@ def test_a_node_that_is_down_and_behind_is_passed_over(
         monkeypatch.setattr(node_choice, "running_statuses", lambda _data: [status])
     assert matches(tmp_path, capsys) == [3]
     assert matches(tmp_path, capsys, TODAY) == [1, 2]
+    monkeypatch.setattr(entries, "venue_zone", lambda _data: UTC)
     entries.inspect(tmp_path, count=1, as_json=True)
     assert json.loads(capsys.readouterr().out)["log_index"] == last_index
     entries.export(tmp_path, out=tmp_path / "log.jsonl")

@@ -113,4 +113,4 @@ def test_the_example_of_the_manual(tmp_path):
     market.save(tmp_path / "day.log")
     arguments, shown = shown_command("docs/reports.md", "Order book report")
     done = CliRunner().invoke(app, [*arguments, "--file", str(tmp_path / "day.log")])
-    assert done.stdout == shown
+    assert done.output == shown

@@ -120,7 +120,8 @@ def test_the_fills_and_the_orders(run):
         (3, "BUY", 99.9, 50, "DAY", 0, "canceled", ""),
     ]
     assert str(run.why(orders["id"][2])).startswith(
-        "BUY 50 ACME at 99.90: not filled, canceled on request after 3 s\n  09:30:09.500"
+        "BUY 50 ACME at 99.90: not filled, canceled on request after 3 s\n"
+        "2012-06-21 (America/New_York)\n  09:30:09.500"
     )
 
 

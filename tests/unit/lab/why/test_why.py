@@ -40,6 +40,7 @@ def test_an_order_that_was_not_filled(market):
     told = market.why(1, user="GUEST")
     assert str(told).startswith(
         "BUY 100 ALDER at 108.00: 20 filled, canceled on request after 1.5 s\n"
+        "2026-01-05 (UTC)\n"
         "  09:30:01.000  best bid 108.00, best ask none\n"
     )
     assert lines(told) == (
