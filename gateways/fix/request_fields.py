@@ -51,7 +51,8 @@ _HARMLESS: Final = Rule(Use.HARMLESS)
 _ORDERS: Final = "D E G"
 _CHANGES: Final = "D E G F K q"  # Only these requests can affect an order.
 _ALL: Final = f"{_CHANGES} H AF"
-_PARTIES: Final = (453, 448, 447, 452, 802, 523, 803)
+_PARTIES: Final = (453, 448, 447, 452, 2376, 802, 523, 803)
+_ATTRIBUTES: Final = (2593, 2594, 2595, 1724)
 _SECURITY: Final = (55, 48, 22, 461)
 _MARKETS: Final = (100, 207, 1301, 128)
 
@@ -82,7 +83,7 @@ HONORED_ROWS: Final = (
     Row(_HONORED, "D E G F q AF", (1, 54, *_SECURITY)),
     Row(_HONORED, _CHANGES, _MARKETS),
     Row(_HONORED, _ORDERS, (38, 40, 44, 99, 211, 1094, 18, 59, 126, 432, 110, 111, 1138)),
-    Row(_HONORED, _ORDERS, (15, 120, 47, 528, *_PARTIES)),
+    Row(_HONORED, _ORDERS, (15, 120, 47, 528, *_PARTIES, *_ATTRIBUTES)),
     Row(_HONORED, "G F", (41, 37)),
     Row(_HONORED, "G F E K", (66,)),
     Row(_HONORED, "E", (67, 68, 73, 1385)),

@@ -35,7 +35,7 @@ HARMLESS: Final = frozenset(
     for tags in (
         (58, 354, 355),  # texts
         (106, 107, 348, 349, 350, 351),  # descriptions of the instrument
-        (447, 448, 452, 453, 523, 802, 803),  # the Parties component
+        (447, 448, 452, 453, 523, 802, 803, 2376),  # the Parties component
         (50, 57, 115, 116, 129, 142, 143, 144, 145, 370, 627, 628, 629, 630),  # routing
         (89, 93, 97, 212, 213, 347, 369, 1129, 1156),  # the rest of the header and the trailer
     )

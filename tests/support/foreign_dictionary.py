@@ -22,6 +22,16 @@ _FORMATS = {
     **dict.fromkeys(("INT", "SEQNUM", "NUMINGROUP", "LENGTH"), re.compile(rb"-?\d+")),
     **dict.fromkeys(("PRICE", "QTY", "FLOAT", "AMT", "PRICEOFFSET", "PERCENTAGE"), _NUMBER),
 }
+# QuickFIX/J's dictionaries lack the extension packs, from which these tags and values come.
+MIFID_ORDER_TAGS = {b"1724", b"2593", b"2594", b"2595"}
+ROLE_QUALIFIER = b"2376"
+_MIFID_VALUES = {(b"447", b"N"), (b"447", b"P"), (b"447", b"Q"), (b"452", b"122")}
+
+
+def without_mifid(fields: list[Field]) -> list[Field]:
+    """Leave out what a client must add to its dictionary before it sends the fields of MiFID II."""
+    tags = {*MIFID_ORDER_TAGS, ROLE_QUALIFIER}
+    return [field for field in fields if field[0] not in tags and field not in _MIFID_VALUES]
 
 
 class ForeignDictionary:

@@ -15,7 +15,7 @@ from oms.gateways.fix.carried import message_of
 from oms.gateways.fix.dictionary import read_table
 from oms.gateways.fix.listing import NOTHING_LISTED, Listing
 from oms.gateways.fix.order_lists import POLICIES
-from oms.gateways.fix.parties import WITH_PARTIES, list_id_in, read_parties
+from oms.gateways.fix.parties import WITH_PARTIES, list_id_in
 from oms.gateways.fix.pieces import Piece, Totals
 from oms.gateways.fix.proposal import Proposal
 from oms.gateways.fix.reports import Message, Reporter
@@ -26,6 +26,7 @@ from oms.gateways.fix.versions import BEGIN_STRINGS, VERSIONS
 from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventKind, FixVersion
 from oms.messages.event_records import pick
+from oms.messages.party_fields import read_parties
 from oms.messages.record_fields import CommandText, Value
 from oms.messages.views import SessionView
 from oms.wire.fix import Field, encode

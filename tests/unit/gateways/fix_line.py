@@ -10,7 +10,7 @@ from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.session import Session
 from oms.gateways.fix.versions import VERSIONS, version_fields
 from oms.wire.fix import Field, Framer, encode, parse
-from tests.support.foreign_dictionary import foreign_dictionary
+from tests.support.foreign_dictionary import foreign_dictionary, without_mifid
 from tests.support.link_venue import NOW_NS
 from tests.unit.gateways.lines import DayOver, Heard, LetIn, Line, Refused, Report, Spoken
 
@@ -87,7 +87,7 @@ class FixLine(Line):
             dictionary = DICTIONARIES[self.begin_string]
             assert dictionary.check(message[b"35"], fields) is None, whole
             foreign = foreign_dictionary(self.begin_string)
-            assert foreign is None or foreign.faults(fields) == [], whole
+            assert foreign is None or foreign.faults(without_mifid(fields)) == [], whole
             self.messages.append(message)
             self.fields.append(fields)
             self.heard.append(self._heard(message))

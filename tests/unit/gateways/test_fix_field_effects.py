@@ -11,6 +11,7 @@ from tests.unit.gateways.fix_requests import CUSIP, ELM_ISIN, ISIN, play_request
 from tests.unit.gateways.test_fix_fields import EVERY_REQUEST, tags_of, tags_with
 
 PARTIES = "453=1|448=ANN|447=D|452=12|802=1|523=DESK|803=1"
+MIFID = "453=1|448=1001|447=P|452=122|2376=22|2593=1|2594=4|2595=Y|1724=5"
 PEG = "40=P|18=P"  # It follows the best offer, and these cases enter no offer.
 OLD = "43=Y|122=20260919-12:00:00"
 LATER = "60=20260921-12:00:01"
@@ -32,6 +33,7 @@ APPLIED = [
     ("111", "", "111=10", "111=10"),
     ("1138", "", "1138=20", "111=20"),
     ("453 448 447 452 802 523 803", "", PARTIES, PARTIES.replace("|", " ")),
+    ("2376 2593 2594 2595 1724", "", MIFID, MIFID.replace("|", " ")),
     ("48 22", f"48={CUSIP}|22=1", f"55=[N/A]|48={CUSIP}|22=1", f"55=OAK 48={CUSIP} 22=1"),
 ]  # fmt: skip
 # Each row has the tags, fields that describe the venue, and fields that describe something else.

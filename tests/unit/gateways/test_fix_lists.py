@@ -281,7 +281,7 @@ MISTAKES = [
     (changed("44=101", "44=101|44=102"), "35=3 371=44 373=13", None),
     (changed("44=101", "44=101|453=2|448=ANN"), "35=3 371=453 373=16", None),
     (
-        changed("44=101", f"44=101|453=1|448={'x' * 114}"), "35=3 371=453",
+        changed("44=101", f"44=101|453=1|448={'x' * 120}"), "35=3 371=453",
         "order 2: ListID and Parties must not exceed 128 bytes",
     ),
     (changed("40=3|", ""), "35=j 380=5", "order 3: OrdType (40) is required"),

@@ -82,7 +82,8 @@ def test_an_order_for_days_has_its_terms_kept_for_other_gateways() -> None:
 def test_parties_that_the_log_cannot_hold_are_refused(more: int, *, is_taken: bool) -> None:
     async def scenario(served: ServedVenue) -> None:
         line = await logged_on(served)
-        name = b"x" * (128 - len(b"453=1|448=|447=D|452=11") + more)
+        # The log has one character in place of each tag.
+        name = b"x" * (128 - len(b"#1|#|#D|#11") + more)
         said = [BEN[0], (b"448", name), *BEN[2:]]
         line.send(b"D", (b"11", b"a-1"), *said, *ORDER)
         message = await answer(served, line)

@@ -114,7 +114,7 @@ def test_every_tag_of_the_dictionary_has_the_same_effect_on_both_paths(begin_str
     dice = random.Random(seed_of_this_run())
     table = read_table(VERSIONS[begin_string].name.lower())
     places = places_of(table, msg_type) | dict.fromkeys([*SETTINGS.fields, "9999"], "")
-    names, compiled_tags = directory(), set()
+    names, compiled_tags = directory(15), set()
     twins = twins_of(begin_string, names)
     for tag, words in (table.fields | SETTINGS.fields | {"9999": "Unknown STRING"}).items():
         if tag in {"8", "9", "10", "34", "35", "49", "52", "56"}:
@@ -150,6 +150,7 @@ OPTIONAL = [
     "453=2|448=|452=3|448=|452=12|802=1|523=|803=1", "58=", "526=", "211=0", "211=0.5", "59=1",
     "59=1", "59=3", "59=2", "59=7", "59=6|126=", "59=6|432=20270101", "59=6|432=20270101|126=",
     "126=", "100=XNAS", "9999=", "5004=", "66=L",
+    "453=1|448=|447=P|452=122|2376=22", "2593=2|2594=2|2595=Y|2594=4|2595=Y", "1724=5",
 ]  # fmt: skip
 HEADERS = ["", "", "", "", "369=", "97=N", "97=Y", "43=N|122=", "43=Y|122=", "128=QUORATE"]
 TYPES = ["2|44="] * 5 + ["1", "1|44=", "3|99=", "4|44=|99=", "2|44=|99=", "P|18=R|211=1", "K", "5"]
@@ -191,6 +192,7 @@ def with_values(text, dice):
 def test_random_shapes_agree_across_directories_settings_and_rule_versions(begin_string):
     dice, compiled_count = random.Random(seed_of_this_run()), 0
     directories = [directory(rules, is_renumbered=rules % 2) for rules in (6, 8, 9, 10)]
+    directories += [directory(15), directory(15, is_renumbered=True)]
     directories += [directory(10, is_renumbered=True), directory(8, is_renumbered=True)]
     settings = [Terms(), KEEPS_USER_TAGS] * 5 + [Terms(options=SessionOption.READS_COPIES)]
     for _ in range(150):

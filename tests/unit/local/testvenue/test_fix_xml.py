@@ -5,7 +5,13 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from oms.local.testvenue.fix_xml import fix_dictionaries, write_dictionaries
-from tests.support.foreign_dictionary import JARS, ForeignDictionary, foreign_dictionary
+from tests.support.foreign_dictionary import (
+    JARS,
+    MIFID_ORDER_TAGS,
+    ROLE_QUALIFIER,
+    ForeignDictionary,
+    foreign_dictionary,
+)
 
 # The venue accepts these fields although the version does not define them for the message.
 EXTENSIONS = {
@@ -31,7 +37,11 @@ def test_each_message_has_the_fields_of_quickfixj(version):
     assert {b"8", b"B", b"V", b"W", b"X", b"Y", b"e", b"f"} <= ours.messages.keys()
     for msg_type, members in ours.messages.items():
         own, standard = dict(members), dict(theirs.messages[msg_type])
-        assert own.keys() - standard.keys() == EXTENSIONS[version].get(msg_type, set()), msg_type
+        added = set(EXTENSIONS[version].get(msg_type, ()))
+        if b"453" in standard:
+            added.add(ROLE_QUALIFIER)
+            added |= MIFID_ORDER_TAGS if msg_type in {b"8", b"D", b"E", b"G"} else set()
+        assert own.keys() - standard.keys() == added, msg_type
         omitted = OMISSIONS.get(version, {}).get(msg_type, set())
         assert standard.keys() - own.keys() == omitted, msg_type
         assert required(members) == required(theirs.messages[msg_type]), msg_type
