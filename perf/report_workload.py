@@ -50,6 +50,7 @@ SELECTIONS: Final = {
         "many fills": reports.order_selection("1"),
         "reused client order ID": reports.order_selection("AGAIN"),
         "unknown ID": reports.order_selection("UNKNOWN"),
+        "events of a rare symbol": _FILTERS["rare symbol"],
     },
     "statement": {
         "busy account": _ALL._replace(account_id=1),

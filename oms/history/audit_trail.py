@@ -1,13 +1,12 @@
 """Reads the reports `admin` and `processes` from any row on.
 
-Called by `reports.py`. An administrative command belongs to the trading day that was started last,
-and the venue's creation to the first day. A message of a process belongs to its UTC date.
+Called by `reports.py`. An administrative command belongs to the first trading day that had not been
+ended before it. A message of a process belongs to its UTC date.
 """
 
 from bisect import bisect_left, bisect_right
 from datetime import date, timedelta
-from itertools import pairwise
-from typing import Final, cast
+from typing import Final, NamedTuple, cast
 
 from oms.history.admin_words import AdminWords
 from oms.history.positions import OF_ACCOUNTS, Found, Search
@@ -16,9 +15,12 @@ PLACES: Final = 1 << 16  # A command's position is its log index times this, plu
 _END: Final = 1 << 62
 _DAY_NS: Final = 86_400 * 10**9
 _DAYS_SINCE_1970: Final = range((1 << 63) // _DAY_NS)
-_STARTS: Final = f"""
-SELECT json_extract(fields, '$.trading_date'), log_index * {PLACES} + place
-FROM admin INDEXED BY admin_by_command WHERE command = 'START_DAY' AND result = 'APPLIED'
+# The date at which each day starts, and NULL where a day is ended.
+_BORDERS: Final = f"""
+SELECT iif(command = 'START_DAY', json_extract(fields, '$.trading_date'), NULL),
+  log_index * {PLACES} + place
+FROM admin INDEXED BY admin_by_command
+WHERE command IN ('START_DAY', 'END_DAY') AND result = 'APPLIED'
 UNION ALL SELECT to_date, log_index * {PLACES} FROM gaps WHERE to_date > 0 ORDER BY 2
 """  # noqa: S608 - It contains no value.
 _ALL: Final = f"""
@@ -30,21 +32,54 @@ _OF_ACCOUNTS: Final = f"""
 SELECT position FROM admin_account_rows INDEXED BY admin_of_account
 WHERE {OF_ACCOUNTS} AND position > :after AND position < :end ORDER BY 1
 """  # noqa: S608 - It contains no value.
+_LATER_CURRENCIES: Final = f"""
+SELECT name FROM admin_name_rows WHERE field = 'currency_id'
+GROUP BY name HAVING min(log_index * {PLACES} + place) >= ?
+"""  # noqa: S608 - It contains no value.
+
+
+class _Span(NamedTuple):
+    """The positions of a day's commands. The date is None if the day has not started yet."""
+
+    trading_date: int | None
+    start: int
+    end: int
 
 
 def commands(search: Search) -> Found:
     words = AdminWords(search.db)
     query = _ALL if search.values["accounts"] is None else _OF_ACCOUNTS
     after = search.number(0) * PLACES + search.number(1)
-    first, last = (cast("int", search.values[name]) for name in ("from_date", "to_date"))
-    starts = [*search.db.execute(_STARTS), (0, _END)]
-    for nth, ((trading_date, start), (_, end)) in enumerate(pairwise(starts)):
-        if first <= trading_date <= last and after < end:
-            keys = search.keys(query, max(after, start - 1) if nth else after, end=end)
+    for trading_date, start, end in _spans(search):
+        is_pending = trading_date is None and search.values["is_open_ended"]
+        if (is_pending or _is_selected(search, trading_date)) and after < end:
+            keys = search.keys(query, max(after, start - 1), end=end)
             for batch in search.batches(keys):
                 for time_ns, author, command, fields, *rest in search.run(search.query, keys=batch):
                     description = words.describe((rest[-2], rest[-1]), command, fields)
                     yield trading_date, time_ns, author, command, description, *rest
+
+
+def later_currencies(search: Search) -> set[str]:
+    """The currency codes that were defined after the last selected day."""
+    ends = [span.end for span in _spans(search) if _is_selected(search, span.trading_date)]
+    return {code for (code,) in search.db.execute(_LATER_CURRENCIES, (max(ends, default=_END),))}
+
+
+def _is_selected(search: Search, trading_date: int | None) -> bool:
+    first, last = (cast("int", search.values[name]) for name in ("from_date", "to_date"))
+    return trading_date is not None and first <= trading_date <= last
+
+
+def _spans(search: Search) -> list[_Span]:
+    spans, running, start = list[_Span](), None, 0
+    for trading_date, position in search.db.execute(_BORDERS):
+        if running is not None:
+            end = position + 1 if trading_date is None else position
+            spans.append(_Span(running, start, end))
+            start = end
+        running = trading_date
+    return [*spans, _Span(running, start, _END)]
 
 
 def messages(search: Search) -> Found:

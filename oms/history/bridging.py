@@ -16,6 +16,7 @@ from oms.history.gaps import GAP
 from oms.history.holdings import Holdings
 from oms.history.marks import Marks
 from oms.history.names import Names
+from oms.history.past_states import OrderWrites
 from oms.history.store import Progress, Rows, Store, into, once_into
 from oms.messages.directory_parts import SETTINGS
 
@@ -35,15 +36,17 @@ def bridge(store: Store, engine: Engine, cluster_id: str) -> None:
         engine.last_timestamp_ns, directory.trading_date if is_day_running else 0, "",
     )  # fmt: skip
     rows: Rows = defaultdict(list)
-    names = Names(directory)
+    names, orders = Names(directory), OrderWrites(stored_seq)
     if now.event_seq > stored_seq:  # Entries without events leave nothing out of a report.
         first_date = min(_first_missing_date(store, before), directory.trading_date)
         gap = now.log_index, first_date, directory.trading_date, directory.history
         rows[once_into("gaps", len(gap))].append(gap)
         rows[NAME] = rows_of_snapshot(directory, now.log_index)
-        day = _carry_holdings(store, engine, names, now, stored_seq, rows)
-        carry_orders(store.db, engine, names, rows, stored_seq=stored_seq, day=day)
-    written = [*rows.items(), *names.rows(directory), Marks(engine).take_changes()]
+        day, day_seq = _carry_holdings(store, engine, names, now, stored_seq, rows)
+        changed = carry_orders(store.db, engine, names, rows, stored_seq=stored_seq, day=day)
+        orders.add(changed, day=day, day_seq=day_seq)
+    written = [*rows.items(), *orders.statements, *names.rows(directory)]
+    written.append(Marks(engine).take_changes())
     store.commit(before, now, written, snapshot=engine.snapshot())
 
 
@@ -60,8 +63,8 @@ def _first_missing_date(store: Store, before: Progress | None) -> int:
 
 def _carry_holdings(
     store: Store, engine: Engine, names: Names, now: Progress, stored_seq: int, rows: Rows
-) -> int:
-    """Write the days and the balances. Returns the number of the day that contains the gap."""
+) -> tuple[int, int]:
+    """Write the days and the balances. Returns the number and first event of the gap's day."""
     day: int
     day, running_date, first_seq = store.db.execute(_LAST_DAY).fetchone() or (1, 0, 1)
     (last_date,) = store.db.execute(_LAST_DATE).fetchone()
@@ -86,4 +89,4 @@ def _carry_holdings(
         rows[_DAY].append((day, running_date, first_seq, now.event_seq))
         rows[_DAY].append((day + 1, 0, now.event_seq + 1, _FOR_EVER))
     holdings.check(also_write=accounts)
-    return day
+    return day, first_seq

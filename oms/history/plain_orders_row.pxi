@@ -27,14 +27,14 @@ cdef class PlainOrder:
     cdef Instrument instrument
     cdef object first_seq, order_id, day, fee_account_id
     cdef tuple ref  # The key in `by_ref`: session_id and user_ref_num.
-    cdef str client_order_id, note, entry_explanation
+    cdef str client_order_id, note, entry_explanation, parties
     cdef uint64_t event_seq, entered_seq, queued_as
     cdef OrderTerms terms
     cdef uint64_t public_id  # The general path counts it among the terms.
     cdef int64_t price, order_qty, traded, canceled, leaves, value, fee
     cdef int64_t created_ns, entered_ns, updated_ns, elected_ns, place, last_place
     cdef uint32_t account_id, instrument_id
-    cdef uint8_t side, ord_type, time_in_force, status, reason, elected_type
+    cdef uint8_t side, ord_type, time_in_force, status, reason, elected_type, capacity
     cdef bint is_hidden, is_named, has_others_text, is_canceled, has_entry, has_end
     cdef Line entry, end
 
@@ -79,19 +79,22 @@ cdef class PlainOrder:
             | self.is_canceled << 25 | self.has_entry << 26 | self.has_end << 27
             | self.is_named << 28 | self.has_others_text << 29
             | <uint64_t> self.status << 32 | <uint64_t> self.reason << 40
-            | <uint64_t> self.elected_type << 48
+            | <uint64_t> self.elected_type << 48 | <uint64_t> self.capacity << 56
         )
         cdef dict known = kinds.of_plain_orders
         key = (
             codes, order_qty, price, self.instrument.price_factor, self.instrument.quantity_factor,
-            self.public_id, terms_key(&self.terms), self.elected_ns, self.note,
+            self.public_id, terms_key(&self.terms), self.elected_ns, self.note, self.parties,
         )
         kind = known.get(key)
         if kind is None:
             order = self.shared_state()
             order.price, order.order_qty = price, order_qty
             rest = write_standing((*self.instrument.scales, order))
-            kind = kinds.of_order(order, rest, has_entry=self.has_entry, has_end=self.has_end)
+            kind = kinds.of_order(
+                order, rest, (capacity_name(self.capacity), self.parties),
+                has_entry=self.has_entry, has_end=self.has_end,
+            )
             known[key] = kind
         return kind
 
@@ -121,6 +124,7 @@ cdef class PlainOrder:
             self.canceled * factor, 0, self.value, self.fee, self.fee_account_id, self.queued_as,
             <object> self.entered_seq if self.entered_seq else None, self.place, self.last_place,
             self.entry_row() if self.has_entry else None, self.end_row() if self.has_end else None,
+            capacity_name(self.capacity), self.parties,
         )
 
     cdef tuple entry_row(self):

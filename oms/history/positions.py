@@ -25,10 +25,21 @@ _DAYS: Final = """
 SELECT day, first_seq, min(last_seq, event_seq) FROM days, progress
 WHERE days.trading_date BETWEEN :from_date AND :to_date ORDER BY day
 """
+_DAYS_SINCE: Final = "SELECT day FROM days WHERE day >= :day"
 OF_ACCOUNTS: Final = "account_id IN (SELECT value FROM json_each(:accounts))"
+_SELECTED: Final = f":instrument_id IN (0, instrument_id) AND (:accounts IS NULL OR {OF_ACCOUNTS})"
 _SECOND_FILL: Final = """iif(pair, event_seq, (
   SELECT t.event_seq FROM fill_rows AS t WHERE t.match_id = fill_rows.match_id AND t.pair > 0
 ))"""
+_BUSTED_LATER: Final = f"""
+SELECT event_seq FROM fill_rows INDEXED BY busted_fills
+WHERE busted_seq BETWEEN :first AND :last_seq AND event_seq < :first AND event_seq > :after
+  AND {_SELECTED} ORDER BY 1
+"""
+_STILL_OPEN: Final = f"""
+SELECT first_seq FROM order_rows INDEXED BY live_orders
+WHERE open_e4 > 0 AND first_seq > :after AND first_seq < :first AND {_SELECTED} ORDER BY 1
+"""
 _TRADES: Final = f"""
 SELECT {_SECOND_FILL} FROM json_each(:keys) CROSS JOIN fill_rows ON event_seq = value
 """
@@ -48,6 +59,7 @@ class Search(NamedTuple):
     db: sqlite3.Connection
     query: str  # The report's query.
     # The fields of `Selection`, and `accounts`, which is a JSON array or None for all accounts.
+    # `last_day` is the number of the last selected day, and `last_seq` is that day's last event.
     values: dict[str, Value]
     after: Key  # It is empty for the first page.
     batch_rows: int
@@ -85,21 +97,34 @@ class Search(NamedTuple):
 
 
 def fills(search: Search) -> Found:
-    return search.rows(_keys(search, "fill", "event_seq"))
+    return search.rows(_fill_keys(search))
 
 
 def trades(search: Search) -> Found:
     """The key of a trade is its second fill. No other fill lies between its two fills."""
-    batches = search.batches(_keys(search, "fill", "event_seq"))
+    batches = search.batches(_fill_keys(search))
     return search.rows(key for batch in batches for (key,) in search.run(_TRADES, keys=batch))
 
 
 def orders(search: Search) -> Found:
-    return search.rows(chain(_earlier_orders(search), _keys(search, "order", "first_seq")))
+    return search.rows(order_keys(search))
+
+
+def order_keys(search: Search) -> Iterator[int]:
+    """The orders that were open or changed in the selected days. A key can be repeated."""
+    return chain(_earlier_orders(search), _keys(search, "order", "first_seq"))
 
 
 def market(search: Search) -> Found:
     return search.run(search.query, after_date=search.number(0), after_id=search.number(1))
+
+
+def _fill_keys(search: Search) -> Iterator[int]:
+    """A trade that was busted after its day had ended is listed again on the next day."""
+    if days := search.days():
+        busted = search.run(_BUSTED_LATER, first=days[0].first_seq, after=search.number(0))
+        yield from [event_seq for (event_seq,) in busted]
+        yield from _keys(search, "fill", "event_seq")
 
 
 def _keys(search: Search, noun: str, key: str) -> Iterator[int]:
@@ -129,7 +154,7 @@ def blocks(first_seq: int, last_seq: int) -> range:
 
 
 def _earlier_orders(search: Search) -> Iterable[int]:
-    """The orders that traded in the selected days, but were entered before them."""
+    """The orders from before the selected days that are still open, or have changed since then."""
     days, after = search.days(), search.number(0)
     if not days or after >= days[0].first_seq:
         return ()
@@ -142,8 +167,9 @@ def _earlier_orders(search: Search) -> Iterable[int]:
         conditions.append(OF_ACCOUNTS)
     where = " AND ".join(conditions)
     query = f"SELECT first_seq FROM overnight_rows {index} WHERE {where} ORDER BY 1"
-    search, first = (
-        search._replace(batch_rows=search.batch_rows // len(days) + 1),
-        days[0].first_seq,
-    )
-    return heapq.merge(*(search.keys(query, after, day=day.number, first=first) for day in days))
+    first = days[0].first_seq
+    still_open = [key for (key,) in search.run(_STILL_OPEN, after=after, first=first)]
+    since = [day for (day,) in search.run(_DAYS_SINCE, day=days[0].number)]
+    search = search._replace(batch_rows=search.batch_rows // len(since) + 1)
+    changed = (search.keys(query, after, day=day, first=first) for day in since)
+    return heapq.merge(still_open, *changed)

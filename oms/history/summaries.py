@@ -14,11 +14,6 @@ from oms.history.admin_words import AdminWords
 from oms.history.audit_trail import PLACES
 from oms.history.store import once_into
 
-_OVERNIGHT: Final = """
-INSERT OR IGNORE INTO overnight_rows SELECT f.day, f.first_seq, f.account_id, f.instrument_id
-FROM fill_rows AS f NOT INDEXED CROSS JOIN days AS d USING (day)
-WHERE f.event_seq > ? AND f.first_seq < d.first_seq
-"""
 # A sum that exceeds 64 bits becomes NULL. `sum()` would raise an error, and stop the writer.
 _IF_EXACT: Final = "iif(typeof({0}) = 'integer', {0}, NULL)"
 _SUM: Final = _IF_EXACT.format("sum({0} >> 32) * (1 << 32) + sum({0} & 0xFFFFFFFF)")
@@ -26,7 +21,8 @@ _ADD_TRADES: Final = f"""
 INSERT INTO market_rows SELECT trading_date, instrument_id, min(event_seq), max(event_seq),
   max(price_e4), min(price_e4), {_SUM.format("quantity_e4")}, {_SUM.format("value_e4")}, count(*)
 FROM fill_rows NOT INDEXED CROSS JOIN days USING (day)
-WHERE pair > 0 AND busted_seq IS NULL AND {{}} GROUP BY trading_date, instrument_id
+WHERE pair > 0 AND (busted_seq IS NULL OR busted_seq > days.last_seq) AND {{}}
+GROUP BY trading_date, instrument_id
 ON CONFLICT DO UPDATE SET close_seq = excluded.close_seq, trades = trades + excluded.trades,
   high_e4 = max(high_e4, excluded.high_e4), low_e4 = min(low_e4, excluded.low_e4),
   volume_e4 = {_IF_EXACT.format("volume_e4 + excluded.volume_e4")},
@@ -36,6 +32,10 @@ _REMOVE_DAY: Final = """
 DELETE FROM market_rows WHERE (trading_date, instrument_id) = (
   SELECT trading_date, instrument_id FROM fill_rows JOIN days USING (day) WHERE event_seq = ?
 ) RETURNING instrument_id, open_seq, close_seq
+"""
+_LIKE_FILL: Final = """
+(day, instrument_id) = (SELECT day, instrument_id FROM fill_rows WHERE event_seq = ?1)
+  AND event_seq BETWEEN days.first_seq AND days.last_seq
 """
 _COMMANDS: Final = """
 SELECT log_index, place, command, result, fields FROM admin WHERE log_index > ? ORDER BY 1, 2
@@ -51,7 +51,6 @@ def summarize(
     stale = [day for seq in busted_fills for day in db.execute(_REMOVE_DAY, (seq,))]
     db.executemany(_ADD_TRADES.format("instrument_id = ? AND event_seq BETWEEN ? AND ?"), stale)
     db.execute(_ADD_TRADES.format("event_seq > ?"), (after_seq,))
-    db.execute(_OVERNIGHT, (after_seq,))
     words = AdminWords(db)
     for log_index, place, command, result, text in db.execute(_COMMANDS, (after_index,)):
         fields = decode_fields(text)
@@ -60,3 +59,10 @@ def summarize(
                 db.execute(NAME, (*key, log_index, place, name))
         for nth, account_id in enumerate(words.accounts((log_index, place), command, fields)):
             db.execute(_ACCOUNT, (log_index * PLACES + place, nth, account_id))
+
+
+def recount_days(db: sqlite3.Connection, fills: Iterable[int]) -> None:
+    """Add up the trades of these fills' days and instruments again."""
+    for event_seq in fills:
+        db.execute(_REMOVE_DAY, (event_seq,)).fetchall()
+        db.execute(_ADD_TRADES.format(_LIKE_FILL), (event_seq,))

@@ -1,5 +1,6 @@
 """Reads the report `order` from any line on: the events of every order that has a given ID.
 
+Without an ID, the report has the selected days' events of all selected orders, order by order.
 Called by `reports.py`. The orders of a link are merged, so a line's key is the link's first order
 and the line's event. The lines are those of the view `order_events`, read in order from indexes.
 """
@@ -11,9 +12,9 @@ from itertools import compress, groupby
 from operator import itemgetter
 from typing import Final
 
-from oms.history import links
+from oms.history import as_of, links
 from oms.history.foreign_orders import IS_OWN
-from oms.history.positions import BLOCK_BITS, OF_ACCOUNTS, Found, Search, blocks
+from oms.history.positions import BLOCK_BITS, OF_ACCOUNTS, Found, Search, blocks, order_keys
 
 _MAY_READ: Final = f"(:readable = 0 OR {OF_ACCOUNTS} AND {IS_OWN.format('o')})"
 _BY_NUMBER: Final = f"""
@@ -24,10 +25,15 @@ SELECT first_seq FROM (
   UNION SELECT first_seq FROM event_rows WHERE order_id = :order_id AND what = 'GAP'
 ) CROSS JOIN order_rows AS o USING (first_seq) WHERE {_MAY_READ} ORDER BY 1
 """
+_HAS_NAME: Final = f"""
+first_seq >> {BLOCK_BITS} = :block AND client_order_id = :client_order_id
+  AND client_order_id <> '' AND first_seq >= :first
+"""
 _BY_NAME: Final = f"""
-SELECT first_seq FROM order_rows AS o INDEXED BY order_names
-WHERE first_seq >> {BLOCK_BITS} = :block AND client_order_id = :client_order_id
-  AND client_order_id <> '' AND first_seq >= :first AND {_MAY_READ} ORDER BY 1
+SELECT first_seq FROM (
+  SELECT first_seq FROM order_rows INDEXED BY order_names WHERE {_HAS_NAME}
+  UNION SELECT first_seq FROM former_id_rows INDEXED BY former_names WHERE {_HAS_NAME}
+) CROSS JOIN order_rows AS o USING (first_seq) WHERE {_MAY_READ} ORDER BY 1
 """
 # The last event of a readable order, whether it has fills, and which of `_SOURCES` have lines.
 _CONTENTS: Final = f"""
@@ -37,16 +43,19 @@ SELECT last_seq, filled_e4 OR value_e4, has_entry,
 FROM order_rows AS o CROSS JOIN kinds USING (kind) WHERE first_seq = :order AND {_MAY_READ}
 """
 # The report's columns. The source of the lines is joined to the order `o`, whose kind is `k`.
-_LINES: Final = """
-SELECT e.time_ns, {what}, {reason}, iif({is_asked_for}, s.user_name, ''), a.account, i.symbol,
-  k.side, {price}, {quantity}, {open}, {order_id}, e.log_index, {seq}, {explanation},
-  link_id(k.standing, o.order_id), link_role(k.standing), :link, {seq}
+_LINES: Final = f"""
+SELECT e.time_ns, {{what}}, {{reason}}, iif({{is_asked_for}}, s.user_name, ''), a.account, i.symbol,
+  k.side, {{price}}, {{quantity}}, {{open}}, {{order_id}}, e.log_index, {{seq}}, {{explanation}},
+  link_id(k.standing, o.order_id), link_role(k.standing), {as_of.id_at("client_order_id", "{seq}")},
+  s.user_name, {as_of.PARTICIPANT}, {as_of.CAPACITY}, {as_of.parties_at("{seq}")},
+  :link, {{seq}}
 FROM order_rows AS o CROSS JOIN kinds AS k ON k.kind = o.kind
   LEFT JOIN accounts AS a ON a.account_id = o.account_id
   LEFT JOIN instruments AS i ON i.instrument_id = o.instrument_id
-  LEFT JOIN sessions AS s ON s.session_id = o.session_id
-  {source} LEFT JOIN entries AS e ON e.event_seq = {entry_seq}
-WHERE o.first_seq = :order AND {seq} > :after AND {condition} ORDER BY {seq}
+  {{source}} LEFT JOIN entries AS e ON e.event_seq = {{entry_seq}}
+  LEFT JOIN sessions AS s ON s.session_id = {as_of.session_at("{seq}")}
+WHERE o.first_seq = :order AND {{seq}} > :after AND {{seq}} <= :last_seq AND {{condition}}
+ORDER BY {{seq}}
 """
 _ORDERED: Final = "o.filled_e4 + o.canceled_e4 + o.open_e4"
 _ENTRY: Final = _LINES.format(
@@ -59,9 +68,16 @@ _END: Final = _LINES.format(
     quantity="o.canceled_e4", open=0, order_id="o.order_id", seq="o.last_seq", explanation="''",
     source="", entry_seq="o.last_seq - o.last_place", condition="k.has_end",
 )  # fmt: skip
+# An order has a limit or not as it had at the end of the event's day.
+_HAD_LIMIT: Final = """coalesce((
+  SELECT price_e4 IS NOT NULL FROM former_order_rows
+  WHERE first_seq = :order AND changed_day >
+    (SELECT max(day) FROM days WHERE first_seq <= v.event_seq)
+  ORDER BY changed_day LIMIT 1
+), o.price_e4 IS NOT NULL)"""
 _OTHERS: Final = _LINES.format(
     what="v.what", reason="v.reason", is_asked_for="v.is_asked_for",
-    price="iif(o.price_e4 IS NULL, NULL, v.price_e4)", quantity="v.quantity_e4", open="v.open_e4",
+    price=f"iif({_HAD_LIMIT}, v.price_e4, NULL)", quantity="v.quantity_e4", open="v.open_e4",
     order_id="v.order_id", seq="v.event_seq", explanation="v.explanation",
     source="CROSS JOIN event_rows AS v ON v.first_seq = :order", entry_seq="v.event_seq - v.place",
     condition="v.what <> 'TRADE_BUSTED'",
@@ -93,9 +109,24 @@ _BUSTS: Final = _LINES.format(
     condition="f.first_seq + 0 = :order",  # This is the expression in the index.
 )  # fmt: skip
 _SOURCES: Final = (_ENTRY, _OTHERS, _END, _BUSTS)
+_FOR_EVER: Final = (1 << 63) - 1
 
 
 def read(search: Search) -> Found:
+    if search.values["order_id"] or search.values["client_order_id"]:
+        return _history(search._replace(values=search.values | {"last_seq": _FOR_EVER}))
+    return _events_of_days(search)
+
+
+def _events_of_days(search: Search) -> Found:
+    """A line's key is its own order and its event."""
+    days = search.days()
+    for order, _ in groupby(order_keys(search._replace(after=(search.number(0) - 1,)))):
+        after = max(days[0].first_seq - 1, search.number(1) if order == search.number(0) else 0)
+        yield from heapq.merge(*_sources(search, order, order, after), key=itemgetter(-1))
+
+
+def _history(search: Search) -> Found:
     found = (links.orders_of_link(search.db, first_seq) for first_seq in _named_orders(search))
     for orders, _ in groupby(found):
         link = orders[0]

@@ -4,7 +4,6 @@ Called by `described.py`. The tables keep the engine's amounts, because `oms rep
 them with the engine. Memory grows with the number of orders that have a fill.
 """
 
-import sqlite3
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from decimal import Decimal, localcontext
@@ -27,10 +26,10 @@ from oms.history.reports import FILLS, MARKET, ORDERS, STATEMENT, TRADES, Report
 _FILLS: Final = """
 SELECT f.event_seq, f.match_id, d.trading_date, i.symbol, f.first_seq,
   iif(k.side = 'BUY', f.quantity_e4, -f.quantity_e4), f.price_e4, f.fee_e4,
-  k.liquidity IN ('ADDED', 'HIDDEN'), f.busted_seq IS NOT NULL
+  k.liquidity IN ('ADDED', 'HIDDEN'), coalesce(f.busted_seq <= :last_seq, 0)
 FROM fill_rows AS f CROSS JOIN kinds AS k USING (kind) CROSS JOIN days AS d USING (day)
   CROSS JOIN instruments AS i USING (instrument_id) CROSS JOIN accounts AS a USING (account_id)
-WHERE ? IN ('', a.account) ORDER BY f.event_seq
+WHERE :account IN ('', a.account) AND f.event_seq <= :last_seq ORDER BY f.event_seq
 """
 _ACCOUNT: Final = "SELECT account FROM accounts WHERE account_id = :account_id"
 _PAYMENT: Final = f"""
@@ -61,7 +60,7 @@ def valued_rows(
 ) -> Found:
     """The money of `found` must have `contracts.decimals` places. Raises: InvalidArgument."""
     with localcontext(CONTEXT):
-        change = _change_for(report, search, _Trading(search.db, contracts, units))
+        change = _change_for(report, search, _Trading(search, contracts, units))
     for values in found:
         row, key = dict(zip(report.columns, values, strict=False)), values[len(report.columns) :]
         if row.get("currency") == "":
@@ -92,8 +91,8 @@ def _number(row: _Row, column: str) -> int:
 class _Trading:
     """The reports of fills and of their sums. Each method takes a row and its key."""
 
-    def __init__(self, db: sqlite3.Connection, contracts: Contracts, units: StoredUnits) -> None:
-        self._db, self.contracts, self.units = db, contracts, units
+    def __init__(self, search: Search, contracts: Contracts, units: StoredUnits) -> None:
+        self._search, self.contracts, self.units = search, contracts, units
         self.own = list(self._stored(ACCOUNT))
         self.fees: dict[Value, int] = {}  # by event
         self._order_fees = defaultdict[Value, int](int)
@@ -102,7 +101,7 @@ class _Trading:
             self._order_fees[one.fill.order] += contracts.in_units(fee)
 
     def _stored(self, account: str = "") -> Iterator[_Stored]:
-        for event_seq, match_id, date, *values in self._db.execute(_FILLS, (account,)):
+        for event_seq, match_id, date, *values in self._search.run(_FILLS, account=account):
             symbol, order, quantity, price, fee, is_passive, is_busted = values
             fill = Fill(
                 symbol, order, quantity * self.units.quantity, price * self.units.price,

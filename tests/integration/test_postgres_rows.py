@@ -30,7 +30,14 @@ from oms.messages.enums import EventKind, Phase, Side
 from oms.messages.event_records import unpack_event
 from tests.properties.test_history_gaps import log_without, store_random_log, update
 from tests.support import postgres
-from tests.support.exported import assert_equals_reports, export, oms, report, stored
+from tests.support.exported import (
+    assert_equals_reports,
+    export,
+    exported_fills,
+    oms,
+    report,
+    stored,
+)
 from tests.support.page_examples import DOCS
 from tests.support.postgres import query
 from tests.support.seeds import seed_of_this_run
@@ -179,11 +186,12 @@ def test_a_bust_a_split_and_a_deposit_between_days(dsn, log, monkeypatch):
 def test_a_fill_has_the_ids_of_its_time(dsn, log, terms):
     ref = log.order("EAST", BUY, 200, "10.00", name="FIRST", **terms)
     log.order("STH", SELL, 2, "10.00")
-    (before,) = report("fills", "--account", "EAST", *log.store())
+    (before,) = exported_fills("--account", "EAST", *log.store())
     log.replace("EAST", ref, 300, "10.01")
     log.order("STH", SELL, 3, "10.01")
-    changed, after = report("fills", "--account", "EAST", *log.store())
-    assert changed["client_order_id"] != "FIRST"
+    unchanged, after = exported_fills("--account", "EAST", *log.store())
+    assert unchanged == before
+    assert (before["client_order_id"], after["client_order_id"]) == ("FIRST", "")
     export(dsn, *log.store())
     assert stored(dsn, before, "fills WHERE account = 'EAST' ORDER BY event_seq") == [before, after]
 

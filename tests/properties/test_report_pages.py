@@ -15,24 +15,35 @@ from tests.support.seeds import seed_of_this_run
 
 DAYS = "trading_date BETWEEN :from_date AND :to_date"
 MARKET = f"{DAYS} AND :instrument_id IN (0, instrument_id)"
-OWN = f"{MARKET} AND is_selected(account_id)"
+WHOSE = ":instrument_id IN (0, instrument_id) AND is_selected(account_id)"
+FIRST = f"(SELECT min(first_seq) FROM days WHERE {DAYS})"
+LAST = f"(SELECT max(last_seq) FROM days WHERE {DAYS})"
+TRADED = f"""({DAYS} OR busted_seq BETWEEN {FIRST} AND {LAST})
+  AND :instrument_id IN (0, instrument_id)"""
+OWN = f"{TRADED} AND is_selected(account_id)"
+# The view omits every busted trade, but a finished day keeps those that were busted afterwards.
+KEPT, KEPT_THAT_DAY = "t.busted_seq IS NULL", "(t.busted_seq IS NULL OR t.busted_seq > d.last_seq)"
 # By report: the columns that are compared, and the query for their values.
 MODELS = {
     "fills": ("match_id side", f"match_id, side FROM executions WHERE {OWN} ORDER BY event_seq"),
     "trades": (
         "match_id",
         f"""match_id FROM trades
-        WHERE {MARKET} AND (is_selected(buyer_id) OR is_selected(seller_id)) ORDER BY 1""",
+        WHERE {TRADED} AND (is_selected(buyer_id) OR is_selected(seller_id)) ORDER BY 1""",
     ),
     "orders": (
         "entered order_id",
-        f"""entered_ns, order_id FROM orders
-        WHERE ({OWN} OR first_seq IN (SELECT first_seq FROM executions WHERE {OWN}))
+        f"""entered_ns, (
+          SELECT order_id FROM order_events AS v WHERE v.first_seq = o.first_seq
+            AND event_seq <= {LAST} AND what IN ('ACCEPTED', 'REJECTED', 'REPLACED')
+          ORDER BY event_seq DESC LIMIT 1
+        ) FROM order_rows AS o JOIN (SELECT first_seq, entered_ns FROM orders) USING (first_seq)
+        WHERE {WHOSE} AND first_seq <= {LAST} AND (open_e4 > 0 OR last_seq >= {FIRST})
           AND (:is_auditor OR first_seq NOT IN foreign_orders) ORDER BY first_seq""",
     ),
     "market": (
         "open high low close volume value trades",
-        f"""open_e4, high_e4, low_e4, close_e4, volume_e4, value_e4, trades FROM bars
+        f"""open_e4, high_e4, low_e4, close_e4, volume_e4, value_e4, trades FROM day_bars
         WHERE length = 'day' AND {MARKET} ORDER BY trading_date, instrument_id""",
     ),
 }
@@ -73,6 +84,8 @@ def test_pages_agree_with_the_views(number: int, tmp_path: Path) -> None:
     with closing(Store(tmp_path / "tables")) as store:
         store_random_log(store, str(dice.random()))
         db = store.db
+        (bars,) = db.execute("SELECT sql FROM sqlite_schema WHERE name = 'bars'").fetchone()
+        db.execute(bars.replace("VIEW bars", "TEMP VIEW day_bars").replace(KEPT, KEPT_THAT_DAY))
         dates = [
             1,
             1 << 32,

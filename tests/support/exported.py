@@ -13,6 +13,7 @@ _EXPRESSIONS = {
     "user": "user_name",
     "busted": "CASE WHEN busted THEN 'BUSTED' ELSE '' END",
 }
+_NOT_EXPORTED = ("participant", "capacity", "parties")
 _CASH = (
     "trading_date",
     "time",
@@ -50,8 +51,14 @@ def stored(dsn, columns, source):
     return [dict(zip(columns, map(_text, row), strict=True)) for row in rows]
 
 
+def exported_fills(*options):
+    """The rows of the report `fills`, with the columns that the export has."""
+    rows = report("fills", *options)
+    return [{name: row[name] for name in row if name not in _NOT_EXPORTED} for row in rows]
+
+
 def assert_equals_reports(dsn, accounts, *place):
-    fills = report("fills", *place)
+    fills = exported_fills(*place)
     assert stored(dsn, fills[0], "fills ORDER BY event_seq") == fills
     for account in accounts:
         statement = report("statement", "--account", account, *place)

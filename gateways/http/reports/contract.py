@@ -57,7 +57,11 @@ _FILTERS: Final = {
     "account": _optional("account", _text("Include only this account.", 32)),
     "symbol": _optional("symbol", _text("Include only this instrument.", 32)),
 }
-_ORDER: Final = ("order", _text("The order ID or the client order ID.", 64, "1"), msgspec.NODEFAULT)
+_ORDER: Final = _optional("order", _text(
+    "Any order ID or client order ID that the order has had. It cannot be combined with a date"
+    " or `symbol`. Without it, `symbol` is required.",
+    64, "1",
+))  # fmt: skip
 
 
 class PageWanted(NoParameters, frozen=True, kw_only=True):
@@ -97,7 +101,8 @@ class Reports(msgspec.Struct, frozen=True):
 
 def selecting_fields(report: Report) -> list[Field]:
     """The parameters that select the rows of a report."""
-    return [_ORDER] if report is TICKET else [*_DATES, *map(_FILTERS.__getitem__, report.filters)]
+    fields = [*_DATES, *map(_FILTERS.__getitem__, report.filters)]
+    return [_ORDER, *fields] if report is TICKET else fields
 
 
 def parameters_type(name: str, report: Report) -> type[PageWanted]:

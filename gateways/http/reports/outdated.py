@@ -9,7 +9,7 @@ from datetime import date, timedelta
 from typing import NamedTuple
 
 from oms.history.gaps import MissingDays
-from oms.history.reports import ORDERS, PROCESSES, STATEMENT, Report, default_date
+from oms.history.reports import ADMIN, PROCESSES, TICKET, Report, default_date
 
 
 class Present(NamedTuple):
@@ -33,12 +33,10 @@ def unstored_days(
         return []
     first, last = default_date(db, report), present.utc_date
     if report is not PROCESSES:
-        # Between two trading days, commands such as a bust still change the other reports.
-        if first and not open_date and report is STATEMENT:
+        # A finished day does not change, but two reports can extend beyond the last day.
+        if first and not open_date and (report not in (ADMIN, TICKET) or 0 < to_date <= first):
             first = _day_after(first)
         last = present.trading_date or max(first, last)
-    if report is ORDERS:  # It shows the present state of an earlier day's orders.
-        to_date = 0
     return [MissingDays(first, last)] if first <= min(to_date or last, last) else []
 
 

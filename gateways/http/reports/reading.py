@@ -28,7 +28,7 @@ from oms.history.gaps import MissingDays, history_of
 from oms.history.pages import Page
 from oms.history.reports import Report, Selection
 from oms.history.safe_text import date_text, inert
-from oms.history.store import LAYOUT
+from oms.history.store import LAYOUT, has_older_writer
 from oms.messages.views import Directory
 
 READERS_MAX: Final = 2  # The loop's other threads stay free for the lookups of order requests.
@@ -115,7 +115,7 @@ def _read_page(db: sqlite3.Connection, directory: Directory, request: PageReques
     first, last = reports.period(db, report, dates.from_date, dates.to_date)
     if first > last:
         raise wrong_field("from", f"must not be later than to, which is {date_text(last)}")
-    wanted = wanted._replace(from_date=first, to_date=last)
+    wanted = wanted._replace(from_date=first, to_date=last, is_open_ended=not wanted.to_date)
     page = Page(db, report, wanted, () if cursor is None else cursor.key, request.limit)
     lines = _csv_lines(report, page) if request.is_csv else json_objects(report, page)
     following = None if page.next is None else Cursor(request.mark, first, last, page.next).text()
@@ -142,7 +142,7 @@ def _position(db: sqlite3.Connection, directory: Directory) -> tuple[int, int]:
     """
     rebuild = "the operator can rebuild it with `oms report rebuild`"
     (layout,) = db.execute("PRAGMA user_version").fetchone()
-    if layout not in (0, LAYOUT):
+    if layout and (layout != LAYOUT or has_older_writer(db)):
         raise Refusal(
             "UNAVAILABLE",
             "another release wrote the reporting database; the operator must complete the upgrade"

@@ -83,7 +83,7 @@ def _route(name: str, report: Report, reader: Reader) -> Route:
         page = await _read_page(call, reader, request)
         if page.missing and not call.expect(contract.PageWanted).partial:
             raise _incomplete(call, page)
-        if report is TICKET and not page.row_count and request.cursor is None:
+        if request.wanted.names_order and not page.row_count and request.cursor is None:
             order = request.wanted.client_order_id
             text = f"order {order!r} does not exist, or the user may not read it"
             gaps = [days.sentence() for days in page.missing]
@@ -130,7 +130,7 @@ async def _read_page(call: Call, reader: Reader, request: PageRequest) -> PageRe
 
 async def _require_stored_days(call: Call, report: Report, wanted: Selection) -> None:
     """Reject a request for trading days that no process will add to the database."""
-    if report is TICKET or report is PROCESSES or not (wanted.from_date or wanted.to_date):
+    if wanted.names_order or report is PROCESSES or not (wanted.from_date or wanted.to_date):
         return
     past_days, today = call.venue.past_days, call.venue.trading_date
     date = min(wanted.to_date or today, today)
@@ -144,8 +144,12 @@ def _page_request(call: Call, name: str, report: Report) -> PageRequest:
     asked, asker, names = call.expect(contract.PageWanted), call.asker, call.venue.names
     is_csv = asked.format == "csv" if asked.format else _prefers_csv(call.headers.get(b"accept"))
     given: dict[str, str | None] = msgspec.structs.asdict(asked)
-    if report is TICKET:
-        wanted = order_selection(given["order"] or "")
+    if order := given.get("order"):
+        if others := [one for one in ("date", "from", "to", "symbol") if given[one]]:
+            raise wrong_field(others[0], "cannot be combined with order")
+        wanted = order_selection(order)
+    elif report is TICKET and not given["symbol"]:
+        raise wrong_field("order", "is required, unless symbol is given")
     else:
         account_id = _account_id(call, given.get("account"), is_required=report is STATEMENT)
         instrument_id = call.venue.instrument_id(given.get("symbol"))

@@ -13,7 +13,8 @@ from typing import Final
 from oms.cli.progress import progress
 from oms.cli.report.source import VenueLog
 from oms.history.keeper_presence import is_kept
-from oms.history.store import LAYOUT, Store, layout_of
+from oms.history.older_rows import awaits_replay
+from oms.history.store import LAYOUT, Store, is_older, layout_of
 
 STUCK_S: Final = 3.0  # `history` commits the balances about once a second.
 _POLL_S: Final = 0.02
@@ -21,13 +22,15 @@ _POLL_S: Final = 0.02
 
 def kept_tables(data: Path, path: Path) -> Store | None:
     """Return the database with everything that the venue has applied. Raises: SettingsError."""
-    if not is_kept(path.parent) or layout_of(path) != LAYOUT:
+    if not is_kept(path.parent) or layout_of(path) != LAYOUT or is_older(path):
         return None
     with contextlib.closing(VenueLog(data)) as log, contextlib.ExitStack() as unless_returned:
         wanted = log.leader_index()
         if wanted is None:
             return None
         store = unless_returned.enter_context(contextlib.closing(Store(path, is_read_only=True)))
+        if awaits_replay(store.db):
+            return None
         reached = store.progress() if _awaits(store, wanted) else None
         if reached is None or not log.confirms(reached.log_index, reached.digest):
             return None

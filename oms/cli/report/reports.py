@@ -35,9 +35,8 @@ from oms.cli.texts import say
 from oms.errors import StorageError
 from oms.history.cells import Value
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
-from oms.history.described import changes_rows, described, stored_description
+from oms.history.described import described, stored_description
 from oms.history.gaps import missing_days
-from oms.history.log_files import LogFile
 from oms.history.reports import REPORTS, Report, missing, order_selection, rows
 from oms.history.safe_text import date_text
 from oms.history.store import DamagedStateError, Store, is_older
@@ -115,24 +114,36 @@ def _add(name: str, *lacks: str) -> None:
 
 
 for _name in REPORTS:
-    if _name != "order":  # It has an argument instead of filters.
+    if _name != "order":  # It also has an argument.
         _add(_name, *(("file",) if _name == "processes" else ()))
 
 
 @app.command(cls=ReportCommand)
 def order(
-    name: Annotated[str, typer.Argument(help="The order ID or the client order ID.")],
-    data: Data = None, store: Where = None, file: File = None, form: Form = None,
+    name: Annotated[
+        str | None, typer.Argument(help="Any order ID or client order ID that the order has had.")
+    ] = None,
+    data: Data = None, store: Where = None, file: File = None, date: Day = None,
+    from_: From = None, to: To = None, symbol: Symbol = None, form: Form = None,
     out: Out = None, *, partial: Partial = False,
 ) -> None:  # fmt: skip
-    """Show the complete history of one order.
+    """Show the complete history of one order, or the order events of an instrument's day.
 
     The history of a linked order includes the other orders of its link. A rejected order has no
-    order ID, so specify its client order ID.
+    order ID, so specify its client order ID. With --symbol instead of an ID, the report lists the
+    day's events of all orders in that instrument, order by order.
 
     Example: oms report order 4711
     """
-    _write_report("order", Asked(data, store, file, form=form, out=out, partial=partial), name)
+    if name and (date or from_ or to or symbol):
+        raise wrong(
+            "an order's ID cannot be combined with a date or --symbol",
+            "omit the ID to list the events of all selected orders",
+        )
+    if not name and not symbol:
+        raise wrong("an order's ID or --symbol is required", "add one of them")
+    asked = Asked(data, store, file, date, from_, to, None, symbol, form, out, partial)
+    _write_report("order", asked, name or "")
 
 
 @app.command(cls=ReportCommand)
@@ -167,13 +178,13 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
     places = ReportPaths(asked.data, asked.store, asked.file, asked.partial)
     filters = Filters(asked.date, asked.from_, asked.to, asked.account, asked.symbol)
     if name in EXPORTED and form == "parquet" and asked.out and asked.file and not asked.store:
-        from oms.cli.report.export import export_parquet
+        from oms.cli.report.export import NeedsTablesError, export_parquet
 
-        if changes_rows(LogFile(asked.file).header.description):  # That requires the tables.
-            with tempfile.TemporaryDirectory(prefix="quorate-report-") as directory:
-                _write_report(name, asked._replace(store=Path(directory)))
-        else:
+        with contextlib.suppress(NeedsTablesError):
             export_parquet(name, asked.file, filters, asked.out)
+            return
+        with tempfile.TemporaryDirectory(prefix="quorate-report-") as directory:
+            _write_report(name, asked._replace(store=Path(directory)))
         return
     with output(asked.out) as file, _open_tables(places, name) as store:
         if places.data is None and places.file is None:
@@ -202,11 +213,11 @@ def _selected_rows(
         refuse_scaled(description)
     report = described(REPORTS[name], description)
     catalog = catalog_of(db, REPORTS[name])
-    wanted = order_selection(order) if name == "order" else selection(catalog, name, filters)
+    wanted = order_selection(order) if order else selection(catalog, name, filters)
     require_days(missing(db, REPORTS[name], wanted), is_partial=is_partial)
     with contextlib.closing(rows(db, report, wanted)) as found:
         first = next(found, None)
-        if first is None and name == "order":
+        if first is None and order:
             raise wrong(f"there is no order {order}", "list the orders with `oms report orders`")
         if first is None:
             say(f"{name}: no rows{period_note(wanted, covered_dates(db))}")

@@ -55,7 +55,7 @@ def selection(catalog: Catalog, name: str, filters: Filters) -> Selection:
         known = there_are(list(catalog.accounts.values()), "")
         raise wrong("a statement requires an account", f"add --account NAME; {known}")
     instrument_id = _id_of("instrument", filters.symbol, catalog.symbols)
-    return Selection(first, last, account_id, instrument_id)
+    return Selection(first, last, account_id, instrument_id, is_open_ended=not end)
 
 
 def _id_of(kind: str, name: str | None, names: dict[int, str]) -> int:

@@ -1,9 +1,10 @@
 """Selects the rows of a report from a log's orders and fills, and converts them to its columns.
 
-Each report here has the values and the row order of its query in `reports.py`.
+Each report here has the values and the row order of its query in `reports.py`, provided that the
+log has no later changes (`History.is_later_than`).
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 import numpy as np
@@ -21,7 +22,7 @@ from oms.history.export.arrays import (
     times,
 )
 from oms.history.export.reading import History, OnProgress
-from oms.history.export.rows import CODES, FILL, FROM_ORDER, JOINED_FILL, REASONS
+from oms.history.export.rows import CODES, FILL, REASONS
 from oms.history.export.spill import Rows, Spill
 from oms.history.reports import REPORTS, Selection
 from oms.messages import words
@@ -62,7 +63,13 @@ class Columns:
         self._is_wanted_day = (wanted.from_date <= by_day) & (by_day <= wanted.to_date)
         self._accounts, self._users = Lookup(history.accounts), Lookup(history.users)
         self._symbols, self._currencies = Lookup(history.symbols), Lookup(history.currencies)
-        self._busted_fills = np.array(history.busted_fills, np.int64)
+        self._participants, self._texts = Lookup(history.participants), Lookup(history.texts)
+        busts = history.busted_fills
+        self._busted_fills = np.array(list(busts), np.int64)
+        self._busted_now = self._busted_fills[self._is_wanted_day[list(busts.values())]]
+        # An earlier order is listed if it is open, or has an event after this one.
+        self._days = history.days(wanted)
+        self._before_seq = [0, *history.end_seqs][self._days[0]] if self._days else 0
 
     def of_report(self, name: str) -> Iterator[list[pa.Array]]:
         """Yield the columns of `fills`, `trades` or `orders`, for some rows at a time."""
@@ -72,17 +79,14 @@ class Columns:
 
     # ---- selecting and joining
 
-    def _is_wanted(self, rows: Rows) -> Mask:
-        is_wanted = self._is_wanted_in_market(rows)
-        if self._wanted.account_id:
-            is_wanted &= rows["account_id"] == self._wanted.account_id
-        return is_wanted
-
-    def _is_wanted_in_market(self, rows: Rows) -> Mask:
-        is_wanted: Mask = self._is_wanted_day[rows["day"]]
+    def _is_selected(self, rows: Rows, account_id: int) -> Mask:
+        """Whether the rows have the wanted instrument, and this account unless it is 0."""
+        is_selected = np.ones(len(rows), bool)
+        if account_id:
+            is_selected &= rows["account_id"] == account_id
         if self._wanted.instrument_id:
-            is_wanted &= rows["instrument_id"] == self._wanted.instrument_id
-        return is_wanted
+            is_selected &= rows["instrument_id"] == self._wanted.instrument_id
+        return is_selected
 
     def _blocks(self, spill: Spill) -> Iterator[int]:
         """The blocks of the step that writes the report, which takes most of the time."""
@@ -91,27 +95,14 @@ class Columns:
             yield block
             self._on_progress(done, len(blocks))
 
-    def _fills_by_order(self, is_wanted: Callable[[Rows], Mask]) -> Spill:
-        """The wanted fills, in the same blocks as their orders."""
-        spill = self._history.new_spill(FILL, "first_seq")
+    def _sorted_fills(self, account_id: int, key: str) -> Iterator[Rows]:
+        """The wanted fills, sorted by `key` and by event."""
+        spill = self._history.new_spill(FILL, key)
         for block in self._history.fills.blocks:
             fills = self._history.fills.read(block)
-            spill.add(fills.compress(is_wanted(fills)))
-        return spill
-
-    def _joined_fills(self, is_wanted: Callable[[Rows], Mask], key: str) -> Iterator[Rows]:
-        """The wanted fills with the final IDs of their orders, sorted by `key` and by event."""
-        by_order, spill = self._fills_by_order(is_wanted), self._history.new_spill(JOINED_FILL, key)
-        for block in by_order.blocks:
-            fills, orders = by_order.read(block), self._history.orders.read(block)
-            valid = _valid_rows(orders)
-            owners = valid[np.searchsorted(orders["first_seq"][valid], fills["first_seq"])]
-            joined = np.zeros(len(fills), JOINED_FILL)
-            for name in FILL.names or ():
-                joined[name] = fills[name]
-            for name in FROM_ORDER:
-                joined[name] = orders[name][owners]
-            spill.add(joined)
+            is_wanted = self._is_wanted_day[fills["day"]]
+            is_wanted |= np.isin(fills["event_seq"], self._busted_now)
+            spill.add(fills.compress(is_wanted & self._is_selected(fills, account_id)))
         for block in self._blocks(spill):
             fills = spill.read(block)
             yield fills.take(np.lexsort((fills["event_seq"], fills[key])))
@@ -119,8 +110,8 @@ class Columns:
     # ---- the reports
 
     def _fills(self) -> Iterator[Batch]:
-        for fills in self._joined_fills(self._is_wanted, "event_seq"):
-            yield self._trade_columns(fills) | {
+        for fills in self._sorted_fills(self._wanted.account_id, "event_seq"):
+            yield self._trade_columns(fills) | self._party_columns(fills) | {
                 "account": self._accounts(fills["account_id"]),
                 "user": self._users(fills["session_id"]),
                 "side": _SIDES(fills["side"]),
@@ -128,10 +119,10 @@ class Columns:
                 "liquidity": _LIQUIDITIES(fills["liquidity"]),
                 "order_id": numbers(fills["order_id"]),
                 "client_order_id": texts(fills["client_order_id"]),
-            }
+            }  # fmt: skip
 
     def _trades(self) -> Iterator[Batch]:
-        for fills in self._joined_fills(self._is_wanted_in_market, "match_id"):
+        for fills in self._sorted_fills(0, "match_id"):
             seconds = np.flatnonzero(np.diff(fills["match_id"]) == 0) + 1
             accounts, order_ids = fills["account_id"], fills["order_id"]
             if account_id := self._wanted.account_id:
@@ -162,13 +153,20 @@ class Columns:
             "busted": _BUSTED(np.isin(fills["event_seq"], self._busted_fills)),
         }
 
+    def _party_columns(self, rows: Rows) -> Batch:
+        return {
+            "participant": self._participants(rows["account_id"]),
+            "capacity": self._texts(rows["capacity"]),
+            "parties": self._texts(rows["parties"]),
+        }
+
     def _orders(self) -> Iterator[Batch]:
-        fills = self._fills_by_order(self._is_wanted)
+        if not self._days:
+            return
         for block in self._blocks(self._history.orders):
             orders = self._history.orders.read(block)
-            is_wanted = self._is_wanted(orders)
-            if not is_wanted.all():  # An order of an earlier day is listed if it has traded.
-                is_wanted |= np.isin(orders["first_seq"], fills.read(block)["first_seq"])
+            is_wanted = (orders["open"] > 0) | (orders["last_seq"] > self._before_seq)
+            is_wanted &= self._is_selected(orders, self._wanted.account_id)
             valid = _valid_rows(orders)
             if len(chosen := valid[is_wanted[valid]]):
                 yield self._order_columns(orders.take(chosen))
@@ -182,7 +180,7 @@ class Columns:
         )  # fmt: skip
         is_trailing = np.isin(orders["ord_type"], _TRAILING)
         entry_stop_price = np.where(entry_stop_price, entry_stop_price, stop_price)
-        return {
+        return self._party_columns(orders) | {
             "trading_date": dates(self._history.dates, orders["day"]),
             "entered": times(orders["entered_ns"]),
             "changed": times(orders["changed_ns"]),

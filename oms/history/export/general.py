@@ -1,7 +1,7 @@
 """Applies the events of unusual orders one by one, with the code that the database uses.
 
-These are rejected, linked, pegged, stop and iceberg orders, and those that are restated or have a
-busted trade. An ordinary order moves here in the piece that has its first unusual event.
+These are rejected, linked, pegged, stop and iceberg orders, and those that are restated, or have
+parties or a busted trade. An ordinary order moves here in the piece with its first unusual event.
 """
 
 from collections.abc import Iterable
@@ -11,13 +11,14 @@ import numpy as np
 
 from oms.bounds import EVENT_BYTES
 from oms.history.export.pieces import Piece
-from oms.history.export.rows import ORDER, record_of, row_of
+from oms.history.export.rows import FROM_ORDER, ORDER, Texts, identity_of, record_of, row_of
 from oms.history.export.spill import Rows
 from oms.history.names import NO_SCALES
 from oms.history.order_rows import OrderRow, OrderRows, bust
 from oms.messages import words
 from oms.messages.enums import EventKind
 from oms.messages.event_records import pick
+from oms.messages.order import EXECUTED
 
 _HEAD: Final = pick("kind", "event_seq", "instrument_id")
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
@@ -26,7 +27,10 @@ _REJECTED: Final = int(EventKind.ORDER_REJECTED)
 class GeneralOrders:
     """The unusual orders that are live."""
 
-    def __init__(self) -> None:
+    def __init__(self, texts: Texts) -> None:
+        self._texts = texts
+        # The fields of FROM_ORDER for the last piece's fills, by their event_seq.
+        self._identities: dict[int, tuple[int | bytes, ...]] = {}
         self._live: dict[int, OrderRow] = {}  # By first_seq.
 
     def apply(
@@ -37,8 +41,9 @@ class GeneralOrders:
         `earlier` has those of the orders that were entered before the piece. `events` has the place
         and the day of each event, and `busts` has the order's first_seq by the place of a bust.
         """
+        live, texts = self._live, self._texts
         rows = {
-            first_seq: self._live.pop(first_seq) if first_seq in self._live else row_of(record)
+            first_seq: live.pop(first_seq) if first_seq in live else row_of(record, texts)
             for first_seq, record in zip(earlier["first_seq"].tolist(), earlier, strict=True)
         }
         orders = OrderRows([row for row in rows.values() if not row.order.is_over])
@@ -59,6 +64,8 @@ class GeneralOrders:
                 bust(rows[busts[place]], data, offset)
                 continue
             event, row = orders.apply(data, offset, piece.scales.get(instrument_id, NO_SCALES), day)
+            if row is not None and kind == EXECUTED:
+                self._identities[event_seq] = identity_of(row, self._texts)
             if row is not None and row.order.first_seq == event_seq:
                 rows[event_seq] = row
                 if kind == _REJECTED:
@@ -66,4 +73,11 @@ class GeneralOrders:
         while splits:
             apply_split()
         self._live.update((row.order.first_seq, row) for row in orders)
-        return np.array([record_of(row) for row in rows.values()], ORDER)
+        return np.array([record_of(row, self._texts) for row in rows.values()], ORDER)
+
+    def identify(self, fills: Rows) -> None:
+        """Set the IDs and parties in those of the last piece's fills that belong to its orders."""
+        places = np.searchsorted(fills["event_seq"], list(self._identities))
+        for nth, name in enumerate(FROM_ORDER):
+            fills[name][places] = [identity[nth] for identity in self._identities.values()]
+        self._identities.clear()

@@ -16,9 +16,11 @@ import numpy.typing as npt
 from oms.bounds import EVENT_BYTES
 from oms.history.export.general import GeneralOrders
 from oms.history.export.pieces import Piece
-from oms.history.export.rows import FILL, FIRST_CANCEL_REASON, ORDER, factors
+from oms.history.export.rows import FILL, FIRST_CANCEL_REASON, FROM_ORDER, ORDER, Texts, factors
 from oms.history.export.spill import Rows, Spill
-from oms.messages.enums import EventFlag, EventKind, NameRole, OrdStatus, OrdType, Side
+from oms.history.parties import capacity_name
+from oms.messages import kept_terms
+from oms.messages.enums import CommandKind, EventFlag, EventKind, NameRole, OrdStatus, OrdType, Side
 from oms.messages.event_dtype import numpy_layout
 from oms.messages.event_records import PLACES
 from oms.messages.order import BUSTED, CANCELED, EXECUTED, EXPIRED, OVER, REPLACED, RESTATED
@@ -34,6 +36,7 @@ _ACCEPTED: Final = int(EventKind.ORDER_ACCEPTED)
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
 _HAS_NAME: Final = int(EventFlag.HAS_NAME)
 _NOBODY: Final = -1
+_RENAMES: Final = (CommandKind.ADD_CURRENCY,)  # These commands can change a name in the reports.
 
 
 def _lookup(*codes: int) -> Mask:
@@ -58,6 +61,9 @@ class _Events:
         self.kinds = kinds[self.places]
         self.day_starts = np.flatnonzero(kinds == EventKind.DAY_STARTED.value)
         self.day_ends = np.flatnonzero(kinds == EventKind.DAY_ENDED.value)
+        changes = np.flatnonzero(kinds == EventKind.DIRECTORY_CHANGED.value)
+        renames = changes[np.isin(self.records["qty"][changes], _RENAMES)]
+        self.rename_days = day + np.searchsorted(self.day_ends, renames)
         self.days = day + np.searchsorted(self.day_ends, self.places)
         self.entries = np.flatnonzero((self.kinds == _ACCEPTED) | (self.kinds == REPLACED))
 
@@ -78,20 +84,25 @@ class Orders:
     def __init__(self, ended: Spill, fills: Spill) -> None:
         self.live: Rows = np.empty(0, ORDER)
         self.dates = [0]  # The trading date of each day. It is 0 until the day has started.
-        self.busted_fills: list[int] = []  # Their event_seq.
+        self.end_seqs: list[int] = []  # The last event of each day that has ended.
+        self.busted_fills: dict[int, int] = {}  # The day of each bust, by its fill's event_seq.
+        self.changed_day = self.renamed_day = 0  # The last day that changed an order, or a name.
+        self.texts = Texts()
+        self._capacities = np.array([self.texts[capacity_name(code)] for code in range(256)])
         self._ended = ended
         self._fills = fills
-        self._general = GeneralOrders()
+        self._general = GeneralOrders(self.texts)
 
     def apply(self, piece: Piece) -> None:
         events = _Events(piece, len(self.dates) - 1)
         self._note_dates(events)
         if not len(events.places):
             return
-        table = _with_new_orders(self.live, events, piece)
+        self.changed_day = int(events.days[-1])
+        table = _with_new_orders(self.live, events, piece, self._capacities)
         owners = _owners(self.live, events)
-        self._fills.add(_fill_rows(table, events, owners))
-        busts = self._busted_orders(events)
+        fills = _fill_rows(table, events, owners)
+        busts = self._busted_orders(events, fills)
         busted = np.array(sorted(set(busts.values())), np.int64)
 
         is_general = table["is_general"].astype(bool) | np.isin(table["first_seq"], busted)
@@ -110,7 +121,9 @@ class Orders:
             )
             places, days = events.places[goes_general].tolist(), events.days[goes_general].tolist()
             moved = self._general.apply(piece, earlier, zip(places, days, strict=True), busts)
+            self._general.identify(fills)
             table = _joined(table.compress(~is_moved), moved)
+        self._fills.add(fills)
         is_over = _IS_OVER[table["status"]]
         self._ended.add(table.compress(is_over))
         self.live = table.compress(~is_over)
@@ -118,17 +131,22 @@ class Orders:
     def _note_dates(self, events: _Events) -> None:
         days = len(self.dates) - 1 + np.searchsorted(events.day_ends, events.day_starts)
         self.dates += [0] * len(events.day_ends)
+        self.end_seqs += events.records["event_seq"][events.day_ends].tolist()
+        self.renamed_day = int(events.rename_days.max(initial=self.renamed_day))
         for day, date in zip(days, events.records["trading_date"][events.day_starts], strict=True):
             self.dates[day] = int(date)
 
-    def _busted_orders(self, events: _Events) -> dict[int, int]:
+    def _busted_orders(self, events: _Events, new_fills: Rows) -> dict[int, int]:
         """Mark the busted fills. Returns their orders' first_seq, by the place of the bust."""
         orders = {}
-        for place in events.places[events.of_kind(BUSTED)].tolist():
+        for bust in events.of_kind(BUSTED):
+            place = int(events.places[bust])
             event = events.records[place]
-            fills = self._fills.with_key(int(event["match_id"]))
+            fills = new_fills.compress(new_fills["match_id"] == event["match_id"])
+            if not len(fills):
+                fills = self._fills.with_key(int(event["match_id"]))
             (fill,) = fills.compress((fills["side"] == Side.BUY) == (event["side"] == Side.BUY))
-            self.busted_fills.append(int(fill["event_seq"]))
+            self.busted_fills[int(fill["event_seq"])] = int(events.days[bust])
             orders[place] = int(fill["first_seq"])
         return orders
 
@@ -138,7 +156,7 @@ def _joined(*tables: Rows) -> Rows:
     return np.concatenate([table.view(np.uint8) for table in tables]).view(ORDER)
 
 
-def _with_new_orders(live: Rows, events: _Events, piece: Piece) -> Rows:
+def _with_new_orders(live: Rows, events: _Events, piece: Piece, capacities: Places) -> Rows:
     """Append a row for each accepted order, with the fields that a replace does not change."""
     accepted = events.of_kind(_ACCEPTED)
     table = np.zeros(len(live) + len(accepted), ORDER)
@@ -149,7 +167,7 @@ def _with_new_orders(live: Rows, events: _Events, piece: Piece) -> Rows:
         new[name] = records[name]
     new["first_seq"], new["entered_ns"] = records["event_seq"], records["timestamp_ns"]
     new["is_named"] = records["flags"] & _HAS_NAME != 0
-    new["day"] = events.days[accepted]
+    new["day"], new["capacity"] = events.days[accepted], capacities[records["capacity"]]
     if len(accepted):
         instruments = sorted(piece.scales)
         scales = np.array([piece.scales[one] for one in instruments], np.uint8)
@@ -209,7 +227,33 @@ def _fill_rows(table: Rows, events: _Events, owners: Places) -> Rows:
     fills["price"] = records["price"] * factors(table["price_scale"][orders])
     fills["qty"] = records["qty"] * factors(table["quantity_scale"][orders])
     fills["value"] = records["price"] * records["qty"]
+    for name in FROM_ORDER:
+        fills[name] = table[name][orders]
+    _identify_by_entries(fills, events, owners, executed)
     return fills
+
+
+def _identify_by_entries(fills: Rows, events: _Events, owners: Places, executed: Places) -> None:
+    """Give each fill the IDs of its order's latest earlier entry, if the piece has that entry."""
+    if not len(events.entries):
+        return
+    count = len(events.places)
+    keys = np.sort(owners[events.entries] * count + events.entries)
+    before = np.searchsorted(keys, owners[executed] * count + executed) - 1
+    entry_owners, entries = np.divmod(keys[before], count)
+    found = np.flatnonzero((before >= 0) & (entry_owners == owners[executed]))
+    places = events.places[entries[found]]
+    for name in ("order_id", "session_id"):
+        fills[name][found] = events.records[name][places]
+    fills["client_order_id"][found] = _client_order_ids(events.records, places)
+
+
+def _client_order_ids(records: Rows, places: Places) -> npt.NDArray[np.bytes_]:
+    """The client order IDs of the entries of ordinary orders."""
+    ids: npt.NDArray[np.bytes_] = records["cl_ord_id"][places].astype(ORDER["client_order_id"])
+    named = np.flatnonzero(records["flags"][places] & _HAS_NAME)
+    ids[named] = records["client_order_id"][_name_places(records, places[named])]
+    return ids
 
 
 def _unusual_events(table: Rows, events: _Events, owners: Places) -> Mask:
@@ -228,6 +272,14 @@ def _unusual_events(table: Rows, events: _Events, owners: Places) -> Mask:
     names = _name_places(records, places[has_name])
     has_own_id = records["role"][names] == NameRole.OWN.value
     is_unusual[has_name] |= ~has_own_id | (records["client_order_id"][names] == b"")
+
+    is_echo = (records["kind"] == EventKind.ORDER_NAME.value) & (
+        records["role"] == NameRole.ECHO.value
+    )
+    echoes = np.flatnonzero(is_echo)
+    echoes = echoes[~np.strings.startswith(records["client_order_id"][echoes], kept_terms.BEGINS)]
+    has_echo = np.searchsorted(echoes, names) < np.searchsorted(echoes, places[has_name])
+    is_unusual[has_name] |= has_echo  # Another protocol's text can contain parties.
 
     marks: Mask = _IS_UNUSUAL[events.kinds]
     marks[events.entries] = is_unusual
@@ -270,10 +322,7 @@ def _sum_up(table: Rows, events: _Events, chosen: Places, owners: Places) -> Non
         table[name][orders] = records[name]
     limits = np.where(records["ord_type"] == OrdType.LIMIT.value, records["price"], 0)
     table["price"][orders] = limits * factors(table["price_scale"][orders])
-    table["client_order_id"][orders] = records["cl_ord_id"]
-    named = np.flatnonzero(records["flags"] & _HAS_NAME)
-    names = _name_places(events.records, places[named])
-    table["client_order_id"][orders[named]] = events.records["client_order_id"][names]
+    table["client_order_id"][orders] = _client_order_ids(events.records, places)
 
     orders, records, _ = latest(np.ones(len(chosen), bool))
     kinds, reasons = records["kind"].copy(), records["reason"].astype(np.uint16)
@@ -290,3 +339,4 @@ def _sum_up(table: Rows, events: _Events, chosen: Places, owners: Places) -> Non
     table["reason"][orders] = np.where(is_canceled, reasons + FIRST_CANCEL_REASON, 0)
     table["open"][orders] = leaves * unit[orders]
     table["changed_ns"][orders] = records["timestamp_ns"]
+    table["last_seq"][orders] = records["event_seq"]

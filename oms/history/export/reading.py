@@ -13,6 +13,7 @@ from oms.history.export.rows import FILL, ORDER
 from oms.history.export.spill import Spill
 from oms.history.log_files import LogFile
 from oms.history.names import Names
+from oms.history.reports import Selection
 from oms.history.store import Row
 
 BLOCK_EVENTS: Final = 1 << 17  # The orders or fills of so many events are in memory together.
@@ -31,9 +32,14 @@ class History(contextlib.ExitStack):
         self._folder = folder
         self.orders = self.new_spill(ORDER, "first_seq")
         self.fills = self.new_spill(FILL, "match_id")
-        self.busted_fills: list[int] = []
+        # These five are described in `Orders`.
+        self.busted_fills: dict[int, int] = {}
+        self.end_seqs: list[int] = []
+        self.changed_day = self.renamed_day = 0
+        self.texts: list[str] = []
         self.dates: list[int] = []  # By day. The last one is 0 if no day is open.
         self.accounts: dict[int, str] = {}
+        self.participants: dict[int, str] = {}  # By account_id.
         self.users: dict[int, str] = {}  # By session_id.
         self.symbols: dict[int, str] = {}
         self.currencies: dict[int, str] = {}  # By instrument_id.
@@ -43,6 +49,15 @@ class History(contextlib.ExitStack):
         spill = Spill(self._folder, dtype, key, BLOCK_TRADES if key == "match_id" else BLOCK_EVENTS)
         self.callback(spill.close)
         return spill
+
+    def days(self, wanted: Selection) -> list[int]:
+        first, last = wanted.from_date, wanted.to_date
+        return [day for day, date in enumerate(self.dates) if first <= date <= last]
+
+    def is_later_than(self, wanted: Selection) -> bool:
+        """Whether the orders or names at the log's end can differ from those of selected days."""
+        days = self.days(wanted)
+        return bool(days) and (self.changed_day > days[-1] or self.renamed_day > days[0])
 
     @property
     def default_date(self) -> int:
@@ -62,11 +77,19 @@ def read_log(log: LogFile, folder: Path, on_progress: OnProgress) -> History:
             on_progress(replay.position, max(replay.position, size))
         history.orders.add(orders.live)
         history.dates, history.busted_fills = orders.dates, orders.busted_fills
+        history.end_seqs, history.texts = orders.end_seqs, orders.texts.by_number
+        history.changed_day, history.renamed_day = orders.changed_day, orders.renamed_day
         directory = replay.engine.directory()
         names = Names(directory)
         instruments, accounts, sessions, _ = (rows for _, rows in names.rows(directory))
         history.accounts, history.users = _by_id(accounts, 1), _by_id(sessions, 1)
         history.symbols, history.currencies = _by_id(instruments, 1), _by_id(instruments, 2)
+        members = {one.participant_id: one.name for one in directory.participants}
+        history.participants = {
+            one.account_id: name
+            for one in directory.accounts
+            if (name := members[one.participant_id].strip(" \0"))
+        }
         on_failure.pop_all()
     return history
 

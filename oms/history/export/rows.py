@@ -36,9 +36,11 @@ ORDER: Final = np.dtype(
         *_fields(
             "i8", "first_seq", "order_id", "entered_ns", "changed_ns", "price", "filled",
             "canceled", "open", "busted", "value", "kept_value", "fee", "stop_price", "shown",
-            "entry_stop_price", "link_id",
+            "entry_stop_price", "link_id", "last_seq",
         ),
         *_fields("u4", "session_id", "user_ref_num", "account_id", "instrument_id", "day"),
+        ("parties", "u4"),  # This is a number of `Texts`, as is `capacity`.
+        ("capacity", "u4"),
         ("reason", "u2"),
         *_fields(
             "u1", "side", "ord_type", "time_in_force", "status", "link_bits", "price_scale",
@@ -48,15 +50,27 @@ ORDER: Final = np.dtype(
     ],
     align=True,
 )  # fmt: skip
-# The fields of a fill that have the final values of its order. They are filled in at the end.
-FROM_ORDER: Final = ("order_id", "session_id", "client_order_id")
+# These fields of a fill have the values that its order had at that time.
+FROM_ORDER: Final = ("order_id", "session_id", "parties", "capacity", "client_order_id")
 _OF_FILL: Final = [
     *_fields("i8", "event_seq", "first_seq", "match_id", "time_ns", "price", "qty", "value", "fee"),
     *_fields("u4", "account_id", "instrument_id", "day"),
     *_fields("u1", "side", "liquidity"),
 ]
-FILL: Final = np.dtype(_OF_FILL, align=True)
-JOINED_FILL: Final = np.dtype([*_OF_FILL, *((one, ORDER[one]) for one in FROM_ORDER)], align=True)
+FILL: Final = np.dtype([*_OF_FILL, *((one, ORDER[one]) for one in FROM_ORDER)], align=True)
+
+
+class Texts(dict[str, int]):
+    """Numbers the capacities and parties in the order of their first use. The empty text is 0."""
+
+    def __init__(self) -> None:
+        super().__init__({"": 0})
+        self.by_number = [""]
+
+    def __missing__(self, text: str) -> int:
+        self[text] = len(self.by_number)
+        self.by_number.append(text)
+        return self[text]
 
 
 def factors(scales: npt.NDArray[np.uint8]) -> npt.NDArray[np.int64]:
@@ -64,7 +78,14 @@ def factors(scales: npt.NDArray[np.uint8]) -> npt.NDArray[np.int64]:
     return _FACTORS[scales]
 
 
-def record_of(row: OrderRow) -> tuple[int | bytes, ...]:
+def identity_of(row: OrderRow, texts: Texts) -> tuple[int | bytes, ...]:
+    """The fields of FROM_ORDER for an order of the general code."""
+    order = row.order
+    name = order.client_order_id.encode("latin-1")
+    return order.order_id, order.session_id, texts[row.parties], texts[row.capacity], name
+
+
+def record_of(row: OrderRow, texts: Texts) -> tuple[int | bytes, ...]:
     """The fields of ORDER for an order of the general code."""
     order, (price, quantity) = row.order, row.factors
     return (
@@ -72,20 +93,21 @@ def record_of(row: OrderRow) -> tuple[int | bytes, ...]:
         row.filled, row.canceled, order.leaves * quantity, row.busted, row.value,
         order.value if row.busted else 0, row.fee, e4(order.terms.stop_price, price),
         e4(order.terms.display_qty, quantity), e4(order.entry_stop_price, price),
-        order.link_id if order.link_bits else 0, order.session_id, order.user_ref_num,
-        order.account_id, order.instrument_id, row.day, _REASON_NUMBERS[order.reason], order.side,
+        order.link_id if order.link_bits else 0, order.event_seq, order.session_id,
+        order.user_ref_num, order.account_id, order.instrument_id, row.day, texts[row.parties],
+        texts[row.capacity], _REASON_NUMBERS[order.reason], order.side,
         order.ord_type, order.time_in_force, order.status, order.link_bits, *row.scales,
         order.terms.trigger, order.is_named, True, order.client_order_id.encode("latin-1"),
     )  # fmt: skip
 
 
-def row_of(record: np.void) -> OrderRow:
+def row_of(record: np.void, texts: Texts) -> OrderRow:
     """Restore an ordinary order, or any order that has ended, as far as the reports need it."""
     (
         first_seq, order_id, entered_ns, changed_ns, limit, filled, canceled, leaves, busted, value,
-        kept_value, fee, stop_price, shown, entry_stop_price, link_id, session_id, user_ref_num,
-        account_id, instrument_id, day, reason, side, ord_type, time_in_force, status, link_bits,
-        price_scale, quantity_scale, trigger, is_named, _, _,
+        kept_value, fee, stop_price, shown, entry_stop_price, link_id, last_seq, session_id,
+        user_ref_num, account_id, instrument_id, day, parties, capacity, reason, side, ord_type,
+        time_in_force, status, link_bits, price_scale, quantity_scale, trigger, is_named, _, _,
     ) = record.item()  # fmt: skip
     scales, name = (price_scale, quantity_scale), words.text(record["client_order_id"])
     price, quantity = factors_of(scales)
@@ -100,5 +122,9 @@ def row_of(record: np.void) -> OrderRow:
             stop_price=stop_price // price, display_qty=shown // quantity, trigger=trigger
         ),
         entry_stop_price=entry_stop_price // price, link_id=link_id, link_bits=link_bits,
+        event_seq=last_seq,
     )  # fmt: skip
-    return OrderRow(order, scales, (price, quantity), day, filled, canceled, busted, value, fee)
+    return OrderRow(
+        order, scales, (price, quantity), day, filled, canceled, busted, value, fee,
+        capacity=texts.by_number[capacity], parties=texts.by_number[parties],
+    )  # fmt: skip

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from oms.history import binary_copy, payments
+from oms.history import as_of, binary_copy, payments
 
 
 class Column(NamedTuple):
@@ -76,7 +76,7 @@ FILLS: Final = Table(
         Column("line", "integer", "f.line"),
         Column("client_order_id", "text", "coalesce(r.client_order_id, o.client_order_id)"),
         Column("account", "text", "f.account_id", _ACCOUNT),
-        Column("user_name", "text", "o.session_id", _USER),
+        Column("user_name", "text", as_of.session_at("f.event_seq"), _USER),
         Column("symbol", "text", "f.instrument_id", _OF_INSTRUMENT.format("symbol")),
         Column("currency", "text", "f.instrument_id", _OF_INSTRUMENT.format("currency")),
         Column("side", "text", "f.kind", _OF_KIND.format("side")),

@@ -409,10 +409,11 @@ def test_a_day_whose_end_is_stored_is_missing_only_if_it_can_change(today, to_da
         db.execute("CREATE TABLE progress AS SELECT 5 AS event_seq, 0 AS trading_date")
         db.execute("CREATE TABLE balances AS SELECT 20260331 AS trading_date")
         present = Present(9, today, 20260403)
-        assert unstored_days(db, REPORTS["statement"], to_date, present) == expected
-        # A bust after the close changes that day's fills, but not its statement.
-        fills = unstored_days(db, REPORTS["fills"], to_date, present)
-        assert fills == [(20260331, today or 20260403)]
+        for name in ("statement", "fills", "orders"):
+            assert unstored_days(db, REPORTS[name], to_date, present) == expected
+        # Without a last date, this report also has the commands since the day's end.
+        commands = unstored_days(db, REPORTS["admin"], to_date, present)
+        assert commands == ([] if to_date else [(20260331, today or 20260403)])
 
 
 def test_every_report_is_marked_while_the_database_lacks_earlier_events(reporting):

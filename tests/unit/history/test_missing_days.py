@@ -98,8 +98,10 @@ def test_a_report_or_check_with_missing_days_fails_and_writes_no_file(days: Thre
 
 def test_reports_continue_after_a_gap(days: ThreeDays) -> None:
     days.lose(days.first_end + 1, days.second_end)
-    assert days.rows("orders --date 2026-03-02", "client_order_id status filled canceled") == [
-        "STAYS,PARTIALLY_FILLED,5,0", "ENDS,UNKNOWN,0,",
+    columns = "client_order_id status filled canceled fee"
+    assert days.rows("orders --date 2026-03-02", columns) == ["STAYS,NEW,0,0,0", "ENDS,NEW,0,0,0"]
+    assert days.rows("orders --date 2026-03-03 --partial", columns)[:2] == [
+        "STAYS,PARTIALLY_FILLED,4,0,", "ENDS,UNKNOWN,0,,",
     ]  # fmt: skip
     last_stored = engine_after(days.entries[: days.first_end]).event_seq
     assert days.rows("order ENDS --partial", "what event")[-1] == f"GAP,{last_stored + 1}"

@@ -93,9 +93,9 @@ def test_an_order_lives_on_over_days_and_a_change_of_clocks(store: Path) -> None
     assert picked(rows(store, days, "market", *period), "trading_date", "volume", "value") == [
         ("2026-03-06", "10", "100"), ("2026-03-09", "12", "120"),
     ]  # fmt: skip
-    for date in ("2026-03-06", "2026-03-09"):
+    for date, filled, left in (("2026-03-06", "10", "20"), ("2026-03-09", "22", "8")):
         found = rows(store, days, "orders", "--account", "STH", "--date", date)
-        assert picked(found, "filled", "open", "status") == [("22", "8", "PARTIALLY_FILLED")]
+        assert picked(found, "filled", "open", "status") == [(filled, left, "PARTIALLY_FILLED")]
     fills = rows(store, days, "fills", "--account", "STH", *period)
     assert picked(fills, "trading_date", "quantity") == [
         ("2026-03-06", "10"), ("2026-03-09", "5"), ("2026-03-09", "7"),

@@ -1,0 +1,138 @@
+"""The reports of a finished day, and an instrument's order events, with known figures."""
+
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from oms.history.store import FILE
+from oms.messages import admin_commands as ac
+from oms.messages import commands as c
+from oms.messages.enums import OUCH_POLICY, OrdType, Policy, TimeInForce
+from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
+from tests.unit.history.test_reports import picked, refused, rows
+
+MONDAY, TUESDAY, WEDNESDAY = (("--date", f"2026-03-0{day}") for day in (2, 3, 4))
+GTC = TimeInForce.GTC
+DESK, CLIENT = "453=1|448=DESK|447=D|452=11", "453=1|448=1001|447=P|452=3|2376=24"
+
+
+@pytest.fixture
+def store(tmp_path: Path) -> Path:
+    return tmp_path / "tables"
+
+
+def replaced_on_tuesday() -> DaysByHand:
+    days = DaysByHand("2026-03-02 14:00:00")
+    ref = days.order("NRTH", SELL, 500, "10.00", name="MONDAY", time_in_force=GTC)
+    days.order("STH", BUY, 10, "10.00", name="BUYS")
+    days.order("EAST", BUY, 7, "9.00", name="WAITS", time_in_force=GTC)
+    days.end_day()
+    days.start_day(20260303, "2026-03-03")
+    days.say(
+        c.ReplaceOrder(
+            *days._sign(2), OUCH_POLICY, ref, 99, GTC, 400, 110_000, b"TUESDAY", ord("Y"), ord("N")
+        )
+    )
+    days.end_day()
+    days.administer((ac.PayDividend, 1, 350_000, 1), (ac.AddCurrency, 1, b"EUR", 10**8))
+    days.start_day(20260304, "2026-03-04")
+    return days
+
+
+def test_each_day_has_its_own_ids_and_prices_and_all_its_open_orders(store: Path) -> None:
+    days, columns = replaced_on_tuesday(), ("client_order_id", "price", "open")
+    fills = rows(store, days, "fills", *MONDAY, "--account", "NRTH")
+    assert picked(fills, "order_id", "client_order_id", "currency") == [("1", "MONDAY", "")]
+    assert picked(rows(store, days, "trades", *MONDAY), "sell_order_id") == [("1",)]
+    assert picked(rows(store, days, "orders", *MONDAY), *columns) == [
+        ("MONDAY", "10", "490"), ("BUYS", "10", "0"), ("WAITS", "9", "7"),
+    ]  # fmt: skip
+    assert picked(rows(store, days, "orders", *TUESDAY), *columns) == [
+        ("TUESDAY", "11", "390"), ("WAITS", "9", "7"),
+    ]  # fmt: skip
+    assert picked(rows(store, days, "orders", *WEDNESDAY), *columns) == [
+        ("TUESDAY", "11", "390"), ("WAITS", "8.65", "7"),
+    ]  # fmt: skip
+    commands = [picked(rows(store, days, "admin", *day), "command") for day in (TUESDAY, WEDNESDAY)]
+    assert (commands[0][-1], commands[1][0]) == (("END_DAY",), ("PAY_DIVIDEND",))
+
+
+@pytest.mark.parametrize("name", ["MONDAY", "TUESDAY"])
+def test_an_order_is_found_by_each_of_its_client_order_ids(store: Path, name: str) -> None:
+    assert picked(rows(store, replaced_on_tuesday(), "order", name), "what", "client_order_id") == [
+        ("ACCEPTED", "MONDAY"), ("EXECUTED", "MONDAY"), ("RESTATED", "MONDAY"),
+        ("REPLACED", "TUESDAY"), ("RESTATED", "TUESDAY"),
+    ]  # fmt: skip
+
+
+def test_an_idle_day_copies_no_order(store: Path) -> None:
+    """Each report starts a new projector, whose kinds have other numbers."""
+    days, saved = replaced_on_tuesday(), {}
+    for day in (4, 5, 6, 7):
+        days.end_day()
+        saved[day] = rows(store, days, "orders", "--date", f"2026-03-0{day}")
+        days.at(f"2026-03-0{day + 1} 14:00:00")
+        days.start_day(20260301 + day, f"2026-03-0{day + 1}")
+    for day, expected in saved.items():
+        assert len(expected) == 2
+        assert rows(store, days, "orders", "--date", f"2026-03-0{day}") == expected
+    with closing(sqlite3.connect(store / FILE)) as db:
+        assert db.execute("SELECT changed_day FROM former_order_rows").fetchall() == [(2,), (3,)]
+
+
+def test_a_bust_after_the_close_belongs_to_the_next_day(store: Path) -> None:
+    days = DaysByHand("2026-03-02 14:00:00")
+    days.order("NRTH", SELL, 5, "10.00")
+    days.order("STH", BUY, 5, "10.00")
+    days.end_day()
+    days.bust(1)
+    assert picked(rows(store, days, "admin")[-1:], "trading_date", "command") == [
+        (None, "BUST_TRADE")
+    ]
+    days.start_day(20260303, "2026-03-03")
+    assert picked(rows(store, days, "market", *MONDAY)[:1], "volume") == [("5",)]
+    for dates, busted in (MONDAY, ""), (TUESDAY, "BUSTED"), (("--from", MONDAY[1]), "BUSTED"):
+        trades = rows(store, days, "trades", *dates)
+        assert picked(trades, "trading_date", "busted") == [("2026-03-02", busted)]
+        assert (
+            picked(rows(store, days, "orders", *dates), "busted") == [("5" if busted else "0",)] * 2
+        )
+
+
+def test_a_days_order_events_have_the_parties_of_their_time(store: Path) -> None:
+    days = replaced_on_tuesday()
+    entry = c.NewOrder(
+        0, 0, 0, 0, Policy.KEEPS_PRIORITY_ON_REDUCE, 0, 2, 1, BUY, OrdType.LIMIT, GTC, 400, 110_000,
+        b"", b"", ord("Y"), ord("P"), ord("N"), ord("N"),
+    )  # fmt: skip
+    change = c.ReplaceOrder(
+        0, 0, 0, 0, entry.policy, 0, 0, GTC, 410, 110_000, b"", ord("Y"), ord("N")
+    )
+    for request, name, meant, echo in (
+        (entry, b"F1", None, f"{DESK}|48=X|22=4"),
+        (change, b"F2", c.Meant(b"F1"), CLIENT),
+        (replace(change, order_qty=420), b"F3", c.Meant(b"F2"), ""),
+    ):
+        text = echo.replace("|", "\x01").encode()
+        days.say(c.Named(*days._sign(3), request, name, meant=meant, echo=text))
+    found = rows(store, days, "order", "--symbol", "ALDER", *WEDNESDAY)
+    assert set(picked(found, "participant")) == {("NORTH",)}
+    assert picked(found, "what", "client_order_id", "user", "capacity", "parties") == [
+        ("RESTATED", "TUESDAY", "UNRTH", "AGENCY", ""),
+        ("EXECUTED", "TUESDAY", "UNRTH", "AGENCY", ""),
+        *[("RESTATED", "WAITS", "UEAST", "AGENCY", "")] * 2,  # for the dividend and the new day
+        ("ACCEPTED", "F1", "USTH", "PRINCIPAL", DESK),
+        ("EXECUTED", "F1", "USTH", "PRINCIPAL", DESK),
+        ("REPLACED", "F2", "USTH", "PRINCIPAL", CLIENT),
+        ("REPLACED", "F3", "USTH", "PRINCIPAL", CLIENT),
+    ]
+    for name, parties in ("fills", DESK), ("orders", CLIENT):
+        own = rows(store, days, name, "--account", "STH")
+        assert picked(own, "participant", "capacity", "parties") == [
+            ("NORTH", "PRINCIPAL", parties)
+        ]
+    assert "--symbol is required" in refused("order", "--store", store)
+    assert "cannot be combined" in refused("order", "F1", *MONDAY, "--store", store)
