@@ -193,10 +193,12 @@ def test_the_reports_of_a_day_are_produced(venue, tmp_path):
 def test_instruments_are_added_and_changed(venue):
     venue.terminal.follow("Add an instrument")
     venue.terminal.follow("Change the trading parameters of an instrument")
+    venue.terminal.follow("Set an ISIN")
     venue.terminal.follow("Allow fractional quantities")
     directory = json.loads(venue.terminal.run("oms admin show directory --json").stdout)
     instruments = {one["symbol"]: one for one in directory["instruments"]}
     assert instruments["YEW"]["reference_price"] == 25_0000
+    assert instruments["YEW"]["isin"] == "DE000YEW0000"
     assert instruments["ALDER"]["last_price"] == 100_0000
     assert (instruments["OAK"]["quantity_scale"], instruments["OAK"]["lot_size"]) == (2, 1)
 
