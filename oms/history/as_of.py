@@ -54,3 +54,11 @@ def parties_at(seq: str) -> str:
     return _FORMER.format(
         column="parties", table="former_party_rows", order="o", seq=seq, present=PARTIES
     )
+
+
+def isin_on(day: str) -> str:
+    """The ISIN of the instrument `i` at the end of a day, which is given by its number."""
+    return f"""iif(i.instrument_id IS NULL, NULL, coalesce((
+      SELECT isin FROM isins WHERE instrument_id = i.instrument_id AND isins.day <= {day}
+      ORDER BY isins.day DESC LIMIT 1
+    ), ''))"""

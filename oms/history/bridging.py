@@ -15,7 +15,7 @@ from oms.history.gap_orders import carry_orders
 from oms.history.gaps import GAP
 from oms.history.holdings import Holdings
 from oms.history.marks import Marks
-from oms.history.names import Names
+from oms.history.names import ISIN, Names, isin_rows
 from oms.history.past_states import OrderWrites
 from oms.history.store import Progress, Rows, Store, into, once_into
 from oms.messages.directory_parts import SETTINGS
@@ -43,6 +43,7 @@ def bridge(store: Store, engine: Engine, cluster_id: str) -> None:
         rows[once_into("gaps", len(gap))].append(gap)
         rows[NAME] = rows_of_snapshot(directory, now.log_index)
         day, day_seq = _carry_holdings(store, engine, names, now, stored_seq, rows)
+        rows[ISIN] = isin_rows(directory, day)
         changed = carry_orders(store.db, engine, names, rows, stored_seq=stored_seq, day=day)
         orders.add(changed, day=day, day_seq=day_seq)
     written = [*rows.items(), *orders.statements, *names.rows(directory)]

@@ -9,7 +9,15 @@ from oms.messages.enums import Protocol
 from oms.messages.views import Directory
 
 NO_SCALES: Final = (4, 0)  # for an instrument that does not exist, named by a refused order
+ISIN: Final = """REPLACE INTO isins SELECT ?1, ?2, ?3
+WHERE ?3 <> coalesce((SELECT isin FROM isins WHERE instrument_id = ?1 ORDER BY day DESC), '')
+"""
 _BLANKS: Final = " \0"
+
+
+def isin_rows(found: Directory, day: int) -> list[Row]:
+    """The parameters of the statement ISIN, which stores only an ISIN that has changed."""
+    return [(view.instrument_id, day, view.isin) for view in found.instruments]
 
 
 class Names:

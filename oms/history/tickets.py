@@ -43,12 +43,13 @@ SELECT last_seq, filled_e4 OR value_e4, has_entry,
 FROM order_rows AS o CROSS JOIN kinds USING (kind) WHERE first_seq = :order AND {_MAY_READ}
 """
 # The report's columns. The source of the lines is joined to the order `o`, whose kind is `k`.
+_DAY: Final = "(SELECT max(day) FROM days WHERE first_seq <= {seq})"
 _LINES: Final = f"""
 SELECT e.time_ns, {{what}}, {{reason}}, iif({{is_asked_for}}, s.user_name, ''), a.account, i.symbol,
   k.side, {{price}}, {{quantity}}, {{open}}, {{order_id}}, e.log_index, {{seq}}, {{explanation}},
   link_id(k.standing, o.order_id), link_role(k.standing), {as_of.id_at("client_order_id", "{seq}")},
   s.user_name, {as_of.PARTICIPANT}, {as_of.CAPACITY}, {as_of.parties_at("{seq}")},
-  :link, {{seq}}
+  {as_of.isin_on(_DAY)}, :link, {{seq}}
 FROM order_rows AS o CROSS JOIN kinds AS k ON k.kind = o.kind
   LEFT JOIN accounts AS a ON a.account_id = o.account_id
   LEFT JOIN instruments AS i ON i.instrument_id = o.instrument_id
@@ -69,10 +70,9 @@ _END: Final = _LINES.format(
     source="", entry_seq="o.last_seq - o.last_place", condition="k.has_end",
 )  # fmt: skip
 # An order has a limit or not as it had at the end of the event's day.
-_HAD_LIMIT: Final = """coalesce((
+_HAD_LIMIT: Final = f"""coalesce((
   SELECT price_e4 IS NOT NULL FROM former_order_rows
-  WHERE first_seq = :order AND changed_day >
-    (SELECT max(day) FROM days WHERE first_seq <= v.event_seq)
+  WHERE first_seq = :order AND changed_day > {_DAY.format(seq="v.event_seq")}
   ORDER BY changed_day LIMIT 1
 ), o.price_e4 IS NOT NULL)"""
 _OTHERS: Final = _LINES.format(

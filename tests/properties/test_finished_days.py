@@ -18,6 +18,7 @@ from tests.support.seeds import seed_of_this_run
 from tests.unit.history.test_older_rows import CLUSTER_ID, as_release_39
 
 DAYS, ROUNDS, REQUESTS = 4, 3, 25
+ISINS = (b"DE0007164600", b"US0378331005", b"")
 SELECTIONS = [
     *((name, {}) for name in ("fills", "trades", "orders", "market", "admin")),
     *((name, {"account_id": one}) for name in ("statement", "orders") for one in (1, 2, 3, 4)),
@@ -35,6 +36,7 @@ class Days(ClientFlow):
             lambda: self.bust(self._match_id),
             lambda: self.administer((ac.AdminMassCancel, self._rng.randint(1, 3), 0, 0, 0)),
             lambda: self.administer((ac.AddCurrency, 1, code, 10**8)),
+            lambda: self.administer((ac.SetIsin, 1, self._rng.choice(ISINS))),
             lambda: self._halted((ac.PayDividend, 1, 50_000, key)),
             lambda: self._halted((ac.SplitShares, 1, 2, 1, key)),
         ))()  # fmt: skip

@@ -13,7 +13,7 @@ _EXPRESSIONS = {
     "user": "user_name",
     "busted": "CASE WHEN busted THEN 'BUSTED' ELSE '' END",
 }
-_NOT_EXPORTED = ("participant", "capacity", "parties")
+_NOT_EXPORTED = ("participant", "capacity", "parties", "isin")
 _CASH = (
     "trading_date",
     "time",

@@ -63,7 +63,8 @@ class Columns:
         self._is_wanted_day = (wanted.from_date <= by_day) & (by_day <= wanted.to_date)
         self._accounts, self._users = Lookup(history.accounts), Lookup(history.users)
         self._symbols, self._currencies = Lookup(history.symbols), Lookup(history.currencies)
-        self._participants, self._texts = Lookup(history.participants), Lookup(history.texts)
+        self._participants, self._isins = Lookup(history.participants), Lookup(history.isins)
+        self._texts = Lookup(history.texts)
         busts = history.busted_fills
         self._busted_fills = np.array(list(busts), np.int64)
         self._busted_now = self._busted_fills[self._is_wanted_day[list(busts.values())]]
@@ -151,6 +152,7 @@ class Columns:
             "currency": self._currencies(fills["instrument_id"]),
             "match_id": numbers(fills["match_id"]),
             "busted": _BUSTED(np.isin(fills["event_seq"], self._busted_fills)),
+            "isin": self._isins(fills["instrument_id"]),
         }
 
     def _party_columns(self, rows: Rows) -> Batch:
@@ -181,6 +183,7 @@ class Columns:
         is_trailing = np.isin(orders["ord_type"], _TRAILING)
         entry_stop_price = np.where(entry_stop_price, entry_stop_price, stop_price)
         return self._party_columns(orders) | {
+            "isin": self._isins(orders["instrument_id"]),
             "trading_date": dates(self._history.dates, orders["day"]),
             "entered": times(orders["entered_ns"]),
             "changed": times(orders["changed_ns"]),

@@ -20,7 +20,7 @@ from oms.history.export.rows import FILL, FIRST_CANCEL_REASON, FROM_ORDER, ORDER
 from oms.history.export.spill import Rows, Spill
 from oms.history.parties import capacity_name
 from oms.messages import kept_terms
-from oms.messages.enums import CommandKind, EventFlag, EventKind, NameRole, OrdStatus, OrdType, Side
+from oms.messages.enums import CommandKind, EventFlag, EventKind, LaterKind, NameRole, OrdStatus, OrdType, Side
 from oms.messages.event_dtype import numpy_layout
 from oms.messages.event_records import PLACES
 from oms.messages.order import BUSTED, CANCELED, EXECUTED, EXPIRED, OVER, REPLACED, RESTATED
@@ -36,7 +36,8 @@ _ACCEPTED: Final = int(EventKind.ORDER_ACCEPTED)
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
 _HAS_NAME: Final = int(EventFlag.HAS_NAME)
 _NOBODY: Final = -1
-_RENAMES: Final = (CommandKind.ADD_CURRENCY,)  # These commands can change a name in the reports.
+# These commands can change a name in the reports.
+_RENAMES: Final = (CommandKind.ADD_CURRENCY, LaterKind.SET_ISIN)
 
 
 def _lookup(*codes: int) -> Mask:

@@ -43,6 +43,7 @@ class History(contextlib.ExitStack):
         self.users: dict[int, str] = {}  # By session_id.
         self.symbols: dict[int, str] = {}
         self.currencies: dict[int, str] = {}  # By instrument_id.
+        self.isins: dict[int, str] = {}
 
     def new_spill(self, dtype: np.dtype[np.void], key: str) -> Spill:
         """A temporary file whose key is either `match_id` or the number of an event."""
@@ -90,6 +91,7 @@ def read_log(log: LogFile, folder: Path, on_progress: OnProgress) -> History:
             for one in directory.accounts
             if (name := members[one.participant_id].strip(" \0"))
         }
+        history.isins = {one.instrument_id: one.isin for one in directory.instruments}
         on_failure.pop_all()
     return history
 

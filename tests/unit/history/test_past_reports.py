@@ -11,6 +11,7 @@ from oms.history.store import FILE
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, OrdType, Policy, TimeInForce
+from tests.properties.test_export import compare
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 from tests.unit.history.test_reports import picked, refused, rows
 
@@ -66,6 +67,25 @@ def test_an_order_is_found_by_each_of_its_client_order_ids(store: Path, name: st
         ("ACCEPTED", "MONDAY"), ("EXECUTED", "MONDAY"), ("RESTATED", "MONDAY"),
         ("REPLACED", "TUESDAY"), ("RESTATED", "TUESDAY"),
     ]  # fmt: skip
+
+
+def test_each_day_has_its_own_isin(store: Path) -> None:
+    days, isins = DaysByHand("2026-03-02 14:00:00"), ("", "DE0007164600", "US0378331005")
+    days.order("NRTH", SELL, 5, "10.00", time_in_force=GTC)
+    for day, isin in enumerate(isins, 2):
+        if isin:
+            days.end_day()
+            days.administer((ac.SetIsin, 1, isin.encode()))
+            days.start_day(20260300 + day, f"2026-03-0{day}")
+        days.order("STH", BUY, 1, "10.00")
+    for date, isin in zip((MONDAY, TUESDAY, WEDNESDAY), isins, strict=True):
+        for name in ("fills", "trades", "orders", "order"):
+            found = rows(store, days, name, "--symbol", "ALDER", *date)
+            assert set(picked(found, "isin")) == {(isin,)}
+        compare(store.with_suffix(".raw"), *date)
+    trades = rows(store, days, "trades", "--from", MONDAY[1])
+    assert [row["isin"] for row in trades] == list(isins)
+    compare(store.with_suffix(".raw"), "--from", MONDAY[1])
 
 
 def test_an_idle_day_copies_no_order(store: Path) -> None:
