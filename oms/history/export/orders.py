@@ -20,7 +20,16 @@ from oms.history.export.rows import FILL, FIRST_CANCEL_REASON, FROM_ORDER, ORDER
 from oms.history.export.spill import Rows, Spill
 from oms.history.parties import capacity_name
 from oms.messages import kept_terms
-from oms.messages.enums import CommandKind, EventFlag, EventKind, LaterKind, NameRole, OrdStatus, OrdType, Side
+from oms.messages.enums import (
+    CommandKind,
+    EventFlag,
+    EventKind,
+    LaterKind,
+    NameRole,
+    OrdStatus,
+    OrdType,
+    Side,
+)
 from oms.messages.event_dtype import numpy_layout
 from oms.messages.event_records import PLACES
 from oms.messages.order import BUSTED, CANCELED, EXECUTED, EXPIRED, OVER, REPLACED, RESTATED

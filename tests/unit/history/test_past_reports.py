@@ -11,13 +11,16 @@ from oms.history.store import FILE
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, OrdType, Policy, TimeInForce
+from oms.messages.party_fields import shortened
 from tests.properties.test_export import compare
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 from tests.unit.history.test_reports import picked, refused, rows
 
 MONDAY, TUESDAY, WEDNESDAY = (("--date", f"2026-03-0{day}") for day in (2, 3, 4))
 GTC = TimeInForce.GTC
-DESK, CLIENT = "453=1|448=DESK|447=D|452=11", "453=1|448=1001|447=P|452=3|2376=24"
+DESK = "453=1|448=DESK|447=D|452=11"
+# The log has these parties in their short form.
+CLIENT = f"453=4|{'448=1001|447=P|452=3|2376=24|' * 4}2593=1|2594=4|2595=Y|1724=5"
 
 
 @pytest.fixture
@@ -136,7 +139,7 @@ def test_a_days_order_events_have_the_parties_of_their_time(store: Path) -> None
         (change, b"F2", c.Meant(b"F1"), CLIENT),
         (replace(change, order_qty=420), b"F3", c.Meant(b"F2"), ""),
     ):
-        text = echo.replace("|", "\x01").encode()
+        text = shortened(echo.replace("|", "\x01").encode())
         days.say(c.Named(*days._sign(3), request, name, meant=meant, echo=text))
     found = rows(store, days, "order", "--symbol", "ALDER", *WEDNESDAY)
     assert set(picked(found, "participant")) == {("NORTH",)}
@@ -154,5 +157,6 @@ def test_a_days_order_events_have_the_parties_of_their_time(store: Path) -> None
         assert picked(own, "participant", "capacity", "parties") == [
             ("NORTH", "PRINCIPAL", parties)
         ]
+    compare(store.with_suffix(".raw"))
     assert "--symbol is required" in refused("order", "--store", store)
     assert "cannot be combined" in refused("order", "F1", *MONDAY, "--store", store)
