@@ -2,7 +2,7 @@
 
 import itertools
 
-from oms.messages.admin_commands import BustTrade, Grant, SetPhase
+from oms.messages.admin_commands import BustTrade, Grant, SetIsin, SetPhase
 from oms.messages.commands import Login
 from oms.messages.enums import Phase
 from tests.unit.gateways.served_api import ServedApi, order, play
@@ -93,5 +93,21 @@ def test_instruments_are_told_as_they_stand() -> None:
         assert await seen() == ("OPENING_AUCTION", "99", None, None, 1)
         api.new_day()
         assert (await seen())[1:] == ("99", None, None, 0)
+
+    play(scenario)
+
+
+def test_an_instrument_shows_its_isin_as_soon_as_it_is_set() -> None:
+    async def scenario(api: ServedApi) -> None:
+        async def isins() -> list[str | None]:
+            listed = (await api.call("GET", "/v1/instruments")).body["instruments"]
+            assert (await api.call("GET", "/v1/instruments/OAK")).body == listed[0]
+            return [one["isin"] for one in listed]
+
+        await api.log_in()
+        assert await isins() == [None, None]
+        api.venue.apply([SetIsin(*next(Administrator(api).signs), 1, b"DE0007164600")])
+        await api.call("POST", "/v1/orders", order("later"))
+        assert await isins() == ["DE0007164600", None]
 
     play(scenario)

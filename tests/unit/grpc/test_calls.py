@@ -14,6 +14,8 @@ from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.grpc.refusals import details_of, status_of
 from oms.gateways.grpc.server import MESSAGE_BYTES_MAX, SERVICE
 from oms.grpc import quorate_pb2 as pb
+from oms.messages.admin_commands import SetIsin
+from tests.unit.gateways.test_http_instruments import Administrator
 from tests.unit.gateways.test_http_who import with_key
 from tests.unit.grpc.served_grpc import Refused, ServedGrpc, order, play
 
@@ -49,6 +51,18 @@ def test_an_order_is_entered_found_changed_and_canceled() -> None:
             assert (await served.call("CancelOrder", wanted)).ord_status == pb.CANCELED
         page = await served.call("ListOrders", pb.OrdersWanted(account="A1"))
         assert [one.order_id for one in page.orders] == [entered.order_id]
+
+    play(scenario)
+
+
+def test_an_instrument_has_its_isin_if_one_is_set() -> None:
+    async def scenario(served: ServedGrpc) -> None:
+        served.venue.apply([SetIsin(*next(Administrator(served).signs), 1, b"DE0007164600")])
+        await served.log_in()
+        await served.call("EnterOrder", order("later"))
+        oak = await served.call("GetInstrument", pb.InstrumentWanted(symbol="OAK"))
+        elm = await served.call("GetInstrument", pb.InstrumentWanted(symbol="ELM"))
+        assert (oak.isin, elm.HasField("isin")) == ("DE0007164600", False)
 
     play(scenario)
 
