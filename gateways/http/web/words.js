@@ -22,7 +22,7 @@ const TRIGGERS = {BEST_PRICE: "triggered by the best price", IF_TOUCHED: "if tou
 export const inWords = (word) => WORDS[word] ?? (word ?? "").toLowerCase().replaceAll("_", " ");
 export const capitalized = (text) => text.replace(/^./, (first) => first.toUpperCase());
 /** The name of a field, an operation or a report as a label, as in "Max open orders". */
-export const labelOf = (name) => capitalized(name.replaceAll(/[_-]/g, " ").replace(/\b(id|api)(?=s?\b)/g, (word) => word.toUpperCase()));
+export const labelOf = (name) => capitalized(name.replaceAll(/[_-]/g, " ").replace(/\b(id|api|isin)(?=s?\b)/g, (word) => word.toUpperCase()));
 export const verb = ({side}) => capitalized(inWords(side));
 export const pastVerb = ({side}) => ({BUY: "Bought", SELL: "Sold"})[side] ?? "Sold short";
 export const sideClass = ({side}) => (side === "BUY" ? "buy" : "sell");
