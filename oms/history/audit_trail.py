@@ -38,7 +38,7 @@ GROUP BY name HAVING min(log_index * {PLACES} + place) >= ?
 """  # noqa: S608 - It contains no value.
 
 
-class _Span(NamedTuple):
+class Span(NamedTuple):
     """The positions of a day's commands. The date is None if the day has not started yet."""
 
     trading_date: int | None
@@ -66,20 +66,28 @@ def later_currencies(search: Search) -> set[str]:
     return {code for (code,) in search.db.execute(_LATER_CURRENCIES, (max(ends, default=_END),))}
 
 
+def spans_by_date(search: Search) -> dict[int | None, Span]:
+    """The positions of each day's commands. A gap can divide a day into two spans."""
+    found: dict[int | None, Span] = {}
+    for span in _spans(search):
+        found[span.trading_date] = found.get(span.trading_date, span)._replace(end=span.end)
+    return found
+
+
 def _is_selected(search: Search, trading_date: int | None) -> bool:
     first, last = (cast("int", search.values[name]) for name in ("from_date", "to_date"))
     return trading_date is not None and first <= trading_date <= last
 
 
-def _spans(search: Search) -> list[_Span]:
-    spans, running, start = list[_Span](), None, 0
+def _spans(search: Search) -> list[Span]:
+    spans, running, start = list[Span](), None, 0
     for trading_date, position in search.db.execute(_BORDERS):
         if running is not None:
             end = position + 1 if trading_date is None else position
-            spans.append(_Span(running, start, end))
+            spans.append(Span(running, start, end))
             start = end
         running = trading_date
-    return [*spans, _Span(running, start, _END)]
+    return [*spans, Span(running, start, _END)]
 
 
 def messages(search: Search) -> Found:

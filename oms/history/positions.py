@@ -115,10 +115,6 @@ def order_keys(search: Search) -> Iterator[int]:
     return chain(_earlier_orders(search), _keys(search, "order", "first_seq"))
 
 
-def market(search: Search) -> Found:
-    return search.run(search.query, after_date=search.number(0), after_id=search.number(1))
-
-
 def _fill_keys(search: Search) -> Iterator[int]:
     """A trade that was busted after its day had ended is listed again on the next day."""
     if days := search.days():

@@ -113,4 +113,10 @@ def compare(whole: Store, store: Store, entries: list[bytes], first: int, last: 
     for report in (reports.TRADES, reports.MARKET):
         assert reports.missing(store.db, report, later_days) == []
         found, expected = (list(reports.rows(one.db, report, later_days)) for one in (store, whole))
+        if report is reports.MARKET:  # A gap can hide the close of an instrument without trades.
+            unknown = {row[:2] for row in found if row[5] is None and not row[8]}
+            found, expected = (
+                [row for row in rows if row[8] or row[:2] not in unknown]
+                for rows in (found, expected)
+            )
         assert found == expected

@@ -193,7 +193,11 @@ def told_by_reports(store: Store) -> dict[str, Any]:
             )
             for row in said("fills")
         ],
-        "markets": {(row["trading_date"], row["symbol"]): row["value"] for row in said("market")},
+        "markets": {
+            (row["trading_date"], row["symbol"]): row["value"]
+            for row in said("market")
+            if row["trades"]
+        },
         "refused": sum(row["status"] == "REJECTED" for row in orders),
         "open": {(row["order_id"], row["side"], row["open"]) for row in orders if row["open"]},
         "cash": {

@@ -70,7 +70,11 @@ def check_selection(db, wanted, limit: int) -> None:
     values = wanted._asdict() | {"is_auditor": wanted.readable is None}
     for name, (columns, query) in MODELS.items():
         expected = db.execute(f"SELECT {query}", values).fetchall()
-        assert paged(db, name, columns, wanted, limit) == expected, (name, wanted)
+        found = paged(db, name, columns, wanted, limit)
+        if name == "market":  # The view has only the instruments that traded.
+            assert found == paged(db, name, columns, wanted, 1_000)
+            found = [row for row in found if row[-1]]
+        assert found == expected, (name, wanted)
     for view, columns in (("cash_moves", "amount balance"), ("share_moves", "quantity position")):
         rows = paged(db, "statement", f"what {columns}", wanted._replace(readable=None), limit)
         expected = db.execute(f"{MOVES.format(view)} ORDER BY log_index, line", values).fetchall()

@@ -14,6 +14,7 @@ import typer
 
 from oms.cli.options import declare_parameters
 from oms.cli.report.command import ReportCommand
+from oms.cli.report.member_files import new_folder, write_members
 from oms.cli.report.output import FORMS, TABLE_ROWS_MAX, Rows, output
 from oms.cli.report.places import (
     Data,
@@ -37,7 +38,7 @@ from oms.history.cells import Value
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
 from oms.history.described import described, stored_description
 from oms.history.gaps import missing_days
-from oms.history.reports import REPORTS, Report, missing, order_selection, rows
+from oms.history.reports import REPORTS, STATEMENT, Report, missing, order_selection, rows
 from oms.history.safe_text import date_text
 from oms.history.store import DamagedStateError, Store, is_older
 
@@ -56,7 +57,10 @@ _OTHER_FORMS: Final = frozenset((
     ".toml", ".pdf", ".docx", ".db", ".sqlite", ".sqlite3", ".duckdb", ".sql", ".gz", ".bz2", ".xz",
     ".zst", ".lz4", ".zip", ".7z", ".tar", ".tgz",
 ))  # fmt: skip
-
+_MORE_HELP: Final = {
+    "statement": "\n\nWithout --account, --out names a new directory, which gets the statements and"
+    " the fees of all members.\n\nExample: oms report statement --date 2026-12-22 --out DIR"
+}
 
 app = typer.Typer()
 
@@ -110,7 +114,7 @@ def _add(name: str, *lacks: str) -> None:
 
     options = inspect.signature(Asked).parameters.values()
     declare_parameters(verb, [option for option in options if option.name not in lacks])
-    app.command(name, cls=ReportCommand, help=report.summary)(verb)
+    app.command(name, cls=ReportCommand, help=report.summary + _MORE_HELP.get(name, ""))(verb)
 
 
 for _name in REPORTS:
@@ -177,6 +181,10 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
     form = form_for(asked.form, asked.out)
     places = ReportPaths(asked.data, asked.store, asked.file, asked.partial)
     filters = Filters(asked.date, asked.from_, asked.to, asked.account, asked.symbol)
+    is_directory = asked.out is not None and asked.out.suffix.lower() not in _ENDINGS
+    if name == "statement" and asked.account is None and asked.out and is_directory:
+        _write_statements(places, filters, asked.out, form)
+        return
     if name in EXPORTED and form == "parquet" and asked.out and asked.file and not asked.store:
         from oms.cli.report.export import NeedsTablesError, export_parquet
 
@@ -202,6 +210,24 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
                     FORMS[form](file if asked.out else sys.stdout, report, found)
         if form == "table":
             FORMS[form](file, in_venue_zone(report, asked.data, asked.file), iter(table))
+
+
+def _write_statements(places: ReportPaths, filters: Filters, out: Path, form: str) -> None:
+    """Write the statements and the fees of all members into a new directory."""
+    with new_folder(out) as folder, _open_tables(places, "statement") as store:
+        if places.data is None and places.file is None:
+            _require_complete(store, is_partial=places.is_partial)
+        with store.last_read():
+            db = store.db
+            db.execute("BEGIN")  # All files are of the same moment.
+            period = selection(catalog_of(db, STATEMENT), "all statements", filters)
+            require_days(missing(db, STATEMENT, period), is_partial=places.is_partial)
+            report = described(STATEMENT, stored_description(db))
+            count = write_members(db, report, period, folder, form)
+            if not count:
+                why = f"there is no statement{period_note(period, covered_dates(db))}"
+                raise wrong(why, "choose the date of a trading day")
+    print(f"{out}: {count:,} statement{'s' * (count > 1)}")
 
 
 @contextlib.contextmanager

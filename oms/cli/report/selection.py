@@ -53,7 +53,8 @@ def selection(catalog: Catalog, name: str, filters: Filters) -> Selection:
     account_id = _id_of("account", filters.account, catalog.accounts)
     if name == "statement" and not account_id:
         known = there_are(list(catalog.accounts.values()), "")
-        raise wrong("a statement requires an account", f"add --account NAME; {known}")
+        do = f"add --account NAME, or --out DIR for all members; {known}"
+        raise wrong("a statement requires an account", do)
     instrument_id = _id_of("instrument", filters.symbol, catalog.symbols)
     return Selection(first, last, account_id, instrument_id, is_open_ended=not end)
 

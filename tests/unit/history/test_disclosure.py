@@ -59,7 +59,7 @@ def test_a_later_account_does_not_inherit_a_rejected_command(db) -> None:
 
 
 def test_the_summaries_cover_all_days(db) -> None:
-    assert column(db, reports.MARKET, "volume") == [100_000, 100_000, 20_000]
+    assert column(db, reports.MARKET, "volume") == [100_000, 0, 100_000, 0, 20_000, 0]
     assert column(db, reports.ORDERS, "client_order_id", from_date=20260304) == ["OVERNIGHT", ""]
 
 
