@@ -47,6 +47,7 @@ NOT_RUN = {  # These would reset the venue, or are named without the options the
     "oms admin reset",
     "oms admin set-risk",
     "oms replay",
+    "oms report order",
     "oms why",
 }
 

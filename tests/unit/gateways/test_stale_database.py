@@ -32,7 +32,8 @@ def test_orders_that_have_ended_since_the_database_stopped(reporting):  # noqa: 
         unstored = await enter("unstored")
         for path in (stored, unstored):
             assert (await it.api.call("DELETE", f"/v1/{path}")).status == 200
-        assert (await get(report))["missing_days"]
+        assert not (await get(report))["missing_days"]  # A finished day does not change.
+        assert (await get("reports/orders?partial=true"))["missing_days"]
         assert (await get(f"{dated}&open=false"))["may_be_incomplete"]
         assert not (await get(dated)).get("may_be_incomplete")  # The gateway has the new state.
 
