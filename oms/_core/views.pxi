@@ -22,6 +22,7 @@ from oms._core.books.triggers cimport Stop
 from oms._core.checks.collateral cimport collateral_total, cut_to_word
 from oms._core.checks.hidden cimport hides
 from oms._core.checks.officer_limits cimport officer_mask
+from oms._core.checks.phases cimport is_masked, published_phase
 from oms._core.events.known_names cimport type_of
 from oms._core.events.name_events cimport root_of, said_public_id
 from oms._core.layout.types cimport *
@@ -128,7 +129,7 @@ cdef object _instrument_view(State* state, uint32_t instrument_id):
         last_price=instrument.last_price,
         price_collar_bps=_basis_points(instrument.price_collar),
         market_collar_bps=_basis_points(instrument.market_collar),
-        phase=instrument.phase,
+        phase=published_phase(state, instrument),
         is_killed=instrument.is_killed != 0,
         restriction=instrument.restriction,
         currency_id=instrument.currency_id,
@@ -148,6 +149,9 @@ cdef object _instrument_view(State* state, uint32_t instrument_id):
         has_auction_end=timer_due(&state.calls.timers, instrument_id) != 0 or call.stage != 0,
         band_bps=(call.static_bps, call.dynamic_bps),
         isin=_text_of(state.isins[instrument_id].words, ISIN_BYTES),
+        halt_rank=call.halt_rank,
+        phase_without_kill=instrument.phase if is_masked(state, instrument) else 0,
+        phase_after_auction=call.delayed_phase,
     )
 
 

@@ -1013,6 +1013,9 @@ class Administrator(Performer):
     ) -> Result:
         """Set the trading phase of one instrument or of all.
 
+        A halt lasts until you end it, also on later days. `all` does not end the halt of an
+        instrument that you have halted by its symbol.
+
         The equivalent command is `oms admin phase`.
 
         Args:

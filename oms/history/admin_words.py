@@ -82,7 +82,7 @@ _ALWAYS: Final = {
 _MEANING_OF_0: Final = {"GRANT": "venue", "SET_RISK": "default", "SET_DAY_LIMITS": "default"}
 _NOT_SHOWN: Final = frozenset((
     "salt", "key_hash", "verifier", "is_killed", "is_disabled", "records_following", "refused_for",
-    "is_repeated", *payments.STORED_FIELDS,
+    "is_repeated", "is_scheduled", *payments.STORED_FIELDS,
 ))  # fmt: skip
 # In these commands, the field `amount` is for one share, and is shown under another name.
 _PER_SHARE_NAMES: Final = {"PAY_DIVIDEND": "amount_per_share", "DELIST": "price_per_share"}

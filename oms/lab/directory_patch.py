@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
 from oms.link.directory import DirectoryIndex
-from oms.messages.admin_commands import SetKill
+from oms.messages.admin_commands import SetKill, SetPhase
 from oms.messages.commands import Command
 from oms.messages.directory_changes import changed_rows, changes_in
 from oms.messages.directory_parts import Also
@@ -38,7 +38,9 @@ def patched_after(
     wanted = changed_rows(changes)
     if wanted is None or before.rule_version < RULES_ACTS:  # Older rules do not count the changes.
         return None
-    if earlier is None or _may_change_any_instrument(earlier=earlier, events=events):
+    # A halt's rank and the phase behind a kill switch can change without an event.
+    is_for_all = isinstance(command, SetPhase) and command.instrument_id == 0
+    if earlier is None or is_for_all or _may_change_any_instrument(earlier=earlier, events=events):
         wanted = replace(wanted, also=Also.ALL_INSTRUMENTS)
     else:
         in_events = memoryview(earlier + events).cast("I")[_INSTRUMENT_IDS]

@@ -38,6 +38,8 @@ from oms.testvenue.price_paths.steps import Step
 from oms.testvenue.robots.market import Market
 from oms.testvenue.robots.path_orders import TRADE_QTY
 from oms.testvenue.robots.traders import TAKER_LOTS
+from oms.timetable.kept_phases import own_phase
+from oms.timetable.missing_commands import scheduled
 
 PAST: Final = "PAST"  # login, account and participant
 STEP_S: Final = 20  # between two trades of an instrument: a minute's candle has three prices
@@ -192,8 +194,8 @@ def _change_day(venue: Venue, operator: AdminSession, date: int, midnight_ns: in
     operator.execute(ac.EndDay(*UNSIGNED))
     operator.execute(ac.StartDay(*UNSIGNED, date, midnight_ns))
     for was, view in zip(before, venue.directory.views.instruments, strict=True):
-        if view.phase != was.phase:
-            operator.execute(ac.SetPhase(*UNSIGNED, view.instrument_id, was.phase))
+        if own_phase(view) != own_phase(was):
+            operator.execute(scheduled(view.instrument_id, own_phase(was)))
 
 
 class _Trader:

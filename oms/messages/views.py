@@ -132,6 +132,9 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     # The static and the dynamic band in basis points. Release 0.39.0 does not report them.
     band_bps: tuple[int, int] | None = None
     isin: str = ""  # It is empty if the instrument has no ISIN.
+    halt_rank: int = 0  # HaltRank
+    phase_without_kill: int = 0  # The phase that a kill switch shows as HALTED, or 0.
+    phase_after_auction: int = 0  # The phase that an extension of the auction has delayed, or 0.
 
     def __eq__(self, other: object) -> bool:
         """Compare only the present state, so that an instrument equals itself after a reset."""
@@ -152,6 +155,7 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
             volatility_auction_ns=0,
             has_auction_end=False,
             band_bps=None,
+            halt_rank=0,
         )
         return msgspec.structs.astuple(present)
 

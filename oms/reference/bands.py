@@ -17,6 +17,7 @@ from oms.bounds import PRICE_MAX, TIMESTAMP_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, Phase, Side
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_AUCTION_BANDS
 from oms.reference import ticks
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
@@ -91,9 +92,10 @@ def reach(venue: Venue, order: Order, worst: int) -> int:
     return min(worst, high) if order.side == Side.BUY else max(worst, low)
 
 
-def clamp(instrument: Instrument, price: int) -> int:
+def clamp(venue: Venue, instrument: Instrument, price: int) -> int:
     """At which end of the band a call trades that would otherwise trade at `price`; 0: neither."""
     limits = band(instrument)
-    if instrument.phase != Phase.VOLATILITY_AUCTION or price == 0:
+    is_for_all = venue.numbers.rule_version >= RULES_AUCTION_BANDS
+    if price == 0 or not (is_for_all or instrument.phase == Phase.VOLATILITY_AUCTION):
         return 0
     return Clamp.HIGH if price > limits.high else Clamp.LOW if price < limits.low else 0

@@ -170,7 +170,7 @@ def _delist(venue: Venue, events: Events, instrument: Instrument, action: KeyedP
         position.realised = ledger.within_money(position.realised + holder.payment - position.cost)
         position.qty = position.cost = position.day_cost = 0
     instrument.shares_issued = 0
-    instrument.is_delisted = True
+    instrument.is_delisted, instrument.call.halt_rank = True, 0
     phase_change.change(venue, events, instrument, Phase.CLOSED)
     # The flag is still set if the instrument was already closed and had orders for an auction.
     if instrument.is_crossable:

@@ -127,7 +127,8 @@ def day_work_words(venue: Venue) -> Iterator[int]:
     n = venue.numbers
     yield from (n.restate_up_to, n.restate_last)
     if n.moving:
-        yield from (n.moving, n.moving_to, n.moving_next, n.moving_last, n.moving_ends_ns)
+        phase_and_rank = n.moving_to | n.moving_rank << 16
+        yield from (n.moving, phase_and_rank, n.moving_next, n.moving_last, n.moving_ends_ns)
 
 
 def task_words(venue: Venue) -> Iterator[int]:
@@ -308,6 +309,8 @@ def instrument_words(i: Instrument) -> Iterator[int]:
     )  # fmt: skip
     if i.call.first_match_id:
         yield from (i.call.first_match_id, i.call.standing)
+    if i.call.delayed_phase or i.call.halt_rank:
+        yield from (i.call.delayed_phase, i.call.halt_rank)
     if i.quantity_scale or i.scaled_match_id:
         yield from (i.quantity_scale, i.scaled_match_id)
     for change in i.earlier_scales:

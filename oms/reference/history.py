@@ -61,5 +61,5 @@ def _halt_market(venue: Venue, events: Events) -> None:
     phase_change.take_turns(venue, events, Budget(turns=len(venue.instruments)))
     for instrument in venue.instruments:
         phase = instrument.call.next_phase if instrument.call.stage else instrument.phase
-        if phase != Phase.CLOSED:
+        if phase != Phase.CLOSED and not instrument.call.halt_rank:
             phase_change.move(venue, events, instrument, Phase.HALTED)

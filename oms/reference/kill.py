@@ -7,7 +7,7 @@ cancels and resting orders are not affected.
 from oms.messages import records
 from oms.messages.enums import CommandKind, EventKind, KillScope
 from oms.messages.reasons import RejectReason
-from oms.reference import numbering
+from oms.reference import numbering, phase_change, phases
 from oms.reference.instrument import Instrument
 from oms.reference.order_events import Events
 from oms.reference.records import OrderRecord
@@ -41,7 +41,7 @@ def change_entry(
     events.as_sent(kind, record)
 
 
-def set_kill(venue: Venue, record: bytes) -> Answer:
+def set_kill(venue: Venue, events: Events, record: bytes) -> Answer:
     named_id, scope, is_killed = _FIELDS.unpack(record)
     target: Counters | Session | Account | Instrument | None
     if scope == KillScope.VENUE:
@@ -59,7 +59,13 @@ def set_kill(venue: Venue, record: bytes) -> Answer:
         return RejectReason.UNKNOWN_ID, named_id
     if venue.refuses(is_killed=is_killed > 1):
         return RejectReason.BAD_VALUE, named_id
+    instruments = venue.instruments if scope == KillScope.VENUE else []
+    if isinstance(target, Instrument):
+        instruments = [target]
+    shown = [phases.published(venue, instrument) for instrument in instruments]
     target.is_killed = bool(is_killed)
+    for instrument, before in zip(instruments, shown, strict=True):
+        phase_change.publish(venue, events, instrument, before)
     if scope == KillScope.ACCOUNT and not is_killed:
         venue.account_limits[named_id].day.clear_trip()
     return RejectReason.NONE, named_id

@@ -7,7 +7,7 @@ Called by risk, by the matcher and by what moves pegs. Promises: changes nothing
 from oms.bounds import PRICE_MAX
 from oms.messages.enums import OrdType, Phase, Side, TimeInForce
 from oms.messages.reasons import RejectReason
-from oms.reference import ticks
+from oms.reference import phases, ticks
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.order_book import Ladder
@@ -32,7 +32,7 @@ def best_prices(venue: Venue, instrument: Instrument) -> tuple[int, int]:
 
     Displayed pegs are left out: they would follow each other.
     """
-    if not venue.numbers.is_day_open or instrument.phase != Phase.CONTINUOUS:
+    if not venue.numbers.is_day_open or phases.published(venue, instrument) != Phase.CONTINUOUS:
         return 0, 0
     book = venue.book(instrument.instrument_id)
     return _best(book.bids), _best(book.asks)

@@ -6,15 +6,18 @@ in an uncross before continuous trading begins.
 SET_PHASE for all, START_DAY and END_DAY change WORK_STEPS_MAX instruments in an entry, in the order
 of their ids. Until it is reached an instrument keeps its old phase, and another of these three
 commands is refused with CAPACITY. SET_KILL works at once.
+
+From RULES_LASTING_HALTS on, a halt has the rank of the command that set it, and commands of a lower
+rank pass the instrument by.
 """
 
 from enum import IntEnum
 
 from oms.bounds import TIMESTAMP_MAX
 from oms.messages import records
-from oms.messages.enums import CommandKind, EventFlag, EventKind, Phase, Side
+from oms.messages.enums import CommandKind, EventFlag, EventKind, HaltRank, Phase, Side
 from oms.messages.reasons import RejectReason
-from oms.messages.rule_versions import RULES_LESS_RISK
+from oms.messages.rule_versions import RULES_AUCTION_BANDS, RULES_LASTING_HALTS, RULES_LESS_RISK
 from oms.reference import bands, peg_book, phases
 from oms.reference.budget import Budget
 from oms.reference.call_price import find
@@ -24,7 +27,7 @@ from oms.reference.order_book import Book
 from oms.reference.order_events import Events
 from oms.reference.state import Answer, Venue
 
-_FIELDS = records.pick(CommandKind.SET_PHASE, "instrument_id", "phase", "call_ns")
+_FIELDS = records.pick(CommandKind.SET_PHASE, "instrument_id", "phase", "is_scheduled", "call_ns")
 _AFTER_CALL = {
     Phase.OPENING_AUCTION: Phase.CONTINUOUS,
     Phase.VOLATILITY_AUCTION: Phase.CONTINUOUS,
@@ -43,7 +46,7 @@ class Stage(IntEnum):
 
 def set_phase(venue: Venue, events: Events, budget: Budget, record: bytes) -> Answer:
     """Change the phase of an instrument, or begin to change that of all."""
-    instrument_id, phase, call_ns = _FIELDS.unpack(record)
+    instrument_id, phase, is_scheduled, call_ns = _FIELDS.unpack(record)
     if instrument_id > len(venue.instruments):
         return RejectReason.UNKNOWN_ID, instrument_id
     meant = [i for i in venue.instruments if instrument_id in (0, i.instrument_id)]
@@ -60,21 +63,26 @@ def set_phase(venue: Venue, events: Events, budget: Budget, record: bytes) -> An
         return RejectReason.CAPACITY, instrument_id
     ends_ns = venue.numbers.last_timestamp + call_ns if call_ns else 0
     if instrument_id:
-        _set_one(venue, events, meant[0], phase, ends_ns)
+        rank = HaltRank.SCHEDULE if is_scheduled else HaltRank.NAMED
+        _set_one(venue, events, meant[0], phase, ends_ns, rank)
     else:
+        has_rank = not is_scheduled and venue.numbers.rule_version >= RULES_LASTING_HALTS
+        venue.numbers.moving_rank = HaltRank.ALL if has_rank else HaltRank.SCHEDULE
         move_all(venue, events, budget, CommandKind.SET_PHASE, phase, ends_ns)
     return RejectReason.NONE, instrument_id
 
 
 def _set_one(
-    venue: Venue, events: Events, instrument: Instrument, phase: int, ends_ns: int
+    venue: Venue, events: Events, instrument: Instrument, phase: int, ends_ns: int, rank: int
 ) -> None:
     """Change the phase for an administrator; an uncross that is under way goes on."""
-    if instrument.call.stage:
+    call = instrument.call
+    if call.stage or rank < call.halt_rank:
         return
+    call.halt_rank, call.delayed_phase = phases.halt_rank(venue, phase, rank), 0
     move(venue, events, instrument, phase)
     if phase in phases.CALLS:
-        instrument.call.ends_ns = ends_ns
+        call.ends_ns = ends_ns
 
 
 def has_turns_left(venue: Venue, instrument_id: int = 0) -> bool:
@@ -105,17 +113,27 @@ def take_turns(venue: Venue, events: Events, budget: Budget) -> None:
             return
         budget.turns -= 1
         instrument = venue.instruments[numbers.moving_next - 1]
-        if not instrument.is_delisted:
+        if numbers.moving == CommandKind.START_DAY:
+            _repeat_halt(venue, events, instrument)
+        if not instrument.is_delisted and numbers.moving_rank >= instrument.call.halt_rank:
             _take_turn(venue, events, instrument)
         numbers.moving_next += 1
     numbers.moving = numbers.moving_to = numbers.moving_ends_ns = 0
-    numbers.moving_next = numbers.moving_last = 0
+    numbers.moving_next = numbers.moving_last = numbers.moving_rank = 0
+
+
+def _repeat_halt(venue: Venue, events: Events, instrument: Instrument) -> None:
+    """Publish a halt again, because each day's market data begins without any phase."""
+    is_halt = phases.published(venue, instrument) in (Phase.HALTED, Phase.CANCEL_ONLY)
+    if is_halt and venue.numbers.rule_version >= RULES_LASTING_HALTS:
+        publish(venue, events, instrument, Phase.CLOSED)
 
 
 def _take_turn(venue: Venue, events: Events, instrument: Instrument) -> None:
     numbers = venue.numbers
     if numbers.moving == CommandKind.SET_PHASE:
-        _set_one(venue, events, instrument, numbers.moving_to, numbers.moving_ends_ns)
+        phase, rank = numbers.moving_to, numbers.moving_rank
+        _set_one(venue, events, instrument, phase, numbers.moving_ends_ns, rank)
     elif numbers.moving == CommandKind.END_DAY:
         move(venue, events, instrument, numbers.moving_to)
     elif instrument.phase == Phase.CLOSED:
@@ -161,29 +179,72 @@ def change(venue: Venue, events: Events, instrument: Instrument, phase: int) -> 
         if phase not in phases.COLLECTING:
             events.book_top_if_changed(instrument_id, before)
     call.ends_ns = call.said_price = call.said_volume = call.said_imbalance = 0
-    call.is_extended = False
+    call.is_extended, call.delayed_phase = False, 0
     if phase in phases.COLLECTING:
         instrument.is_crossable = True
         events.touched[instrument_id] = None
     elif instrument.is_crossable and not has_left(venue, instrument):
         instrument.is_crossable = False
         events.book_top(instrument_id)
+    shown = phases.published(venue, instrument)
     instrument.phase = phase
-    events.emit(Draft(kind=EventKind.PHASE_CHANGED, instrument_id=instrument_id, reason=phase))
+    publish(venue, events, instrument, shown)
+
+
+def publish(venue: Venue, events: Events, instrument: Instrument, before: int) -> None:
+    """Write PHASE_CHANGED if the published phase differs from the one before."""
+    if (phase := phases.published(venue, instrument)) != before:
+        call, instrument_id = instrument.call, instrument.instrument_id
+        call.said_price = call.said_volume = call.said_imbalance = 0
+        if phase in phases.CALLS:
+            events.touched[instrument_id] = None
+        events.emit(Draft(kind=EventKind.PHASE_CHANGED, instrument_id=instrument_id, reason=phase))
 
 
 def end_due_calls(venue: Venue, events: Events, budget: Budget) -> None:
-    """End calls whose time is over, the earliest first; a volatility call may be extended once."""
+    """End calls whose time is over, the earliest first; a call may be extended once."""
     due = [i for i in venue.instruments if 0 < i.call.ends_ns <= venue.numbers.last_timestamp]
     due.sort(key=lambda i: (i.call.ends_ns, i.instrument_id))
     for instrument in due[: budget.fills]:
         budget.fills -= 1
         book = venue.book(instrument.instrument_id)
         price = find(book, instrument, venue.numbers.rule_version).price
-        if bands.clamp(instrument, price) and not instrument.call.is_extended:
+        if bands.clamp(venue, instrument, price) and not instrument.call.is_extended:
             extend(venue, events, instrument)
         else:
-            move(venue, events, instrument, _AFTER_CALL[Phase(instrument.phase)])
+            after = instrument.call.delayed_phase or _AFTER_CALL[Phase(instrument.phase)]
+            move(venue, events, instrument, after)
+
+
+def may_delay(venue: Venue, instrument: Instrument) -> bool:
+    """Whether a queued uncross outside the band is extended, instead of trading at the edge."""
+    call = instrument.call
+    is_wanted = call.next_phase == Phase.CONTINUOUS or (
+        call.next_phase == Phase.CLOSED and venue.numbers.is_day_open
+    )
+    return is_wanted and not call.is_extended and instrument.phase != Phase.VOLATILITY_AUCTION
+
+
+def delay(venue: Venue, events: Events, instrument: Instrument) -> None:
+    """Extend the call of a queued uncross, or begin an extended one if there is none."""
+    call = instrument.call
+    venue.uncrossing.pop(0)
+    after, call.stage, call.next_phase, call.clamp, call.price = call.next_phase, 0, 0, 0, 0
+    if instrument.phase == Phase.PRE_OPEN:
+        change(venue, events, instrument, Phase.OPENING_AUCTION)
+    elif instrument.phase not in phases.CALLS:
+        change(venue, events, instrument, Phase.VOLATILITY_AUCTION)
+    extend(venue, events, instrument)
+    call.delayed_phase = after
+    events.touched[instrument.instrument_id] = None
+
+
+def prolong(venue: Venue, events: Events, instrument: Instrument) -> None:
+    """Begin a further volatility call, because orders still cross after a trade at the edge."""
+    if venue.numbers.rule_version >= RULES_AUCTION_BANDS:
+        change(venue, events, instrument, Phase.VOLATILITY_AUCTION)
+    extend(venue, events, instrument)
+    events.touched[instrument.instrument_id] = None
 
 
 def extend(venue: Venue, events: Events, instrument: Instrument) -> None:
@@ -191,6 +252,8 @@ def extend(venue: Venue, events: Events, instrument: Instrument) -> None:
     instrument.call.is_extended = True
     instrument.call.ends_ns = 0
     _start_pause(venue, instrument)
+    if phases.is_masked(venue, instrument):
+        return
     event = Draft(
         kind=EventKind.PHASE_CHANGED,
         instrument_id=instrument.instrument_id,

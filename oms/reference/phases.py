@@ -5,6 +5,7 @@ Called by risk and by everything that changes phases. Promises: reads only.
 
 from oms.messages.enums import OrdType, Phase, TimeInForce
 from oms.messages.reasons import RejectReason
+from oms.messages.rule_versions import RULES_LASTING_HALTS
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
 from oms.reference.records import OrderRecord
@@ -19,6 +20,24 @@ _PHASES_OF_TIME: dict[int, tuple[int, ...]] = {
     TimeInForce.AT_THE_OPEN: (Phase.PRE_OPEN, Phase.OPENING_AUCTION),
     TimeInForce.AT_THE_CLOSE: (Phase.CLOSING_AUCTION,),
 }
+
+
+def is_masked(venue: Venue, instrument: Instrument) -> bool:
+    """Whether a kill switch stops an instrument whose phase accepts orders."""
+    is_killed = instrument.is_killed or venue.numbers.is_killed
+    accepts = instrument.phase == Phase.CONTINUOUS or instrument.phase in COLLECTING
+    return is_killed and accepts and venue.numbers.rule_version >= RULES_LASTING_HALTS
+
+
+def published(venue: Venue, instrument: Instrument) -> int:
+    """Return the phase that events and views show."""
+    return Phase.HALTED if is_masked(venue, instrument) else instrument.phase
+
+
+def halt_rank(venue: Venue, phase: int, rank: int) -> int:
+    """Return an instrument's rank after a command of this rank has set its phase."""
+    is_halt = phase in (Phase.HALTED, Phase.CANCEL_ONLY)
+    return rank if is_halt and venue.numbers.rule_version >= RULES_LASTING_HALTS else 0
 
 
 def check_phase(venue: Venue, instrument: Instrument) -> Refusal | None:

@@ -26,7 +26,9 @@ def schedule_files(config: VenueConfig, *, is_test: bool) -> dict[str, bytes]:
         return {}
     text = tomlkit.dumps(chosen) if isinstance(chosen, dict) else _MIDNIGHT
     try:
-        parse_timetable(text, config.time_zone)
+        timetable = parse_timetable(text, config.time_zone)
     except ValueError as error:
         raise refused_config(f"timetable: {error}") from error
+    if why := timetable.unknown_symbols([one.symbol for one in config.instruments]):
+        raise refused_config(f"timetable: {why}")
     return {SCHEDULE_FILE: text.encode()}

@@ -24,7 +24,7 @@ from oms.runtime.process_log import Log
 from oms.timetable.keeper import Clock, LookAgain, keep
 from oms.timetable.kept_phases import KeptPhases
 from oms.timetable.timetable import Change, Timetable
-from oms.timetable.timetable_file import followed
+from oms.timetable.timetable_file import change_mark, followed
 
 LOOK_S: Final = 1.0  # between two looks at the file
 PAUSE_S: Final = 0.05  # before a second attempt; doubled before each further one
@@ -78,10 +78,14 @@ class Follower:
         latest = timetable.latest(now_ns)
         coming = next(timetable.coming(now_ns), None)
         next_ns = 0 if coming is None else coming.at_ns
+        if latest is None:
+            change_mark(self._settings).unlink(missing_ok=True)
+        elif change_mark(self._settings).exists():
+            self._kept_ns = 0
         if latest is not None and self._kept_ns < latest.at_ns and self._may_lack(latest, leader):
             try:
                 self._kept_ns = keep(
-                    self._asks, self._timetable_in_force, self._phases, self._clock, self._say
+                    self._asks, self._timetable_in_force, self._settings, self._clock, self._say
                 )
             except (LookAgain, SettingsError, OSError) as error:
                 self._say.warning("not_given", reason=str(error))
@@ -94,6 +98,8 @@ class Follower:
 
     def _may_lack(self, change: Change, leader: link.Status) -> bool:
         """A needless login could end the operator's first login to a new venue."""
+        if change_mark(self._settings).exists():
+            return True
         has_day = change.phase is not None and leader.trading_date >= change.trading_date
         return not (change.keeps_phases and has_day) or bool(self._phases.load(change.trading_date))
 

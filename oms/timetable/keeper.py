@@ -5,11 +5,13 @@ earlier login of the administrator still had on their way: so the log is complet
 before a command has an outcome, the command has no effect, and the next turn checks again.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import NamedTuple
 
 from oms.admin import halt_notes
 from oms.admin.genesis import ADMIN_SESSION_ID
+from oms.admin.names import BLANKS
 from oms.admin.requests import Asks
 from oms.admin.session import AdminSession
 from oms.messages import link, views
@@ -17,8 +19,10 @@ from oms.messages.admin_commands import AdminCommand, EndDay, SetPhase, StartDay
 from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import Event, unpack_stream
 from oms.runtime.process_log import Log
-from oms.timetable.kept_phases import KeptPhases, lasting_phases
-from oms.timetable.timetable import Given, Timetable, VenueDay, missing
+from oms.timetable.kept_phases import KeptPhases, delayed_phases, lasting_phases
+from oms.timetable.missing_commands import Given, VenueDay, missing
+from oms.timetable.timetable import Timetable
+from oms.timetable.timetable_file import change_mark
 
 
 class LookAgain(Exception):
@@ -52,7 +56,7 @@ class _OneLogin(AdminSession):
 
 
 def keep(
-    asks: Asks, current: Callable[[], Timetable | None], kept: KeptPhases, clock: Clock, say: Log
+    asks: Asks, current: Callable[[], Timetable | None], schedule: Path, clock: Clock, say: Log
 ) -> int:
     """Send the missing commands. Returns the time of the last change that the venue now has, or 0.
 
@@ -60,10 +64,11 @@ def keep(
     withdrawn before has no more effect. Raises: LookAgain; SettingsError if the venue refuses or
     does not answer.
     """
+    kept, mark = KeptPhases(schedule), change_mark(schedule)
     while True:
         session = _OneLogin(asks, monotonic_ns=clock.monotonic_ns, sleep=clock.sleep)
         session.login()
-        timetable = current()
+        is_changed, timetable = mark.exists(), current()
         wanted = None if timetable is None else timetable.latest(session.login_ns)
         if timetable is None or wanted is None:
             return 0
@@ -72,39 +77,42 @@ def keep(
         if here.conn_epoch != session.epoch:
             raise LookAgain("another administrator logged in, or the responding node is behind")
         day, phases = read_venue_day(session, directory), kept.load(wanted.trading_date)
-        commands = missing(wanted, day, timetable.time_zone, phases)
+        if is_changed and not timetable.keeps_phases:
+            day = day._replace(given=())  # A new schedule overrides the phases that were set.
+        commands = missing(timetable, session.login_ns, day, phases)
+        match commands:
+            case [EndDay()] if timetable.keeps_phases:
+                kept.save(lasting_phases(directory), timetable.next_date(session.login_ns))
+            case [StartDay(trading_date=date)] if timetable.keeps_phases:
+                kept.postpone(last_date=directory.trading_date, next_date=date)
+        session.execute_independent(commands)
+        for command in commands:
+            _log(command, say)
+        if commands and not timetable.keeps_phases:
+            _log_halts(commands, directory, say)
+        if is_changed and not any(isinstance(command, EndDay) for command in commands):
+            mark.unlink()
         if not commands:
             return wanted.at_ns
-        for command in commands:
-            if timetable.keeps_phases and isinstance(command, EndDay):
-                kept.save(lasting_phases(directory), timetable.next_date(session.login_ns))
-            elif timetable.keeps_phases and isinstance(command, StartDay):
-                kept.postpone(last_date=directory.trading_date, next_date=command.trading_date)
-            event = session.execute(command)
-            phase = Phase(command.phase).name if isinstance(command, SetPhase) else None
-            say.info(
-                "given",
-                command=type(command).__name__,
-                phase=phase,
-                concerned=event.order_id,
-                event_seq=event.event_seq,
-            )
-            if not timetable.keeps_phases:
-                _log_halts(command, directory, say)
 
 
-def _log_halts(command: AdminCommand, directory: views.Directory, say: Log) -> None:
-    """Name the halts that the command has ended. `directory` is from before the command."""
-    if isinstance(command, EndDay):
-        halted = halt_notes.halted(directory)
-    elif isinstance(command, SetPhase) and command.phase not in halt_notes.HALTS:
-        halted = halt_notes.halted(directory, command.instrument_id)
-    else:
-        return
-    if ended := [one for one in halted if not halt_notes.is_held(directory, one)]:
-        say.warning("halt_ended", symbols=halt_notes.symbols_of(ended))
-    if killed := [one for one in halted if halt_notes.is_held(directory, one)]:
-        say.warning("halt_left_to_kill_switch", symbols=halt_notes.symbols_of(killed))
+def _log(command: AdminCommand, say: Log) -> None:
+    phase, concerned = None, 0
+    if isinstance(command, SetPhase):
+        phase, concerned = Phase(command.phase).name, command.instrument_id
+    elif isinstance(command, StartDay):
+        concerned = command.trading_date
+    say.info("given", command=type(command).__name__, phase=phase, concerned=concerned)
+
+
+def _log_halts(commands: Sequence[AdminCommand], directory: views.Directory, say: Log) -> None:
+    """Name the halts that the commands have reached. `directory` is from before them."""
+    reached = {one.instrument_id if isinstance(one, SetPhase) else 0 for one in commands}
+    halted = [one for one in halt_notes.halted(directory) if reached & {0, one.instrument_id}]
+    if kept := [one for one in halted if one.halt_rank]:
+        say.info("halt_kept", symbols=halt_notes.symbols_of(kept))
+    if halted and not halt_notes.are_lasting(directory):
+        say.warning("halt_ended", symbols=halt_notes.symbols_of(halted))
 
 
 def read_venue_day(session: AdminSession, directory: views.Directory) -> VenueDay:
@@ -117,8 +125,10 @@ def read_venue_day(session: AdminSession, directory: views.Directory) -> VenueDa
         for session_id in (ADMIN_SESSION_ID, *_sessions_of_administrators(directory))
         for one in _read_given(session, session_id, directory)
     ]
-    instrument_ids = [one.instrument_id for one in directory.instruments if not one.is_delisted]
-    return VenueDay(directory.trading_date, directory.is_day_open, instrument_ids, given)
+    listed = (one for one in directory.instruments if not one.is_delisted)
+    symbols = {one.instrument_id: one.symbol.strip(BLANKS) for one in listed}
+    delayed = delayed_phases(directory)
+    return VenueDay(directory.trading_date, directory.is_day_open, symbols, given, delayed)
 
 
 def _sessions_of_administrators(directory: views.Directory) -> list[int]:

@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 
 from oms.messages.enums import Phase
-from oms.messages.views import Directory
+from oms.messages.views import Directory, InstrumentView
 from oms.runtime.atomic_files import write_whole
 
 
@@ -25,10 +25,26 @@ def lasting_phase(phase: int, *, is_timed: bool) -> Phase:
     return Phase.CLOSED if phase == Phase.CLOSING_AUCTION else Phase.CONTINUOUS
 
 
+def own_phase(instrument: InstrumentView) -> Phase:
+    """Return the phase that the instrument has apart from any kill switch."""
+    return Phase(instrument.phase_without_kill or instrument.phase)
+
+
 def lasting_phases(directory: Directory) -> dict[int, Phase]:
     return {
-        one.instrument_id: lasting_phase(one.phase, is_timed=one.has_auction_end)
+        one.instrument_id: Phase(one.phase_after_auction)
+        if one.phase_after_auction
+        else lasting_phase(own_phase(one), is_timed=one.has_auction_end)
         for one in directory.instruments
+    }
+
+
+def delayed_phases(directory: Directory) -> dict[int, Phase]:
+    """Return the phases that an extension or a volatility auction delays, by instrument ID."""
+    return {
+        one.instrument_id: Phase(one.phase_after_auction or Phase.CONTINUOUS)
+        for one in directory.instruments
+        if one.phase_after_auction or own_phase(one) is Phase.VOLATILITY_AUCTION
     }
 
 

@@ -5,17 +5,18 @@ venue is reopened. The log decides which commands are missing, so that a repeate
 nothing, and a phase that an administrator has set since the restore stays.
 """
 
+from collections.abc import Mapping
 from typing import Final
 
 import msgspec
 
 from oms.admin.halt_notes import HALTS
-from oms.admin.instruments import UNSIGNED
 from oms.messages.admin_commands import SetPhase
 from oms.messages.enums import CommandKind, Phase
 from oms.messages.views import Directory, InstrumentView
-from oms.timetable.kept_phases import lasting_phase, lasting_phases
-from oms.timetable.timetable import Change, VenueDay
+from oms.timetable.kept_phases import lasting_phase, lasting_phases, own_phase
+from oms.timetable.missing_commands import VenueDay, scheduled
+from oms.timetable.timetable import Change
 
 FILE: Final = "reopen.toml"
 
@@ -44,12 +45,10 @@ def former_phases(directory: Directory) -> list[FormerPhase]:
 
 
 def _former(instrument: InstrumentView) -> FormerPhase:
-    is_timed = instrument.has_auction_end
-    is_pause = is_timed and instrument.phase == Phase.VOLATILITY_AUCTION
+    is_timed, phase = instrument.has_auction_end, own_phase(instrument)
+    is_pause = is_timed and phase is Phase.VOLATILITY_AUCTION
     call_ns = instrument.volatility_auction_ns if is_pause else 0
-    return FormerPhase(
-        instrument.instrument_id, Phase(instrument.phase), call_ns, is_timed and not call_ns
-    )
+    return FormerPhase(instrument.instrument_id, phase, call_ns, is_timed and not call_ns)
 
 
 def still_halted(reopening: Reopening, directory: Directory, day: VenueDay) -> list[FormerPhase]:
@@ -68,7 +67,7 @@ def still_halted(reopening: Reopening, directory: Directory, day: VenueDay) -> l
 
 def returning_commands(instruments: list[FormerPhase]) -> list[SetPhase]:
     """An instrument that was halted gets a command too, so that the schedule leaves it halted."""
-    return [SetPhase(*UNSIGNED, one.instrument_id, one.phase, one.call_ns) for one in instruments]
+    return [scheduled(one.instrument_id, one.phase, one.call_ns) for one in instruments]
 
 
 def is_day_over(directory: Directory, latest: Change | None) -> bool:
@@ -88,15 +87,19 @@ def next_days_phases(directory: Directory, instruments: list[FormerPhase]) -> di
 
 
 def overdue_commands(
-    reopening: Reopening, instruments: list[FormerPhase], latest: Change | None
+    reopening: Reopening, instruments: list[FormerPhase], due: Mapping[int, Change]
 ) -> list[SetPhase]:
     """Return the commands for a scheduled phase that has begun on the same day since the backup.
 
     The schedule would omit that change, because it follows no instrument that was set by hand.
     """
-    if latest is None or latest.phase is None or latest.trading_date != reopening.trading_date:
-        return []
-    if latest.keeps_phases or latest.at_ns <= reopening.last_entry_ns:
-        return []
-    moved = (one for one in instruments if one.phase not in HALTS)
-    return [SetPhase(*UNSIGNED, one.instrument_id, latest.phase) for one in moved]
+    moved = {one.instrument_id for one in instruments if one.phase not in HALTS}
+    return [
+        scheduled(number, change.phase)
+        for number, change in due.items()
+        if number in moved
+        and change.phase is not None
+        and change.trading_date == reopening.trading_date
+        and change.at_ns > reopening.last_entry_ns
+        and not change.keeps_phases
+    ]

@@ -1,25 +1,21 @@
-"""Computes the day and phase that a timetable sets at a moment, and the commands to get there.
+"""Computes the day and the phases that a timetable sets at a moment.
 
 Called by the process that follows it and by `oms admin timetable`. Pure but for the time zones' own
 tables. A change is due when the local clock first reaches or passes its time: once in an hour that
-comes twice; in an hour that is skipped, when the clocks change. Only the log decides which commands
-are missing, so a new process continues where another one died. Promises: a change is made once;
-what an administrator has done by hand after it was due stays.
+comes twice; in an hour that is skipped, when the clocks change.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta, tzinfo
 from itertools import pairwise
+from operator import itemgetter
 from typing import Final, NamedTuple
 
-from oms.admin.trading_day import NS, date_of, midnight_ns, wall_ns, zone
-from oms.messages import admin_commands as ac
-from oms.messages.enums import CommandKind, Phase
+from oms.admin.trading_day import NS, wall_ns, zone
+from oms.messages.enums import Phase
 
 DAYS_SEEN: Final = 366  # how far to search back and ahead for a day with trading
-_UNSIGNED: Final = (0, 0, 0, 0)
-_NO_PHASES: Final[Mapping[int, Phase]] = frozendict()
 
 
 class Change(NamedTuple):
@@ -29,6 +25,7 @@ class Change(NamedTuple):
     trading_date: int  # yyyymmdd
     phase: Phase | None  # None: the day ends
     keeps_phases: bool = False  # Each instrument returns to its earlier phase instead of `phase`.
+    group: str = ""  # The empty name stands for the instruments that are in no group.
 
 
 class Hours(NamedTuple):
@@ -42,6 +39,15 @@ class Hours(NamedTuple):
 Plan = tuple[tuple[int, Phase | None], ...]  # seconds of the local day, ascending; None comes last
 
 
+class Group(NamedTuple):
+    """Instruments with their own phases within the venue's days. The plans have no end."""
+
+    symbols: frozenset[str]
+    weekdays: frozenset[int]
+    day: Plan
+    half_day: Plan
+
+
 @dataclass(frozen=True, slots=True)
 class Timetable:
     """The plans for all dates, made and checked by `timetable_file.py`."""
@@ -53,6 +59,7 @@ class Timetable:
     holidays: Mapping[date, str]
     half_days: Mapping[date, str]
     keeps_phases: bool = False
+    groups: Mapping[str, Group] = frozendict()
 
     @property
     def zone(self) -> tzinfo:
@@ -65,12 +72,37 @@ class Timetable:
         return self.half_day if day in self.half_days else self.day
 
     def changes_of(self, day: date) -> list[Change]:
-        """A date's changes in order; empty on a day without trading."""
-        plan, number = self.plan_of(day), int(day.strftime("%Y%m%d"))
+        """A date's changes in order, with those of the groups; empty on a day without trading."""
+        lines = [(at, phase, "") for at, phase in self.plan_of(day)]
+        for name, group in self.groups.items():
+            if lines and day.weekday() in group.weekdays:
+                plan = group.half_day if day in self.half_days else group.day
+                lines += [(at, phase, name) for at, phase in plan]
+        number = int(day.strftime("%Y%m%d"))
         return [
-            Change(wall_ns(day, at, self.time_zone), number, phase, self.keeps_phases)
-            for at, phase in plan
+            Change(wall_ns(day, at, self.time_zone), number, phase, self.keeps_phases, name)
+            for at, phase, name in sorted(lines, key=itemgetter(0))
         ]
+
+    def due(self, now_ns: int, symbols: Mapping[int, str]) -> dict[int, Change]:
+        """Return each instrument's last due change of today, or nothing between two days.
+
+        A group is in PRE_OPEN from the start of a day until its first change.
+        """
+        changes = [one for one in self.changes_of(self.date_at(now_ns)) if one.at_ns <= now_ns]
+        if not changes or changes[-1].phase is None:
+            return {}
+        last = {name: changes[0]._replace(phase=Phase.PRE_OPEN, group=name) for name in self.groups}
+        last |= {change.group: change for change in changes}
+        group_of = {one: name for name, group in self.groups.items() for one in group.symbols}
+        return {number: last[group_of.get(symbol, "")] for number, symbol in symbols.items()}
+
+    def unknown_symbols(self, known: Collection[str]) -> str:
+        """Name the symbols of groups that the venue lacks, or return an empty string."""
+        for name, group in self.groups.items():
+            if unknown := sorted(group.symbols.difference(known)):
+                return f"groups.{name}: the venue has no instrument {', '.join(unknown)}"
+        return ""
 
     def holidays_warning(self, now_ns: int) -> str:
         """That the last listed holiday has passed, so the venue opens on the next one; or empty."""
@@ -113,9 +145,10 @@ class Timetable:
         return (one for one in self.hours(self.date_at(now_ns)) if one.trading_date >= first_date)
 
     def hours(self, first: date, days: int = DAYS_SEEN) -> Iterator[Hours]:
-        """The trading hours of the next `days` dates, without those that have none."""
+        """The hours of the instruments in no group, on those of `days` dates that have any."""
         for number in range(days):
-            changes = self.changes_of(first + timedelta(days=number))
+            day = first + timedelta(days=number)
+            changes = [one for one in self.changes_of(day) if not one.group]
             trades = [pair for pair in pairwise(changes) if pair[0].phase is Phase.CONTINUOUS]
             if trades:
                 yield Hours(changes[0].trading_date, trades[0][0].at_ns, trades[-1][1].at_ns)
@@ -127,68 +160,3 @@ class Timetable:
 def _first_unended_date(trading_date: int, *, is_day_open: bool) -> int:
     """A lower bound, as yyyymmdd, which need not be a valid date."""
     return trading_date if is_day_open else trading_date + 1
-
-
-class Given(NamedTuple):
-    """An administrator's command that was applied on this trading day."""
-
-    timestamp_ns: int
-    kind: int
-    concerned: int  # of SET_PHASE the instrument, 0: all
-
-
-class VenueDay(NamedTuple):
-    """The venue's day, its instruments and what the administrator has done today."""
-
-    trading_date: int
-    is_day_open: bool
-    instrument_ids: Sequence[int]
-    given: Sequence[Given]
-
-
-def missing(
-    wanted: Change, venue_day: VenueDay, time_zone: str, kept: Mapping[int, Phase] = _NO_PHASES
-) -> list[ac.AdminCommand]:
-    """The next commands to send; empty if the venue is as it should be.
-
-    A day that has ended is not opened again, whether it ended by plan or by hand. A day whose date
-    is still to come is not changed before that. `kept` has the phases, by instrument ID, to which
-    a change with `keeps_phases` returns.
-    """
-    date, is_open = venue_day.trading_date, venue_day.is_day_open
-    if wanted.phase is None:
-        return [ac.EndDay(*_UNSIGNED)] if is_open and date <= wanted.trading_date else []
-    if date < wanted.trading_date:
-        if is_open:
-            return [ac.EndDay(*_UNSIGNED)]
-        midnight = midnight_ns(date_of(wanted.trading_date), time_zone)
-        return [ac.StartDay(*_UNSIGNED, wanted.trading_date, midnight)]
-    if date > wanted.trading_date or not is_open:
-        return []
-    if wanted.keeps_phases:
-        return _missing_kept_phases(wanted, kept, venue_day)
-    return _missing_phases(wanted, wanted.phase, venue_day)
-
-
-def _missing_kept_phases(
-    wanted: Change, kept: Mapping[int, Phase], venue_day: VenueDay
-) -> list[ac.AdminCommand]:
-    phases = {kept.get(number) for number in venue_day.instrument_ids}
-    if len(phases) == 1 and (phase := phases.pop()) is not None:
-        return _missing_phases(wanted, phase, venue_day)
-    since = (one for one in venue_day.given if one.timestamp_ns >= wanted.at_ns)
-    done = {one.concerned for one in since if one.kind == CommandKind.SET_PHASE}
-    left = [] if 0 in done else [one for one in venue_day.instrument_ids if one not in done]
-    return [ac.SetPhase(*_UNSIGNED, number, kept[number]) for number in left if number in kept]
-
-
-def _missing_phases(wanted: Change, phase: Phase, venue_day: VenueDay) -> list[ac.AdminCommand]:
-    """One command for all instruments, or one for each whose phase was not set by hand since."""
-    since = [one for one in venue_day.given if one.timestamp_ns >= wanted.at_ns]
-    if phase is Phase.PRE_OPEN and any(one.kind == CommandKind.START_DAY for one in since):
-        return []  # a day starts in this phase
-    done = {one.concerned for one in since if one.kind == CommandKind.SET_PHASE}
-    if 0 in done:
-        return []
-    left = [number for number in venue_day.instrument_ids if number not in done] if done else [0]
-    return [ac.SetPhase(*_UNSIGNED, number, phase) for number in left]

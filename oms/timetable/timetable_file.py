@@ -1,7 +1,9 @@
 """Reads a timetable's TOML file into a `Timetable`, or refuses it in four lines."""
 
 import re
+from collections import Counter
 from collections.abc import Mapping
+from dataclasses import replace
 from datetime import date
 from itertools import pairwise
 from pathlib import Path
@@ -14,7 +16,7 @@ from oms.config import METRICS_ANYWHERE, MetricsAddress, read_utf8
 from oms.config.toml_files import parse_toml
 from oms.errors import InvalidConfiguration
 from oms.messages.enums import Phase
-from oms.timetable.timetable import Plan, Timetable
+from oms.timetable.timetable import Group, Plan, Timetable
 
 END: Final = "END"
 UNCHANGED: Final = "UNCHANGED"
@@ -23,6 +25,24 @@ _WEEKDAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 _TIME: Final = re.compile(r"([0-9]{2}):([0-5][0-9])(?::([0-5][0-9]))?", re.ASCII)
 _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}", re.ASCII)
 _DAY_S: Final = 86_400
+
+
+class GroupFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A group of instruments with its own phases, within the venue's trading days.
+
+    Attributes:
+        symbols: The group's instruments.
+        day: The phase that begins at each time. Before the first time, and on other weekdays, the
+            instruments are in PRE_OPEN.
+        weekdays: The days of the week on which `day` applies. By default they are the schedule's.
+        half_day: The times and phases on a half day. By default they are those of `day`, which
+            must then lie within the half day.
+    """
+
+    symbols: tuple[str, ...]
+    day: dict[str, str]
+    weekdays: tuple[str, ...] | None = None
+    half_day: dict[str, str] | None = None
 
 
 class TimetableFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -38,6 +58,7 @@ class TimetableFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         holidays: The dates on which the venue does not trade, each with a name, such as `2027-01-01
             = "New Year's Day"`.
         half_days: The dates on which `half_day` applies, each with a name.
+        groups: The groups of instruments that do not follow `day` and `half_day`, by name.
         metrics: The HOST:PORT of the schedule process's `/metrics`, `/livez` and `/readyz`. Port 0
             selects a free port, and an empty string turns them off.
     """
@@ -48,12 +69,18 @@ class TimetableFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     half_day: dict[str, str] = {}
     holidays: dict[str, str] = {}
     half_days: dict[str, str] = {}
+    groups: dict[str, GroupFile] = {}
     metrics: MetricsAddress = METRICS_ANYWHERE
 
 
 def suspension(path: Path) -> Path:
     """The file whose presence suspends the timetable."""
     return path.with_suffix(".suspended")
+
+
+def change_mark(path: Path) -> Path:
+    """The file that exists from the installation of a timetable until its due phases are set."""
+    return path.with_suffix(".changed")
 
 
 def followed(path: Path, venue_zone: str) -> Timetable | None:
@@ -71,7 +98,11 @@ def read_timetable(path: Path, venue_zone: str) -> Timetable:
         why = error.strerror or str(error)
     except ValueError as error:
         why = str(error)
-    raise InvalidConfiguration(
+    raise unusable(path, why)
+
+
+def unusable(path: Path, why: str) -> InvalidConfiguration:
+    return InvalidConfiguration(
         what=f"cannot use the trading schedule in {path}",
         why=why,
         do="correct the file, and run `oms admin timetable set FILE`",
@@ -93,7 +124,7 @@ def parse_timetable(text: str, venue_zone: str) -> Timetable:
     )
     phases = {*file.day.values(), *file.half_day.values()}
     if UNCHANGED in phases and (
-        phases != {UNCHANGED, END} or max(len(file.day), len(file.half_day)) > 2
+        phases != {UNCHANGED, END} or max(len(file.day), len(file.half_day)) > 2 or file.groups
     ):
         raise ValueError(f"a schedule with {UNCHANGED} can have no other phase")
     zone(made.time_zone)
@@ -103,7 +134,41 @@ def parse_timetable(text: str, venue_zone: str) -> Timetable:
         if not made.changes_of(day):
             msg = f"half_days: {day} is a holiday or is not a trading weekday"
             raise ValueError(msg)
-    return made
+    counts = Counter(symbol for group in file.groups.values() for symbol in set(group.symbols))
+    if repeated := sorted(symbol for symbol, count in counts.items() if count > 1):
+        raise ValueError(f"groups: {', '.join(repeated)} can be in only one group")
+    groups = {name: _group(name, group, made) for name, group in file.groups.items()}
+    return replace(made, groups=groups)
+
+
+def _group(name: str, file: GroupFile, venue: Timetable) -> Group:
+    table = f"groups.{name}"
+    if not name:
+        raise ValueError("groups: a group must have a name")
+    weekdays = venue.weekdays
+    if file.weekdays is not None:
+        weekdays = frozenset(map(_weekday_number, file.weekdays))
+    if not weekdays or not weekdays <= venue.weekdays:
+        raise ValueError(f"{table}: the weekdays must be one or more of the schedule's weekdays")
+    day = _plan_within(f"{table}.day", file.day, venue.day)
+    half_day: Plan = ()
+    if file.half_day is not None:
+        half_day = _plan_within(f"{table}.half_day", file.half_day, venue.half_day or venue.day)
+    elif any(one.weekday() in weekdays for one in venue.half_days):
+        needs = f"{table} needs a table half_day, because its day does not fit a half day"
+        half_day = _plan_within(needs, file.day, venue.half_day)
+    return Group(frozenset(file.symbols), weekdays, day, half_day)
+
+
+def _plan_within(table: str, lines: Mapping[str, str], venue: Plan) -> Plan:
+    """Read a group's changes, which must lie between the start and the end of the venue's day."""
+    if {END, UNCHANGED} & {*lines.values()}:
+        raise ValueError(f"{table}: a group cannot have {END} or {UNCHANGED}; use CLOSED")
+    plan = _ascending(table, lines)
+    for text, (at, _) in zip(lines, plan, strict=True):
+        if not venue[0][0] <= at < venue[-1][0]:
+            raise ValueError(f"{table}: {text} is not between the day's first time and its {END}")
+    return plan
 
 
 def _weekday_number(name: str) -> int:
@@ -114,10 +179,15 @@ def _weekday_number(name: str) -> int:
 
 def _plan_of_day(table: str, lines: Mapping[str, str]) -> Plan:
     """Read a day's changes, which must ascend and finish with the day's end."""
-    plan = tuple((_parse_time(table, at), _phase(table, at, name)) for at, name in lines.items())
+    plan = _ascending(table, lines)
     if len(plan) < 2 or plan[-1][1] is not None or any(phase is None for _, phase in plan[:-1]):
         msg = f"{table}: the first line must be a phase, and only the last line must be {END}"
         raise ValueError(msg)
+    return plan
+
+
+def _ascending(table: str, lines: Mapping[str, str]) -> Plan:
+    plan = tuple((_parse_time(table, at), _phase(table, at, name)) for at, name in lines.items())
     for (earlier, _), (later, _) in pairwise(plan):
         if later <= earlier:
             msg = f"{table}: the times must be in ascending order"

@@ -235,7 +235,7 @@ def phase(dice: Dice, venue: Venue) -> c.Command:
     phase = rng.choice((*PHASES, *CALLS, *CALLS, Phase.CONTINUOUS, Phase.CONTINUOUS, 0, 99))
     is_timed = phase in CALLS or rng.random() < 0.02
     lasts = rng.choice((0, 10**6, 10**7, 10**8, 10**8, -1, I64_MAX)) if is_timed else 0
-    return ac.SetPhase(*sign, instrument, phase, lasts)
+    return ac.SetPhase(*sign, instrument, phase, lasts, rng.random() < 0.3)
 
 
 def turn_day(dice: Dice, venue: Venue) -> c.Command:

@@ -58,6 +58,5 @@ def test_a_kill_switch_reads_only_its_own_instrument(monkeypatch):
         use(index, whole, changed)
 
     monkeypatch.setattr(DirectoryIndex, "_use", record)
-    administrator.kill("venue")
     administrator.kill("instrument", "S7")
     assert read == [("S7", True)]

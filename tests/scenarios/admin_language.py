@@ -182,7 +182,8 @@ def _of_instrument(
             )
         case ["phase", symbol, phase]:
             call_ns = int(options.pop("for", "0")) * world.STEP_NS
-            return ac.SetPhase(*sign, world.instrument_id(symbol), Phase[phase], call_ns)
+            number, is_scheduled = world.instrument_id(symbol), int(options.pop("scheduled", "0"))
+            return ac.SetPhase(*sign, number, Phase[phase], call_ns, is_scheduled)
         case ["restricts", symbol, *named]:
             return _restriction(sign, options, symbol, named)
         case _:

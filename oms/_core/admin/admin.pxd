@@ -14,7 +14,7 @@ from oms._core.books.triggers cimport set_waiting
 from oms._core.checks.close_only cimport review_close_only
 from oms._core.checks.gate cimport instrument_gate, venue_gate
 from oms._core.checks.officer_limits cimport adopt_officer_limits, forget_officer
-from oms._core.checks.phases cimport collects, is_phase, stray_order
+from oms._core.checks.phases cimport collects, halt_rank, is_phase, stray_order
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.key_table cimport key_table_clear
@@ -30,6 +30,7 @@ from oms._core.trading.last_price cimport correct_last_price
 from oms._core.trading.logins cimport (
     begin_fix_days, begin_marks, begin_stated_resets, restart_fix_numbers,
 )
+from oms._core.trading.phase_change cimport publish_phase
 from oms._core.trading.movement_notes cimport note_price
 from oms._core.trading.revaluation cimport value_open_sales
 
@@ -139,6 +140,8 @@ cdef inline uint8_t apply_set_rules(State* state, const RulesRecord* record) noe
     for i in range(1, state.numbers.instrument_count + 1):
         if stray_order(state, i):
             set_waiting(&state.triggers, i)
+        if record.rule_version == RULES_LASTING_HALTS:
+            publish_phase(state, i, state.instruments[i].phase)
     return REJECT_NONE
 
 
@@ -252,6 +255,9 @@ cdef inline uint8_t apply_add_instrument(
     instrument.balances = state.balances[currency_id]
     set_terms(state, record)
     instrument.phase = record.phase
+    state.calls.calls[record.instrument_id].halt_rank = halt_rank(
+        state, record.phase, HALT_RANK_NAMED
+    )
     instrument.is_crossable = collects(record.phase)
     instrument.gate = instrument_gate(instrument)
     instrument.price_scale = record.price_scale

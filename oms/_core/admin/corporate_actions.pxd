@@ -219,6 +219,7 @@ cdef inline void delist(
     pay_holders(state, record, 0)
     instrument.shares_issued = 0
     instrument.is_delisted = 1
+    state.calls.calls[record.instrument_id].halt_rank = 0
     change_phase(state, record.instrument_id, PHASE_CLOSED)
     # The flag is still set if the instrument was already closed and had orders for an auction.
     if instrument.is_crossable:

@@ -70,5 +70,5 @@ cdef inline void halt_market(State* state) noexcept nogil:
     for i in range(1, state.numbers.instrument_count + 1):
         call = &state.calls.calls[i]
         phase = state.instruments[i].phase if call.stage == STAGE_NONE else call.next_phase
-        if phase != PHASE_CLOSED:
+        if phase != PHASE_CLOSED and not call.halt_rank:
             move_phase(state, i, PHASE_HALTED)

@@ -37,7 +37,9 @@ cdef struct Call:
     uint8_t next_phase  # after the uncross
     uint8_t clamp  # CLAMP_... of the uncross
     uint8_t is_extended  # the volatility call has been extended
-    uint8_t reserved[4]
+    uint8_t delayed_phase  # The phase that an extension has delayed, or 0.
+    uint8_t halt_rank  # HALT_RANK_...
+    uint8_t reserved[2]
 
 cdef struct CallLink:
     uint32_t next

@@ -72,8 +72,9 @@ cdef inline uint8_t clamp_of(
     const State* state, const Instrument* instrument, uint32_t instrument_id, int64_t price
 ) noexcept nogil:
     """At which end of the band a call has to trade that would otherwise trade at `price`."""
+    cdef bint is_for_all = state.numbers.rule_version >= RULES_AUCTION_BANDS
     cdef Band band
-    if instrument.phase != PHASE_VOLATILITY_AUCTION or price == 0:
+    if price == 0 or not (is_for_all or instrument.phase == PHASE_VOLATILITY_AUCTION):
         return CLAMP_NONE
     band = band_of(state, instrument, instrument_id)
     if price > band.high:

@@ -123,8 +123,8 @@ cdef inline void hash_moving(Hash* hash_, const State* state) noexcept nogil:
     if state.moving.command == 0:
         return
     each(
-        take, hash_, state.moving.command, state.moving.phase, state.moving.next_id,
-        state.moving.last_id, state.moving.ends_ns,
+        take, hash_, state.moving.command, state.moving.phase | state.moving.rank << 16,
+        state.moving.next_id, state.moving.last_id, state.moving.ends_ns,
     )
 
 
@@ -174,6 +174,8 @@ cdef inline void hash_call(Hash* hash_, const State* state, uint32_t i) noexcept
     )
     if call.first_match_id:
         each(take, hash_, call.first_match_id, call.standing)
+    if call.delayed_phase or call.halt_rank:
+        each(take, hash_, call.delayed_phase, call.halt_rank)
 
 
 cdef inline void hash_orders(Hash* hash_, const State* state) noexcept nogil:

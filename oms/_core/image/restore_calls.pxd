@@ -10,7 +10,7 @@ from oms._core.books.order_pool cimport ORDER_DORMANT, ORDER_FOR_CALL, ORDER_MAR
 from oms._core.books.timers cimport timer_add
 from oms._core.books.triggers cimport set_waiting
 from oms._core.checks.bands cimport CLAMP_LOW, CLAMP_NONE
-from oms._core.checks.phases cimport is_call, is_phase, stray_order
+from oms._core.checks.phases cimport halt_rank, is_call, is_phase, stray_order
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_up_to
 from oms._core.layout.types cimport *
 from oms._core.state.state cimport State
@@ -42,7 +42,8 @@ cdef inline void read_calls(State* state, Reader* reader) noexcept nogil:
 
 cdef inline void read_call(State* state, Reader* reader, uint32_t i) noexcept nogil:
     cdef Call* call = &state.calls.calls[i]
-    cdef uint64_t word = get_up_to(reader, 0xFFFFFFFFFF)
+    cdef bint has_ranks = state.numbers.rule_version >= RULES_LASTING_HALTS
+    cdef uint64_t word = get_up_to(reader, 0xFFFFFFFFFFFFFF if has_ranks else 0xFFFFFFFFFF)
     cdef uint64_t order_id = 0
     cdef int64_t ends_ns
     cdef uint32_t slot
@@ -51,6 +52,10 @@ cdef inline void read_call(State* state, Reader* reader, uint32_t i) noexcept no
     call.next_phase = <uint8_t>(word >> 16)
     call.is_extended = <uint8_t>(word >> 24)
     call.clamp = <uint8_t>(word >> 32)
+    call.delayed_phase = <uint8_t>(word >> 40)
+    call.halt_rank = <uint8_t>(word >> 48)
+    expect(reader, call.delayed_phase in (0, PHASE_CONTINUOUS, PHASE_CLOSED))
+    expect(reader, call.halt_rank <= halt_rank(state, state.instruments[i].phase, HALT_RANK_NAMED))
     expect(reader, call.is_extended <= 1 and call.clamp <= CLAMP_LOW)
     expect(reader, call.clamp == CLAMP_NONE or call.stage != STAGE_NONE)
     expect(reader, call.clamp != CLAMP_NONE or call.stage != STAGE_CUTTING)
@@ -103,6 +108,7 @@ cdef inline void read_moving(State* state, Reader* reader) noexcept nogil:
     get_block(reader, &state.moving, MOVING_BYTES)
     if not reader.is_sound:
         return
+    expect(reader, moving.rank <= (HALT_RANK_ALL if moving.command == COMMAND_SET_PHASE else 0))
     if moving.command == 0:
         expect(reader, (moving.phase | moving.next_id | moving.last_id | moving.ends_ns) == 0)
         return

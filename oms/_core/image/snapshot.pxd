@@ -323,7 +323,8 @@ cdef inline void write_calls(Writer* writer, const State* state) noexcept nogil:
             put, writer,
             state.instruments[i].is_crossable | <uint64_t>call.stage << 8
             | <uint64_t>call.next_phase << 16 | <uint64_t>call.is_extended << 24
-            | <uint64_t>call.clamp << 32,
+            | <uint64_t>call.clamp << 32 | <uint64_t>call.delayed_phase << 40
+            | <uint64_t>call.halt_rank << 48,
             timer_due(&state.calls.timers, i), call.price, call.volume, call.said_price,
             call.said_volume, call.said_imbalance,
             <uint64_t>call.dynamic_bps << 32 | call.static_bps, call.pause_ns, call.band_reference,

@@ -17,14 +17,14 @@ from oms._core.books.order_pool cimport ORDER_HAS_FEES, ORDER_MARKET, Order
 from oms._core.checks.bands cimport Band, CLAMP_HIGH, CLAMP_NONE, band_of, clamp_of
 from oms._core.checks.fees cimport charge, hold_fees
 from oms._core.checks.hidden cimport first_level, is_crossed
-from oms._core.checks.phases cimport is_call, is_call_unprepared
+from oms._core.checks.phases cimport is_call, is_call_unprepared, published_phase
 from oms._core.checks.prints cimport note_print
 from oms._core.events.order_events cimport order_executed
 from oms._core.events.order_sums cimport begin_sums
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport ledger_hold, ledger_settle
-from oms._core.state.state cimport State, add_event, touch
+from oms._core.state.state cimport State, add_event
 from oms._core.trading.bust cimport note_trade
 from oms._core.trading.call_price cimport CallPrice, find_call_price
 from oms._core.trading.cost_replay cimport note_position
@@ -32,7 +32,9 @@ from oms._core.trading.limit_cuts cimport cut_to_position
 from oms._core.trading.links cimport settle_links
 from oms._core.trading.mass_cancel cimport take_away
 from oms._core.trading.open_sums cimport sum_changes
-from oms._core.trading.phase_change cimport change_phase, extend_call, is_held_by_kill
+from oms._core.trading.phase_change cimport (
+    change_phase, delay_call, is_held_by_kill, may_delay, prolong_call,
+)
 from oms._core.trading.release cimport prepare_call
 from oms._core.trading.removal cimport remove_order
 from oms._core.trading.reserve cimport refresh, shown_of
@@ -65,6 +67,9 @@ cdef inline void settle_calls(State* state) noexcept nogil:
                 state.calls.steps_left = 0  # An entry walks this book only once.
                 return
             price_call(state, instrument_id)
+            if call.clamp != CLAMP_NONE and may_delay(state, instrument_id):
+                delay_call(state, instrument_id)
+                continue
             call.stage = STAGE_TRADING
         if call.stage == STAGE_TRADING:
             trade_call(state, instrument_id)
@@ -123,7 +128,7 @@ cdef inline void next_match(State* state) noexcept nogil:
 
 
 cdef inline void price_call(State* state, uint32_t instrument_id) noexcept nogil:
-    """Find the price of an uncross; that of a volatility call is kept within the band."""
+    """Find the price of an uncross; it is kept within the band."""
     cdef const Instrument* instrument = &state.instruments[instrument_id]
     cdef Call* call = &state.calls.calls[instrument_id]
     cdef Band band
@@ -238,8 +243,7 @@ cdef inline void clear_call(State* state, uint32_t instrument_id) noexcept nogil
     call_queue_pop(&state.calls)
     call.stage = STAGE_NONE
     if call.next_phase == PHASE_CONTINUOUS and is_crossed(state, instrument_id):
-        extend_call(state, instrument_id)
-        touch(state, instrument_id)
+        prolong_call(state, instrument_id)
     else:
         change_phase(state, instrument_id, call.next_phase)
     call.next_phase = 0
@@ -256,11 +260,13 @@ cdef inline void publish_calls(State* state) noexcept nogil:
     cdef Call* call
     cdef CallPrice now
     cdef uint32_t instrument_id, i
+    cdef uint8_t phase
     qsort(state.calls.touched, state.calls.touched_count, sizeof(uint32_t), compare_ids)
     for i in range(state.calls.touched_count):
         instrument_id = state.calls.touched[i]
         call = &state.calls.calls[instrument_id]
-        if call.stage != STAGE_NONE or not is_call(state.instruments[instrument_id].phase):
+        phase = published_phase(state, &state.instruments[instrument_id])
+        if call.stage != STAGE_NONE or not is_call(phase):
             continue
         now = find_call_price(state, instrument_id)
         if (

@@ -7,6 +7,7 @@ orders are not affected.
 from oms._core.checks.close_only cimport expect_close_only
 from oms._core.checks.gate cimport account_gate, instrument_gate, session_gate, venue_gate
 from oms._core.checks.numbering cimport use_number
+from oms._core.checks.phases cimport published_phase
 from oms._core.events.order_events cimport command_ignored, number_in_session, order_rejected
 from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport clear_trip
@@ -14,6 +15,7 @@ from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport (
     State, add_event, bad, grant_of, has_account, has_instrument, session_of,
 )
+from oms._core.trading.phase_change cimport publish_phase
 
 
 cdef inline void mark_grant(uint8_t* grant, bint is_enabled) noexcept nogil:
@@ -72,8 +74,7 @@ cdef inline uint8_t apply_set_kill(State* state, const KillRecord* record) noexc
         if not state.close_only.is_possible:
             expect_close_only(state)
     if record.scope == KILL_VENUE:
-        state.numbers.is_killed = record.is_killed
-        state.gate = venue_gate(state)
+        kill_venue(state, record.is_killed)
     elif record.scope == KILL_SESSION:
         state.sessions[id].is_killed = record.is_killed
         state.sessions[id].gate = session_gate(state, id)
@@ -83,6 +84,25 @@ cdef inline uint8_t apply_set_kill(State* state, const KillRecord* record) noexc
             clear_trip(&state.day_usage.limits[id])
         state.accounts[id].gate = account_gate(state, id)
     else:
-        state.instruments[id].is_killed = record.is_killed
-        state.instruments[id].gate = instrument_gate(&state.instruments[id])
+        kill_instrument(state, id, record.is_killed)
     return REJECT_NONE
+
+
+cdef inline void kill_venue(State* state, uint8_t is_killed) noexcept nogil:
+    cdef uint32_t count = state.numbers.instrument_count
+    cdef uint8_t* shown = <uint8_t*>take_scratch(count + 1, sizeof(uint8_t))
+    cdef uint32_t i
+    for i in range(1, count + 1):
+        shown[i] = published_phase(state, &state.instruments[i])
+    state.numbers.is_killed = is_killed
+    state.gate = venue_gate(state)
+    for i in range(1, count + 1):
+        publish_phase(state, i, shown[i])
+    release_scratch(shown)
+
+
+cdef inline void kill_instrument(State* state, uint32_t id, uint8_t is_killed) noexcept nogil:
+    cdef uint8_t shown = published_phase(state, &state.instruments[id])
+    state.instruments[id].is_killed = is_killed
+    state.instruments[id].gate = instrument_gate(&state.instruments[id])
+    publish_phase(state, id, shown)

@@ -12,6 +12,7 @@ from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS, book_link, book_un
 from oms._core.books.order_pool cimport ORDER_HIDDEN, ORDER_PEG, ORDER_SHOWN_PEG, Order
 from oms._core.books.peg_list cimport Peg, PegList, forget_prices, peg_list_remove
 from oms._core.checks.hidden cimport book_of, hidden_left, hidden_link
+from oms._core.checks.phases cimport is_masked
 from oms._core.checks.ticks cimport price_ceil, price_down, price_floor, price_up
 from oms._core.events.order_events cimport order_restated
 from oms._core.layout.types cimport *
@@ -34,7 +35,7 @@ cdef inline void followed_prices(
     """Find the prices that pegs follow now; 0 outside continuous trading."""
     followed.prices[BOOK_BIDS] = 0
     followed.prices[BOOK_ASKS] = 0
-    if is_trading(state, instrument):
+    if is_trading(state, instrument) and not is_masked(state, instrument):
         followed.prices[BOOK_BIDS] = followed_price(state, instrument, BOOK_BIDS)
         followed.prices[BOOK_ASKS] = followed_price(state, instrument, BOOK_ASKS)
 

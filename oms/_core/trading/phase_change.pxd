@@ -5,14 +5,16 @@ before continuous trading begins; commands for all instruments change at most WO
 in an entry.
 """
 
-from oms._core.books.calls cimport Call, STAGE_NONE, STAGE_QUEUED, call_queue_add
+from oms._core.books.calls cimport Call, STAGE_NONE, STAGE_QUEUED, call_queue_add, call_queue_pop
 from oms._core.books.dormant cimport due_in
 from oms._core.books.timers cimport next_due, timer_add, timer_drop
 from oms._core.books.triggers cimport market_moved, set_waiting
 from oms._core.checks.bands cimport CLAMP_NONE, clamp_of
 from oms._core.checks.gate cimport instrument_gate
 from oms._core.checks.hidden cimport is_crossed
-from oms._core.checks.phases cimport collects, is_call, is_phase
+from oms._core.checks.phases cimport (
+    collects, halt_rank, is_call, is_masked, is_phase, published_phase,
+)
 from oms._core.events.order_events cimport Top, book_top, top_changed, top_of
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport FOLLOWED_BY_PEGS, Instrument
@@ -34,14 +36,31 @@ cdef inline EventRecord* write_phase(State* state, uint32_t instrument_id) noexc
     instrument.topic_seq += 1
     event.topic_seq = instrument.topic_seq
     event.instrument_id = instrument_id
-    event.reason = instrument.phase
+    event.reason = published_phase(state, instrument)
     return event
+
+
+cdef inline void publish_phase(State* state, uint32_t instrument_id, uint8_t before) noexcept nogil:
+    """Write PHASE_CHANGED if the published phase differs from the one before."""
+    cdef Call* call = &state.calls.calls[instrument_id]
+    cdef uint8_t phase = published_phase(state, &state.instruments[instrument_id])
+    if phase == before:
+        return
+    call.said_price = 0
+    call.said_volume = 0
+    call.said_imbalance = 0
+    if is_call(phase):
+        touch(state, instrument_id)
+    if state.instruments[instrument_id].followers:
+        market_moved(&state.triggers, instrument_id)
+    write_phase(state, instrument_id)
 
 
 cdef inline void change_phase(State* state, uint32_t instrument_id, uint8_t phase) noexcept nogil:
     """Change the phase at once and publish it, unless it is the present one."""
     cdef Instrument* instrument = &state.instruments[instrument_id]
     cdef Call* call = &state.calls.calls[instrument_id]
+    cdef uint8_t shown = published_phase(state, instrument)
     cdef Top before
     if instrument.phase == phase:
         return
@@ -55,6 +74,7 @@ cdef inline void change_phase(State* state, uint32_t instrument_id, uint8_t phas
     call.said_volume = 0
     call.said_imbalance = 0
     call.is_extended = 0
+    call.delayed_phase = 0
     if collects(phase):
         if not instrument.is_crossable:
             sums_forget(state, instrument_id)
@@ -69,7 +89,7 @@ cdef inline void change_phase(State* state, uint32_t instrument_id, uint8_t phas
         market_moved(&state.triggers, instrument_id)
     if state.dormant[instrument_id].count or call.first:
         set_waiting(&state.triggers, instrument_id)
-    write_phase(state, instrument_id)
+    publish_phase(state, instrument_id, shown)
 
 
 cdef inline bint is_held_by_kill(const State* state, uint32_t instrument_id) noexcept nogil:
@@ -107,11 +127,14 @@ cdef inline void move_phase(State* state, uint32_t instrument_id, uint8_t phase)
 
 
 cdef inline void set_phase(
-    State* state, uint32_t instrument_id, uint8_t phase, int64_t ends_ns
+    State* state, uint32_t instrument_id, uint8_t phase, int64_t ends_ns, uint8_t rank
 ) noexcept nogil:
     """Change the phase for an administrator; an uncross that is under way goes on."""
-    if state.calls.calls[instrument_id].stage != STAGE_NONE:
+    cdef Call* call = &state.calls.calls[instrument_id]
+    if call.stage != STAGE_NONE or rank < call.halt_rank:
         return
+    call.halt_rank = halt_rank(state, phase, rank)
+    call.delayed_phase = 0
     move_phase(state, instrument_id, phase)
     if is_call(phase):
         timer_drop(&state.calls.timers, instrument_id)
@@ -122,6 +145,7 @@ cdef inline void set_phase(
 cdef inline uint8_t apply_set_phase(State* state, const PhaseRecord* record) noexcept nogil:
     cdef uint32_t id = record.instrument_id
     cdef int64_t ends_ns = 0
+    cdef uint8_t rank = HALT_RANK_NAMED if id else HALT_RANK_ALL
     if id and not has_instrument(state, id):
         return REJECT_UNKNOWN_ID
     if id and state.instruments[id].is_delisted:
@@ -139,9 +163,12 @@ cdef inline uint8_t apply_set_phase(State* state, const PhaseRecord* record) noe
         return REJECT_CAPACITY
     if record.call_ns:
         ends_ns = state.numbers.last_timestamp + record.call_ns
+    if record.is_scheduled or state.numbers.rule_version < RULES_LASTING_HALTS:
+        rank = HALT_RANK_SCHEDULE
     if id:
-        set_phase(state, id, record.phase, ends_ns)
+        set_phase(state, id, record.phase, ends_ns, rank)
     else:
+        state.moving.rank = rank
         move_all(state, COMMAND_SET_PHASE, record.phase, ends_ns)
     return REJECT_NONE
 
@@ -177,6 +204,8 @@ cdef inline void move_step(State* state) noexcept nogil:
         if moving.steps_left == 0:
             return
         moving.steps_left -= 1
+        if moving.command == COMMAND_START_DAY:
+            repeat_halt(state, moving.next_id)
         take_turn(state, moving.next_id)
         moving.next_id += 1
     moving.command = 0
@@ -184,6 +213,15 @@ cdef inline void move_step(State* state) noexcept nogil:
     moving.next_id = 0
     moving.last_id = 0
     moving.ends_ns = 0
+    moving.rank = 0
+
+
+cdef inline void repeat_halt(State* state, uint32_t instrument_id) noexcept nogil:
+    """Publish a halt again, because each day's market data begins without any phase."""
+    cdef uint8_t phase = published_phase(state, &state.instruments[instrument_id])
+    cdef bint is_halt = phase == PHASE_HALTED or phase == PHASE_CANCEL_ONLY
+    if is_halt and state.numbers.rule_version >= RULES_LASTING_HALTS:
+        publish_phase(state, instrument_id, PHASE_CLOSED)
 
 
 cdef inline void take_turn(State* state, uint32_t instrument_id) noexcept nogil:
@@ -191,8 +229,10 @@ cdef inline void take_turn(State* state, uint32_t instrument_id) noexcept nogil:
     cdef uint8_t phase = <uint8_t>state.moving.phase
     if state.instruments[instrument_id].is_delisted:
         return
+    if state.moving.rank < state.calls.calls[instrument_id].halt_rank:
+        return
     if state.moving.command == COMMAND_SET_PHASE:
-        set_phase(state, instrument_id, phase, state.moving.ends_ns)
+        set_phase(state, instrument_id, phase, state.moving.ends_ns, <uint8_t>state.moving.rank)
     elif state.moving.command == COMMAND_END_DAY:
         move_phase(state, instrument_id, phase)
     elif state.instruments[instrument_id].phase == PHASE_CLOSED:
@@ -200,7 +240,7 @@ cdef inline void take_turn(State* state, uint32_t instrument_id) noexcept nogil:
 
 
 cdef inline void end_due_calls(State* state) noexcept nogil:
-    """End calls whose time is over, the earliest first; a volatility call may be extended once."""
+    """End calls whose time is over, the earliest first; a call may be extended once."""
     cdef const Instrument* instrument
     cdef uint32_t instrument_id
     cdef int64_t price
@@ -219,10 +259,8 @@ cdef inline void end_due_calls(State* state) noexcept nogil:
         ):
             extend_call(state, instrument_id)
             continue
-        move_phase(
-            state, instrument_id,
-            PHASE_CLOSED if phase == PHASE_CLOSING_AUCTION else PHASE_CONTINUOUS,
-        )
+        phase = PHASE_CLOSED if phase == PHASE_CLOSING_AUCTION else PHASE_CONTINUOUS
+        move_phase(state, instrument_id, state.calls.calls[instrument_id].delayed_phase or phase)
 
 
 cdef inline void start_pause(State* state, uint32_t instrument_id) noexcept nogil:
@@ -239,7 +277,46 @@ cdef inline void extend_call(State* state, uint32_t instrument_id) noexcept nogi
     """Extend a call by its own length, because it would trade outside the band."""
     state.calls.calls[instrument_id].is_extended = 1
     start_pause(state, instrument_id)
-    write_phase(state, instrument_id).flags = FLAG_EXTENDED
+    if not is_masked(state, &state.instruments[instrument_id]):
+        write_phase(state, instrument_id).flags = FLAG_EXTENDED
+
+
+cdef inline bint may_delay(const State* state, uint32_t instrument_id) noexcept nogil:
+    """Whether a queued uncross outside the band is extended, instead of trading at the edge."""
+    cdef const Call* call = &state.calls.calls[instrument_id]
+    cdef bint is_wanted = call.next_phase == PHASE_CONTINUOUS or (
+        call.next_phase == PHASE_CLOSED and state.numbers.is_day_open != 0
+    )
+    return is_wanted and not call.is_extended and (
+        state.instruments[instrument_id].phase != PHASE_VOLATILITY_AUCTION
+    )
+
+
+cdef inline void delay_call(State* state, uint32_t instrument_id) noexcept nogil:
+    """Extend the call of a queued uncross, or begin an extended one if there is none."""
+    cdef Call* call = &state.calls.calls[instrument_id]
+    cdef uint8_t phase = state.instruments[instrument_id].phase
+    cdef uint8_t after = call.next_phase
+    call_queue_pop(&state.calls)
+    call.stage = STAGE_NONE
+    call.next_phase = 0
+    call.clamp = CLAMP_NONE
+    call.price = 0
+    if phase == PHASE_PRE_OPEN:
+        change_phase(state, instrument_id, PHASE_OPENING_AUCTION)
+    elif not is_call(phase):
+        change_phase(state, instrument_id, PHASE_VOLATILITY_AUCTION)
+    extend_call(state, instrument_id)
+    call.delayed_phase = after
+    touch(state, instrument_id)
+
+
+cdef inline void prolong_call(State* state, uint32_t instrument_id) noexcept nogil:
+    """Begin a further volatility call, because orders still cross after a trade at the edge."""
+    if state.numbers.rule_version >= RULES_AUCTION_BANDS:
+        change_phase(state, instrument_id, PHASE_VOLATILITY_AUCTION)
+    extend_call(state, instrument_id)
+    touch(state, instrument_id)
 
 
 cdef inline void pause_trading(State* state) noexcept nogil:

@@ -20,9 +20,9 @@ from oms.admin.wanted import rows_named_by
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.directory_parts import Also, RowSelection
-from oms.messages.enums import Phase, Side
-from oms.messages.records import RULES_OF_ACTS, RULES_OF_GUARANTEES
-from oms.messages.rule_versions import RULES_LASTING_KEYS
+from oms.messages.enums import HaltRank, Phase, Side
+from oms.messages.records import RULES_OF_ACTS
+from oms.messages.rule_versions import RULES_AUCTION_BANDS, RULES_LASTING_KEYS
 
 _NS_PER_S: Final = 1_000_000_000
 _SECONDS_MAX: Final = 9e9  # As nanoseconds, this still fits a command.
@@ -35,6 +35,9 @@ _SYMBOL_ALL: Final = f"symbol:{ALL}"
 
 class SetPhase(Operation[Result], frozen=True, kw_only=True):
     """Set the trading phase of one instrument or of all.
+
+    A halt lasts until you end it, also on later days. `all` does not end the halt of an instrument
+    that you have halted by its symbol.
 
     Example: oms admin phase ALDER HALTED
     """
@@ -94,20 +97,17 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
         subject = "all instruments" if is_all else self.symbol
         sentence = f"the phase of {subject} is {phase.name}"
         if phase in halt_notes.HALTS:
-            notes.append(halt_notes.HALT_IS_TEMPORARY)
-        elif is_all and not _is_all_halted(facts):
-            notes += halt_notes.ended_halts(facts.directory)
-        if phase is Phase.CONTINUOUS and halt_notes.held(facts.directory, one):
-            sentence = (
-                f"requested CONTINUOUS for {subject}; a killed instrument becomes HALTED if its"
-                " orders could trade, and is otherwise stopped only by its kill switch"
-            )
+            notes.append(halt_notes.duration(facts.directory, self.symbol))
+        elif is_all:
+            notes += halt_notes.after_change_of_all(facts.directory, HaltRank.ALL)
+        if is_all and any(it.halt_rank == HaltRank.NAMED for it in facts.directory.instruments):
+            sentence += ", except for those that were halted by name"
+        if phase is Phase.CONTINUOUS and halt_notes.has_killed(facts.directory, one):
+            sentence = f"requested CONTINUOUS for {subject}, but a killed instrument does not trade"
             notes += halt_notes.still_killed(facts.directory, one)
         elif phase is Phase.CONTINUOUS and _can_stay_paused(facts, one):
             sentence += ", unless orders still cross outside the price band"
-            notes.append(
-                "such orders begin a further volatility auction; widen the band to let them trade"
-            )
+            notes.append("such orders extend the auction; widen the band to let them trade")
         return one_step(
             sentence,
             ac.SetPhase(*UNSIGNED, one, phase, round(self.seconds * _NS_PER_S)),
@@ -115,20 +115,18 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
         )
 
 
-def _is_all_halted(facts: Facts) -> bool:
-    instruments = facts.directory.instruments
-    return all(one.is_delisted or one.phase in halt_notes.HALTS for one in instruments)
-
-
 def _has_delisted(facts: Facts) -> bool:
     return any(one.is_delisted for one in facts.directory.instruments)
 
 
 def _can_stay_paused(facts: Facts, instrument_id: int) -> bool:
-    """Whether that instrument, or any if it is 0, is in an auction that another can follow."""
-    return facts.directory.rule_version >= RULES_OF_GUARANTEES and any(
-        one.phase == Phase.VOLATILITY_AUCTION and instrument_id in (0, one.instrument_id)
+    """Whether that instrument, or any if it is 0, has bands and may have collected orders."""
+    is_for_all = facts.directory.rule_version >= RULES_AUCTION_BANDS
+    return any(
+        one.phase == Phase.VOLATILITY_AUCTION
+        or (is_for_all and one.has_bands and one.phase != Phase.CONTINUOUS)
         for one in facts.directory.instruments
+        if instrument_id in (0, one.instrument_id)
     )
 
 
@@ -206,7 +204,7 @@ class EndDay(Operation[Result], frozen=True, kw_only=True):
         return one_step(
             "ended the trading day; DAY orders expire",
             ac.EndDay(*UNSIGNED),
-            notes=halt_notes.ended_halts(facts.directory),
+            notes=halt_notes.after_change_of_all(facts.directory, HaltRank.SCHEDULE),
         )
 
 

@@ -103,7 +103,7 @@ def _return_phases(
     now_ns = session.log_time_ns()  # The login voids the commands of an interrupted run.
     directory = session.directory(None, linearizable=True)
     try:
-        halted = reopening.still_halted(record, directory, read_venue_day(session, directory))
+        day = read_venue_day(session, directory)
     except LookAgain as error:
         raise VenueUnavailable(
             what="the market was not reopened",
@@ -111,6 +111,7 @@ def _return_phases(
             do="run the command again",
             read=_READ,
         ) from error
+    halted = reopening.still_halted(record, directory, day)
     if schedule is not None and reopening.is_day_over(directory, schedule.latest(now_ns)):
         if schedule.keeps_phases:
             kept.save(reopening.next_days_phases(directory, halted), schedule.next_date(now_ns))
@@ -119,7 +120,7 @@ def _return_phases(
         return []
     session.execute_independent(reopening.returning_commands(halted))
     if schedule is not None:
-        overdue = reopening.overdue_commands(record, halted, schedule.latest(now_ns))
+        overdue = reopening.overdue_commands(record, halted, schedule.due(now_ns, day.symbols))
         session.execute_independent(overdue)
     return halted
 

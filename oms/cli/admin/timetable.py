@@ -16,6 +16,7 @@ import typer
 from oms.admin.requests import NoAnswer, RequestRefused
 from oms.admin.trading_day import NS, date_of, trading_day, zone
 from oms.cli import up_metrics, up_service
+from oms.cli.admin import schedule_change
 from oms.cli.admin.administrator import administrator
 from oms.cli.cluster import script
 from oms.cli.cluster.copies import copies_of_schedule
@@ -52,19 +53,22 @@ def set_timetable(
 ) -> None:
     """Install a trading schedule from a file.
 
-    Overdue changes of day and phase are applied immediately.
+    The day and the phases that are due are applied immediately. Halted instruments stay halted.
 
     Example: oms admin timetable set week.toml
     """
     with contextlib.closing(LocalVenue.open(data)) as venue, services_files(data):
-        read_timetable(file, venue.folder.venue.time_zone)
+        timetable = read_timetable(file, venue.folder.venue.time_zone)
         require_process(venue, "the trading schedule was not changed")
+        schedule_change.check_symbols(venue, file, timetable)
         with atomic_file(venue.timetable) as installed:
             installed.write(file.read_bytes())
             up_service.own(venue.folder.path)  # The process must be able to read the new file.
         _void_commands_under_way(venue)
+        schedule_change.mark(venue)
         up_metrics.keep(venue)
         _start_process(venue)
+        schedule_change.print_outcome(venue)
     show(data)
     _print_copies(venue)
 
@@ -207,7 +211,8 @@ def _as_json(change: Change, timetable: Timetable) -> dict[str, str | int]:
     here, utc = _local_and_utc(change, timetable)
     return {
         "trading_date": change.trading_date,
-        "change": change_name(change),
+        "change": change_name(change._replace(group="")),
+        "group": change.group,
         "local": here.isoformat(),
         "utc": utc.isoformat(),
     }
@@ -222,7 +227,9 @@ def _local_and_utc(change: Change, timetable: Timetable) -> tuple[datetime, date
 def change_name(change: Change) -> str:
     if change.phase is None:
         return END
-    return UNCHANGED if change.keeps_phases else change.phase.name
+    if change.keeps_phases:
+        return UNCHANGED
+    return f"{change.phase.name} for {change.group}" if change.group else change.phase.name
 
 
 def _open_with_timetable(data: Path) -> LocalVenue:

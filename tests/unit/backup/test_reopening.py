@@ -55,7 +55,7 @@ def test_a_schedule_is_resumed_only_if_the_restore_has_suspended_it(
 )
 def test_a_phase_that_was_scheduled_after_the_backup_is_not_skipped(latest, expected):
     record = Reopening(DATE, BACKUP_NS, resumes_schedule=True, instruments=FORMER)
-    commands = reopening.overdue_commands(record, FORMER, latest)
+    commands = reopening.overdue_commands(record, FORMER, dict.fromkeys((1, 2), latest))
     assert [(one.instrument_id, one.phase) for one in commands] == expected
 
 

@@ -4,6 +4,7 @@ import pytest
 
 from oms.client import Terms
 from oms.lab import Market
+from oms.messages.enums import Phase
 
 CONFIG = {
     "participants": ["P"],
@@ -69,19 +70,17 @@ def test_the_commands_name_the_instrument_that_stays_stopped(scope):
     assert f"kill switch is on for {'the venue' if scope == 'venue' else 'OAK'};" in output
     assert "ELM" not in output
     assert "is CONTINUOUS" not in admin(market, "phase OAK CONTINUOUS")
-    assert "becomes HALTED" in admin(market, "phase all CONTINUOUS")
+    assert "a killed instrument does not trade" in admin(market, "phase all CONTINUOUS")
     output = admin(market, f"unkill {scope}")
     assert "still halted in OAK;" in output
     assert "accepted again" not in output
 
 
 @pytest.mark.parametrize("command", ["day end", "phase all CONTINUOUS"])
-def test_the_end_of_a_halt_is_named(command):
-    assert "ends the halt of OAK;" in admin(Market(CONFIG), "phase OAK HALTED", command)
-    output = admin(Market(CONFIG), "phase OAK HALTED", "kill instrument OAK", command)
-    assert "the halt of OAK can end, but the kill switch stays on" in output
-    output = admin(Market(CONFIG), "phase OAK HALTED", "kill venue", command)
-    assert "the venue's kill switch stays on" in output
+def test_a_command_for_all_names_the_halt_that_it_leaves(command):
+    market = Market(CONFIG)
+    assert "still halted in OAK;" in admin(market, "phase OAK HALTED", command)
+    assert [one.phase for one in market.administrator.directory().instruments][0] == Phase.HALTED
 
 
 @pytest.mark.parametrize(

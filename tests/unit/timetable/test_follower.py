@@ -36,7 +36,7 @@ from oms.runtime.process_log import Log
 from oms.timetable.first_schedule import schedule_files
 from oms.timetable.follower import LOOK_S, Follower
 from oms.timetable.keeper import Clock
-from oms.timetable.timetable_file import suspension
+from oms.timetable.timetable_file import change_mark, suspension
 from tests.support.crash_load import new_seed
 from tests.support.prometheus import values
 from tests.support.timetables import EXCHANGE, NIGHT, at, timetable, written
@@ -174,15 +174,61 @@ def test_days_and_phases_change_when_they_are_due(venue: Venue) -> None:
     assert venue.go(2026, 9, 22, 8, 50) == ["OPENING_AUCTION"]
 
 
-def test_the_log_names_each_halt_that_a_change_ends(venue: Venue) -> None:
+@pytest.mark.parametrize("halted", [ONE, 0])
+def test_a_halt_outlasts_the_schedule_and_is_logged(venue: Venue, halted: int) -> None:
     venue.go(*MONDAY, 16, 30)
-    symbol = venue.engine.directory().instruments[0].symbol.strip()
-    for count, time in enumerate([(17, 30), (17, 35), (18, 0)], start=1):
-        venue.by_hand(set_phase(ONE, Phase.HALTED))
-        venue.go(*MONDAY, *time)
-        lines = [line for line in venue.log.getvalue().splitlines() if "halt_ended" in line]
-        assert len(lines) == count
-        assert symbol in lines[-1]
+    venue.by_hand(set_phase(halted, Phase.HALTED))
+    for time in (*MONDAY, 17, 30), (*MONDAY, 18, 0), (2026, 9, 22, 7, 30), (2026, 9, 22, 9, 0):
+        venue.go(*time)
+        assert venue.phase(ONE) == "HALTED"
+        assert '"halt_kept","symbols":"ALDER' in venue.log.getvalue().splitlines()[-1]
+    assert venue.phase(TWO) == ("CONTINUOUS" if halted else "HALTED")
+
+
+WEEKLY = """
+[groups.weekly]
+symbols = ["BIRCH"]
+weekdays = ["Wed"]
+day = {"12:00" = "OPENING_AUCTION", "12:15" = "CLOSED"}
+"""
+
+
+def test_a_group_has_its_own_times_and_weekdays(tmp_path: Path) -> None:
+    venue = Venue(tmp_path, EXCHANGE + WEEKLY)
+    for time, phases in {
+        (22, 7, 30): ("PRE_OPEN", "PRE_OPEN"),
+        (22, 12, 5): ("CONTINUOUS", "PRE_OPEN"),
+        (22, 17, 31): ("CLOSING_AUCTION", "PRE_OPEN"),
+        (23, 11, 59): ("CONTINUOUS", "PRE_OPEN"),
+        (23, 12, 0): ("CONTINUOUS", "OPENING_AUCTION"),
+        (23, 12, 15): ("CONTINUOUS", "CLOSED"),
+        (23, 17, 30): ("CLOSING_AUCTION", "CLOSED"),
+        (24, 12, 5): ("CONTINUOUS", "PRE_OPEN"),
+    }.items():
+        given = venue.go(2026, 9, *time)
+        assert (venue.phase(ONE), venue.phase(TWO)) == phases, time
+        assert not {"CONTINUOUS", f"CONTINUOUS {TWO}"} & {*given}
+        venue.follower = venue.another()
+        assert venue.settle() == []
+
+
+def install(venue: Venue, text: str) -> None:
+    change_mark(written(venue.path.parent, text)).touch()
+    venue.settle()
+    assert not change_mark(venue.path).exists()
+
+
+def test_a_corrected_schedule_sets_its_due_phase_and_leaves_halts_alone(venue: Venue) -> None:
+    install(venue, EXCHANGE.replace("17:30", "16:00").replace("17:35", "16:05"))
+    assert venue.phase(TWO) == "CLOSED"
+    venue.by_hand(set_phase(ONE, Phase.HALTED))
+    install(venue, EXCHANGE)
+    assert (venue.phase(ONE), venue.phase(TWO)) == ("HALTED", "CONTINUOUS")
+    venue.by_hand(set_phase(TWO, Phase.VOLATILITY_AUCTION))
+    install(venue, EXCHANGE)
+    assert venue.phase(TWO) == "VOLATILITY_AUCTION"
+    install(venue, EXCHANGE + WEEKLY)
+    assert venue.phase(TWO) == "PRE_OPEN"
 
 
 @pytest.mark.parametrize("loses_role", [False, True])
@@ -206,7 +252,7 @@ def test_a_delisted_instrument_is_left_out(venue: Venue) -> None:
     venue.by_hand(set_phase(ONE, Phase.HALTED))
     venue.by_hand(Delist(*NOBODY, ONE, 0, 18))
     venue.now_ns = at(*MONDAY, 17, 31)
-    venue.by_hand(set_phase(TWO, Phase.HALTED))
+    venue.by_hand(set_phase(TWO, Phase.PRE_OPEN))
     assert f"CLOSING_AUCTION {ONE}" not in venue.settle()
     assert venue.go(*MONDAY, 17, 35) == ["CLOSED"]
     assert venue.go(2026, 9, 22, 9, 30) == ["END", "START 20260922", "CONTINUOUS"]
@@ -264,10 +310,10 @@ def test_a_venue_that_was_off_catches_up(venue: Venue) -> None:
 
 def test_what_an_operator_does_holds_until_the_next_change(venue: Venue) -> None:
     venue.go(*MONDAY, 16, 30)
-    venue.by_hand(set_phase(ONE, Phase.HALTED))
+    venue.by_hand(set_phase(ONE, Phase.PRE_OPEN))
     venue.follower = venue.another()
     assert venue.go(*MONDAY, 17) == []
-    assert venue.phase(ONE) == "HALTED"
+    assert venue.phase(ONE) == "PRE_OPEN"
     assert venue.go(*MONDAY, 17, 30) == ["CLOSING_AUCTION"]
     assert venue.phase(ONE) == "CLOSING_AUCTION"
 

@@ -70,3 +70,19 @@ def test_the_manuals_example_is_one(tmp_path: Path) -> None:
     )
     text = section.partition("```toml\n")[2].partition("```")[0]
     assert timetable(tmp_path, text) == timetable(tmp_path, EXCHANGE)
+
+
+@pytest.mark.parametrize(
+    ("group", "cause"),
+    [
+        ('day = {"07:00" = "CLOSED"}', "07:00 is not between"),
+        ('day = {"18:00" = "CLOSED"}', "18:00 is not between"),
+        ('day = {"12:00" = "END"}', "cannot have END"),
+        ('day = {"15:00" = "CLOSED"}', "needs a table half_day"),
+        ('day = {}\nweekdays = ["Sat"]', "one or more of the schedule's weekdays"),
+        ('day = {}\n[groups.b]\nsymbols = ["OAK"]\nday = {}', "OAK can be in only one group"),
+    ],
+)
+def test_a_group_that_does_not_fit_the_schedule_is_rejected(tmp_path, group, cause):
+    with pytest.raises(SettingsError, match=cause):
+        timetable(tmp_path, f'{EXCHANGE}[groups.a]\nsymbols = ["OAK"]\n{group}')

@@ -1,0 +1,67 @@
+"""Checks a new trading schedule against the venue, and reports how it has taken effect.
+
+The schedule's process sets the due phases, so that they are also set if the venue starts later.
+"""
+
+import time
+from pathlib import Path
+from typing import Final
+
+from oms.admin import halt_notes
+from oms.admin.names import BLANKS
+from oms.cli import up_service
+from oms.cli.admin.administrator import administrator
+from oms.cli.log.directory import directory_of
+from oms.cli.node_folders import present_nodes
+from oms.errors import VenueUnavailable
+from oms.local.venue import LocalVenue
+from oms.messages.directory_parts import Also, RowSelection
+from oms.messages.views import Directory
+from oms.runtime.atomic_files import write_whole
+from oms.timetable.timetable import Timetable
+from oms.timetable.timetable_file import READ, change_mark, suspension, unusable
+
+_APPLIED_S: Final = 60.0
+_POLL_S: Final = 0.05
+
+
+def check_symbols(venue: LocalVenue, file: Path, timetable: Timetable) -> None:
+    """A misspelled symbol would let its share trade all day. Raises: SettingsError."""
+    if not timetable.groups:
+        return
+    data = venue.folder.path
+    if venue.folder.is_operators or venue.is_running:
+        directory = _instruments(venue)
+    else:
+        directory = directory_of(data, present_nodes(data)[0])
+    if why := timetable.unknown_symbols([it.symbol.strip(BLANKS) for it in directory.instruments]):
+        raise unusable(file, why)
+
+
+def mark(venue: LocalVenue) -> None:
+    write_whole(change_mark(venue.timetable), "")
+    up_service.own(venue.folder.path)
+
+
+def print_outcome(venue: LocalVenue) -> None:
+    """Wait for the due phases, and name the instruments that stay halted. Raises: SettingsError."""
+    if suspension(venue.timetable).exists() or venue.leader(0) is None:
+        return
+    deadline = time.monotonic() + _APPLIED_S
+    while change_mark(venue.timetable).exists():
+        if time.monotonic() > deadline:
+            raise VenueUnavailable(
+                what="the trading schedule is installed, but its due phases have not been set",
+                why=f"the process `timetable` has not set them within {_APPLIED_S:.0f} seconds",
+                do="run `oms cluster health`; the process sets them as soon as it can",
+                read=READ,
+            )
+        time.sleep(_POLL_S)
+    directory = _instruments(venue)
+    for note in halt_notes.still_halted(directory) + halt_notes.still_killed(directory):
+        print(note)
+
+
+def _instruments(venue: LocalVenue) -> Directory:
+    with administrator(venue.folder.path) as session:
+        return session.directory(RowSelection(also=Also.ALL_INSTRUMENTS), linearizable=True)
