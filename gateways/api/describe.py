@@ -28,6 +28,7 @@ from oms.messages.event_records import (
     unpack_event,
 )
 from oms.messages.history import report_number
+from oms.messages.limit_views import DayLimitsView
 from oms.messages.order import (
     BUSTED,
     CANCELED,
@@ -46,14 +47,7 @@ from oms.messages.refusals import refusal_at, trip_text
 from oms.messages.sent_quantity import sent_quantity
 from oms.messages.terms import Unit, named_terms
 from oms.messages.trips import is_canceled_by_limit
-from oms.messages.views import (
-    AccountView,
-    BookView,
-    DayLimitsView,
-    InstrumentView,
-    LevelView,
-    PositionView,
-)
+from oms.messages.views import AccountView, BookView, InstrumentView, LevelView, PositionView
 from oms.messages.words import MONEY_DIGITS
 
 _AVERAGE_DIGITS: Final = 6

@@ -41,9 +41,10 @@ from oms._core.trading.day_limits cimport day_used
 from oms._core.trading.sliced_orders cimport waits_for_slice
 from oms._core.trading.reserve cimport peak_of
 
+from oms.messages.limit_views import DayLimitsView, LimitsView
 from oms.messages.views import (
-    BalanceView, CredentialView, CurrencyTotals, DayLimitsView, FirmView, InstrumentView, LevelView,
-    LimitsView, OrderDetails, OrderView, PositionView, SessionView, TickTableView, UserView,
+    BalanceView, CredentialView, CurrencyTotals, FirmView, InstrumentView, LevelView,
+    OrderDetails, OrderView, PositionView, SessionView, TickTableView, UserView,
 )
 
 

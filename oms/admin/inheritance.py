@@ -10,6 +10,7 @@ from oms.admin.instruments import UNSIGNED
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.enums import KillScope, RiskField, RiskScope, SessionOption
+from oms.messages.limit_views import LimitsView
 
 
 def inherited_controls(
@@ -45,6 +46,6 @@ def cancels_on_disconnect(earlier: Sequence[views.SessionView]) -> bool:
     return bool(earlier and earlier[0].options & SessionOption.CANCEL_ON_DISCONNECT)
 
 
-def _own_limits(sessions: Sequence[views.SessionView], field: RiskField) -> views.LimitsView | None:
+def _own_limits(sessions: Sequence[views.SessionView], field: RiskField) -> LimitsView | None:
     """A limit that follows the venue's default is not copied, so that it keeps following."""
     return next((one.limits for one in sessions if one.limits and one.limits.own & field), None)

@@ -5,6 +5,7 @@ from typing import Annotated, Final
 from oms.admin.fields import described
 from oms.config import VenueConfig
 from oms.messages import views
+from oms.messages.limit_views import LimitsView
 from oms.messages.rule_versions import RULES_SHORT_COLLATERAL
 
 _NOTE: Final = (
@@ -25,7 +26,7 @@ ShortCollateral = Annotated[
 
 def collateral_notes(
     directory: views.Directory,
-    present: views.LimitsView | None,
+    present: LimitsView | None,
     *,
     short_limit: int | None,
     setting: bool | None = None,

@@ -21,14 +21,8 @@ lazy from oms.lab.search.play import Today
 lazy from oms.lab.tables import Table
 lazy from oms.lab.trader import Trader
 lazy from oms.lab.why.explain import Why
-lazy from oms.messages.views import (
-    AccountView,
-    BalanceView,
-    BookView,
-    LevelView,
-    LimitsView,
-    PositionView,
-)
+lazy from oms.messages.limit_views import LimitsView
+lazy from oms.messages.views import AccountView, BalanceView, BookView, LevelView, PositionView
 
 __all__ = [
     "AccountView", "Agreement", "BacktestWarning", "BalanceView", "BookView", "DayInstrument",

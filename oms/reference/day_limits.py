@@ -10,8 +10,9 @@ only its trip, so its next fill trips it again unless the limit has been raised.
 """
 
 from oms.bounds import CURRENCY_RATE_ONE
-from oms.messages import records, views
+from oms.messages import records
 from oms.messages.enums import DayLimit, DaySetting, EventKind, LaterKind
+from oms.messages.limit_views import DayLimitsView
 from oms.messages.reasons import RejectReason
 from oms.reference import breach, day_basis, mass_cancel, officer_limits
 from oms.reference.draft import Draft
@@ -128,14 +129,14 @@ def trip_accounts(venue: Venue, events: Events) -> bool:
     return has_tripped
 
 
-def view(venue: Venue, account_id: int) -> views.DayLimitsView:
+def view(venue: Venue, account_id: int) -> DayLimitsView:
     """Return an account's daily limits and their usage, or the default limits for account 0.
 
     Money is converted to the venue's first currency.
     """
     day = venue.account_limits[account_id].day
     balances = venue.accounts[account_id - 1].balances if account_id else []
-    return views.DayLimitsView(
+    return DayLimitsView(
         day.max_loss, day.max_value, day.max_fills, day.own,
         _in_first_currency(venue, [balance.day_loss for balance in balances]),
         _in_first_currency(venue, [balance.day_value for balance in balances]),

@@ -14,7 +14,8 @@ from oms.admin.operation import Definition
 from oms.gateways.api.text import write_decimal
 from oms.messages import admin_commands as ac
 from oms.messages.enums import DayLimit, DaySetting, RiskField
-from oms.messages.views import AccountView, LimitsView
+from oms.messages.limit_views import LimitsView
+from oms.messages.views import AccountView
 from oms.messages.words import MONEY_DIGITS
 
 _ONLY_OWNER: Final = (

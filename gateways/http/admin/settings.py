@@ -23,12 +23,13 @@ from oms.messages.enums import (
     SessionOption,
     SessionSetting,
 )
+from oms.messages.limit_views import DayLimitsView, LimitsView
 from oms.messages.words import MONEY_DIGITS
 
 _BLANKS: Final = " \0"
 _UNBOUND: Final = 1 << 40  # A basic limit from here on, in shares or currency units, is no limit.
 _MS_DIGITS: Final = 6
-_NO_LIMITS: Final = views.LimitsView(0, 0, 0, 0, 0, 0, 0, 0)
+_NO_LIMITS: Final = LimitsView(0, 0, 0, 0, 0, 0, 0, 0)
 _OF_SESSIONS: Final = RiskField.ORDER_RATE | RiskField.OPEN_ORDERS
 _VERSION_NAMES: Final = {int(version): name for name, version in VERSIONS.items()}
 
@@ -143,7 +144,7 @@ def of_account(view: views.AccountView, names: Names) -> a.AccountLimits:
     )
 
 
-def _session_limits(limits: views.LimitsView | None) -> a.SessionLimits:
+def _session_limits(limits: LimitsView | None) -> a.SessionLimits:
     limits = limits or _NO_LIMITS
     return a.SessionLimits(
         max_open_orders=unless_0(limits.max_open_orders),
@@ -154,7 +155,7 @@ def _session_limits(limits: views.LimitsView | None) -> a.SessionLimits:
 
 
 def _account_limits(
-    sizes: list[int], limits: views.LimitsView | None, day: views.DayLimitsView
+    sizes: list[int], limits: LimitsView | None, day: DayLimitsView
 ) -> a.RiskLimits:
     def size(units: int, digits: int = 0) -> str | None:
         return write_decimal(units, digits) if units < _UNBOUND * 10**digits else None

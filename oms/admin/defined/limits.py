@@ -31,6 +31,7 @@ from oms.messages import link, views
 from oms.messages.decimals import quantity_text, to_money
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import DayLimit, DaySetting, LimitOption, RiskField, RiskScope, ShortSale
+from oms.messages.limit_views import LimitsView
 from oms.messages.records import RULES_OF_GUARANTEES, RULES_OF_LINKS
 from oms.messages.rule_versions import RULES_SHORT_COLLATERAL
 from oms.messages.trips import trip_of
@@ -58,7 +59,7 @@ DAY_FIELDS: Final[dict[str, int]] = {
 }
 # `--follow` also accepts the names of the fields, with hyphens or underscores.
 _OTHER_SPELLINGS: Final = {"duplicate-window-ms": "duplicate-window"}
-_NO_LIMITS: Final = views.LimitsView(0, 0, 0, 0, 0, 0, 0, 0)
+_NO_LIMITS: Final = LimitsView(0, 0, 0, 0, 0, 0, 0, 0)
 
 RiskAccount = Annotated[
     str, described("The account to change, or `default` for the defaults of all accounts.")
@@ -276,9 +277,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         notes += holding_warnings(facts, daily)
         return one_step(f"changed the limits of {whose}", *commands, notes=notes)
 
-    def command(
-        self, scope: RiskScope, scope_id: int, now: views.LimitsView = _NO_LIMITS
-    ) -> ac.SetRisk:
+    def command(self, scope: RiskScope, scope_id: int, now: LimitsView = _NO_LIMITS) -> ac.SetRisk:
         """Return the command for all but the daily limits. An omitted limit is 0 in it."""
         rate, reserve, window_ns = self._rate(now)
         named = (
@@ -318,7 +317,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
     def _sets_rate(self) -> bool:
         return (self.order_rate, self.cancel_reserve, self.rate_window_ms) != (None, None, None)
 
-    def _rate(self, now: views.LimitsView) -> tuple[int, int, int]:
+    def _rate(self, now: LimitsView) -> tuple[int, int, int]:
         """Return the rate, its reserve and its window, which the engine only sets together."""
         if not self._sets_rate() or self.order_rate == 0:
             return 0, 0, 0
@@ -385,9 +384,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         return list(dict.fromkeys(names))
 
 
-def _present_limits(
-    facts: Facts, scope: RiskScope, name: str
-) -> dict[int, views.LimitsView | None]:
+def _present_limits(facts: Facts, scope: RiskScope, name: str) -> dict[int, LimitsView | None]:
     """Return the limits to change by ID. Those of an account are read only if they are needed."""
     directory, is_account = facts.directory, scope is RiskScope.ACCOUNT
     if name == DEFAULT:

@@ -12,6 +12,7 @@ from oms.cli.tables import table
 from oms.messages import views
 from oms.messages.decimals import to_text
 from oms.messages.enums import DayLimit, DaySetting, RiskField, ShortSale
+from oms.messages.limit_views import DayLimitsView, LimitsView
 
 _BLANKS = "\0 "
 _MS_NS = 1_000_000
@@ -96,7 +97,7 @@ def _account_rows(account: views.AccountView) -> Iterator[tuple[str, str, str, s
         yield new_orders, *row
 
 
-def _rows_of(limits: views.LimitsView | None) -> list[_Row]:
+def _rows_of(limits: LimitsView | None) -> list[_Row]:
     return limits_rows(limits) if limits else []
 
 
@@ -109,7 +110,7 @@ def _new_orders(*, is_killed: bool) -> str:
     return "rejected" if is_killed else "accepted"
 
 
-def limits_rows(limits: views.LimitsView) -> list[tuple[str, str, str]]:
+def limits_rows(limits: LimitsView) -> list[tuple[str, str, str]]:
     """Name, value and origin of the limits for the second table of `show account`."""
     rate = "none"
     if limits.order_rate:
@@ -130,7 +131,7 @@ def limits_rows(limits: views.LimitsView) -> list[tuple[str, str, str]]:
     return [(name, text, _origin(limits, bit)) for name, text, bit in rows]
 
 
-def day_limit_rows(day: views.DayLimitsView, *, has_usage: bool) -> list[tuple[str, str, str]]:
+def day_limit_rows(day: DayLimitsView, *, has_usage: bool) -> list[tuple[str, str, str]]:
     """The name, value and origin of each daily limit. Only an account has a usage."""
     rows = []
     for name, bit, limit, used in (
@@ -148,7 +149,7 @@ def day_limit_rows(day: views.DayLimitsView, *, has_usage: bool) -> list[tuple[s
     return rows
 
 
-def _origin(limits: views.LimitsView | views.DayLimitsView, bit: int) -> str:
+def _origin(limits: LimitsView | DayLimitsView, bit: int) -> str:
     if limits.by_officer & bit:
         return "risk officer"
     return "own" if limits.own & bit else "default"

@@ -5,8 +5,8 @@ import pytest
 from oms.admin.defined import controls, limits
 from oms.cli.admin.risk_tables import limits_rows
 from oms.config import SettingsError
-from oms.messages import views
 from oms.messages.enums import LimitOption, Restriction, RiskField, RiskScope, ShortSale
+from oms.messages.limit_views import LimitsView
 from tests.unit.cli.typed import refused
 
 
@@ -70,7 +70,7 @@ def test_restrictions_are_named_as_they_are_asked_for() -> None:
 
 def test_limits_say_where_they_come_from() -> None:
     """An operator must see what a change of the default will touch."""
-    view = views.LimitsView(
+    view = LimitsView(
         own=RiskField.EXPOSURE, short_sale=0, max_open_orders=0, max_exposure=10_000,
         duplicate_window_ns=0, order_rate=10, cancel_reserve=2, rate_window_ns=10**9,
     )  # fmt: skip
