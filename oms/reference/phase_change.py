@@ -17,7 +17,12 @@ from oms.bounds import TIMESTAMP_MAX
 from oms.messages import records
 from oms.messages.enums import CommandKind, EventFlag, EventKind, HaltRank, Phase, Side
 from oms.messages.reasons import RejectReason
-from oms.messages.rule_versions import RULES_AUCTION_BANDS, RULES_LASTING_HALTS, RULES_LESS_RISK
+from oms.messages.rule_versions import (
+    RULES_AUCTION_BANDS,
+    RULES_FINISHED_DAYS,
+    RULES_LASTING_HALTS,
+    RULES_LESS_RISK,
+)
 from oms.reference import bands, peg_book, phases
 from oms.reference.budget import Budget
 from oms.reference.call_price import find
@@ -150,9 +155,19 @@ def move(venue: Venue, events: Events, instrument: Instrument, phase: int) -> No
     elif is_end and is_held(venue, instrument):
         change(venue, events, instrument, Phase.CLOSED if is_closed else Phase.HALTED)
     elif is_end and (has_left(venue, instrument) or instrument.dormant.due_in(instrument.phase)):
-        _queue_uncross(venue, instrument, phase)
+        if _is_between_days(venue):
+            change(venue, events, instrument, Phase.CLOSED if is_closed else Phase.PRE_OPEN)
+        else:
+            _queue_uncross(venue, instrument, phase)
     else:
         change(venue, events, instrument, phase)
+
+
+def _is_between_days(venue: Venue) -> bool:
+    """Whether the last day has ended completely, so that no trade may be added to it."""
+    numbers = venue.numbers
+    is_ending = numbers.sweep_slot != 0 or numbers.moving == CommandKind.END_DAY
+    return not (numbers.is_day_open or is_ending) and numbers.rule_version >= RULES_FINISHED_DAYS
 
 
 def is_held(venue: Venue, instrument: Instrument) -> bool:

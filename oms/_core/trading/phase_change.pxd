@@ -105,6 +105,14 @@ cdef inline bint is_held_by_kill(const State* state, uint32_t instrument_id) noe
     )
 
 
+cdef inline bint is_between_days(const State* state) noexcept nogil:
+    """Whether the last day has ended completely, so that no trade may be added to it."""
+    cdef bint is_ending = state.numbers.sweep_slot != 0 or state.moving.command == COMMAND_END_DAY
+    return not (state.numbers.is_day_open or is_ending) and (
+        state.numbers.rule_version >= RULES_FINISHED_DAYS
+    )
+
+
 cdef inline void move_phase(State* state, uint32_t instrument_id, uint8_t phase) noexcept nogil:
     """Change the phase, after an uncross where one is due."""
     cdef Call* call = &state.calls.calls[instrument_id]
@@ -117,6 +125,9 @@ cdef inline void move_phase(State* state, uint32_t instrument_id, uint8_t phase)
     elif is_end and (
         has_left(state, instrument_id) or due_in(&state.dormant[instrument_id], present)
     ):
+        if is_between_days(state):
+            change_phase(state, instrument_id, phase if phase == PHASE_CLOSED else PHASE_PRE_OPEN)
+            return
         timer_drop(&state.calls.timers, instrument_id)
         call.stage = STAGE_QUEUED
         call.next_phase = phase

@@ -22,7 +22,7 @@ from oms.messages import views
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import HaltRank, Phase, Side
 from oms.messages.records import RULES_OF_ACTS
-from oms.messages.rule_versions import RULES_AUCTION_BANDS, RULES_LASTING_KEYS
+from oms.messages.rule_versions import RULES_AUCTION_BANDS, RULES_FINISHED_DAYS, RULES_LASTING_KEYS
 
 _NS_PER_S: Final = 1_000_000_000
 _SECONDS_MAX: Final = 9e9  # As nanoseconds, this still fits a command.
@@ -92,6 +92,8 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             notes.append(
                 "no trading day is open; the next day will start in this phase instead of PRE_OPEN"
             )
+            if phase is Phase.CONTINUOUS and facts.directory.rule_version >= RULES_FINISHED_DAYS:
+                notes.append("an instrument with crossing or auction orders becomes PRE_OPEN")
         if is_all and phase is not Phase.CLOSED and _has_delisted(facts):
             notes.append("delisted instruments stay CLOSED")
         subject = "all instruments" if is_all else self.symbol
