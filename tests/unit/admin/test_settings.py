@@ -78,6 +78,7 @@ def test_a_configured_instrument_named_all_is_told_from_the_keyword():
     admin.set_phase("symbol:all", "HALTED")
     halted = [one.symbol for one in admin.directory().instruments if one.phase == Phase.HALTED]
     assert halted == ["all"]
+    admin.set_phase("symbol:all", "CONTINUOUS")
     assert "symbol:all" in admin.set_phase("all", "closed").notes[0]
     assert {one.phase for one in admin.directory().instruments} == {Phase.CLOSED}
 

@@ -38,7 +38,7 @@ def test_a_console_receives_the_quotes_that_it_shows(monkeypatch):
             if quote[1] is None:  # The feed has run between the trade's two orders.
                 quote = (await quotes(first))["OAK"]
             assert quote[:2] == ["CONTINUOUS", "100.25"]
-            world.own("set-phase", symbol="all", phase="CLOSED")
+            world.own("set-phase", symbol="YEW", phase="CLOSED")
             assert await quotes(second) == {"YEW": ["CLOSED", None, "50"]}
             for show, code in ((["NONE"], "NOT_FOUND"), (["OAK"] * 1_001, "MALFORMED")):
                 await request(first, show=show)

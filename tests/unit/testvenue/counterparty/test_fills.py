@@ -157,7 +157,7 @@ def test_the_venue_s_rejection_of_the_counterparty_is_passed_on(desk):
         far.fill()
     order = desk.enter("BUY", 10, "50.00")
     desk.admin.kill("instrument", "ACME")
-    with desk.rejects("VENUE_REJECTED", "ENTRY_OFF"):
+    with desk.rejects("NOT_TRADING", "HALTED"):
         order.fill()
 
 
