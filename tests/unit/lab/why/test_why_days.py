@@ -198,6 +198,7 @@ def test_at_shows_any_day_by_its_own_clock(market, tmp_path):
         market.sleep(600)
         market.admin("phase", "WEIN", "HALTED")
         market.sleep(600)
+        market.admin("phase", "WEIN", "CONTINUOUS")
     start_day(market, TUESDAY)
 
     def book_at(time, date):
