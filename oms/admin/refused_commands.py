@@ -54,7 +54,7 @@ _GENERAL: Final = {
     RejectReason.ALREADY_BUSTED: "the trade is already busted",
     RejectReason.NOT_IN_PHASE: (
         "halt the instrument first with `oms admin phase SYMBOL HALTED`; if it has auction orders,"
-        " cancel them too"
+        " cancel them too; a kill switch is not a halt"
     ),
     RejectReason.NO_REFERENCE_PRICE: (
         "a last price is required to pay for fractional shares; set one with `oms admin"
@@ -231,7 +231,8 @@ def _corporate_complaint(
     if reason is RejectReason.NOT_IN_PHASE:
         return (
             "halt the instrument first with `oms admin phase SYMBOL HALTED`; if an auction or a"
-            " change of phase is still being completed, repeat the command"
+            " change of phase is still being completed, repeat the command; a kill switch is not a"
+            " halt"
         )
     if reason is RejectReason.NO_REFERENCE_PRICE:
         return (

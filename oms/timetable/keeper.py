@@ -7,7 +7,7 @@ before a command has an outcome, the command has no effect, and the next turn ch
 
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from oms.admin import halt_notes
 from oms.admin.genesis import ADMIN_SESSION_ID
@@ -16,13 +16,15 @@ from oms.admin.requests import Asks
 from oms.admin.session import AdminSession
 from oms.messages import link, views
 from oms.messages.admin_commands import AdminCommand, EndDay, SetPhase, StartDay
-from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionOption
+from oms.messages.enums import CommandKind, Entitlement, EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import Event, unpack_stream
 from oms.runtime.process_log import Log
-from oms.timetable.kept_phases import KeptPhases, delayed_phases, lasting_phases
-from oms.timetable.missing_commands import Given, VenueDay, missing
+from oms.timetable.kept_phases import KeptPhases, delayed_phases, lasting_phases, own_phase
+from oms.timetable.missing_commands import Given, VenueDay, missing, scheduled
 from oms.timetable.timetable import Timetable
 from oms.timetable.timetable_file import change_mark
+
+_IDLE: Final = halt_notes.HALTS | {Phase.PRE_OPEN, Phase.CLOSED}
 
 
 class LookAgain(Exception):
@@ -78,7 +80,8 @@ def keep(
             raise LookAgain("another administrator logged in, or the responding node is behind")
         day, phases = read_venue_day(session, directory), kept.load(wanted.trading_date)
         if is_changed and not timetable.keeps_phases:
-            day = day._replace(given=())  # A new schedule overrides the phases that were set.
+            # A new schedule overrides the phases that were set, other than halts.
+            day = day._replace(given=_repeat_halts(session, directory))
         commands = missing(timetable, session.login_ns, day, phases)
         match commands:
             case [EndDay()] if timetable.keeps_phases:
@@ -94,6 +97,13 @@ def keep(
             mark.unlink()
         if not commands:
             return wanted.at_ns
+
+
+def _repeat_halts(session: _OneLogin, directory: views.Directory) -> list[Given]:
+    """Before halts are lasting, only a command in the log keeps the due phase from ending one."""
+    halted = [] if halt_notes.are_lasting(directory) else halt_notes.halted(directory)
+    session.execute_independent([scheduled(one.instrument_id, own_phase(one)) for one in halted])
+    return [Given(session.login_ns, CommandKind.SET_PHASE, one.instrument_id) for one in halted]
 
 
 def _log(command: AdminCommand, say: Log) -> None:
@@ -127,8 +137,14 @@ def read_venue_day(session: AdminSession, directory: views.Directory) -> VenueDa
     ]
     listed = (one for one in directory.instruments if not one.is_delisted)
     symbols = {one.instrument_id: one.symbol.strip(BLANKS) for one in listed}
-    delayed = delayed_phases(directory)
-    return VenueDay(directory.trading_date, directory.is_day_open, symbols, given, delayed)
+    return VenueDay(
+        directory.trading_date,
+        directory.is_day_open,
+        symbols,
+        given,
+        delayed=delayed_phases(directory),
+        opened=[one.instrument_id for one in directory.instruments if own_phase(one) not in _IDLE],
+    )
 
 
 def _sessions_of_administrators(directory: views.Directory) -> list[int]:

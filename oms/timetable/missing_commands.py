@@ -22,7 +22,7 @@ class Given(NamedTuple):
 
     timestamp_ns: int
     kind: int
-    concerned: int  # of SET_PHASE the instrument, 0: all
+    concerned: int  # The instrument of SET_PHASE or ADD_INSTRUMENT, or 0 for all.
 
 
 class VenueDay(NamedTuple):
@@ -34,6 +34,7 @@ class VenueDay(NamedTuple):
     given: Sequence[Given]
     # The phases that a volatility auction or an extension delays. The schedule lets those finish.
     delayed: Mapping[int, Phase] = _NO_PHASES
+    opened: Sequence[int] = ()  # The instruments in continuous trading or in an auction.
 
 
 def scheduled(instrument_id: int, phase: Phase, call_ns: int = 0) -> ac.SetPhase:
@@ -58,6 +59,8 @@ def missing(
     if date < wanted.trading_date:
         if is_open:
             return [ac.EndDay(*UNSIGNED)]
+        if venue_day.opened and not timetable.keeps_phases:  # They would trade from the start.
+            return [scheduled(number, Phase.PRE_OPEN) for number in venue_day.opened]
         midnight = midnight_ns(date_of(wanted.trading_date), timetable.time_zone)
         return [ac.StartDay(*UNSIGNED, wanted.trading_date, midnight)]
     if date > wanted.trading_date or not is_open:
@@ -73,7 +76,7 @@ def _missing_phases(due: Mapping[int, Change], venue_day: VenueDay) -> list[ac.S
     set_ns: defaultdict[int, int] = defaultdict(int)
     started_ns = 0
     for one in venue_day.given:
-        if one.kind == CommandKind.SET_PHASE:
+        if one.kind in (CommandKind.SET_PHASE, CommandKind.ADD_INSTRUMENT):
             set_ns[one.concerned] = max(set_ns[one.concerned], one.timestamp_ns)
         elif one.kind == CommandKind.START_DAY:
             started_ns = one.timestamp_ns

@@ -215,6 +215,10 @@ def test_a_restored_venue_is_halted_and_has_no_credential_of_the_backup(tmp_path
         (data / "reopen.toml").write_bytes(record)  # An interrupted run leaves the file.
         admin(venue, "reopen")
         assert phases(venue) == ["HALTED", "HALTED", "CLOSING_AUCTION", "HALTED"]
+        admin(venue, "phase", "all", "CONTINUOUS")
+        assert phases(venue) == ["HALTED", "HALTED", "CONTINUOUS", "HALTED"]
+        health = oms_here("cluster", "health", "--data", str(data), environment={}).stderr
+        assert f"still halted in {symbols[0]}, {symbols[1]}, {symbols[3]};" in health
 
 
 def until(is_so, what):

@@ -133,7 +133,16 @@ def test_operator_sets_shows_suspends_and_resumes(tmp_path, capsys):
         bad.write_text(ALWAYS_HALTED.replace("HALTED", "OPEN"))
         with pytest.raises(SettingsError, match="'OPEN' is not one of PRE_OPEN"):
             verbs.set_timetable(data, bad)
+        bad.write_text(ALWAYS_HALTED + '[groups.rare]\nsymbols = ["ALDRE"]\nday = {}')
+        with pytest.raises(SettingsError, match="the venue has no instrument ALDRE"):
+            verbs.set_timetable(data, bad)
         assert venue.timetable.read_text() == ALWAYS_HALTED
+        symbol = venue.administrator.directory().instruments[0].symbol.strip()
+        venue.administrator.set_phase(symbol, "CANCEL_ONLY")
+        file.write_text(ALWAYS_HALTED.replace("HALTED", "CONTINUOUS"))
+        verbs.set_timetable(data, file)
+        assert f"still halted in {symbol};" in capsys.readouterr().out
+        assert phases(venue) == {Phase.CANCEL_ONLY, Phase.CONTINUOUS}
         assert venue.stop()[0] == TIMETABLE
 
 

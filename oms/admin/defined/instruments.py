@@ -8,6 +8,7 @@ from typing import Annotated, Final
 from msgspec import Meta
 from msgspec.structs import replace
 
+from oms.admin import halt_notes
 from oms.admin.common_fields import Currency, Symbol
 from oms.admin.defined.trading import PHASES, phase_named
 from oms.admin.fields import U32_MAX, described, nothing_named
@@ -183,6 +184,8 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
         notes += _unit_notes(self.symbol, self.decimals)
         notes += instrument_notes(self.symbol, others, has_collar=bool(collar))
         check_collar(self.symbol, "reference_price", collar=collar, price=command.reference_price)
+        if phase in halt_notes.HALTS:
+            notes += (halt_notes.duration(directory, self.symbol),)
         state = f"its phase is {phase.name}"
         if phase is Phase.CONTINUOUS:
             is_open = directory.is_day_open
@@ -216,7 +219,9 @@ def _market_phase(directory: Directory) -> Phase:
     """Return the phase of most listed instruments, or CLOSED while no day is open."""
     if not directory.is_day_open:
         return Phase.CLOSED
-    phases = Counter(one.phase for one in directory.instruments if not one.is_delisted)
+    phases = Counter(
+        one.phase_without_kill or one.phase for one in directory.instruments if not one.is_delisted
+    )
     return Phase(max(phases, key=phases.__getitem__, default=Phase.CONTINUOUS))
 
 

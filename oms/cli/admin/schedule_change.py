@@ -16,6 +16,7 @@ from oms.cli.node_folders import present_nodes
 from oms.errors import VenueUnavailable
 from oms.local.venue import LocalVenue
 from oms.messages.directory_parts import Also, RowSelection
+from oms.messages.rule_versions import RULES_LASTING_HALTS
 from oms.messages.views import Directory
 from oms.runtime.atomic_files import write_whole
 from oms.timetable.timetable import Timetable
@@ -25,7 +26,7 @@ _APPLIED_S: Final = 60.0
 _POLL_S: Final = 0.05
 
 
-def check_symbols(venue: LocalVenue, file: Path, timetable: Timetable) -> None:
+def check_groups(venue: LocalVenue, file: Path, timetable: Timetable) -> None:
     """A misspelled symbol would let its share trade all day. Raises: SettingsError."""
     if not timetable.groups:
         return
@@ -34,6 +35,8 @@ def check_symbols(venue: LocalVenue, file: Path, timetable: Timetable) -> None:
         directory = _instruments(venue)
     else:
         directory = directory_of(data, present_nodes(data)[0])
+    if not halt_notes.are_lasting(directory):  # A process of the previous release cannot read them.
+        raise unusable(file, f"groups require `oms admin rules {RULES_LASTING_HALTS}`")
     if why := timetable.unknown_symbols([it.symbol.strip(BLANKS) for it in directory.instruments]):
         raise unusable(file, why)
 

@@ -60,7 +60,7 @@ def set_timetable(
     with contextlib.closing(LocalVenue.open(data)) as venue, services_files(data):
         timetable = read_timetable(file, venue.folder.venue.time_zone)
         require_process(venue, "the trading schedule was not changed")
-        schedule_change.check_symbols(venue, file, timetable)
+        schedule_change.check_groups(venue, file, timetable)
         with atomic_file(venue.timetable) as installed:
             installed.write(file.read_bytes())
             up_service.own(venue.folder.path)  # The process must be able to read the new file.

@@ -18,12 +18,14 @@ _DAY_NS: Final = 24 * 3_600 * NS
 
 def endless_auctions(directory: views.Directory) -> Iterator[Finding]:
     for instrument in directory.instruments:
-        if instrument.phase == Phase.VOLATILITY_AUCTION and not instrument.has_auction_end:
+        is_volatility = instrument.phase == Phase.VOLATILITY_AUCTION
+        if (is_volatility or instrument.phase_after_auction) and not instrument.has_auction_end:
             symbol = instrument.symbol.strip(BLANKS)
+            after = Phase(instrument.phase_after_auction or Phase.CONTINUOUS).name
             yield Finding(
                 f"instrument {symbol}",
-                "its volatility auction has no end",
-                f"end it with `oms admin phase {shlex.quote(symbol)} CONTINUOUS`, and give later"
+                f"its {'volatility' if is_volatility else 'extended'} auction has no end",
+                f"end it with `oms admin phase {shlex.quote(symbol)} {after}`, and give later"
                 f" auctions a duration with `oms admin bands {shlex.quote(symbol)} --for"
                 " SECONDS`",
             )

@@ -2,6 +2,7 @@
 
 import pytest
 
+from oms.cli.cluster.endless_states import endless_auctions
 from oms.client import Terms
 from oms.lab import Market
 from oms.messages.enums import Phase
@@ -80,7 +81,7 @@ def test_the_commands_name_the_instrument_that_stays_stopped(scope):
 def test_a_command_for_all_names_the_halt_that_it_leaves(command):
     market = Market(CONFIG)
     assert "still halted in OAK;" in admin(market, "phase OAK HALTED", command)
-    assert [one.phase for one in market.administrator.directory().instruments][0] == Phase.HALTED
+    assert market.administrator.directory().instruments[0].phase == Phase.HALTED
 
 
 @pytest.mark.parametrize(
@@ -101,3 +102,17 @@ def test_unkill_names_the_switch_that_stays_on(first, second):
     assert f"`oms admin unkill {second}`" in output.replace("SYMBOL", "OAK")
     assert "accepted again" in admin(market, f"unkill {second}")
     market.client("A").enter("OAK", "BUY", 100, "10.00").outcome(1)
+
+
+def test_health_warns_of_an_extension_without_an_end():
+    market, quantities = in_auction()
+    admin(market, "bands OAK --static 100", "phase OAK CLOSED")
+    assert quantities() == [(200, 0), (100, 0), (100, 0)]
+    [finding] = endless_auctions(market.administrator.directory())
+    assert "`oms admin phase OAK CLOSED`" in finding.remedy
+
+
+def test_an_instrument_that_is_added_under_a_kill_switch_trades_afterwards():
+    market = Market(CONFIG)
+    admin(market, "kill venue", "instrument add YEW --reference-price 10.00", "unkill venue")
+    assert market.administrator.directory().instruments[-1].phase == Phase.CONTINUOUS

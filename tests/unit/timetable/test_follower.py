@@ -15,8 +15,9 @@ from unittest import mock
 import pytest
 from msgspec.structs import replace
 
+from oms.admin.instruments import add_instrument
 from oms.admin.samples import demo_config
-from oms.config import SettingsError
+from oms.config import InstrumentConfig, SettingsError
 from oms.messages.admin_commands import (
     AddUser,
     AdminCommand,
@@ -38,6 +39,7 @@ from oms.timetable.follower import LOOK_S, Follower
 from oms.timetable.keeper import Clock
 from oms.timetable.timetable_file import change_mark, suspension
 from tests.support.crash_load import new_seed
+from tests.support.older_rules import begin_with_rules
 from tests.support.prometheus import values
 from tests.support.timetables import EXCHANGE, NIGHT, at, timetable, written
 from tests.unit.admin import test_session as admin
@@ -210,6 +212,33 @@ def test_a_group_has_its_own_times_and_weekdays(tmp_path: Path) -> None:
         assert not {"CONTINUOUS", f"CONTINUOUS {TWO}"} & {*given}
         venue.follower = venue.another()
         assert venue.settle() == []
+
+
+def test_a_group_s_change_leaves_an_instrument_that_was_added_in_its_phase(tmp_path: Path) -> None:
+    venue = Venue(tmp_path, EXCHANGE + WEEKLY)
+    venue.go(2026, 9, 23, 10, 0)
+    number = len(venue.engine.directory().instruments) + 1
+    venue.by_hand(add_instrument(InstrumentConfig("NEW", "10.00", phase="PRE_OPEN"), number))
+    assert venue.go(2026, 9, 23, 12, 0) == [f"OPENING_AUCTION {TWO}"]
+
+
+def test_a_share_that_is_resumed_at_night_starts_the_day_in_pre_open(tmp_path: Path) -> None:
+    venue = Venue(tmp_path, EXCHANGE + WEEKLY)
+    venue.go(*MONDAY, 18, 0)
+    venue.by_hand(set_phase(TWO, Phase.CONTINUOUS))
+    assert venue.go(2026, 9, 22, 7, 30) == [f"PRE_OPEN {TWO}", "START 20260922"]
+
+
+def test_a_new_schedule_leaves_a_halt_under_the_previous_rules(tmp_path: Path, monkeypatch) -> None:
+    begin_with_rules(monkeypatch, 14)
+    monkeypatch.setattr(admin, "genesis", admin.genesis.__wrapped__)
+    venue = Venue(tmp_path, EXCHANGE.replace("09:00", "16:20", 1))
+    assert venue.engine.directory().rule_version == 14
+    venue.go(*MONDAY, 16, 15)
+    venue.by_hand(set_phase(ONE, Phase.HALTED))
+    venue.sleep(60)
+    install(venue, EXCHANGE.replace("09:00", "16:16", 1))
+    assert (venue.phase(ONE), venue.phase(TWO)) == ("HALTED", "CONTINUOUS")
 
 
 def install(venue: Venue, text: str) -> None:
