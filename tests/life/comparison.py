@@ -9,7 +9,7 @@ import re
 from decimal import Decimal
 
 from tests.life.clients import ADMINISTRATOR
-from tests.life.record import ACCOUNTS, PRICES
+from tests.life.record import ACCOUNTS
 from tests.support.oms_command import oms_here
 
 _COLUMNS = {
@@ -90,6 +90,9 @@ def _compare_report(name, rows, missing, record):
         still_open = {row["order_id"]: Decimal(row["open"]) for row in rows}
         for order_id, order in partial.items():
             assert still_open.get(order_id, 0) == order.open, order
+    if name == "market" and missing:  # After a gap, a close without a trade can be unknown.
+        unknown = {row[:2] for row in found if row[5] == "None" and row[0] > min(missing)}
+        expected = [(*row[:5], "None", "0") if row[:2] in unknown else row for row in expected]
     if name == "fills":  # The manual does not define the order of a trade's two sides.
         found, expected = sorted(found), sorted(expected)
     _assert_equal(f"the report {name}", found, expected)
@@ -117,11 +120,13 @@ def _expected_rows(name, record):
 
 def _daily_bars(record):
     for day in record.days:
-        for symbol in PRICES:
+        for symbol, close in record.closes.get(day, record.last_prices).items():
             trades = [one for one in record.trades if (one.date, one.symbol) == (day, symbol)]
             if prices := [one.price for one in trades]:
                 volume = sum(one.quantity for one in trades)
                 yield _texts(day, symbol, prices[0], max(prices), min(prices), prices[-1], volume)
+            else:
+                yield _texts(day, symbol, None, None, None, close, 0)
 
 
 def _compare_statement(life, account, day, missing):

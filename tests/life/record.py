@@ -65,6 +65,9 @@ class Record:
         default_factory=lambda: {account: dict.fromkeys(PRICES, SHARES) for account in ACCOUNTS}
     )
     closings: dict = field(default_factory=dict)  # The holdings at the end of each past day.
+    # The last prices of today's listed instruments, and those at the end of each past day.
+    last_prices: dict = field(default_factory=PRICES.copy)
+    closes: dict = field(default_factory=dict)
     expired: set = field(default_factory=set)  # The days that nodes were allowed to delete.
 
     def open_orders(self):
@@ -93,6 +96,7 @@ class Record:
 
     def _settle(self, trade):
         self.trades.append(trade)
+        self.last_prices[trade.symbol] = trade.price
         for order, bought in ((trade.buy, trade.quantity), (trade.sell, -trade.quantity)):
             order.open -= trade.quantity
             order.filled += trade.quantity
@@ -109,10 +113,14 @@ class Record:
             elif order.open:
                 order.later_days.append(date)
         self.closings[self.days[-1]] = self.holdings()
+        self.closes[self.days[-1]] = self.last_prices
+        self.last_prices = {symbol: self.last_prices[symbol] for symbol in self.prices}
         self.days.append(date)
 
     def split(self, symbol, ratio):
         self.prices[symbol] = (self.prices[symbol] / ratio).quantize(TICK)
+        last_price = self.last_prices[symbol] / ratio
+        self.last_prices[symbol] = last_price.quantize(MONEY_UNIT, ROUND_DOWN)
         for shares in self.shares.values():
             shares[symbol] *= ratio
         self.book = self.open_orders()  # If two levels merge, the better one goes first.
@@ -127,6 +135,7 @@ class Record:
     def pay_dividend(self, symbol, amount):
         self._pay("DIVIDEND", symbol, amount)
         self.prices[symbol] = (self.prices[symbol] - amount).quantize(TICK)
+        self.last_prices[symbol] -= amount.quantize(MONEY_UNIT, ROUND_UP)
         for order in self.open_orders():
             if (order.symbol, order.side) == (symbol, "BUY"):
                 order.price = (order.price - amount).quantize(TICK, ROUND_DOWN)
